@@ -230,8 +230,8 @@ fn a_step_serializes_with_its_request() {
     assert!(link["query"].is_null() && !link["body"].as_str().unwrap().contains(char::is_control));
 }
 
-/// The second release replaced a peer in one step, and never looked at the result. The third one
-/// trusted any meta0.
+/// The second release replaced a peer in one step, and never looked at the result. Later ones
+/// flushed the proxies before they read the mapping back.
 #[test]
 fn steps_of_earlier_releases_are_outdated() {
     use StepKind::{Copy, Flush, Leave, Link, Load, Remove, SetPeers, Status};
@@ -246,9 +246,10 @@ fn steps_of_earlier_releases_are_outdated() {
     let released = [SetPeers, Copy, Link, Flush, Leave, Load, Remove, Status];
     let released = released.iter().filter_map(|kind| of_kind(&all, *kind).last().cloned());
     assert_eq!(verify(released.collect()), Err(true));
-    let third =
-        all.iter().filter(|it| ![StepKind::Announce, StepKind::ListMeta0].contains(&it.kind()));
-    assert_eq!(verify(third.cloned().collect()), Err(true));
+    let mut flushing_early = all.clone();
+    let link = all.iter().position(|step| step.kind() == Link).unwrap();
+    flushing_early.insert(link + 1, of_kind(&all, Flush)[0].clone());
+    assert_eq!(verify(flushing_early), Err(true));
     assert_eq!(verify(all[1..].to_vec()), Err(false));
     assert_eq!(verify(all.clone()), Ok(all.len()));
 }

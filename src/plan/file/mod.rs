@@ -290,38 +290,19 @@ impl Plan {
     }
 }
 
-/// Whether an earlier release wrote these steps.
+/// Whether an earlier release wrote these steps. These releases flush the proxies after a link before
+/// they read the mapping back, or never read it back.
 fn is_outdated(steps: &[&RawValue]) -> bool {
-    use StepKind::{Announce, Fetch, HasBase, Leave, Link, ListMeta0, Remove, Status};
     #[derive(Deserialize)]
     struct Head {
-        base: Option<String>,
         kind: StepKind,
-        query: Option<String>,
     }
-    let heads = || steps.iter().filter_map(|step| serde_json::from_str::<Head>(step.get()).ok());
-    let has = |kind| heads().any(|it| it.kind == kind);
-    // The steps of one base, from the first step of a kind on.
-    let from = |kind| {
-        let base = heads().find(|it| it.kind == kind)?.base;
-        let own = heads()
-            .skip_while(|it| it.kind != kind)
-            .filter(|it| it.base == base && it.query.is_some());
-        Some(own.map(|it| it.kind).collect::<Vec<_>>())
-    };
-    let mut queries = heads().filter(|it| it.kind == HasBase).filter_map(|it| it.query);
-    let first = queries.next().unwrap_or_default();
-    let is_row_confirmed_late = first
-        .split_once("&service_id=")
-        .is_some_and(|(unnamed, _)| queries.any(|it| it == unnamed));
-    let is_removal_unchecked = from(Remove).is_some_and(|kinds| kinds.get(1) != Some(&HasBase));
-    let is_source_unelected = from(Announce).is_some_and(|kinds| {
-        !kinds.contains(&Fetch) && !kinds.windows(2).any(|it| it == [Leave, Status])
-    });
-    is_row_confirmed_late
-        || is_removal_unchecked
-        || is_source_unelected
-        || !has(ListMeta0) && has(Link)
+    let heads = steps.iter().filter_map(|step| serde_json::from_str::<Head>(step.get()).ok());
+    let mut kinds = heads.map(|head| head.kind);
+    if !kinds.any(|kind| kind == StepKind::Link) {
+        return false;
+    }
+    kinds.find(|kind| matches!(kind, StepKind::Flush | StepKind::List)) != Some(StepKind::List)
 }
 
 /// The namespace in the route of a step, still encoded.

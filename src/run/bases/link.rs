@@ -116,17 +116,20 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
         let is_done = answer == Answer::Done;
         if is_done {
             // Until a receiver has loaded its bases, it refuses the clients that reach it.
-            announce(handle, &rows).await;
+            begin_announcement(handle, &rows).await;
         } else {
             handle.sleep(LINK_TIME).await;
         }
-
-        let listed = list_until_shown(handle, &rows).await?;
-        if listed != Listed::Never {
-            // The first announcement counts only if meta0 already served the new rows.
-            let was_stale = handle.with(|state| state.needs_flush);
-            let is_announced = is_done && listed == Listed::AtOnce && !was_stale;
-            if !is_announced {
+        let listed = list_until_shown(handle, &rows).await;
+        // An announcement counts only if meta0 already served the new rows.
+        let was_served = listed == Ok(Listed::AtOnce) && !handle.with(|state| state.needs_flush);
+        if is_done {
+            // Between the flush and its election, a read makes a receiver fetch a file that is soon out
+            // of date again. The listing takes seconds, so it must not come in between.
+            end_announcement(handle).await;
+        }
+        if listed? != Listed::Never {
+            if !(is_done && was_served) {
                 announce(handle, &rows).await;
             }
             return Ok(());
@@ -189,14 +192,24 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
 /// Makes the receivers load their new bases, and the proxies send clients to them. A load can fail:
 /// a service also loads its bases when it starts, when a client reads one, and every minute.
 pub(super) async fn announce(handle: &Handle, rows: &[NewRow]) {
+    begin_announcement(handle, rows).await;
+    end_announcement(handle).await;
+}
+
+/// The part of an announcement up to the loads.
+async fn begin_announcement(handle: &Handle, rows: &[NewRow]) {
     end_old_elections(handle, rows).await;
     let loads = loads_for(handle, rows);
     if handle.with(|state| state.services.lack_direct_requests) {
         // The proxy chooses among the services of the row, so it needs the new row first.
         flush(handle).await;
-        send_loads(handle, loads).await;
-    } else {
-        send_loads(handle, loads).await;
+    }
+    send_loads(handle, loads).await;
+}
+
+/// Flushes the proxies, unless the loads have needed that before.
+async fn end_announcement(handle: &Handle) {
+    if !handle.with(|state| state.services.lack_direct_requests) {
         flush(handle).await;
     }
 }
