@@ -254,10 +254,13 @@ fn check_majority(seen: usize, all: usize) -> Result<(), Hindrance> {
 fn note_masterless_and_peers(handle: &Handle, by_service: &BTreeMap<String, Properties>) {
     handle.with(|state| {
         let digits = state.own.mapping.digits();
-        for properties in by_service.values() {
+        for (service, properties) in by_service {
             state.own.masterless.read(properties, digits);
-            if let Some(peers) = properties.get(PEERS_KEY) {
-                state.own.meta0.peers.extend(names_in(peers));
+            let peers: Peers =
+                properties.get(PEERS_KEY).into_iter().flat_map(|text| names_in(text)).collect();
+            // OpenIO never updates this property, and a service with a new address ignores it.
+            if peers.contains(service) {
+                state.own.meta0.peers.extend(peers);
             }
         }
     });

@@ -25,6 +25,7 @@ pub(super) async fn look(
     };
     let present = presences(replicas, services, seen).await?;
     let Entry { row, silent, hanging_meta0 } = directory.look(memory).await?;
+    handle.with(|state| state.report.down_in_directory.extend(silent.clone()));
     Ok(handle.with(|state| Facts {
         row,
         silent_directory: silent,

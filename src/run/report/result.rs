@@ -1,6 +1,6 @@
 //! How far a run has come, and what it has left.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
@@ -64,6 +64,10 @@ pub struct RunReport {
     /// each with the first failure. That replica may be out of date.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub skipped_indexes: BTreeMap<String, String>,
+    /// The services of the directory that did not answer: meta0 services for bases, and meta1 services
+    /// for containers. No plan or move replaces such a service, if it is [down](Hindrance::Down).
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub down_in_directory: BTreeSet<String>,
     /// Whether a container has had a [problem](crate::meta2::Handled::is_problem).
     #[serde(skip)]
     pub(in crate::run) has_failed_container: bool,

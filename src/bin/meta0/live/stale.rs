@@ -5,6 +5,10 @@ use meta0::Preview;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_names};
 
+/// Deregistering a meta0 service doesn't take it out of the peers of the others.
+pub(super) const GONE_META0: &str = "if it is gone for good, start an empty meta0 on its address, or \
+                                     store other peers as in \"A meta0 is gone\" of docs/daily.md";
+
 /// A note if meta0 services are out of date.
 pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
     let are = agree(services.len(), "meta0 service is", "meta0 services are");
@@ -17,9 +21,8 @@ pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
 pub(crate) fn down_meta0_note(services: &[String]) -> Option<Note> {
     let are = agree(services.len(), "meta0 service is", "meta0 services are");
     let text = format!("{are} down: {}", first_names(services));
-    let hint =
-        "restart or replace each such meta0 service: no plan runs without a majority of them";
-    (!services.is_empty()).then(|| Note::with_hint("down_meta0", text, hint))
+    let hint = "restart each such meta0 service: no plan runs without a majority of them";
+    (!services.is_empty()).then(|| Note::with_hint("down_meta0", text, hint).hint(GONE_META0))
 }
 
 /// A note if the meta0 services could not be compared.

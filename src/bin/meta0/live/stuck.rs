@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use meta0::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 
+use super::stale::GONE_META0;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_bases, first_names, plural, quoted, quoted_option};
 
@@ -29,8 +30,8 @@ pub(crate) enum Stuck {
     Containers,
 }
 
-/// A note for each reason why bases are stuck.
-pub(crate) fn stuck_notes(all: &[StuckBase]) -> Vec<Note> {
+/// A note for each reason why bases are stuck. `down_meta0` are the meta0 services that did not answer.
+pub(crate) fn stuck_notes(all: &[StuckBase], down_meta0: &BTreeSet<String>) -> Vec<Note> {
     let mut by_reason = BTreeMap::<_, Vec<_>>::new();
     for stuck in all {
         by_reason.entry(&stuck.reason).or_default().push(stuck.base);
@@ -44,7 +45,7 @@ pub(crate) fn stuck_notes(all: &[StuckBase]) -> Vec<Note> {
         let stuck = all.iter().filter(|stuck| stuck.reason == **reason);
         let restart: BTreeSet<_> = stuck.flat_map(|stuck| stuck.restart.clone()).collect();
         let note = Note::new("stuck", text).because(reason.to_string());
-        note.hints(stuck_hints(Stuck::Bases, reason, &restart))
+        note.hints(stuck_hints(Stuck::Bases, reason, &restart, down_meta0))
     });
     let more: usize = rest.iter().map(|(_, bases)| bases.len()).sum();
     let text = agree(more, "more base is", "more bases are") + " stuck for other reasons";
@@ -58,7 +59,13 @@ pub(crate) fn stuck_hints(
     stuck: Stuck,
     reason: &Hindrance,
     restart: &BTreeSet<String>,
+    down_in_directory: &BTreeSet<String>,
 ) -> Vec<String> {
+    if let Hindrance::Down { service } = reason
+        && down_in_directory.contains(service)
+    {
+        return directory_hints(stuck, service);
+    }
     let singly = if restart.len() == 1 { "" } else { ", one at a time" };
     let restart = if restart.is_empty() {
         "their services".to_owned()
@@ -120,6 +127,23 @@ pub(crate) fn stuck_hints(
         ],
         reason => plain_hints(reason).iter().map(|&hint| hint.to_owned()).collect(),
     }
+}
+
+/// The hints for a service that is down, and holds the directory of the stuck databases.
+fn directory_hints(stuck: Stuck, service: &str) -> Vec<String> {
+    let (kind, replacement) = match stuck {
+        Stuck::Bases => ("meta0", GONE_META0.to_owned()),
+        Stuck::Containers => {
+            let down = quoted_option("--down", service);
+            (
+                "meta1",
+                format!(
+                    "if it is gone for good, first repair its bases: plan a rebalance with {down}"
+                ),
+            )
+        }
+    };
+    vec![format!("start the {kind} service {service}, and repeat the command"), replacement]
 }
 
 /// The hints that name no service.

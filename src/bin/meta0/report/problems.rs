@@ -69,11 +69,11 @@ impl Problems {
     /// The groups that have a problem, the worst first.
     fn groups(&self) -> Vec<&[Note]> {
         let mut groups: Vec<_> = self.proxies.chunks(1).collect();
-        // Bases without a quorum are worse than a meta0 service that is down. But if one is out of
-        // date, the mapping itself may be wrong.
+        // Replicas that are down are more urgent than a meta0 service that is down, which can be gone
+        // for long. But if a meta0 service is out of date, the mapping itself may be wrong.
         let is_stale = self.meta0.iter().any(|note| note.about == "stale_meta0");
         let mut mapping = vec![&self.running[..], &self.invalid, &self.loads];
-        if !self.has_quorum && !is_stale {
+        if !is_stale {
             groups.push(mapping.remove(0));
         }
         groups.extend(self.meta0.chunks(1).chain(mapping));

@@ -1,6 +1,6 @@
 //! `meta0 audit`: compares the mapping of a running namespace with the files that exist.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use meta0::{Audit, Base, Preview, Run, RunError, RunReport, Service};
@@ -204,7 +204,9 @@ fn print_repair(
         () => Verdict::NOT_OK,
     };
     let failure = report.failure.iter().map(|cause| Note::new("failure", "gave up").because(cause));
-    let notes = failure.chain(destroyed_note(audit)).chain(stuck_notes(&report.stuck));
+    let notes = failure
+        .chain(destroyed_note(audit))
+        .chain(stuck_notes(&report.stuck, &report.down_in_directory));
     let unseen = findings(audit, json.down).into_iter().filter(|note| note.about == "unseen");
     let notes: Vec<_> =
         notes.chain(unseen).map(Note::problem).chain(leftover_notes(report)).collect();
@@ -325,8 +327,9 @@ fn destroyed_note(audit: &Audit) -> Option<Note> {
 /// The problems, the worst first.
 fn findings(audit: &Audit, down: &[String]) -> Vec<Note> {
     let mut notes = Vec::from_iter(destroyed_note(audit));
-    let damaged =
-        stuck_notes(&audit.damaged).into_iter().map(|note| Note { about: "damaged", ..note });
+    let damaged = stuck_notes(&audit.damaged, &BTreeSet::new())
+        .into_iter()
+        .map(|note| Note { about: "damaged", ..note });
     notes.extend(damaged.map(|note| note.hint("an audit needs --repair too")));
     let (one, several) =
         ("base has files only outside the mapping", "bases have files only outside the mapping");

@@ -89,6 +89,8 @@ pub(super) struct Groups {
     /// By service, reason, and whether the container is deleted.
     old_copies: BTreeMap<(String, Retention, bool), Group>,
     pub(super) index_faults: BTreeSet<IndexFault>,
+    /// The meta1 services that did not answer.
+    pub(super) down_meta1: BTreeSet<String>,
     renamed: BTreeMap<String, Group>,
 }
 
@@ -246,7 +248,7 @@ impl Groups {
                 )];
             }
             Outcome::Stuck { reason, .. } => {
-                return stuck_hints(Stuck::Containers, reason, &group.restart);
+                return stuck_hints(Stuck::Containers, reason, &group.restart, &self.down_meta1);
             }
             _ => &["repeat the command"],
         };

@@ -117,6 +117,7 @@ impl<'a> Tally<'a> {
         });
         let report = report.map_err(|error| refusal(&error, &driver.run, self.namespace))?;
         self.groups.index_faults.extend(driver.run.index_faults());
+        self.groups.down_meta1.extend(report.down_in_directory.iter().cloned());
         self.troubles.extend(unflushed_notes(self.namespace, &report));
         self.troubles.extend(self.unknown_service(&workload).filter(|_| !report.stopped));
         self.advice.extend(skipped_note(&report.skipped_indexes));

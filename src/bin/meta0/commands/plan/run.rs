@@ -477,7 +477,7 @@ impl Reporter<'_> {
         let gave_up =
             Note::with_hint("failure", "the run gave up", "correct this, and repeat the command");
         let mut notes = Vec::from_iter(report.failure.as_ref().map(|cause| gave_up.because(cause)));
-        notes.extend(stuck_notes(&report.stuck));
+        notes.extend(stuck_notes(&report.stuck, &report.down_in_directory));
         let half: Vec<_> =
             report.stuck.iter().filter(|it| it.half_changed).map(|it| it.base).collect();
         let half = some_bases(&half, "base is half changed", "bases are half changed");
