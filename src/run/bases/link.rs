@@ -134,11 +134,13 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
             }
             return Ok(());
         }
+        let failure = match answer {
+            Answer::Done => Hindrance::failed(&request, "meta0 doesn't list the new services"),
+            answer => Hindrance::failed(&request, answer),
+        };
+        handle.note_failure(&failure);
         if !sending.again(handle).await {
-            return Err(match answer {
-                Answer::Done => Hindrance::failed(&request, "meta0 doesn't list the new services"),
-                answer => Hindrance::failed(&request, answer),
-            });
+            return Err(failure);
         }
     }
 }

@@ -355,6 +355,7 @@ pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
             }
             Err(failure) => failure,
         };
+        handle.note_failure(&failure);
         if !retry.again(handle).await {
             handle.lock(|exchange, state| {
                 state.own.meta0.is_known = false;

@@ -17,7 +17,7 @@ use std::time::Duration;
 use self::state::{Bases, Handle};
 use super::engine::{Call, Ending, Machine, Task};
 use super::options::RunOptions;
-use super::report::{Preview, RunError, RunProgress, RunReport};
+use super::report::{Hindrance, Preview, RunError, RunProgress, RunReport};
 use crate::cluster::Digits;
 use crate::plan::Plan;
 use crate::proxy::{Answer, Step};
@@ -213,6 +213,13 @@ impl Run {
     #[must_use]
     pub fn progress(&self) -> RunProgress {
         self.machine.progress()
+    }
+
+    /// What the run is waiting for: the cause of the wait that [`Self::progress`] counts, or else a
+    /// request that has had no answer for 10 s.
+    #[must_use]
+    pub fn obstacle(&self) -> Option<Hindrance> {
+        self.machine.obstacle()
     }
 
     /// The requests that the run sends when all goes well, as [`Plan::steps`] returns them. Call it

@@ -23,7 +23,7 @@ use std::time::Duration;
 use self::state::Containers;
 use super::engine::{Call, Machine};
 use super::options::RunOptions;
-use super::report::RunProgress;
+use super::report::{Hindrance, RunProgress};
 use crate::proxy::Answer;
 pub use container::{Container, ContainerError};
 pub use event::{ContainerOutcome, Event, Handled, IndexFault, Workload};
@@ -147,6 +147,13 @@ impl Maintenance {
     #[doc(alias = "report")]
     pub fn progress(&self) -> RunProgress {
         self.0.progress()
+    }
+
+    /// What the run is waiting for: the cause of the wait that [`Self::progress`] counts, or else a
+    /// request that has had no answer for 10 s.
+    #[must_use]
+    pub fn obstacle(&self) -> Option<Hindrance> {
+        self.0.obstacle()
     }
 
     /// The faults of indexes that the run has met so far. They tell the remedy for a

@@ -91,7 +91,11 @@ pub(in crate::run) async fn persist<O: Send, T, F: Future<Output = Result<T, Hin
     handle: &Handle<O>,
     attempt: impl Fn() -> F,
 ) -> Result<T, Hindrance> {
-    Retry::new(handle).run(handle, attempt).await
+    let noted = || {
+        let result = attempt();
+        async { result.await.inspect_err(|failure| handle.note_failure(failure)) }
+    };
+    Retry::new(handle).run(handle, noted).await
 }
 
 impl<O: Send> Handle<O> {
@@ -116,6 +120,11 @@ impl<O: Send> Handle<O> {
         let deadline = self.now().saturating_add(self.time_left());
         let wait = TaskWait { reason, end: end.min(deadline) };
         self.with(|state| state.waits.insert(self.task, wait));
+    }
+
+    /// Shows in the progress of the run why this task is about to try again.
+    pub(in crate::run) fn note_failure(&self, failure: &Hindrance) {
+        self.with(|state| state.latest_failure = Some(failure.clone()));
     }
 
     pub(in crate::run) fn end_wait(&self) {

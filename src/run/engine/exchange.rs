@@ -146,6 +146,14 @@ struct Open {
     tests_proxy: bool,
     /// The token of its [`Call`].
     token: Weak<()>,
+    pending: Pending,
+}
+
+/// What a report of the progress can say about a request that is under way.
+pub(super) struct Pending {
+    pub(super) since: Duration,
+    pub(super) action: &'static str,
+    pub(super) services: Vec<String>,
 }
 
 /// An answer, and the proxy that got its request.
@@ -256,9 +264,18 @@ impl Exchange {
         let proxy = proxy.unwrap_or(self.proxy);
         let tests_proxy = urgency != Urgency::Aside && request.rdir().is_none();
         let token = Arc::new(());
-        let open = Open { urgency, task, proxy, tests_proxy, token: Arc::downgrade(&token) };
+        let pending =
+            Pending { since: now, action: request.action(), services: request.services().to_vec() };
+        let open =
+            Open { urgency, task, proxy, tests_proxy, token: Arc::downgrade(&token), pending };
         self.sent.insert(id, open);
         Call { id, wave, proxy, namespace: Arc::clone(&self.namespace), request, token }
+    }
+
+    /// The request that has been under way for the longest time, except those that poll a service.
+    pub(super) fn oldest_pending(&self) -> Option<&Pending> {
+        let awaited = self.sent.values().filter(|open| open.urgency != Urgency::Aside);
+        awaited.map(|open| &open.pending).min_by_key(|pending| pending.since)
     }
 
     /// Whether this is a call of this run that has no answer yet. All runs use the same IDs.

@@ -121,6 +121,11 @@ impl LateRequests {
         }
     }
 
+    /// The name of some request that a database still has to wait for.
+    pub(super) fn any_open(&self) -> Option<&'static str> {
+        self.by_database.keys().find_map(|id| Some(self.of(*id).first()?.request))
+    }
+
     /// Whether a link of any base may still arrive.
     pub(in crate::run) fn has_link(&self, now: Duration) -> bool {
         self.links.iter().any(|wait| wait.end().is_none_or(|end| now < end))

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use super::exchange::{Call, Exchange, Task};
+use super::exchange::{Call, Exchange, Pending, Task};
 use super::state::{Handle, State, WaitFor};
 use crate::proxy::Answer;
 use crate::run::options::RunOptions;
-use crate::run::report::{RunError, RunProgress, RunReport};
-use crate::run::times::CALLER_WAIT;
+use crate::run::report::{Hindrance, RunError, RunProgress, RunReport};
+use crate::run::times::{CALLER_WAIT, SLOW_FAILURE};
+use crate::util::first_few;
 
 pub(in crate::run) type Ending = Result<RunReport, RunError>;
 
@@ -110,9 +111,41 @@ impl<O: Send> Machine<O> {
         })
     }
 
+    /// The cause of the wait that [`Self::progress`] counts, or else of a long wait for an answer.
+    pub(in crate::run) fn obstacle(&self) -> Option<Hindrance> {
+        self.handle.lock(|exchange, state| {
+            match state.waits.values().max().map(|wait| wait.reason) {
+                Some(WaitFor::LateRequest) => {
+                    let request = state.late.any_open()?.to_owned();
+                    Some(Hindrance::Unanswered { request })
+                }
+                Some(WaitFor::Service) => {
+                    let mut silent = state.silent().into_iter();
+                    let service = silent.find(|service| state.is_awaited(service, exchange.now))?;
+                    Some(Hindrance::Down { service })
+                }
+                Some(WaitFor::Success) => state.latest_failure.clone(),
+                None => slow_request(exchange),
+            }
+        })
+    }
+
     pub(in crate::run) fn stop(&self) {
         self.handle.lock(|exchange, state| {
             state.stop.get_or_insert(exchange.now);
         });
     }
+}
+
+/// The oldest request that is under way, if it takes unusually long.
+fn slow_request(exchange: &Exchange) -> Option<Hindrance> {
+    let Pending { since, action, services } = exchange.oldest_pending()?;
+    let time = exchange.now.saturating_sub(*since);
+    if time < SLOW_FAILURE {
+        return None;
+    }
+    let on = if services.is_empty() { "" } else { " on " };
+    let names = first_few(services.iter(), 3);
+    let message = format!("{action}{on}{names} has had no answer for {} s", time.as_secs());
+    Some(Hindrance::Failed { message })
 }

@@ -45,6 +45,8 @@ pub(in crate::run) struct State<O> {
     pub(in crate::run) progress: RunProgress,
     /// The tasks that wait, by their numbers.
     pub(in crate::run) waits: BTreeMap<usize, TaskWait>,
+    /// The reason for the latest attempt that any task repeats.
+    pub(in crate::run) latest_failure: Option<Hindrance>,
     pub(in crate::run) report: RunReport,
     /// The state that is specific to bases or to containers.
     pub(in crate::run) own: O,
@@ -97,6 +99,7 @@ impl<O> State<O> {
             failures: 0,
             progress: RunProgress::default(),
             waits: BTreeMap::new(),
+            latest_failure: None,
             report: RunReport::default(),
             own,
         }

@@ -314,6 +314,7 @@ impl<D: Directory> Job<D> {
                 Err(hindrance) => hindrance,
             };
             self.memory.attempts += 1;
+            self.handle().note_failure(&hindrance);
             let may_retry = may_pass(&hindrance) && self.is_directory_readable();
             if outwait(&self.directory, &hindrance, &self.awaited).await {
                 attempts.retry = Retry::lasting(patience);

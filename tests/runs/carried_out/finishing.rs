@@ -1,11 +1,14 @@
 //! Runs that finish although something hangs, fails or stops them, and what they tell others.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use meta0::{Hindrance, PrefixMapping, Retention, Run, RunError, RunMark};
+use meta0::{
+    Answer, Base, Call, Hindrance, Next, PrefixMapping, Retention, Run, RunError, RunMark,
+};
 
 use super::examples::{complete, mapping, moving, options, player, run};
-use super::player::Player;
+use super::player::{Player, Procedure};
 use super::schedule::Incident;
 use super::stage::Stage;
 use crate::namespace::{Damage, Faults, Namespace, PROXIES, Release, Request, Set, Settings};
@@ -242,6 +245,47 @@ fn an_old_copy_outlasts_a_single_replica_that_was_created_anew() {
     let report = run(&mut player, &options().back(true)).unwrap();
     assert_eq!(report.stuck[0].reason, Hindrance::Kept { service: "a:1".into() });
     assert_eq!(player.stage.namespace.file(base, 0).unwrap().writes.len(), 1);
+}
+
+/// A run, and all that it has said to be waiting for.
+struct Watched {
+    run: Run,
+    obstacles: BTreeSet<String>,
+}
+
+impl Procedure for Watched {
+    fn next(&mut self, now: Duration) -> Next {
+        let next = self.run.next(now);
+        self.obstacles.extend(self.run.obstacle().map(|obstacle| obstacle.to_string()));
+        next
+    }
+
+    fn answer(&mut self, call: &Call, answer: Answer) {
+        self.run.answer(call, answer);
+    }
+
+    fn stop(&mut self) {
+        self.run.stop();
+    }
+}
+
+#[test]
+fn a_long_wait_names_its_cause() {
+    let obstacles = |fault: fn(&mut Namespace, Base)| {
+        let mut player = moving("12: b c d", Settings::default());
+        let Stage { namespace, subjects, plan, .. } = &mut player.stage;
+        fault(namespace, subjects[0].base);
+        let mut watched = Watched { run: Run::new(plan, &options()), obstacles: BTreeSet::new() };
+        player.drive(&mut watched, &[]).unwrap();
+        Vec::from_iter(watched.obstacles).join("\n")
+    };
+    assert_eq!(obstacles(|_, _| {}), "");
+    assert_eq!(obstacles(|namespace, _| namespace.stop("d:1")), "d:1 is down");
+    let of_late_copy = obstacles(|namespace, _| namespace.delays_a_copy = true);
+    assert!(of_late_copy.contains("admin/copy has had no answer for 10 s"), "{of_late_copy}");
+    assert!(of_late_copy.contains("admin/copy has had no answer, and may"), "{of_late_copy}");
+    let of_orphan = obstacles(|namespace, base| namespace.add_orphan(base, 4));
+    assert!(of_orphan.contains(&Hindrance::NoMaster.to_string()), "{of_orphan}");
 }
 
 /// The mark that the namespace shows.

@@ -70,6 +70,7 @@ impl Driver {
                 if bar.is_stop_due(run.progress(), limit) {
                     run.stop();
                 }
+                bar.show(run.progress(), || run.obstacle());
             });
             if let Event::End(result) = event {
                 return result;
@@ -119,6 +120,7 @@ impl Driver<Maintenance> {
                 if bar.is_stop_due(run.progress(), limit) {
                     run.stop();
                 }
+                bar.show(run.progress(), || run.obstacle());
             });
             match event {
                 meta2::Event::Handled(handled) if !take(&handled) => self.run.stop(),

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
-use meta0::RunProgress;
+use meta0::{Hindrance, RunProgress};
 use terminal_size::terminal_size_of;
 
 use crate::system::signals::interrupt;
@@ -28,14 +28,22 @@ impl ProgressBar {
         Self { start, shown: start, can_erase, is_stopping: false, unit }
     }
 
-    pub(crate) fn show(&mut self, progress: RunProgress) {
+    /// `obstacle` finds what the run is waiting for.
+    pub(crate) fn show(
+        &mut self,
+        progress: RunProgress,
+        obstacle: impl FnOnce() -> Option<Hindrance>,
+    ) {
         let interval = Duration::from_millis(if self.can_erase { 250 } else { 10_000 });
         if self.shown.elapsed() < interval {
             return;
         }
         self.shown = Instant::now();
-        let elapsed = Some(self.start.elapsed()).filter(|_| !self.is_stopping);
-        let texts = texts(progress, self.unit, elapsed);
+        let cause = obstacle().map(|hindrance| format!(": {hindrance}")).unwrap_or_default();
+        // While the run waits, its pace so far says nothing about the rest.
+        let has_pace = !self.is_stopping && cause.is_empty();
+        let elapsed = if has_pace { Some(self.start.elapsed()) } else { None };
+        let texts = texts(progress, self.unit, elapsed).map(|text| text + &cause);
         if self.can_erase {
             let width = terminal_size_of(io::stderr()).map_or(80, |(width, _)| width.0.into());
             self.write(&fitted(progress, &texts, width));
@@ -44,7 +52,7 @@ impl ProgressBar {
         }
     }
 
-    /// Shows the progress. Returns true once, after an interrupt or the time limit.
+    /// Returns true once, after an interrupt or the time limit.
     pub(super) fn is_stop_due(&mut self, progress: RunProgress, limit: Option<Duration>) -> bool {
         // The limit applies only after the first change, so that each run makes progress. It doesn't
         // apply after the last one, so that the final checks run.
@@ -55,7 +63,6 @@ impl ProgressBar {
         if is_due {
             self.say_stopping(is_late);
         }
-        self.show(progress);
         is_due
     }
 
@@ -103,7 +110,11 @@ fn texts(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> [Strin
     let RunProgress { changes, begun, done, parts, parts_done, .. } = progress;
     // The changes of a batch end together, so only the parts show that the work advances.
     let percent = (100 * parts_done / parts.max(1)).min(100);
-    let all = format!(" of {}", plural(changes, unit));
+    let all = match changes {
+        // A run whose changes were all made before only checks their replicas.
+        0 => " checked".to_owned(),
+        _ => format!(" of {}", plural(changes, unit)),
+    };
     let active = if_any(begun.saturating_sub(done), |it| format!(", {} under way", grouped(it)));
     let done = if_any(done.min(changes), |it| format!(", {} done", grouped(it)));
     let end = wait(progress).or_else(|| estimate(progress, elapsed?)).unwrap_or_default();
@@ -156,6 +167,14 @@ mod tests {
             texts(progress, "change", minute)[0],
             "1 % of 2,000 changes, 10 done, about 1 h 14 min left"
         );
+    }
+
+    #[test]
+    fn a_run_without_changes_counts_its_checks() {
+        let mut progress = RunProgress::default();
+        progress.parts = 100;
+        progress.parts_done = 93;
+        assert_eq!(texts(progress, "change", None)[0], "93 % checked");
     }
 
     #[test]

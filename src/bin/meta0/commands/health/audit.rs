@@ -261,7 +261,7 @@ fn metrics<'a>(json: &Json<'a>, verdict: Verdict) -> Metrics<'a> {
 fn survey(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Failure> {
     terminal::end_progress();
     let mut bar = ProgressBar::new("base");
-    match driver.until_event(|run| bar.show(run.progress())) {
+    match driver.until_event(|run| bar.show(run.progress(), || run.obstacle())) {
         Event::Preview(preview) if preview.audit.as_ref().is_some_and(|it| it.bases > 0) => {
             Ok(*preview)
         }
