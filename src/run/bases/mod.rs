@@ -15,6 +15,7 @@ use std::fmt;
 use std::time::Duration;
 
 use self::state::{Bases, Handle};
+use super::engine::checks::find_down;
 use super::engine::{Call, Ending, Machine, Task};
 use super::options::RunOptions;
 use super::report::{Hindrance, Preview, RunError, RunProgress, RunReport};
@@ -168,6 +169,24 @@ impl Run {
             Box::pin(async move {
                 let checked = checks::check_meta0(&handle).await;
                 state::confirm(&handle, checked.preview).await;
+                Ok(RunReport::default())
+            })
+        })
+    }
+
+    /// Prepares a run that only asks services whether they are up, since the conscience lists a killed
+    /// service as up for minutes. The result is in [`Preview::down`]. The run then ends, and has changed
+    /// nothing. Drive it as the example of [`Run::audit`] does.
+    #[must_use]
+    pub fn find_down(
+        services: impl IntoIterator<Item: Into<String>>,
+        options: &RunOptions,
+    ) -> Self {
+        let services = services.into_iter().map(Into::into).collect();
+        Self::with_main(options, Digits::MAX, |handle| {
+            Box::pin(async move {
+                let down = find_down(&handle, services).await?;
+                state::confirm(&handle, Preview { down, ..Preview::default() }).await;
                 Ok(RunReport::default())
             })
         })

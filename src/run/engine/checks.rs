@@ -58,15 +58,39 @@ pub(in crate::run) async fn check_services<O: Send + 'static>(
     Ok((down, hanging))
 }
 
+/// The services that a proxy can't reach. Fails if no proxy answers for a service.
+pub(in crate::run) async fn find_down<O: Send>(
+    handle: &Handle<O>,
+    services: Peers,
+) -> Result<Vec<String>, RunError> {
+    let answers = handle.send_all(services.iter().map(|service| info(service)).collect()).await;
+    let mut down = Vec::new();
+    for (service, answer) in services.into_iter().zip(answers) {
+        let answer = repeat_inconclusive(handle, &service, answer).await;
+        if is_down(&answer) {
+            down.push(service);
+        } else if is_inconclusive(&answer) {
+            return Err(RunError::proxy(0, &info(&service), &answer));
+        }
+    }
+    Ok(down)
+}
+
+/// Repeats an `Info` if its answer says nothing about the service.
+async fn repeat_inconclusive<O: Send>(handle: &Handle<O>, service: &str, answer: Answer) -> Answer {
+    if is_inconclusive(&answer) && !is_down(&answer) {
+        return ask(handle, 0, &info(service)).await;
+    }
+    answer
+}
+
 /// Repeats an `Info` whose answer is inconclusive, and asks for the version if the answer lacks it.
 async fn complete_info<O: Send>(
     handle: &Handle<O>,
     service: &str,
-    mut answer: Answer,
+    answer: Answer,
 ) -> Result<Answer, RunError> {
-    if is_inconclusive(&answer) && !is_down(&answer) {
-        answer = ask(handle, 0, &info(service)).await;
-    }
+    let answer = repeat_inconclusive(handle, service, answer).await;
     let Answer::Info { replication: replication @ Some(_), version: None } = answer else {
         return Ok(answer);
     };

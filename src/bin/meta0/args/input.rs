@@ -17,6 +17,7 @@ use crate::input::{Cluster, FileKind, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
 use crate::system::parallel::both;
 use crate::text::note::Note;
+use crate::text::words::{agree, first_names};
 
 #[derive(Debug, Args)]
 pub(crate) struct InputArgs {
@@ -83,6 +84,32 @@ impl InputArgs {
         warnings.extend(self.confirm.inspect(&setup));
         warnings.extend(cluster.obsolete.clone().into_iter().chain(host_option_note(&cluster)));
         Ok((setup, warnings))
+    }
+
+    /// Asks the services of a running namespace, and treats those that don't answer as down. Returns a
+    /// warning about them.
+    pub(crate) fn add_unreachable(&mut self) -> Result<Option<Note>, Failure> {
+        if !self.rules.live.has_given_services {
+            return Ok(None);
+        }
+        let listed = self.cluster.services()?.read_cluster(self.rules.missing_location())?;
+        let note = match self.rules.live.unreachable(&listed.topology) {
+            Ok(down) if down.is_empty() => return Ok(None),
+            Ok(down) => {
+                let count = agree(
+                    down.len(),
+                    "service doesn't answer, and counts",
+                    "services don't answer, and count",
+                );
+                let note = Note::new("down", format!("{count} as down: {}", first_names(&down)));
+                self.cluster.what_if.down.extend(down);
+                note
+            }
+            Err(error) => Note::new("down", "a service that is listed as up may be down")
+                .because(error.to_string())
+                .hint("name the services that you know to be down with --down"),
+        };
+        Ok(Some(note.warning()))
     }
 
     /// The review of a rebalance, whatever mistakes its input has.

@@ -455,6 +455,7 @@ impl RuleArgs {
         let mut namespace = self.connect("this command")?;
         if let Some(services) = services {
             *services = Some(namespace.services(self.wants_stats || self.weighs_by_stats())?);
+            self.live.has_given_services = true;
         }
         if let Some(mapping) = mapping {
             let missing =

@@ -16,7 +16,9 @@ use std::{fmt, thread};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
-use meta0::{Answer, Digits, PrefixMapping, Preview, Request, Run, RunOptions};
+use meta0::{
+    Answer, Digits, PrefixMapping, Preview, Request, Run, RunError, RunOptions, Service, Topology,
+};
 
 pub(crate) use self::driver::{Driver, Event, YES, confirm};
 pub(crate) use self::mark::{digest, is_killed, own_mark};
@@ -29,6 +31,9 @@ pub(crate) use self::stuck::{
 };
 use crate::failure::Failure;
 use crate::text::words::escaped;
+
+/// The number of services that are asked at the same time whether they are up. Each that hangs takes 5 s.
+const PROBES: u16 = 32;
 
 /// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;
@@ -59,6 +64,10 @@ pub(crate) struct NamespaceArgs {
     /// Whether the mapping was read from the namespace.
     #[arg(skip)]
     pub(crate) has_given_mapping: bool,
+
+    /// Whether the services were read from the namespace.
+    #[arg(skip)]
+    pub(crate) has_given_services: bool,
 }
 
 /// Parses a time with units, or a number of seconds.
@@ -121,6 +130,20 @@ impl NamespaceArgs {
     /// The namespace, if it was contacted.
     pub(crate) fn contacted(&self) -> Option<&Namespace> {
         self.contacted.as_ref().map(|(namespace, _)| namespace)
+    }
+
+    /// The services that the namespace lists as up, although they don't answer.
+    pub(crate) fn unreachable(&self, cluster: &Topology) -> Result<Vec<String>, RunError> {
+        let Some(namespace) = self.contacted().filter(|_| self.has_given_services) else {
+            return Ok(Vec::new());
+        };
+        let up = cluster.services().iter().filter(|service| service.is_up());
+        let options = namespace.options().jobs(PROBES.into());
+        let run = Run::find_down(up.map(Service::address), &options);
+        match Driver::new(run, namespace, PROBES).until_event(|_| {}) {
+            Event::Preview(preview) => Ok(preview.down),
+            Event::End(result) => result.map(|_| Vec::new()),
+        }
     }
 
     /// The state of the meta0 services, if the mapping is theirs.

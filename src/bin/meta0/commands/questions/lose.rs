@@ -107,7 +107,9 @@ struct Json<'a> {
 pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
-    let (Setup { topology, mapping, .. }, warnings) = args.input.setup_for_question()?;
+    let unreachable = args.input.add_unreachable()?;
+    let (Setup { topology, mapping, .. }, mut warnings) = args.input.setup_for_question()?;
+    warnings.extend(unreachable);
     let placement = (&mapping, &args.input.rules.restrict(&topology, Some(&mapping))?);
     match args.any {
         Some(count) => args.lose_any(placement, &warnings, count),
