@@ -24,7 +24,8 @@ use crate::text::words::{
 };
 
 const HELP: &str = "\
-Without --repair, nothing is changed.
+Without --repair, nothing is changed. An audit compares no versions: a copy that has missed writes
+catches up at the next write or election of its base.
 
 Exit status:
   0  all files are where the mapping says, or were repaired
@@ -160,6 +161,7 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
             format => {
                 let mut report = Report::new("audit", verdict, head).notes(notes);
                 report.outcome.extend(next);
+                report.notes.extend(args.repair.then(versions_note));
                 report.print(&json, format.plain(), false)
             }
         };
@@ -214,7 +216,10 @@ fn print_repair(
     let is_updated = !stale_meta0.is_empty() && report.failure.is_none() && !report.stopped;
     let updated = if is_updated { "; meta0 is up to date" } else { "" };
     let text = format!("{verdict}: {done} of {all} repaired{updated}\n");
-    Report::new("audit", verdict, text).notes(notes).print(json, format, false)
+    Report::new("audit", verdict, text)
+        .notes(notes)
+        .notes([versions_note()])
+        .print(json, format, false)
 }
 
 fn file_count(files: &BTreeMap<String, Vec<Base>>) -> usize {
@@ -309,6 +314,12 @@ fn summary(audit: &Audit, namespace: &str) -> String {
         plural(audit.bases, "base"),
         escaped(namespace),
     )
+}
+
+/// The limit of a repair. It reads only the bases that have a missing or a stray file.
+fn versions_note() -> Note {
+    Note::new("versions", "a copy that has missed writes stays behind until its base is used")
+        .because("an audit compares no versions")
 }
 
 fn failing_note(preview: &Preview) -> Option<Note> {
