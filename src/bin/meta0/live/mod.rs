@@ -27,7 +27,7 @@ pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
 pub(crate) use self::stuck::{
-    ONLY_FILE, RENAMED, REPAIRED, Stuck, leftover_notes, stuck_hints, stuck_notes,
+    FIND_RENAMED, ONLY_FILE, RENAMED, REPAIRED, Stuck, leftover_notes, stuck_hints, stuck_notes,
 };
 use crate::failure::Failure;
 use crate::text::words::escaped;

@@ -20,6 +20,15 @@ pub(crate) const ONLY_FILE: [&str; 2] = [
     "first run `sqlite3 COPY 'PRAGMA integrity_check'` on a copy of each file, and repair the damaged ones",
 ];
 
+/// A count reads an index, so it also counts the rows on the damaged pages of a table.
+const COUNT_ROWS: &str = "count the rows of each TABLE in the old file and in NEW: `sqlite3 NEW .tables \
+                          'SELECT count(*) FROM TABLE'`. If that fails, add NOT INDEXED";
+
+/// The first hint for a database that has no file, or only an empty one.
+pub(crate) const FIND_RENAMED: &str = "first search the volumes for these files with the suffix \
+    .corrupted: OpenIO renames a damaged file, and most of its data can be saved as \"Damaged files\" of \
+    docs/carrying-out.md shows";
+
 /// The help of the option `--repaired`.
 pub(crate) const REPAIRED: &str = "Confirm that you have checked or restored the files of the databases that are stuck as damaged";
 
@@ -151,16 +160,19 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
     match reason {
         Hindrance::SlowCopy { .. } => &[SLOW_COPY],
         Hindrance::Damaged { .. } => &[
-            "clients now use an empty database. Stop its services, and save its files",
-            "then run `sqlite3 FILE.corrupted '.clone NEW'`",
-            "only if `sqlite3 NEW .dump` shows the data, copy NEW to FILE on each of these services",
+            "clients now use an empty database. Stop its services, and save each FILE and FILE.corrupted",
+            "run `sqlite3 FILE.corrupted '.clone NEW'` for each. This can drop readable rows without an error",
+            COUNT_ROWS,
+            "only if a NEW lacks no row that you need, copy it to FILE on each of these services",
             "then start them, and repeat the command with --repaired",
         ],
         Hindrance::MayBeDamaged { .. } => &[
-            "on each service, save a COPY of the file, and run `sqlite3 COPY 'PRAGMA integrity_check'`",
+            "on each service, save a COPY of the FILE, and run `sqlite3 COPY 'PRAGMA integrity_check'`",
             "if one is ok, repeat the command with --repaired",
-            "otherwise first stop the services, and run `sqlite3 FILE '.clone NEW'`",
-            "only if `sqlite3 NEW .dump` shows the data, copy NEW to FILE on each service. Then start them",
+            "otherwise stop the services, save the files again, and run `sqlite3 COPY '.clone NEW'`",
+            COUNT_ROWS,
+            "only if NEW has all rows, copy it to FILE on each service, and add --repaired. Otherwise keep the files",
+            "in both cases, start the services again",
         ],
         Hindrance::Unflushed => &["restart the proxy that was not flushed, and repeat the command"],
         Hindrance::Dead => &["start one of the services, or make a new plan with --dead recreate"],

@@ -12,8 +12,8 @@ use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
 use crate::live::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
 use crate::live::{
-    Driver, Event, Namespace, ProgressBar, REPAIRED, YES, confirm, leftover_notes, stuck_notes,
-    unix_time,
+    Driver, Event, FIND_RENAMED, Namespace, ProgressBar, REPAIRED, YES, confirm, leftover_notes,
+    stuck_notes, unix_time,
 };
 use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict, fitting};
@@ -331,8 +331,9 @@ fn destroyed_note(audit: &Audit) -> Option<Note> {
     let bases = some_bases(&audit.destroyed, "base has no file", "bases have no file")?;
     let reason =
         "they are destroyed, since the other bases have too many containers for any to be unused";
-    let hint = "restore the files from a backup, before a client creates such a base anew";
-    Some(Note::with_hint("destroyed", bases, hint).because(reason))
+    let hint =
+        "otherwise restore the files from a backup, before a client creates such a base anew";
+    Some(Note::new("destroyed", bases).hints([FIND_RENAMED, hint]).because(reason))
 }
 
 /// The problems, the worst first.

@@ -8,7 +8,7 @@ use meta0::Retention;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, IndexFault};
 
 use crate::input::volume::Volume;
-use crate::live::{Namespace, RENAMED, Stuck, stuck_hints};
+use crate::live::{FIND_RENAMED, Namespace, RENAMED, Stuck, stuck_hints};
 use crate::text::note::Note;
 use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
 
@@ -223,16 +223,20 @@ impl Groups {
                  deleted objects",
                 "in that case, delete the files, or move them to the folder orphans of their volume",
             ],
-            Outcome::Lost => &["restore the files from a backup. --format json lists all"],
+            Outcome::Lost => &[
+                FIND_RENAMED,
+                "otherwise restore the files from a backup. --format json lists the IDs",
+            ],
             Outcome::Sharded => &["repeat the command later, when the sharding has ended"],
             Outcome::ShardingStalled => &[
                 "run `openio container-sharding abort --cid ID` for each, and `clean` if it says so",
                 "then repeat the command. --format json lists the IDs",
             ],
             Outcome::OtherSequence => &["use the tools of OpenIO for these"],
-            Outcome::Uninitialized => {
-                &["repeat the command. If the result is the same, the container has no data"]
-            }
+            Outcome::Uninitialized => &[
+                "repeat the command. If the result is the same, the container is empty, or has lost its files",
+                FIND_RENAMED,
+            ],
             Outcome::OnReceiver | Outcome::SharedHost { .. } => {
                 &["repeat the command with a --to on another host, or without --to"]
             }
