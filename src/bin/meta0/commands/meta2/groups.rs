@@ -229,8 +229,9 @@ impl Groups {
             ],
             Outcome::Sharded => &["repeat the command later, when the sharding has ended"],
             Outcome::ShardingStalled => &[
-                "run `openio container-sharding abort --cid ID` for each, and `clean` if it says so",
-                "then repeat the command. --format json lists the IDs",
+                "for each, run `openio container-sharding abort --oio-account ACCOUNT NAME`",
+                "if it asks for `clean`, run that with the same arguments. In the state 129, `clean` needs --force",
+                "then repeat the command. --format json lists all names",
             ],
             Outcome::OtherSequence => &["use the tools of OpenIO for these"],
             Outcome::Uninitialized => &[
