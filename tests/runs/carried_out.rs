@@ -17,6 +17,7 @@ mod indexes;
 mod judge;
 mod lasting;
 mod misuse;
+mod moment;
 mod operator;
 mod player;
 mod progress;

@@ -124,7 +124,7 @@ impl Operator<'_> {
             Scope::Settle if is_other => vec![mover(drain.from), mover(drain.other)],
             _ => vec![mover(if leg.is_back { drain.other } else { drain.from })],
         });
-        let is_killed = self.player.drive(&mut runs, &leg.incidents)?.is_none();
+        let is_killed = self.player.drive_through(&mut runs, &leg.incidents)?.is_none();
         // A list names each container twice.
         self.judge_time(2 * self.player.stage.subjects.len() + 1, leg)?;
         for it in &runs.handled {

@@ -5,6 +5,7 @@
 
 use itertools::Itertools;
 
+use super::moment::Moment;
 use super::schedule::{Drain, Incident, Leg, Past, Schedule, Scope, Shape, State};
 use super::tally::{Played, Tally};
 use super::watch::Excuse;
@@ -123,7 +124,11 @@ fn extend(schedule: &Schedule, levels: &[Faults], play: &dyn Fn(&Schedule) -> Pl
     let played = play(schedule);
     let (Some((faults, deeper)), Ok(())) = (levels.split_first(), played.verdict) else { return };
     let last = schedule.legs.last().unwrap();
-    let passed: usize = last.incidents.iter().map(|(gap, _)| gap).sum();
+    let gaps = last.incidents.iter().map(|(moment, _)| match moment {
+        Moment::After(gap) => *gap,
+        Moment::At(_) => unreachable!("these schedules count their requests"),
+    });
+    let passed: usize = gaps.sum();
     let first = usize::from(!last.incidents.is_empty());
     for (gap, route) in played.routes.iter().skip(passed).enumerate().skip(first) {
         let before = played.routes[..passed + gap].iter().rev();
@@ -132,7 +137,7 @@ fn extend(schedule: &Schedule, levels: &[Faults], play: &dyn Fn(&Schedule) -> Pl
         }
         for fault in faults(route) {
             let mut next = schedule.clone();
-            next.legs.last_mut().unwrap().incidents.push((gap, fault));
+            next.legs.last_mut().unwrap().incidents.push((Moment::After(gap), fault));
             // Further faults hit the run that continues.
             if matches!(fault, Incident::Kill) {
                 next.legs.push(Leg { is_back: last.is_back, scope: last.scope, ..Leg::default() });

@@ -128,7 +128,7 @@ impl Operator<'_> {
         self.player.note(|| "=== a command".to_owned());
         let (outcome, handled) = if self.schedule.drain.is_some() {
             let mut runs = Runs::of([self.on_containers(leg.scope)]);
-            (self.player.drive(&mut runs, &leg.incidents)?, runs.handled)
+            (self.player.drive_through(&mut runs, &leg.incidents)?, runs.handled)
         } else {
             (self.run(&self.options(false), leg)?, Vec::new())
         };

@@ -138,7 +138,7 @@ impl<'a> Operator<'a> {
             Scope::Settle => Run::new(plan, &options.settle(true)),
             Scope::Audit => Run::audit(plan.digits(), namespace.listed(), &options.back(false)),
         };
-        self.player.drive(&mut run, &leg.incidents)
+        self.player.drive_through(&mut run, &leg.incidents)
     }
 
     pub(super) fn options(&self, is_back: bool) -> RunOptions {

@@ -9,6 +9,7 @@ use meta0::{
 
 use super::defect::Defect;
 use super::judge::{Verdict, fail};
+use super::moment::{Moment, counted, name_of};
 use super::request_log::RequestLog;
 use super::schedule::Incident;
 use super::stage::{Stage, short_link, short_list};
@@ -38,6 +39,8 @@ pub(super) struct Player {
     pub(super) sent: Option<Vec<[String; 3]>>,
     /// The latest preview.
     pub(super) preview: Option<Preview>,
+    /// The number of incidents that have struck, and have had an effect.
+    pub(super) struck: usize,
     /// The route of each request of the last run.
     pub(super) routes: Vec<String>,
     /// The lasting faults that have begun, until the operator removes them.
@@ -104,9 +107,26 @@ impl Procedure for Run {
 struct Attempt<'a> {
     run: &'a mut dyn Procedure,
     flights: Vec<Flight>,
-    /// With the number of requests that precede each, counted from the one before.
-    incidents: VecDeque<(usize, Incident)>,
+    incidents: VecDeque<(Moment, Incident)>,
     is_killed: bool,
+}
+
+impl Attempt<'_> {
+    /// The incidents that strike at a request.
+    fn take_incidents(&mut self, call: &Call) -> Vec<Incident> {
+        let mut due = Vec::new();
+        while let Some((moment, incident)) = self.incidents.front_mut() {
+            let is_due =
+                if due.is_empty() { moment.comes_with(call) } else { moment.is_same_request() };
+            if !is_due {
+                moment.count_request();
+                break;
+            }
+            due.push(*incident);
+            self.incidents.pop_front();
+        }
+        due
+    }
 }
 
 impl Player {
@@ -119,6 +139,7 @@ impl Player {
             intact_lists: usize::MAX,
             sent: None,
             preview: None,
+            struck: 0,
             routes: Vec::new(),
             defects: Vec::new(),
             changes: BTreeMap::new(),
@@ -142,11 +163,20 @@ impl Player {
         self.drive(&mut Run::new(&self.stage.plan, options), incidents)
     }
 
-    /// Plays one run. Returns nothing if it is killed.
+    /// Plays one run, with incidents after numbers of requests. Returns nothing if it is killed.
     pub(super) fn drive(
         &mut self,
         run: &mut dyn Procedure,
         incidents: &[(usize, Incident)],
+    ) -> Verdict<Option<Outcome>> {
+        self.drive_through(run, &counted(incidents))
+    }
+
+    /// Like [`Self::drive`], for any moments.
+    pub(super) fn drive_through(
+        &mut self,
+        run: &mut dyn Procedure,
+        incidents: &[(Moment, Incident)],
     ) -> Verdict<Option<Outcome>> {
         let outcome = self.attempt(run, incidents);
         self.stage.namespace.abandon_requests();
@@ -157,13 +187,13 @@ impl Player {
     fn attempt(
         &mut self,
         run: &mut dyn Procedure,
-        incidents: &[(usize, Incident)],
+        incidents: &[(Moment, Incident)],
     ) -> Verdict<Option<Outcome>> {
         let (start, number) = (self.stage.namespace.now(), self.stage.namespace.begin_run());
         let mut attempt = Attempt {
             run,
             flights: Vec::new(),
-            incidents: incidents.iter().copied().collect(),
+            incidents: incidents.iter().cloned().collect(),
             is_killed: false,
         };
         self.routes.clear();
@@ -261,9 +291,9 @@ impl Player {
     fn deliver(&mut self, attempt: &mut Attempt<'_>, call: Call) -> Verdict<()> {
         let is_silent = self.silent_proxy == Some(call.proxy());
         let mut fate = Fate { arrives: !is_silent, instead: None };
-        while let Some(&(0, incident)) = attempt.incidents.front() {
-            attempt.incidents.pop_front();
-            self.note(|| format!("incident: {incident:?}"));
+        for incident in attempt.take_incidents(&call) {
+            self.struck += 1;
+            self.note(|| format!("incident at {:?}: {incident:?}", name_of(&call)));
             match incident {
                 Incident::RequestLost => fate.arrives = false,
                 Incident::ReplyLost => fate.instead = Some(Phase::Lost),
@@ -276,9 +306,6 @@ impl Player {
                 _ => self.disturb(incident, call.proxy())?,
             }
             self.use_a_base();
-        }
-        if let Some((gap, _)) = attempt.incidents.front_mut() {
-            *gap -= 1;
         }
         self.use_a_base();
         let path = call.path();
@@ -326,7 +353,9 @@ impl Player {
     pub(super) fn calm_down(&mut self, faults: Faults) -> Verdict<()> {
         let namespace = &mut self.stage.namespace;
         namespace.settings.faults = faults;
-        (namespace.delays_a_link, namespace.delays_a_copy) = (false, false);
+        for delay in [&mut namespace.delays_a_link, &mut namespace.delays_a_copy] {
+            self.struck -= usize::from(std::mem::take(delay));
+        }
         namespace.calm_meta0();
         self.restarts = 0;
         self.start_all();
@@ -434,6 +463,7 @@ impl Player {
         let services = services.unwrap_or_default() & namespace.up();
         let Some(service) = services.iter().cycle().nth(place).filter(|_| self.most_down > 0)
         else {
+            self.struck -= 1;
             return;
         };
         self.down.retain(|service| !namespace.up().has(*service));

@@ -5,6 +5,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 
 use super::defect::Defect;
+use super::moment::Moment;
 use super::schedule::{Drain, Incident, Leg, Schedule, Scope, Shape};
 use super::{assert_holds, holds, tally};
 use crate::depth;
@@ -13,7 +14,8 @@ use crate::namespace::{Faults, Release};
 /// The first service of two bases leaves, and the next free one joins. `defects` begin after their
 /// numbers of requests.
 fn moving(replicas: usize, defects: &[(usize, Defect)]) -> Schedule {
-    let incidents = defects.iter().map(|&(gap, it)| (gap, Incident::Defect(it))).collect();
+    let incidents =
+        defects.iter().map(|&(gap, it)| (Moment::After(gap), Incident::Defect(it))).collect();
     Schedule {
         digits: 1,
         replicas,

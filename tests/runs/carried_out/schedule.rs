@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::defect::Defect;
+use super::moment::{Moment, counted};
 use crate::namespace::{Faults, Release};
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -129,8 +130,7 @@ pub(super) struct Leg {
     pub(super) removes_kept: bool,
     /// Until its first link, `meta0_list` lacks this number of the last links.
     pub(super) replayed_links: u8,
-    /// Each incident, after a number of requests since the one before it.
-    pub(super) incidents: Vec<(usize, Incident)>,
+    pub(super) incidents: Vec<(Moment, Incident)>,
     /// The seconds until the next run.
     pub(super) pause: u8,
 }
@@ -387,6 +387,7 @@ fn legs() -> impl Strategy<Value = Leg> {
     (choices, scope, replayed, vec((gap(), incidents()), 0..8), end, pause).prop_map(
         |([is_back, removes_kept], scope, replayed_links, mut incidents, end, pause)| {
             incidents.extend(end);
+            let incidents = counted(&incidents);
             Leg { is_back, scope, removes_kept, replayed_links, incidents, pause }
         },
     )

@@ -3,6 +3,7 @@
 
 use itertools::{Itertools, iproduct};
 
+use super::moment::counted;
 use super::schedule::{Incident, Leg, Past, Schedule, Scope, Sequel, Shape, State};
 use super::tally::Tally;
 use crate::depth;
@@ -29,7 +30,7 @@ fn replacement(seed: u32, legs: Vec<Leg>) -> Schedule {
 }
 
 fn leg(incidents: &[(usize, Incident)]) -> Leg {
-    Leg { incidents: incidents.to_vec(), ..Leg::default() }
+    Leg { incidents: counted(incidents), ..Leg::default() }
 }
 
 /// A quick run plays about four schedules, at equal distances.
