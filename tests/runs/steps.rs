@@ -248,7 +248,7 @@ fn steps_of_earlier_releases_are_outdated() {
     assert_eq!(verify(released.collect()), Err(true));
     let mut flushing_early = all.clone();
     let link = all.iter().position(|step| step.kind() == Link).unwrap();
-    flushing_early.insert(link + 1, of_kind(&all, Flush)[0].clone());
+    flushing_early.insert(link + 1, of_kind(&all, Flush).next().unwrap().clone());
     assert_eq!(verify(flushing_early), Err(true));
     assert_eq!(verify(all[1..].to_vec()), Err(false));
     assert_eq!(verify(all.clone()), Ok(all.len()));

@@ -179,20 +179,22 @@ fn the_rest_is_what_it_says() {
     assert!(refills <= 1, "{refills}");
 }
 
+/// A rest doesn't know that the service had an even higher load before the whole plan.
 #[test]
-#[ignore = "a rest doesn't know that the service had an even higher load before the whole plan"]
 fn known_gap_a_rest_that_refills_an_overloaded_service_does_not_verify() {
-    let cluster = topology("a=s0.r0.h0.v0<6 c=s0.r0.h2.v0 d=r0.h1.v0 e=h0.v0");
+    let cluster = topology("a=s0.r0.h0.v0<5 c=s0.r0.h2.v0 d=r0.h1.v0 e=h0.v0");
     let rows = "0: d | 1: a | 3: d | 4: a d | 5: c | 7: a | 8: a | 9: a b | A: a c | B: c | C: c | \
                 D: c | F: a c";
     let before = mapping(1, rows);
     let rules = Rules::new(2).unwrap().spread(true).at_most(Level::Host, 1).unwrap();
-    let held = digits(1).bases().filter(|it| [1, 8, 11, 12, 14].contains(&it.index()));
+    let held = digits(1).bases().filter(|base| [1, 3, 6, 8, 14].contains(&base.index()));
     let options = RebalanceOptions::new(rules).hold_bases(held).max_moves_per_base(1);
     let plan = before.rebalance(&cluster, &options).unwrap();
     let done = plan.changes().map(|it| it.from == Some("a")).collect_vec();
     let now = made(&before, &cluster, &plan, &done);
-    plan.rest_from(&now).unwrap().verify(&now, &cluster).unwrap();
+    plan.verify(&before, &cluster).unwrap();
+    let of_rest = plan.rest_from(&now).unwrap().verify(&now, &cluster);
+    assert!(matches!(of_rest, Err(VerifyError::Overloaded { service }) if service == "a"));
 }
 
 #[test]

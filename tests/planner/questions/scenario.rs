@@ -51,16 +51,17 @@ fn assert_sound(story: &Scenario, outcome: &Outcome) {
     }
 }
 
-/// The case that `assert_sound` excuses.
+/// The case that `assert_sound` excuses. A base without a quorum has no master that could drop its extra
+/// replicas.
 #[test]
-#[ignore = "a base without a quorum has no master that could drop its extra replicas"]
 fn known_gap_a_round_leaves_the_extra_replicas_of_a_base_without_a_quorum() {
     let cluster = topology("a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v");
     let row = r#"{"0000": ["a", "b", "c", "d", "e"]}"#;
     let mapping = PrefixMapping::from_json(row, digits(0)).unwrap();
     let mut story = Scenario::new(cluster, mapping, Rules::new(2).unwrap());
     let outcome = story.play(&Round::new().lose(["a", "b", "c"]).rebalance()).unwrap();
-    assert!(outcome.report().is_clean(), "{}", outcome.report());
+    assert_eq!(outcome.moves(), 0);
+    assert_eq!(outcome.report().count(meta0::BreachKind::Excess), 1, "{}", outcome.report());
 }
 
 /// A service is held through its planned downtime. A name can join later.

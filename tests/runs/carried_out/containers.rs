@@ -481,14 +481,15 @@ fn an_io_error_is_no_missing_file() {
     );
 }
 
+/// A rebuild only reads files, and a move doesn't visit the containers that have left.
 #[test]
-#[ignore = "a rebuild only reads files, and a move doesn't visit the containers that have left"]
 fn known_gap_a_slave_that_follows_a_former_master_is_not_found() {
     let mut player = player(1);
     let namespace = &mut player.stage.namespace;
     namespace.settings.faults.split_slaves = 100;
     namespace.freeze(namespace.master(base(0)).unwrap(), Duration::from_secs(1));
     namespace.pass(Duration::from_secs(2));
-    outcomes(&mut player, of(maintenance(Operation::Rebuild { service: None }), [0]));
-    assert_eq!(player.stage.namespace.mend_splits_at_rest(base(0)), 0);
+    let rebuild = of(maintenance(Operation::Rebuild { service: None }), [0]);
+    assert_eq!(outcomes(&mut player, rebuild), [Outcome::Intact]);
+    assert_eq!(player.stage.namespace.mend_splits_at_rest(base(0)), 1);
 }

@@ -68,22 +68,42 @@ fn a_link_that_arrives_late_or_has_no_answer_is_taken_back() {
     }
 }
 
-/// The container is in use after its deletion. A second move gives it three services with its writes.
-#[track_caller]
-fn assert_stays_in_use(requests: usize, takes: Duration, sequel: Sequel) {
+/// A container that is in use after its deletion, when a second move has ended.
+#[derive(Debug, PartialEq, Eq)]
+enum InUse {
+    /// It has three services with its writes, and no others.
+    Clean,
+    /// It also has the writes of the deleted container. The first move has named it.
+    WithDeletedData,
+    Otherwise(String),
+}
+
+fn use_after(requests: usize, takes: Duration, sequel: Sequel) -> InUse {
     let (mut player, handled) =
         disturbed(Deletion::Planned { requests, takes, sequel }, Release::Master, &[]);
     let mut runs = Runs::of([of(moving("a:1", Some("d:1")), [0])]);
     player.drive(&mut runs, &[]).unwrap();
     let namespace = &mut player.stage.namespace;
-    let story =
-        format!("{}{requests}: {handled:?} {:?}", namespace.trace.take().unwrap(), runs.handled);
     let row = namespace.row(base(0));
     let first = if let Sequel::Recreated(services) = sequel { services } else { (0..3).collect() };
     let expected = if first.has(0) { (first | Set::of(3)) - Set::of(0) } else { first };
-    assert_eq!(row, expected, "{story}");
-    assert_eq!(namespace.on_disks(base(0), row), namespace.acknowledged(base(0)), "{story}");
-    assert!(namespace.reference(base(0)).properties.is_empty(), "{story}");
+    let is_in_place = row == expected && namespace.reference(base(0)).properties.is_empty();
+    let stored = namespace.on_disks(base(0), row);
+    let acknowledged = namespace.acknowledged(base(0));
+    let is_named = matches!(handled.outcome, Outcome::Stuck { reason: Hindrance::Undeleted, .. });
+    if is_in_place && stored == acknowledged {
+        InUse::Clean
+    } else if is_in_place && is_named && (acknowledged - &stored).is_empty() {
+        InUse::WithDeletedData
+    } else {
+        let trace = namespace.trace.take().unwrap();
+        InUse::Otherwise(format!("{trace}{requests}: {handled:?} {:?}", runs.handled))
+    }
+}
+
+#[track_caller]
+fn assert_stays_in_use(requests: usize, takes: Duration, sequel: Sequel) {
+    assert_eq!(use_after(requests, takes, sequel), InUse::Clean, "after {requests} requests");
 }
 
 #[test]
@@ -93,25 +113,25 @@ fn a_container_whose_deletion_fails_keeps_its_services() {
     }
 }
 
-/// Creates the container again at each moment that is a known gap, or at each other moment.
-fn assert_recreated(in_gaps: bool) {
+/// The place of the last link among the requests of an undisturbed move.
+fn last_link() -> usize {
     let mut player = player(1);
     outcomes(&mut player, moving("a:1", Some("d:1")));
-    let last_link = player.routes.iter().rposition(|route| route == "reference/force").unwrap();
-    let before_link = &player.routes[..requests_before("reference/force")];
-    let first_peers =
-        before_link.iter().rposition(|route| route == "admin/set_properties").unwrap();
-    for (requests, services) in iproduct!(moments(), [[0, 1, 2], [0, 4, 5]]) {
-        if in_gaps == (requests > last_link || requests == first_peers && services != [0, 1, 2]) {
-            let sequel = Sequel::Recreated(services.into_iter().collect());
-            assert_stays_in_use(requests, Duration::ZERO, sequel);
-        }
-    }
+    player.routes.iter().rposition(|route| route == "reference/force").unwrap()
+}
+
+fn recreated_on(services: [usize; 3]) -> Sequel {
+    Sequel::Recreated(services.into_iter().collect())
 }
 
 #[test]
 fn a_container_that_is_created_again_does_not_get_its_old_data() {
-    assert_recreated(false);
+    // Later moments are a known gap, see below.
+    let last_link = last_link();
+    let in_time = moments().into_iter().filter(|requests| *requests <= last_link);
+    for (requests, services) in iproduct!(in_time, [[0, 1, 2], [0, 4, 5]]) {
+        assert_stays_in_use(requests, Duration::ZERO, recreated_on(services));
+    }
 }
 
 #[test]
@@ -202,17 +222,19 @@ fn a_frozen_container_is_copied_only_if_no_deletion_follows() {
     }
 }
 
+/// No request is conditional, and the deletion doesn't reach the file of a dropped source.
 #[test]
-#[ignore = "no request is conditional, and the deletion doesn't reach the file of a dropped source"]
-fn known_gap_a_container_that_is_created_again_gets_the_old_peers_or_the_old_file() {
-    assert_recreated(true);
+fn known_gap_a_container_that_is_created_again_after_the_last_link_gets_the_old_file() {
+    let after_last_link = use_after(last_link() + 1, Duration::ZERO, recreated_on([0, 1, 2]));
+    assert_eq!(after_last_link, InUse::WithDeletedData);
 }
 
+/// A deletion reaches only the services of the row, and the copy has to precede the link.
 #[test]
-#[ignore = "a deletion reaches only the services of the row, and the copy has to precede the link"]
 fn known_gap_a_container_that_is_created_again_on_the_receiver_inherits_the_copy() {
-    let sequel = Sequel::Recreated((3..6).collect());
-    assert_stays_in_use(requests_before("admin/copy") + 1, Duration::ZERO, sequel);
+    let after_copy =
+        use_after(requests_before("admin/copy") + 1, Duration::ZERO, recreated_on([3, 4, 5]));
+    assert_eq!(after_copy, InUse::WithDeletedData);
 }
 
 /// A move that was killed after its first link, with its claim under a key.
