@@ -236,7 +236,7 @@ impl Case {
             [_, _, ..] if is_doomed && (self.writes > 0 || !self.release.has_check_types()) => {
                 Excuse::AllFiles
             }
-            _ => return fail("acknowledged writes are lost", namespace.describe(base)),
+            _ => return fail(super::judge::LOST_WRITES, namespace.describe(base)),
         };
         if told.is_done {
             return fail("a database that has lost its data is done", namespace.describe(base));

@@ -12,6 +12,9 @@ use super::stage::{Kind, Subject};
 use super::watch::{Excuse, Watch};
 use crate::namespace::{Flaw, Namespace, PROXIES, Release, Request, Set, Writes};
 
+/// The rule whose breach matters most.
+pub(super) const LOST_WRITES: &str = "acknowledged writes are lost";
+
 /// A guarantee that doesn't hold.
 #[derive(Debug, Clone)]
 pub(super) struct Breach {
@@ -66,7 +69,7 @@ pub(super) fn keeps_writes(namespace: &Namespace, watch: &mut Watch, base: Base)
     if lost.is_empty() {
         return Ok(());
     }
-    fail("acknowledged writes are lost", format!("{lost:?}; {}", namespace.describe(base)))
+    fail(LOST_WRITES, format!("{lost:?}; {}", namespace.describe(base)))
 }
 
 /// Judges a base that undisturbed runs report as stuck. Only a damaged base has a reason.
