@@ -22,8 +22,9 @@ const ONE_ON_EACH_LINE: &str =
     "write one container on each line, and begin a title or a comment with #";
 
 /// The hints for a list of all containers, one on each line.
-pub(crate) const ALL_CONTAINERS: &str = "`openio account list --full --sharding-accounts -c Name | xargs -I{} \
-    openio container list --full --region REGION -c CID --oio-account {} > all.txt` lists all containers\n\
+pub(crate) const ALL_CONTAINERS: &str = "`openio account list --full --sharding-accounts -c Name > accounts.txt && \
+    xargs -a accounts.txt -d '\\n' -I{} openio container list --full --region REGION -c CID --oio-account {} \
+    > listed.txt && test -s listed.txt && mv listed.txt all.txt` lists all containers\n\
     up to OpenIO 7, begin with `openio account list -f value`, and leave --region out\n\
     OpenIO 4 has no CID: write lines of ACCOUNT/NAME";
 

@@ -1,5 +1,5 @@
-//! The commands of `docs/daily.md`, run in their order by a shell. Its `bash` blocks are left out,
-//! since they need `openio` and real volumes.
+//! The commands of `docs/daily.md`, run in their order by a shell. Its `bash` blocks need `openio`
+//! and real volumes, so only those that list the containers are run, with a stand-in for `openio`.
 
 use std::path::Path;
 use std::{env, fs};
@@ -14,6 +14,16 @@ use crate::program::isolated;
 
 /// The services, whose hosts are `h0` to `h5`.
 const SERVICES: [&str; 6] = ["a:1", "b:1", "c:1", "d:1", "e:1", "f:1"];
+
+fn page() -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/daily.md")).unwrap()
+}
+
+/// The blocks of code in a language.
+fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
+    let parts = text.split("```").skip(1).step_by(2);
+    parts.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
+}
 
 impl Lab {
     /// Runs a line in a shell that finds the program, and returns its status and all it printed.
@@ -43,9 +53,8 @@ fn the_daily_jobs_work_in_their_order() {
     let lab =
         Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() };
     lab.server.namespace().settings.lists_all_prefixes = depth::is_deep();
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/daily.md");
     let (mut exports, mut loads) = (String::new(), Vec::new());
-    for section in fs::read_to_string(page).unwrap().split("\n## ").skip(1) {
+    for section in page().split("\n## ").skip(1) {
         let title = section.lines().next().unwrap();
         match title {
             "Move bases to new services" => {
@@ -63,8 +72,7 @@ fn the_daily_jobs_work_in_their_order() {
             "The host returns" => lab.server.namespace().start("c:1"),
             _ => {}
         }
-        let blocks = section.split("```sh\n").skip(1).map(|it| it.split("```").next().unwrap());
-        for line in blocks.flat_map(str::lines) {
+        for line in blocks(section, "sh").into_iter().flat_map(str::lines) {
             if line.starts_with("export ") {
                 exports.extend([line, "\n"]);
                 continue;
@@ -78,4 +86,52 @@ fn the_daily_jobs_work_in_their_order() {
     loads.dedup();
     assert_eq!(loads, [[0, 0], [1, 1], [0, 1], [0, 0], [0, 1]]);
     assert!(digits(1).bases().all(|base| lab.server.namespace().lost(base) == 0));
+}
+
+/// An `openio` that knows two accounts with a container each. It prints nothing if its arguments have
+/// `$SILENT`, and fails after its output if they have `$FAILING`.
+const OPENIO: &str = r#"#!/bin/sh
+case "$*" in
+  *"$SILENT"*) ;;
+  account*) printf '%s\n' first "it's second" ;;
+  *) echo container ;;
+esac
+case "$*" in *"$FAILING"*) exit 1 ;; esac
+"#;
+
+#[test]
+fn a_list_of_all_containers_exists_only_if_it_is_complete() {
+    let lab = Lab::new();
+    lab.write("openio", OPENIO);
+    let page = page();
+    let recipes = blocks(&page, "bash").into_iter().filter(|block| block.contains("account list"));
+    let recipes: Vec<_> = recipes.map(|block| block.split("meta0 meta2").next().unwrap()).collect();
+    assert_eq!(recipes.len(), 2);
+    for recipe in recipes {
+        let listed = |fault: &str| {
+            lab.write("all.txt", "an old list\n");
+            let setup = "chmod +x openio; export PATH=\"$PWD:$PATH\" SILENT=never FAILING=never";
+            lab.shell(&format!("{setup} {fault}\n{recipe}"));
+            fs::read_to_string(lab.path().join("all.txt")).ok().map(|list| list.lines().count())
+        };
+        assert_eq!(listed(""), Some(2), "{recipe}");
+        for fault in ["FAILING='account list'", "FAILING=first", "FAILING=second", "SILENT=list"] {
+            assert_eq!(listed(fault), None, "{fault}: {recipe}");
+        }
+    }
+}
+
+#[test]
+fn the_line_of_the_crontab_is_silent_once_the_plan_is_done() {
+    let lab = Lab::new();
+    lab.stdout("rebalance --plan growth.json", 0);
+    let page = page();
+    let line = blocks(&page, "text")[0].strip_prefix("0 1 * * * ").unwrap();
+    let line = line.replace("/home/oio/.cargo/bin/", "").replace("/home/oio", ".");
+
+    let (_, unfinished) = lab.shell(&line.replace("--for 2h", "--for 0s"));
+    assert!(!unfinished.contains("DONE") && !unfinished.is_empty(), "{unfinished}");
+    let (_, finished) = lab.shell(&line);
+    assert!(finished.contains("DONE"), "{finished}");
+    assert_eq!(lab.shell(&line).1, "");
 }
