@@ -14,7 +14,8 @@ pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
     let are = agree(services.len(), "meta0 service is", "meta0 services are");
     let text = format!("{are} out of date: {}", first_names(services));
     let hint = "`meta0 audit --repair` brings them up to date. If that fails, restart them";
-    (!services.is_empty()).then(|| Note::with_hint("stale_meta0", text, hint))
+    let moved = "if meta0 has new addresses, store them as in \"A meta0 is gone\" of docs/daily.md";
+    (!services.is_empty()).then(|| Note::with_hint("stale_meta0", text, hint).hint(moved))
 }
 
 /// A note if meta0 services are down.

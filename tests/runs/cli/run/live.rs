@@ -289,3 +289,51 @@ fn a_single_replica_on_openio_4_moves_only_with_a_confirmation() {
     lab.report("--namespace NS --clients-stopped", 0);
     lab.assert_at(&with("0: b:1"));
 }
+
+/// Makes the proxies fail to reach a service, which the conscience still lists as up.
+fn kill_unnoticed(lab: &Lab, service: &'static str) {
+    lab.server.before_request(move |_, request| match request.parameter("id") {
+        Some(id) if id == service => Fate::Answered(Reply::error(503, 2, "refused")),
+        _ => Fate::Served,
+    });
+}
+
+#[test]
+fn a_restart_is_not_approved_beside_a_killed_service_that_is_listed_as_up() {
+    let lab = Lab::new();
+    lab.stdout("lose b:1 --temporary", 0);
+    kill_unnoticed(&lab, "a:1");
+    let report = lab.stdout("lose b:1 --temporary", 1);
+    assert!(report.contains("1 service doesn't answer, and counts as down: a:1"), "{report}");
+    lab.assert_no_changing_request();
+}
+
+#[test]
+fn a_dead_meta0_neither_hides_a_dead_host_nor_gets_the_hints_of_a_meta1() {
+    let lab = Lab::new();
+    lab.stdout("decommission a:1 b:1 --plan plan.json", 0);
+    kill_unnoticed(&lab, "m1:1");
+    let check = lab.stdout("check --down c:1", 1);
+    assert!(check.lines().next().unwrap().contains("2 of 3 replicas"), "{check}");
+
+    let run = lab.stdout("plan run plan.json --patience 1s", 1);
+    assert!(run.contains("m1:1 is down") && run.contains("A meta0 is gone"), "{run}");
+    assert!(!run.contains("--drain"), "{run}");
+}
+
+#[test]
+fn the_old_addresses_that_meta0_services_store_block_no_run() {
+    let lab = Lab::growing();
+    lab.server.before_request(|namespace, request| {
+        let is_about_meta0 = request.parameter("type").as_deref() == Some("meta0");
+        if request.route() != "admin/get_properties" || !is_about_meta0 {
+            return Fate::Served;
+        }
+        let mut reply = namespace.request(request);
+        reply.body = reply.body.replace("m0:1,m1:1,m2:1", "x0:1,x1:1,x2:1");
+        assert!(reply.body.contains("x0:1"));
+        Fate::Answered(reply)
+    });
+    assert_eq!(lab.json("check --fail-on stale_meta0", 0).get("down_meta0"), None);
+    assert_eq!(lab.report("", 0)["done"], 18);
+}
