@@ -114,16 +114,20 @@ async fn force(handle: &Handle, links: &mut Vec<(Base, Link)>) -> Result<(), Hin
         let rows: Vec<_> = links.iter().map(|(base, link)| NewRow::of(*base, link)).collect();
         let (request, answer) = send(handle, links).await?;
         let is_done = answer == Answer::Done;
-        if is_done {
+        // Until the flush, clients reach the old services, and could make them elect a master again.
+        let is_flush_urgent = rows.iter().any(|row| row.old_master.is_some());
+        if !is_done {
+            handle.sleep(LINK_TIME).await;
+        } else if is_flush_urgent {
+            announce(handle, &rows).await;
+        } else {
             // Until a receiver has loaded its bases, it refuses the clients that reach it.
             begin_announcement(handle, &rows).await;
-        } else {
-            handle.sleep(LINK_TIME).await;
         }
         let listed = list_until_shown(handle, &rows).await;
         // An announcement counts only if meta0 already served the new rows.
         let was_served = listed == Ok(Listed::AtOnce) && !handle.with(|state| state.needs_flush);
-        if is_done {
+        if is_done && !is_flush_urgent {
             // Between the flush and its election, a read makes a receiver fetch a file that is soon out
             // of date again. The listing takes seconds, so it must not come in between.
             end_announcement(handle).await;
