@@ -40,6 +40,10 @@ impl View<'_> {
         let service = behind.first()?.clone();
         let mut actions = vec![Action::Leave(&behind - &only(lead.master))];
         if behind.iter().any(|slave| self.rejects_master(lead, slave)) {
+            if !has_quorum(row, |peer| facts.is_current(peer)) {
+                // The peers that are behind could elect a master without the latest writes.
+                actions.push(Action::Keep(only(lead.master)));
+            }
             actions.push(Action::Leave(only(lead.master)));
         }
         // The next look makes only the services of the row join, and not a majority without files. A
