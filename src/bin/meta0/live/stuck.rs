@@ -171,8 +171,8 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
             "if one is ok, repeat the command with --repaired",
             "otherwise stop the services, save the files again, and run `sqlite3 COPY '.clone NEW'`",
             COUNT_ROWS,
-            "only if NEW has all rows, copy it to FILE on each service, and add --repaired. Otherwise keep the files",
-            "in both cases, start the services again",
+            "only if NEW has all rows, copy it to FILE on each service. Otherwise keep the files",
+            "start the services again. If you have replaced the files, repeat the command with --repaired",
         ],
         Hindrance::Unflushed => &["restart the proxy that was not flushed, and repeat the command"],
         Hindrance::Dead => &["start one of the services, or make a new plan with --dead recreate"],
@@ -199,6 +199,7 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
         Hindrance::Undeleted => &[
             "the deletion has failed, or the container was created again, and may list deleted objects",
             "delete what should be gone, and repeat the command",
+            "if no client has deleted it, its files were damaged: search the volumes for *.corrupted, which have its data",
         ],
         Hindrance::OtherPeers => {
             &["finish the plan or the move that has begun, and repeat the command"]
