@@ -1,29 +1,26 @@
 //! Locations from a pattern with braces.
 
-use std::fmt;
 use std::net::{IpAddr, SocketAddr};
-
-use bracoxide::ExpansionError;
-use bracoxide::parser::parse;
-use bracoxide::tokenizer::{Token, TokenizationError, tokenize};
 
 use crate::cluster::input_error::InputError;
 use crate::cluster::location::Location;
 use crate::cluster::service::ServiceIndex;
 
-/// The maximum number of groups in or after each other. `bracoxide` recurses for each.
-const DEPTH: usize = 200;
+/// The maximum number of groups in or after each other. It bounds the recursion.
+const MAX_DEPTH: usize = 200;
 
-/// The maximum number of tokens times their depth. `bracoxide` copies them at each depth.
-const TOKENS: usize = 1 << 21;
+/// The maximum number of texts that a part of a pattern stands for. The exact limit of a cluster is
+/// checked when the services are added.
+const MAX_TEXTS: usize = 8 * ServiceIndex::LIMIT;
 
-/// The maximum length of a location. `bracoxide` panics if it pads a number to more.
-const LENGTH: usize = u16::MAX as usize;
+/// The maximum number of digits of a padded number. `format!` panics beyond it.
+const MAX_WIDTH: usize = u16::MAX as usize;
 
-/// The maximum number of bytes that an expansion writes.
-const BYTES: usize = 1 << 27;
+/// The maximum number of bytes that an expansion writes. It bounds time and memory.
+const MAX_BYTES: usize = 1 << 27;
 
-const TOO_LONG: &str = "the locations are too long";
+/// The bytes that each text costs beside its letters, so that empty texts are bounded too.
+const BYTES_OF_A_TEXT: usize = 8;
 
 impl Location {
     /// The locations of a pattern with ranges and lists in braces, as a shell expands it.
@@ -40,115 +37,183 @@ impl Location {
     /// # Ok::<(), meta0::files::InputError>(())
     /// ```
     pub fn expand(pattern: &str) -> Result<Vec<Self>, InputError> {
-        let expected = |seen: &dyn fmt::Display| {
-            InputError::new(format!("{seen}: expected locations like par1.r09.h{{1..4}}.d{{1,2}}"))
+        let texts = texts_of(pattern).map_err(|fault| match fault {
+            Fault::TooMany => InputError::new(fault),
+            _ => InputError::new(format!(
+                "{fault}: expected locations like par1.r09.h{{1..4}}.d{{1,2}}"
+            )),
+        })?;
+        texts.iter().map(|text| text.parse::<Self>().map_err(InputError::new)).collect()
+    }
+}
+
+/// Why a pattern is refused.
+#[derive(Debug, thiserror::Error)]
+enum Fault {
+    #[error("this is an address")]
+    Address,
+    #[error("{{{0}}} is neither a range nor a list")]
+    PlainGroup(String),
+    #[error("a brace is not closed")]
+    Unclosed,
+    #[error("a brace is not opened")]
+    Unopened,
+    #[error("a range or a list needs braces")]
+    NoBraces,
+    #[error("no location: ranges have to ascend")]
+    Empty,
+    #[error("too many braces")]
+    TooDeep,
+    #[error("the locations are too long")]
+    TooLong,
+    #[error("too many locations: a cluster has at most {} services", ServiceIndex::LIMIT)]
+    TooMany,
+}
+
+/// The texts that a pattern stands for, with the last group varying fastest.
+fn texts_of(pattern: &str) -> Result<Vec<String>, Fault> {
+    if pattern.parse::<SocketAddr>().is_ok() || pattern.parse::<IpAddr>().is_ok() {
+        return Err(Fault::Address);
+    }
+    let mut reader = Reader { rest: pattern, bytes_left: MAX_BYTES, has_groups: false };
+    let mut texts = reader.sequence(0)?;
+    if reader.rest.starts_with('}') {
+        return Err(Fault::Unopened);
+    }
+    if !reader.has_groups {
+        // A plain location has no escapes.
+        texts = vec![pattern.to_owned()];
+    }
+    // The reader stops early at a comma outside of braces.
+    let is_other_syntax = |text: &String| text.contains([',', ';', '[', ']', '*']);
+    if !reader.rest.is_empty() || texts.iter().any(is_other_syntax) {
+        return Err(Fault::NoBraces);
+    }
+    if texts.is_empty() { Err(Fault::Empty) } else { Ok(texts) }
+}
+
+/// Expands a pattern while it reads it.
+struct Reader<'a> {
+    rest: &'a str,
+    bytes_left: usize,
+    has_groups: bool,
+}
+
+impl Reader<'_> {
+    /// Reads letters and groups, up to a comma, a closing brace or the end.
+    fn sequence(&mut self, mut depth: usize) -> Result<Vec<String>, Fault> {
+        let mut texts = vec![self.letters()];
+        while self.skip('{') {
+            depth += 1;
+            if depth > MAX_DEPTH {
+                return Err(Fault::TooDeep);
+            }
+            self.has_groups = true;
+            let group = self.group(depth)?;
+            texts = self.combine(texts, group)?;
+            let letters = self.letters();
+            texts = self.combine(texts, vec![letters])?;
+        }
+        Ok(texts)
+    }
+
+    /// Reads up to the next brace or comma. A backslash makes the next character a letter.
+    fn letters(&mut self) -> String {
+        let mut letters = String::new();
+        let mut characters = self.rest.chars();
+        loop {
+            self.rest = characters.as_str();
+            match characters.next() {
+                None | Some('{' | '}' | ',') => return letters,
+                Some('\\') => letters.extend(characters.next()),
+                Some(letter) => letters.push(letter),
+            }
+        }
+    }
+
+    /// Reads a range or a list, after its opening brace.
+    fn group(&mut self, depth: usize) -> Result<Vec<String>, Fault> {
+        let end = self.rest.find(['{', '}', ',']).ok_or(Fault::Unclosed)?;
+        let (content, after) = self.rest.split_at(end);
+        if let Some(rest) = after.strip_prefix('}') {
+            self.rest = rest;
+            return self.range(content);
+        }
+        let mut texts = self.sequence(depth)?;
+        while self.skip(',') {
+            texts.extend(self.sequence(depth)?);
+            if texts.len() > MAX_TEXTS {
+                return Err(Fault::TooMany);
+            }
+        }
+        if self.skip('}') { Ok(texts) } else { Err(Fault::Unclosed) }
+    }
+
+    /// The numbers of `FIRST..LAST`. A leading zero pads all of them to the same width.
+    fn range(&mut self, content: &str) -> Result<Vec<String>, Fault> {
+        let is_number =
+            |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+        let (first, last) = match content.split_once("..") {
+            Some((first, last)) if is_number(first) && is_number(last) => (first, last),
+            _ => return Err(Fault::PlainGroup(content.to_owned())),
         };
-        if pattern.parse::<SocketAddr>().is_ok() || pattern.parse::<IpAddr>().is_ok() {
-            return Err(expected(&"this is an address"));
+        let longest = first.len().max(last.len());
+        if longest > MAX_WIDTH {
+            return Err(Fault::TooLong);
         }
-        if let Some(group) = plain_group(pattern) {
-            return Err(expected(&format_args!("{{{group}}} is neither a range nor a list")));
-        }
-        let ascii = in_ascii(pattern);
-        let texts = match tokenize(&ascii) {
-            Err(TokenizationError::NoBraces) => vec![ascii],
-            Err(error) => return Err(expected(&error)),
-            Ok(tokens) => {
-                let length = longest_location(&tokens).map_err(|reason| expected(&reason))?;
-                let tree = parse(&tokens).map_err(|error| expected(&error))?;
-                // Each location takes a few steps, and each step writes at most one.
-                let (steps, affordable) = (8 * ServiceIndex::LIMIT, BYTES / length.max(1));
-                let mut left = steps.min(affordable);
-                let mut is_too_long = || {
-                    left = left.saturating_sub(1);
-                    left == 0
-                };
-                bracoxide::expand_with(&tree, &mut is_too_long).map_err(|error| match error {
-                    ExpansionError::Interrupted if affordable < steps => expected(&TOO_LONG),
-                    ExpansionError::Interrupted => InputError::new(format!(
-                        "too many locations: a cluster has at most {} services",
-                        ServiceIndex::LIMIT
-                    )),
-                    error => expected(&error),
-                })?
-            }
-        };
-        if texts.iter().any(|text| text.contains([',', ';', '[', ']', '*'])) {
-            return Err(expected(&"a range or a list needs braces"));
-        }
-        let locations = texts.iter().map(|text| from_ascii(text).parse::<Self>());
-        let locations: Result<Vec<_>, _> = locations.collect();
-        let locations = locations.map_err(InputError::new)?;
-        if locations.is_empty() {
-            return Err(expected(&"no location: ranges have to ascend"));
-        }
-        Ok(locations)
-    }
-}
+        let is_padded = (first != "0" && first.starts_with('0')) || last.starts_with('0');
+        let width = if is_padded { longest } else { 0 };
 
-/// An upper bound on the length of the locations of a pattern. Fails if `bracoxide` would panic, or
-/// run out of stack or memory, while it reads the pattern.
-fn longest_location(tokens: &[Token]) -> Result<usize, &'static str> {
-    /// An open group, with the length of the text before it, and up to the end of its longest part.
-    struct Group {
-        depth: usize,
-        start: usize,
-        longest: usize,
+        let parse = |digits: &str| digits.parse::<usize>().map_err(|_| Fault::TooMany);
+        let first = parse(first)?;
+        let last = parse(last)?;
+        let count = last.checked_sub(first).map_or(0, |span| span.saturating_add(1));
+        self.reserve(count, longest)?;
+        Ok((first..=last).map(|number| format!("{number:0width$}")).collect())
     }
-    let mut open = Vec::<Group>::new();
-    let (mut depth, mut deepest, mut length, mut longest) = (0, 0, 0, 0);
-    for token in tokens {
-        match (token, open.last_mut()) {
-            (Token::Text(text, _) | Token::Number(text, _), _) => length += text.len(),
-            (Token::OBra(_), _) => {
-                depth += 1;
-                open.push(Group { depth, start: length, longest: length });
-            }
-            (Token::Comma(_), Some(group)) => {
-                group.longest = group.longest.max(length);
-                (depth, length) = (group.depth, group.start);
-            }
-            (Token::CBra(_), Some(group)) => {
-                (depth, length) = (group.depth, group.longest.max(length));
-                open.pop();
-            }
-            _ => {}
+
+    /// Each of the `heads`, followed by each of the `tails`.
+    fn combine(
+        &mut self,
+        mut heads: Vec<String>,
+        tails: Vec<String>,
+    ) -> Result<Vec<String>, Fault> {
+        if heads == [""] {
+            return Ok(tails);
         }
-        (deepest, longest) = (deepest.max(depth), longest.max(length));
+        if let [tail] = &tails[..] {
+            // Most tails are single, and need no copy of the heads.
+            self.reserve(heads.len(), tail.len())?;
+            for head in &mut heads {
+                head.push_str(tail);
+            }
+            return Ok(heads);
+        }
+        let longest = |texts: &[String]| texts.iter().map(String::len).max().unwrap_or(0);
+        self.reserve(heads.len().saturating_mul(tails.len()), longest(&heads) + longest(&tails))?;
+        let mut texts = Vec::new();
+        for head in &heads {
+            texts.extend(tails.iter().map(|tail| format!("{head}{tail}")));
+        }
+        Ok(texts)
     }
-    // A position in `bracoxide` overflows if an open group ends with an empty part.
-    if !open.is_empty() && matches!(tokens.last(), Some(Token::OBra(_) | Token::Comma(_))) {
-        return Err("a brace is not closed");
+
+    /// Fails unless `count` texts of this length may still be written.
+    fn reserve(&mut self, count: usize, length: usize) -> Result<(), Fault> {
+        if count > MAX_TEXTS {
+            return Err(Fault::TooMany);
+        }
+        let bytes = count.saturating_mul(length + BYTES_OF_A_TEXT);
+        self.bytes_left = self.bytes_left.checked_sub(bytes).ok_or(Fault::TooLong)?;
+        Ok(())
     }
-    if deepest > DEPTH || tokens.len().saturating_mul(deepest) > TOKENS {
-        return Err("too many braces");
+
+    /// Reads this character if it comes next.
+    fn skip(&mut self, character: char) -> bool {
+        let rest = self.rest.strip_prefix(character);
+        self.rest = rest.unwrap_or(self.rest);
+        rest.is_some()
     }
-    if longest > LENGTH { Err(TOO_LONG) } else { Ok(longest) }
-}
-
-/// The first group of braces with a single part, such as `1-2`.
-fn plain_group(pattern: &str) -> Option<&str> {
-    let mut groups = pattern.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
-    groups.find(|group| !group.contains(',') && !group.contains(".."))
-}
-
-/// Writes letters that `bracoxide` can't read as `~`, their number in hex digits, and `~`.
-fn in_ascii(pattern: &str) -> String {
-    let letter = |letter: char| match letter {
-        letter if letter.is_ascii() && letter != '~' => letter.to_string(),
-        letter => format!("~{:x}~", u32::from(letter)),
-    };
-    pattern.chars().map(letter).collect()
-}
-
-/// Reads what [`in_ascii`] writes.
-fn from_ascii(text: &str) -> String {
-    let letter = |number| char::from_u32(u32::from_str_radix(number, 16).ok()?);
-    let parts = text.split('~').enumerate().map(|(at, part)| match letter(part) {
-        Some(letter) if at % 2 == 1 => letter.to_string(),
-        _ => part.to_owned(),
-    });
-    parts.collect()
 }
 
 #[cfg(test)]

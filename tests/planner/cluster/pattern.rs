@@ -30,15 +30,14 @@ fn huge_locations_are_refused() {
 
 #[test]
 fn thousands_of_groups_in_or_after_each_other_are_refused() {
-    let wide = nested(200).replace('b', &"b,".repeat(50_000));
-    for pattern in [nested(5_000), "{1..1}".repeat(5_000), nested(201), wide] {
+    for pattern in [nested(5_000), "{1..1}".repeat(5_000), nested(201)] {
         assert_eq!(refusal(&pattern), "too many braces");
     }
 }
 
 #[test]
 fn a_pattern_that_ends_in_an_open_group_is_refused() {
-    for pattern in ["h{1,2}{", "h{1,2}{a,", "{{1,2},"] {
+    for pattern in ["h{1,2}{", "h{1,2}{a,", "{{1,2},", "h{1,2}.d{1..12", "h{1,2}.d{1,2"] {
         assert_eq!(refusal(pattern), "a brace is not closed");
     }
 }
@@ -50,6 +49,7 @@ fn long_lists_and_large_clusters_are_expanded() {
         (list, 10_000),
         ("paris.r{1..60}.h{1..100}.d{01..10}".to_owned(), 60_000),
         (nested(200), 201),
+        (nested(200).replace('b', &vec!["b"; 50_000].join(",")), 50_200),
         (format!("h{{{}1..2}}", "0".repeat(5_000)), 2),
     ];
     for (pattern, count) in cases {
@@ -57,8 +57,60 @@ fn long_lists_and_large_clusters_are_expanded() {
     }
 }
 
+/// A pattern, with the texts that it stands for.
+#[derive(Debug, Clone)]
+struct Expansion {
+    pattern: String,
+    texts: Vec<String>,
+}
+
+impl Expansion {
+    fn of_letters(letters: String) -> Self {
+        Self { pattern: letters.clone(), texts: vec![letters] }
+    }
+
+    fn of_range(first: usize, last: usize, width: usize) -> Self {
+        let written = |number: usize| format!("{number:0width$}");
+        let pattern = format!("{{{}..{}}}", written(first), written(last));
+        Self { pattern, texts: (first..=last).map(written).collect() }
+    }
+
+    fn of_list(parts: &[Self]) -> Self {
+        let pattern = format!("{{{}}}", parts.iter().map(|part| &part.pattern).join(","));
+        Self { pattern, texts: parts.iter().flat_map(|part| part.texts.clone()).collect() }
+    }
+
+    fn followed_by(&self, next: &Self) -> Self {
+        let pairs = self.texts.iter().cartesian_product(&next.texts);
+        let texts = pairs.map(|(head, tail)| format!("{head}{tail}")).collect();
+        Self { pattern: format!("{}{}", self.pattern, next.pattern), texts }
+    }
+}
+
+/// Builds a pattern and its texts together, from the inside out, so it shares nothing with a parser.
+fn expansions() -> impl Strategy<Value = Expansion> {
+    let letters = "[a1é~-]{0,2}".prop_map(Expansion::of_letters);
+    let escape = Expansion { pattern: r"\{".to_owned(), texts: vec!["{".to_owned()] };
+    let escaped = Just(Expansion::of_list(&[escape, Expansion::of_letters("a".to_owned())]));
+    let range = (0..12_usize, 0..3_usize, prop::sample::select(&[0, 2, 3][..]))
+        .prop_map(|(first, more, width)| Expansion::of_range(first, first + more, width));
+    prop_oneof![4 => letters, 4 => range, 1 => escaped].prop_recursive(3, 12, 3, |inner| {
+        prop_oneof![
+            prop::collection::vec(inner.clone(), 2..4).prop_map(|parts| Expansion::of_list(&parts)),
+            (inner.clone(), inner).prop_map(|(head, tail)| head.followed_by(&tail)),
+        ]
+    })
+}
+
 proptest! {
     #![proptest_config(depth::config(20_000))]
+
+    #[test]
+    fn a_pattern_gives_its_texts_in_the_order_of_a_shell(hosts in expansions()) {
+        let expansion = Expansion::of_letters("rack.h".to_owned()).followed_by(&hosts);
+        let locations = Location::expand(&expansion.pattern).unwrap();
+        prop_assert_eq!(locations.iter().map(Location::to_string).collect_vec(), expansion.texts);
+    }
 
     #[test]
     fn no_pattern_panics(
