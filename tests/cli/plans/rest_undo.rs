@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use hmac_sha256::Hash;
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
 use crate::notation::{filled, mapping, short_json, topology};
@@ -65,7 +65,7 @@ fn a_wave_that_was_interrupted_comes_first() {
     let steps = "plan rest p.json --mapping m.json --services s.json --plan steps.json --steps";
     run(&folder, steps);
     let plan = fs::read(folder.path().join("steps.json")).unwrap();
-    let digest = Hash::hash(&plan).map(|byte| format!("{byte:02x}")).concat();
+    let digest = Sha256::digest(&plan).0.map(|byte| format!("{byte:02x}")).concat();
     let status = "plan status steps.json --mapping m.json";
     for (lines, is_interrupted) in [("", false), ("begun 0\ndone 0\n", true)] {
         let journal = format!("meta0-journal/1 {digest}\n{lines}");

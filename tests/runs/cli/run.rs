@@ -15,10 +15,10 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
-use hmac_sha256::Hash;
 use itertools::Itertools;
 use meta0::{Plan, PrefixMapping};
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
 use crate::depth;
@@ -390,7 +390,7 @@ fn left_by_the_released_runner() -> Lab {
         step("link", "meta0_force", r#"{"0000":["b:1","c:1","d:1"]}"#),
     ]);
     let file = plan.to_json().replace(r#""steps":[]"#, &format!(r#""steps":{steps}"#));
-    let digest = Hash::hash(file.as_bytes()).map(|byte| format!("{byte:02x}")).concat();
+    let digest = Sha256::digest(&file).0.map(|byte| format!("{byte:02x}")).concat();
     lab.write("plan.json", &file);
     let events = "sent 0\ndone 0\nsent 1\ndone 1\n";
     lab.write("plan.json.journal", &format!("meta0-journal/1 {digest}\n{events}"));

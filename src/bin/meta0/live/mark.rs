@@ -6,8 +6,8 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use gethostname::gethostname;
-use hmac_sha256::Hash;
 use meta0::RunMark;
+use sha2::{Digest, Sha256};
 
 /// The mark of a run that begins at this time. Like its journal, it is the same for all links to the plan.
 pub(crate) fn own_mark(plan: &Path, time: u64) -> RunMark {
@@ -32,7 +32,9 @@ fn folder_id(_: &Path) -> Option<String> {
 
 /// The SHA-256 hash of a file, in hex.
 pub(crate) fn digest(path: &Path) -> io::Result<String> {
-    let (mut file, mut hash, mut piece) = (File::open(path)?, Hash::new(), vec![0; 64 << 10]);
+    let mut file = File::open(path)?;
+    let mut hash = Sha256::new();
+    let mut piece = vec![0; 64 << 10];
     while let size @ 1.. = file.read(&mut piece)? {
         hash.update(&piece[..size]);
     }

@@ -9,9 +9,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 use std::{env, fs, thread};
 
-use hmac_sha256::Hash;
 use meta0::{Base, Digits, Prefix, PrefixMapping};
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 use ureq::Agent;
 
 use crate::program::meta0;
@@ -98,7 +98,7 @@ fn moved(before: &PrefixMapping, services: &[String]) -> PrefixMapping {
 fn names(digits: Digits) -> impl Iterator<Item = String> {
     let start = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis();
     (0..u64::MAX).map(move |number| format!("{start}-{number}")).filter(move |name| {
-        let [high, low, ..] = Hash::hash(format!("{ACCOUNT}\0{name}").as_bytes());
+        let [high, low, ..] = Sha256::digest(format!("{ACCOUNT}\0{name}")).0;
         Base::of(Prefix::new(u16::from_be_bytes([high, low])), digits).index() < BASES
     })
 }

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use clap::Args;
-use hmac_sha256::Hash;
 use meta0::{
     Alternative, Band, Base, Change, Cost, Digits, ExplainedBase, ExplainedLoad, Naming, Obstacle,
     Partner, Plan, Prefix, PrefixMapping, RebalanceError, Setup, Topology,
 };
 use serde::Serialize;
+use sha2::{Digest, Sha256};
 
 use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
 use crate::cluster::topology::{has_level, take_domains};
@@ -62,7 +62,7 @@ fn container_id(text: &str) -> Result<String, &'static str> {
     let (account, reference) = names
         .filter(|(account, reference)| !account.is_empty() && !reference.is_empty())
         .ok_or("expected ACCOUNT/REFERENCE, like AUTH_demo/photos")?;
-    let hash = Hash::hash(format!("{account}\0{reference}").as_bytes());
+    let hash = Sha256::digest(format!("{account}\0{reference}").as_bytes());
     Ok(hash.iter().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().concat())
 }
 
