@@ -198,7 +198,7 @@ impl World<'_> {
 }
 
 /// The plans: their kind, and their rows.
-const PLANS: [(Kind, &[&str]); 7] = [
+const PLANS: [(Kind, &[&str]); 8] = [
     (Kind::Move, &["abc", "bcd", "cde"]),
     (Kind::Move, &["abc", "ab", "b", "d"]),
     (Kind::Move, &["abcd", "bcde"]),
@@ -206,6 +206,7 @@ const PLANS: [(Kind, &[&str]); 7] = [
     (Kind::Return, &["de", "abc"]),
     (Kind::Readdress, &["abc", "cde"]),
     (Kind::Repair, &["abc"]),
+    (Kind::Move, &["abc", "ab"]),
 ];
 
 /// The usual circumstances, and each of the others by itself.
