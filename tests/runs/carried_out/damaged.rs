@@ -65,8 +65,8 @@ enum Excuse {
     OnlyFile,
     /// All files fail the quick check, and OpenIO checks each while it replaces the first.
     AllFiles,
-    /// The replicas are reduced to files with unseen damage: the release lacks the full check, or a pair
-    /// has no heir but its kept file.
+    /// The replicas are reduced to files with unseen damage: the release lacks the full check, or the
+    /// two peers that are up have no heir but the kept file.
     Unchecked,
 }
 
@@ -265,9 +265,10 @@ impl Case {
             let is_unseen = after.contains(&Some(Hidden)) && self.peers.len() > 2;
             let is_kept_whole = on_disks.contains(&None);
             let lacks_full_check = !self.release.has_check_types();
+            let is_pair = self.peers.iter().filter(|peer| **peer != Dead).count() == 2;
             if is_reduced
                 && (lacks_full_check && (is_unseen || is_kept_whole)
-                    || self.peers.len() == 2 && is_kept_whole)
+                    || is_pair && row.len() == 1 && is_kept_whole)
             {
                 return Ok(Some(Excuse::Unchecked));
             }
