@@ -12,8 +12,9 @@ use super::stage::{Kind, Subject};
 use super::watch::{Excuse, Watch};
 use crate::namespace::{Flaw, Namespace, PROXIES, Release, Request, Set, Writes};
 
-/// The rule whose breach matters most.
+/// The rules that a known gap breaks.
 pub(super) const LOST_WRITES: &str = "acknowledged writes are lost";
+pub(super) const WRONG_INDEX: &str = "an index is wrong";
 
 /// A guarantee that doesn't hold.
 #[derive(Debug, Clone)]

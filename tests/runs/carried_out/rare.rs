@@ -2,8 +2,10 @@
 //!
 //! Each fault is placed at a [named request](Moment::At), so it stays there if other requests change.
 
+use std::sync::LazyLock;
+
 use super::assert_holds;
-use super::judge::LOST_WRITES;
+use super::judge::{LOST_WRITES, WRONG_INDEX};
 use super::moment::Moment;
 use super::operator::Operator;
 use super::schedule::Schedule;
@@ -465,9 +467,25 @@ fn known_gap_a_dead_peer_of_an_unused_base_takes_writes_after_a_killed_empty_sta
     assert_eq!(play(&schedule).broken_rule, Some(LOST_WRITES));
 }
 
-/// The one schedule of the million that meets this gap. It counts requests, as all random ones do.
-pub(super) fn gap_of_the_million() -> Schedule {
-    parse(
+/// The run is killed between the removal and the update of the indexes. Instead of the same command, the
+/// operator starts a move that brings the container back. Nothing then shows that the first receiver lacks
+/// its entry. No write is lost, and `meta2 index` adds the entry.
+#[test]
+fn known_gap_a_container_that_returns_before_its_killed_move_is_repeated_stays_unindexed() {
+    let schedule = parse(
+        r#"{"bases": [{"past": "Written"}], "batch": 200, "digits": 1, "drain": {"other": 1},
+            "jobs": 1, "legs": [{"incidents": [["remove, has", "Kill"]], "scope": "Whole"},
+            {"is_back": true, "scope": "Whole"}], "release": "Master", "replicas": 3, "seed": 2,
+            "state": "Healthy"}"#,
+    );
+    assert_eq!(play(&schedule).broken_rule, Some(WRONG_INDEX));
+}
+
+/// The random schedules that meet these two gaps, each with the rule that it breaks. The first is one of
+/// the million, and the second one of the containers with dead services.
+const EXEMPT: [(&str, &str); 2] = [
+    (
+        LOST_WRITES,
         r#"{"bases": [{"more_moves": 2, "past": "Unused"}, {"is_only_resized": true, "past":
             "Written"}, {"first": 1, "is_only_resized": true, "past": "FileLost", "surplus": 1}],
             "batch": 1, "digits": 1, "faults": {"failed_fetches": 40, "lag": 5, "late_copies": 50,
@@ -479,12 +497,36 @@ pub(super) fn gap_of_the_million() -> Schedule {
             "Kill"]], "pause": 99, "scope": "Audit"}], "release": "V6", "replicas": 1,
             "returns_singly": true, "seed": 743609, "state": {"Dead": {"legs": 2, "services": [1, 3,
             1, 0]}}, "wave": 2, "writes": 5}"#,
-    )
+    ),
+    (
+        WRONG_INDEX,
+        r#"{"bases": [{"first": 1, "past": "Written", "surplus": 1}, {"is_only_resized": true,
+            "past": "Written", "surplus": -1}, {"more_moves": 1, "past": "Written"}], "batch":
+            200, "digits": 1, "drain": {"from": 1, "other": 2}, "ends_back": true, "faults":
+            {"late_copies": 50, "slow_copies": 25, "split_slaves": 40}, "jobs": 2, "legs":
+            [{"incidents": [[2, {"FreezeProxy": 16}], [0, {"PushLost": 0}], [4, {"Freeze": [2,
+            14]}], [3, {"Down": 0}], [19, {"Down": 3}], [3, {"Stall": 43}], [3, {"FreezeProxy":
+            93}], [96, "Kill"]], "is_back": true, "pause": 27, "scope": "Audit"}, {"incidents":
+            [[33, {"Down": 4}], [12, {"FreezeProxy": 103}], [24, {"Down": 6}], [5, {"Stall":
+            58}], [2, {"Stall": 81}], [62, "Kill"]], "removes_kept": true, "scope": "Whole"}],
+            "patience": 20, "release": "Master", "removes_kept": true, "replicas": 3,
+            "returns_singly": true, "seed": 667032, "state": {"Dead": {"legs": 3, "services": [3,
+            4]}}, "wave": 1, "writes": 5}"#,
+    ),
+];
+
+/// Whether the searches leave this schedule out.
+pub(super) fn is_exempt(schedule: &Schedule) -> bool {
+    static TEXTS: LazyLock<[String; 2]> =
+        LazyLock::new(|| EXEMPT.map(|(_, json)| parse(json).to_json()));
+    TEXTS.contains(&schedule.to_json())
 }
 
-/// The million leaves this schedule out. If other requests make it pass, remove the exemption.
+/// These schedules count requests. If other requests make one of them pass, remove its exemption.
 #[test]
-fn the_exempt_schedule_of_the_million_loses_writes() {
-    let verdict = Operator::new(&gap_of_the_million(), false).play();
-    assert_eq!(verdict.err().map(|breach| breach.rule), Some(LOST_WRITES));
+fn each_exempt_schedule_breaks_its_rule() {
+    for (rule, json) in EXEMPT {
+        let verdict = Operator::new(&parse(json), false).play();
+        assert_eq!(verdict.err().map(|breach| breach.rule), Some(rule));
+    }
 }
