@@ -1,6 +1,6 @@
 //! The input of a decision, and the parts of steps that several situations share.
 
-use super::facts::{Facts, Lead, Replica, only, single};
+use super::facts::{Facts, Lead, Replica, Version, only, single};
 use super::goal::Goal;
 use super::memory::Copied;
 use super::permit::{Check, CopyFile};
@@ -40,8 +40,10 @@ impl View<'_> {
         let service = behind.first()?.clone();
         let mut actions = vec![Action::Leave(&behind - &only(lead.master))];
         if behind.iter().any(|slave| self.rejects_master(lead, slave)) {
-            if !has_quorum(row, |peer| facts.is_current(peer)) {
-                // The peers that are behind could elect a master without the latest writes.
+            let lags =
+                |peer: &str| facts.lacks_file(peer) || facts.has_version(peer, Version::Behind);
+            if has_quorum(row, lags) {
+                // These peers could elect a master without the latest writes.
                 actions.push(Action::Keep(only(lead.master)));
             }
             actions.push(Action::Leave(only(lead.master)));

@@ -453,6 +453,16 @@ fn the_peers_in_the_old_file_of_a_receiver_do_not_block_a_restoration() {
     ]);
 }
 
+#[test]
+fn a_failed_read_beside_a_dropped_master_leaves_no_kept_copy() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}], "batch": 1, "digits": 1, "jobs": 1, "legs":
+            [{"incidents": [["link, link, list", "Kill"]], "scope": "Whole"}, {"incidents":
+            [["status, read, read", "RequestLost"]], "scope": "Whole"}], "release": "Master",
+            "replicas": 2, "seed": 0, "state": "Healthy"}"#,
+    ]);
+}
+
 /// A meta0 misses the link, and the run is killed before it can update that meta0. No request can stop
 /// the dead service from returning. Its writes stay in a kept copy. The manual has this limit, but the
 /// judge excuses it only if the dead peer had a file.
