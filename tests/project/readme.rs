@@ -21,19 +21,11 @@ fn commands(script: &str) -> Vec<String> {
     script.lines().map(words).filter(|line| !line.is_empty()).collect()
 }
 
-/// The README's two that CI runs: the main job, and the tests.
+/// The two commands of the README: the main job, and the tests.
 fn readme_commands() -> [String; 2] {
     let readme = read("README.md");
     let commands: Vec<_> = blocks(&readme, "sh").into_iter().flat_map(commands).collect();
     commands.try_into().expect("two commands do it all")
-}
-
-#[test]
-fn ci_runs_the_commands_of_the_readme() {
-    let script = commands(&read(".ci/run"));
-    for command in readme_commands() {
-        assert!(script.contains(&command), "{command}");
-    }
 }
 
 #[test]

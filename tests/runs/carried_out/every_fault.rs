@@ -169,13 +169,13 @@ fn assert_hold(starts: &[Schedule], levels: &[Faults]) {
 }
 
 #[test]
-#[ignore = "takes minutes; `.ci/run` runs it"]
+#[ignore = "takes minutes; `.ci/deep` runs it"]
 fn no_fault_at_any_request_loses_a_write() {
     assert_all_hold(&[all_faults]);
 }
 
 #[test]
-#[ignore = "takes minutes; `.ci/run` runs it"]
+#[ignore = "takes minutes; `.ci/deep` runs it"]
 fn no_pair_of_the_main_faults_at_changes_loses_a_write() {
     assert_all_hold(&[main_faults, main_faults]);
 }

@@ -220,7 +220,7 @@ fn the_namespace_comes_from_the_plan_its_steps_or_the_option() {
 }
 
 #[test]
-#[ignore = "waits 65 s for late requests; `.ci/run` runs it"]
+#[ignore = "waits 65 s for late requests; `.ci/deep` runs it"]
 fn a_killed_run_protects_its_plan_and_is_continued() {
     let lab = Lab::growing();
     let plan = lab.read("plan.json");
@@ -402,7 +402,7 @@ fn left_by_the_released_runner() -> Lab {
 }
 
 #[test]
-#[ignore = "waits 65 s for late requests; `.ci/run` runs it"]
+#[ignore = "waits 65 s for late requests; `.ci/deep` runs it"]
 fn a_plan_that_the_released_runner_left_is_finished() {
     let lab = left_by_the_released_runner();
     assert_eq!(lab.report("", 0)["done"], 1);
@@ -411,7 +411,7 @@ fn a_plan_that_the_released_runner_left_is_finished() {
 }
 
 #[test]
-#[ignore = "waits 65 s for late requests; `.ci/run` runs it"]
+#[ignore = "waits 65 s for late requests; `.ci/deep` runs it"]
 fn a_plan_that_the_released_runner_left_is_taken_back() {
     let lab = left_by_the_released_runner();
     lab.report("--back", 0);
