@@ -9,14 +9,15 @@ use crate::cluster::{
     ServiceListError, ToleranceError, TopologyError,
 };
 use crate::mapping::{AssignError, JsonError};
-use crate::operations::{BootstrapError, DecommissionError, RulesFileError};
+use crate::operations::{
+    BootstrapError, DecommissionError, ReaddressError, ReplaceError, RulesFileError,
+};
 use crate::placement::Unsatisfiable;
 use crate::plan::{ApplyError, DiffError, PlanFileError, RestError, VerifyError};
 use crate::planner::RebalanceError;
 use crate::proof::CertificateError;
 use crate::proxy::AnswerError;
 use crate::questions::ScenarioError;
-use crate::replacement::{ReaddressError, ReplaceError};
 use crate::review::{Objection, Refusal};
 use crate::run::RunError;
 use crate::run::containers::ContainerError;

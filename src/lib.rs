@@ -89,7 +89,6 @@ mod operations;
 mod check;
 mod mapping;
 mod plan;
-mod replacement;
 
 mod guards;
 
@@ -172,13 +171,13 @@ pub mod plans {
     //! ways to make one.
 
     pub use crate::operations::Stuck;
+    pub use crate::operations::{ReaddressError, ReplaceError, ReplaceOptions};
     pub use crate::plan::{
         ApplyError, DiffError, Partial, Progress, RestError, Shortfall, Verified, VerifyError,
         Wave, WavePartial, WithoutSteps,
     };
     pub use crate::planner::{Candidate, Freed};
     pub use crate::questions::prepared::Prepared;
-    pub use crate::replacement::{ReaddressError, ReplaceError, ReplaceOptions};
 }
 
 pub mod reports {

@@ -6,10 +6,17 @@ mod bootstrap;
 mod rebalance;
 
 mod decommission;
+
+mod replace;
+
+mod readdress;
 mod rules_file;
 
 pub use bootstrap::{BootstrapError, BootstrapOptions};
 pub use decommission::{DecommissionError, Stuck};
+pub use readdress::ReaddressError;
+pub use replace::{ReplaceError, ReplaceOptions};
 pub use rules_file::{Degradation, RulesFile, RulesFileError};
 
+pub(crate) use replace::same_restrictions;
 pub(crate) use rules_file::{level_named, names, texts, truth, unquoted, whole};

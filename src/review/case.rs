@@ -11,9 +11,9 @@ use crate::check::{CheckReport, ServiceLoad};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::guards::Exposure;
 use crate::mapping::PrefixMapping;
+use crate::operations::ReplaceError;
 use crate::plan::Plan;
 use crate::proof::{RebalanceOptions, Strategy};
-use crate::replacement::ReplaceError;
 use crate::run::RunMark;
 
 /// An input with exact names.

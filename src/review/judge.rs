@@ -8,7 +8,7 @@ use super::{Concern, Drawback, Review, ReviewError, Verdict};
 use crate::cluster::Level;
 use crate::guards::{Exposure, Safety, State};
 use crate::impact::Harm;
-use crate::replacement::ReplaceError;
+use crate::operations::ReplaceError;
 
 /// A way in which a plan is less safe than the mapping before it, whatever its size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,11 +8,12 @@ use super::setting::Setting;
 use super::wish::Operation;
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::operations::{BootstrapError, BootstrapOptions};
+use crate::operations::{
+    BootstrapError, BootstrapOptions, ReplaceError, ReplaceOptions, same_restrictions,
+};
 use crate::plan::{Plan, WithoutSteps};
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
-use crate::replacement::{ReplaceError, ReplaceOptions, same_restrictions};
 use crate::util::Uncompared;
 
 /// The maximum number of plans that are tried before all bases without a quorum are left out.

@@ -8,11 +8,10 @@ use super::{Refusal, Review, Wish};
 use crate::cluster::{InputError, Tolerance, Topology};
 use crate::guards::Mistake;
 use crate::mapping::{Naming, PrefixMapping};
-use crate::operations::RulesFile;
+use crate::operations::{ReplaceError, RulesFile};
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
-use crate::replacement::ReplaceError;
 use crate::run::RunMark;
 
 /// All that a plan needs. [`Setup::review`] makes the plan, and judges it.

@@ -30,10 +30,9 @@ use thiserror::Error;
 use crate::check::CheckOptions;
 use crate::cluster::{Base, Location, Rules, Service, Tolerance, Topology, TopologyError};
 use crate::mapping::PrefixMapping;
-use crate::operations::DecommissionError;
+use crate::operations::{DecommissionError, ReplaceError};
 use crate::planner::RebalanceError;
 use crate::proof::RebalanceOptions;
-use crate::replacement::ReplaceError;
 use crate::review::setup::Setup;
 use crate::review::{Drawback, Review, Verdict, Wish};
 

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::refusal::ReviewError;
 use crate::cluster::{Level, MinDist, Rules, ServiceIndex, Topology};
-use crate::operations::DecommissionError;
+use crate::operations::{DecommissionError, ReplaceError};
 use crate::placement::{Addition, Remedy, Room, Unsatisfiable};
 use crate::planner::RebalanceError;
-use crate::replacement::ReplaceError;
 use crate::review::Setting;
 use crate::review::case::Case;
 use crate::review::findings::has_level;
