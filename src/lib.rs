@@ -90,8 +90,6 @@ mod check;
 mod mapping;
 mod plan;
 
-mod guards;
-
 mod any_error;
 mod cluster;
 // The guide is text, for the documentation and its tests only.
@@ -113,12 +111,12 @@ pub use cluster::{
     Base, Digits, Domain, Level, Location, MinDist, MissingLocation, Prefix, Rules, Service,
     Tolerance, Topology, generate_prefixes, read_services,
 };
-pub use guards::{Mistake, Safety};
 pub use mapping::PrefixMapping;
 pub use operations::{BootstrapError, BootstrapOptions, DecommissionError};
 pub use plan::{Change, Plan};
 pub use planner::RebalanceError;
 pub use proof::goal::{DecommissionOptions, RebalanceOptions, Strategy};
+pub use review::guards::{Mistake, Safety};
 
 // Earlier releases had all names here.
 #[doc(hidden)]
@@ -187,8 +185,8 @@ pub mod reports {
     pub use crate::check::{
         Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, OverCap, ServiceLoad, Spread,
     };
-    pub use crate::guards::{Confined, ToleranceDrop, WorstLoss};
     pub use crate::placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
+    pub use crate::review::guards::{Confined, ToleranceDrop, WorstLoss};
 }
 
 /// Runs the examples of the README.

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU16;
 use std::rc::Rc;
 
+use super::guards::Exposure;
 use super::setting::Setting;
 use super::wish::{Operation, Wish};
 use crate::check::{CheckReport, ServiceLoad};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
-use crate::guards::Exposure;
 use crate::mapping::PrefixMapping;
 use crate::operations::ReplaceError;
 use crate::plan::Plan;

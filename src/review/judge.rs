@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::case::Case;
+use super::guards::{Exposure, Safety, State};
 use super::planning::Feasible;
 use super::{Concern, Drawback, Review, ReviewError, Verdict};
 use crate::cluster::Level;
-use crate::guards::{Exposure, Safety, State};
 use crate::impact::Harm;
 use crate::operations::ReplaceError;
 

@@ -34,6 +34,9 @@
 //!
 //! The [guide](crate::guide::guards) has a planning service.
 
+// What looks like a mistake, and what is less safe.
+pub(crate) mod guards;
+
 // What goes in.
 mod case;
 mod holds;
@@ -65,8 +68,8 @@ pub use wish::Wish;
 
 use serde::{Serialize, Serializer};
 
+use self::guards::{Exposure, Mistake, Safety, State};
 use crate::cluster::{Base, Service, Topology};
-use crate::guards::{Exposure, Mistake, Safety, State};
 use crate::mapping::PrefixMapping;
 use crate::plan::Plan;
 use crate::proof::RebalanceOptions;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::case::{Case, SeenRun, Shared};
+use super::guards::Mistake;
 use super::wish::Operation;
 use super::{Refusal, Review, Wish};
 use crate::cluster::{InputError, Tolerance, Topology};
-use crate::guards::Mistake;
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::{ReplaceError, RulesFile};
 use crate::plan::Plan;

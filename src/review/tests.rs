@@ -1,8 +1,8 @@
 //! The decisions of a review, on clusters that are small enough to judge by eye.
 
+use super::guards::Mistake;
 use super::{Concern, Objection, Review, Setting, Verdict, Wish};
 use crate::cluster::{Digits, Rules, Service, Topology};
-use crate::guards::Mistake;
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
 use crate::proof::RebalanceOptions;

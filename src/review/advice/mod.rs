@@ -15,7 +15,7 @@ use serde::{Serialize, Serializer};
 
 use super::case::Case;
 use super::{Concern, Drawback, Proposal, Review, Setting};
-use crate::guards::Mistake;
+use crate::review::guards::Mistake;
 use crate::util::serialize_object;
 
 /// Other settings for the same input, which were planned and keep their promise.

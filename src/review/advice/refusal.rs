@@ -7,9 +7,9 @@ use serde::{Serialize, Serializer};
 
 use super::{Advice, Trial, risks};
 use crate::cluster::InputError;
-use crate::guards::Mistake;
 use crate::operations::ReplaceError;
 use crate::review::case::Case;
+use crate::review::guards::Mistake;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::serialize_object;
 

@@ -1,9 +1,9 @@
 //! The ways in which the result of advice is less safe.
 
 use crate::cluster::{Level, Rules};
-use crate::guards::{Baseline, Decline};
 use crate::impact::Harm;
 use crate::review::findings::{has_level, loss_warnings};
+use crate::review::guards::{Baseline, Decline};
 use crate::review::{Concern, Drawback, Review};
 use crate::util::plural;
 

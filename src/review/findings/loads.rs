@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use crate::check::{BreachKind, ServiceLoad};
 use crate::cluster::Level;
-use crate::guards::SEARCH_STEPS;
 use crate::impact::WorstOptions;
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
 use crate::placement::Shares;
+use crate::review::guards::SEARCH_STEPS;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, grouped, plural};
 

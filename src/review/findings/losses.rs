@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use crate::cluster::{InputError, Level, RulesError, Topology};
-use crate::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
 use crate::impact::Harm;
 use crate::review::case::Case;
+use crate::review::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::plural;
 

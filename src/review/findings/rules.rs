@@ -3,10 +3,10 @@
 use super::shares::unequal_loads;
 use crate::check::{CheckOptions, CheckReport, Spread};
 use crate::cluster::{Digits, Level, MinDist, Rules, Topology};
-use crate::guards::SEARCH_STEPS;
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::placement::Shares;
 use crate::review::case::Case;
+use crate::review::guards::SEARCH_STEPS;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::plural;
 
