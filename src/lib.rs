@@ -96,6 +96,7 @@ mod cluster;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod impact;
+mod options;
 mod placement;
 mod planner;
 pub mod proof;
@@ -113,9 +114,9 @@ pub use cluster::{
 };
 pub use mapping::PrefixMapping;
 pub use operations::{BootstrapError, BootstrapOptions, DecommissionError};
+pub use options::{DecommissionOptions, RebalanceOptions, Strategy};
 pub use plan::{Change, Plan};
 pub use planner::RebalanceError;
-pub use proof::goal::{DecommissionOptions, RebalanceOptions, Strategy};
 pub use review::guards::{Mistake, Safety};
 
 // Earlier releases had all names here.

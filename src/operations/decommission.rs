@@ -10,10 +10,11 @@ use thiserror::Error;
 
 use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::PrefixMapping;
+use crate::options::{DecommissionOptions, Strategy};
 use crate::placement::{Band, Unsatisfiable};
 use crate::plan::Plan;
 use crate::planner::{Broken, Freed, RebalanceError, Replacement, Role, Solution, Survey, Task};
-use crate::proof::{DecommissionOptions, Goal, Strategy};
+use crate::proof::Goal;
 use crate::util::{MappingIndex, Shown, plural};
 
 impl PrefixMapping {

@@ -3,9 +3,10 @@
 use crate::check::CheckOptions;
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 use crate::plan::{Plan, Shortfall};
 use crate::planner::{CompletePlan, MoveLimits, RebalanceError, Task};
-use crate::proof::{Goal, RebalanceOptions};
+use crate::proof::Goal;
 
 impl PrefixMapping {
     /// Plans the fewest moves to a valid and balanced mapping, with a [proof](Plan::certificate).

@@ -29,9 +29,10 @@ use thiserror::Error;
 use crate::cluster::{Base, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::operations::DecommissionError;
+use crate::options::{DecommissionOptions, RebalanceOptions};
 use crate::plan::{Origin, Plan};
 use crate::planner::{RebalanceError, Role, Selection, Survey, Task, count_moves};
-use crate::proof::{DecommissionOptions, Goal, RebalanceOptions};
+use crate::proof::Goal;
 use crate::util::plural;
 
 /// Options of [`PrefixMapping::replace_pairs`].

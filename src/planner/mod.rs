@@ -61,8 +61,8 @@ pub(crate) mod tests {
     use super::caps::Caps;
     use crate::cluster::{Base, Digits, Level, Rules, Service, Topology};
     use crate::mapping::PrefixMapping;
+    use crate::options::RebalanceOptions;
     use crate::placement::DomainCaps;
-    use crate::proof::RebalanceOptions;
 
     /// 16 bases on a few services. Some services are unavailable.
     #[derive(Debug, Clone)]

@@ -4,7 +4,7 @@
 //! [guide](crate::guide::proof).
 
 mod certificate;
-pub(crate) mod goal;
+mod goal;
 
 pub use certificate::{Budget, Certificate, CertificateError};
 pub use goal::Goal;
@@ -12,4 +12,3 @@ pub use goal::Goal;
 pub(crate) use certificate::{
     Counts, DOMAIN_WEIGHT, Numbers, Role, SERVICE_WEIGHT, Terms, WrongResult,
 };
-pub(crate) use goal::{DecommissionOptions, RebalanceOptions, Strategy};

@@ -9,8 +9,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 use crate::planner::{Milestone, RebalanceError, Task};
-use crate::proof::{Certificate, Goal, RebalanceOptions};
+use crate::proof::{Certificate, Goal};
 use crate::util::{distinct_sorted, plural};
 
 /// The printed curve has a row for each of its points, and for this many equal steps.

@@ -30,9 +30,10 @@ use serde::Serialize;
 
 use crate::cluster::{Digits, Level, Rules, Topology};
 use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 use crate::placement::{Addition, Shares};
 use crate::planner::RebalanceError;
-use crate::proof::{Goal, RebalanceOptions};
+use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
 use crate::review::setup::Setup;
 

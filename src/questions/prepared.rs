@@ -2,9 +2,10 @@
 
 use crate::cluster::{Rules, Topology};
 use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 use crate::plan::Plan;
 use crate::planner::{Baseline, RebalanceError, Task};
-use crate::proof::{Goal, RebalanceOptions};
+use crate::proof::Goal;
 
 /// A mapping prepared for many plans, such as one for each service that could be drained or down.
 ///

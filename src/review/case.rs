@@ -12,8 +12,8 @@ use crate::check::{CheckReport, ServiceLoad};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::operations::ReplaceError;
+use crate::options::{RebalanceOptions, Strategy};
 use crate::plan::Plan;
-use crate::proof::{RebalanceOptions, Strategy};
 use crate::run::RunMark;
 
 /// An input with exact names.

@@ -39,7 +39,6 @@ pub(crate) mod guards;
 
 // What goes in.
 mod case;
-mod holds;
 mod setting;
 pub(crate) mod setup;
 mod wish;
@@ -71,8 +70,8 @@ use serde::{Serialize, Serializer};
 use self::guards::{Exposure, Mistake, Safety, State};
 use crate::cluster::{Base, Service, Topology};
 use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 use crate::plan::Plan;
-use crate::proof::RebalanceOptions;
 use crate::util::serialize_object;
 
 /// A plan, and all that a person should know before it is carried out.

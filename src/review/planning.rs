@@ -11,9 +11,9 @@ use crate::mapping::PrefixMapping;
 use crate::operations::{
     BootstrapError, BootstrapOptions, ReplaceError, ReplaceOptions, same_restrictions,
 };
+use crate::options::RebalanceOptions;
 use crate::plan::{Plan, WithoutSteps};
 use crate::planner::RebalanceError;
-use crate::proof::RebalanceOptions;
 use crate::util::Uncompared;
 
 /// The maximum number of plans that are tried before all bases without a quorum are left out.

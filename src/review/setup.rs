@@ -9,9 +9,9 @@ use super::{Refusal, Review, Wish};
 use crate::cluster::{InputError, Tolerance, Topology};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::{ReplaceError, RulesFile};
+use crate::options::RebalanceOptions;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
-use crate::proof::RebalanceOptions;
 use crate::run::RunMark;
 
 /// All that a plan needs. [`Setup::review`] makes the plan, and judges it.

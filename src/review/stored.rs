@@ -4,8 +4,9 @@ use super::case::{Case, Shared};
 use super::{Concern, Drawback, Wish};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 use crate::plan::{ApplyError, Plan};
-use crate::proof::{Goal, RebalanceOptions};
+use crate::proof::Goal;
 
 impl Plan {
     /// The [warnings](Drawback::is_warning) that a review would have for this plan, the worst first.

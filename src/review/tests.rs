@@ -5,7 +5,7 @@ use super::{Concern, Objection, Review, Setting, Verdict, Wish};
 use crate::cluster::{Digits, Rules, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
-use crate::proof::RebalanceOptions;
+use crate::options::RebalanceOptions;
 use crate::review::setup::Setup;
 
 /// Three racks with two hosts each. Each of the 16 bases has one replica in each rack.

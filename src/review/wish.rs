@@ -2,7 +2,7 @@
 
 use crate::cluster::{Base, InputError};
 use crate::mapping::Naming;
-use crate::proof::Strategy;
+use crate::options::Strategy;
 
 /// What to plan. Services are [named](Naming) as on the command line.
 ///

@@ -25,7 +25,7 @@ use crate::cluster::{
     PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
 use crate::mapping::{Naming, PrefixMapping};
-use crate::proof::RebalanceOptions;
+use crate::options::RebalanceOptions;
 use crate::util::{Shown, read_whole};
 
 /// A rules file of the command line: what `meta0 rules` prints and `--rules` reads.

@@ -14,8 +14,9 @@ use super::values::{
 use super::waves::Waves;
 use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix, Rules, RulesError, RulesObject};
 use crate::mapping::RawChange;
+use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
 use crate::plan::{Origin, Plan, Proof, Settings};
-use crate::proof::{Certificate, DecommissionOptions, Goal, RebalanceOptions, Strategy};
+use crate::proof::{Certificate, Goal};
 use crate::util::PlanIndex;
 
 /// Declares [`Keys`]. Each field is an `Option` of its type: `None` is an absent key, not null.

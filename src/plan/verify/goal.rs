@@ -22,9 +22,10 @@ use super::{Verified, VerifyError};
 use crate::check::{BreachKind, CheckOptions};
 use crate::cluster::{Rules, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, RawChange, distinct};
+use crate::options::RebalanceOptions;
 use crate::placement::{DomainCaps, RuleCaps, Shares};
 use crate::plan::{Plan, Proof};
-use crate::proof::{CertificateError, DOMAIN_WEIGHT, Goal, RebalanceOptions, Terms};
+use crate::proof::{CertificateError, DOMAIN_WEIGHT, Goal, Terms};
 use crate::util::{Lists, MappingIndex, Place, PlanIndex};
 
 /// A plan with a goal, and the mappings before and after it.

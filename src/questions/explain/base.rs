@@ -7,9 +7,9 @@ use serde::{Serialize, Serializer};
 use super::{Context, ServiceState};
 use crate::cluster::{Base, Level, Location, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, least_up};
+use crate::options::RebalanceOptions;
 use crate::placement::{Band, FullDomain};
 use crate::planner::RebalanceError;
-use crate::proof::RebalanceOptions;
 use crate::util::{Shown, serialize_object};
 
 /// Why a base is on its services, and not on others.

@@ -9,9 +9,9 @@ use super::share::{MixedNumber, Portion};
 use super::{Context, ServiceState};
 use crate::cluster::{Base, Domain, Level, Ratio, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct};
+use crate::options::RebalanceOptions;
 use crate::placement::Band;
 use crate::planner::{RebalanceError, Selection};
-use crate::proof::RebalanceOptions;
 use crate::util::{MappingIndex, Shown, padded, plural};
 
 /// The maximum number of partners that are printed.

@@ -49,9 +49,10 @@ use serde::{Deserialize, Serialize};
 use crate::check::{CheckOptions, CheckReport, DomainLoad};
 use crate::cluster::{Base, Level, Rules, Service, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 use crate::placement::{Band, DomainCaps, Shares};
 use crate::planner::{RebalanceError, Task};
-use crate::proof::{Goal, RebalanceOptions};
+use crate::proof::Goal;
 use crate::util::{WordError, read_word};
 
 /// The state of a service, as a rebalance sees it.

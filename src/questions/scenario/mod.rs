@@ -31,8 +31,8 @@ use crate::check::CheckOptions;
 use crate::cluster::{Base, Location, Rules, Service, Tolerance, Topology, TopologyError};
 use crate::mapping::PrefixMapping;
 use crate::operations::{DecommissionError, ReplaceError};
+use crate::options::RebalanceOptions;
 use crate::planner::RebalanceError;
-use crate::proof::RebalanceOptions;
 use crate::review::setup::Setup;
 use crate::review::{Drawback, Review, Verdict, Wish};
 

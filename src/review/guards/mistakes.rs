@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::cluster::{Base, Digits, Topology, generate_prefixes};
 use crate::mapping::PrefixMapping;
-use crate::proof::RebalanceOptions;
+use crate::options::RebalanceOptions;
 use crate::util::{Shown, first_few, grouped, plural};
 
 /// The number of bases or services that a message names.

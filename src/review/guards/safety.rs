@@ -11,8 +11,8 @@ use super::exposure::Exposure;
 use crate::check::{CheckOptions, CheckReport, Spread};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 use crate::plan::{ApplyError, Plan};
-use crate::proof::RebalanceOptions;
 use crate::util::plural;
 
 /// The number of examples of each kind of breach in the checks.

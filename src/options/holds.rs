@@ -5,20 +5,20 @@
 
 use std::collections::BTreeSet;
 
+use super::rebalance::RebalanceOptions;
 use crate::cluster::Base;
-use crate::proof::RebalanceOptions;
 use crate::util::Uncompared;
 
 impl RebalanceOptions {
     /// The bases that somebody has asked to hold.
-    pub(super) fn asked_holds(&self) -> BTreeSet<Base> {
+    pub(crate) fn asked_holds(&self) -> BTreeSet<Base> {
         // An immovable base that somebody holds too is in the list twice.
         let mut immovable: BTreeSet<_> = self.immovable.0.iter().collect();
         self.hold_bases.iter().filter(|base| !immovable.remove(base)).copied().collect()
     }
 
     /// The same options with other immovable bases. The held bases then ascend.
-    pub(super) fn with_immovable(&self, bases: impl IntoIterator<Item = Base>) -> Self {
+    pub(crate) fn with_immovable(&self, bases: impl IntoIterator<Item = Base>) -> Self {
         let asked = self.asked_holds();
         let immovable: BTreeSet<_> =
             bases.into_iter().filter(|base| !asked.contains(base)).collect();
@@ -30,7 +30,7 @@ impl RebalanceOptions {
     }
 
     /// Lets all bases go for which `keep` is false.
-    pub(super) fn retain_holds(&mut self, keep: impl Fn(&Base) -> bool) {
+    pub(crate) fn retain_holds(&mut self, keep: impl Fn(&Base) -> bool) {
         self.hold_bases.retain(&keep);
         self.immovable.0.retain(&keep);
     }

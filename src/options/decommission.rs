@@ -1,0 +1,195 @@
+//! The options of a decommission, and its strategies.
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::{Base, Rules, Tolerance, short_names};
+use crate::util::{WordError, read_word};
+
+/// How a decommission chooses the new service of each freed replica, among those that the rules
+/// allow.
+///
+/// Only the default strategy comes with a proof. The others place one replica after another, in
+/// ascending order of bases. If all freed replicas have a place at the start, no choice leaves a
+/// later replica without one. Exception: [maximum loads](crate::Service::with_max_load), which no
+/// strategy exceeds, can leave a replica no place.
+///
+/// For your own strategy, pass a closure to
+/// [`PrefixMapping::decommission_with`](crate::PrefixMapping::decommission_with).
+///
+/// Prints as words, such as `fewest bases`, and has the same form with serde.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Strategy {
+    /// Minimizes the total distance of all loads from their bands.
+    #[default]
+    Optimal,
+    /// The service with the fewest bases. If several have as few, the first by address.
+    #[doc(alias = "find_services_less_bases")]
+    #[serde(rename = "fewest bases")]
+    FewestBases,
+    /// The service with the most room: the upper end of its band minus its number of bases. If
+    /// several have as much, the first by address. If none has room, this is the service that is
+    /// least above its band.
+    #[serde(rename = "most availability")]
+    MostAvailability,
+}
+
+impl Strategy {
+    /// All strategies.
+    pub const ALL: &[Self] = &[Self::Optimal, Self::FewestBases, Self::MostAvailability];
+}
+
+impl fmt::Display for Strategy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
+
+impl FromStr for Strategy {
+    type Err = WordError;
+
+    fn from_str(text: &str) -> Result<Self, WordError> {
+        read_word(text, Self::ALL)
+    }
+}
+
+/// Options of [`PrefixMapping::decommission`](crate::PrefixMapping::decommission): the rules, the
+/// bases and the strategy.
+///
+/// Loads are compared with the bands of the remaining services. If only [some bases](Self::bases)
+/// leave, the bands are those of all available services.
+///
+/// Replicas beyond the number in the rules are not replaced. Exception: if replicas that stay are
+/// down, a base may get an extra replica, to keep its quorum or the wanted number of replicas up.
+///
+/// With serde, the options have the same form as [`RebalanceOptions`](crate::RebalanceOptions),
+/// with the keys `rules`,
+/// `tolerance`, `bases`, `drain`, `hold` and `strategy`.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Base, DecommissionOptions, Digits, Rules, Strategy};
+///
+/// let digits = Digits::try_from(2)?;
+/// let options = DecommissionOptions::new(Rules::new(3)?)
+///     .bases([Base::parse("0A", digits)?])
+///     .bases([Base::parse("0B", digits)?])
+///     .drain(["10.0.0.9:6001"])
+///     .strategy(Strategy::FewestBases);
+/// assert_eq!(options.get_bases().map(<[Base]>::len), Some(2));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct DecommissionOptions {
+    pub(crate) rules: Rules,
+    pub(crate) tolerance: Tolerance,
+    #[serde(with = "short_names::optional", skip_serializing_if = "Option::is_none")]
+    pub(crate) bases: Option<Vec<Base>>,
+    pub(crate) drain: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) hold: Vec<String>,
+    pub(crate) strategy: Strategy,
+}
+
+impl DecommissionOptions {
+    /// Creates options with these rules, for all bases of the services, with no tolerance and the
+    /// optimal strategy.
+    #[must_use]
+    pub const fn new(rules: Rules) -> Self {
+        Self {
+            rules,
+            tolerance: Tolerance::ZERO,
+            bases: None,
+            drain: Vec::new(),
+            hold: Vec::new(),
+            strategy: Strategy::Optimal,
+        }
+    }
+
+    /// Sets the tolerance, which widens the bands. Defaults to 0.
+    #[must_use]
+    pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
+        self.tolerance = tolerance;
+        self
+    }
+
+    /// Adds bases that the services lose. Their other bases stay.
+    ///
+    /// Can be called several times: the bases accumulate. An empty list means no bases. Defaults to
+    /// all bases of the services.
+    #[must_use]
+    pub fn bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
+        self.bases.get_or_insert_default().extend(bases);
+        self
+    }
+
+    /// Adds services that are already drained and stay so: they get no replicas and have no fair
+    /// share.
+    ///
+    /// Services are named by address, by ID, or by location. Can be called several times: the
+    /// services accumulate. Defaults to none.
+    #[must_use]
+    pub fn drain(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        self.drain.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
+        self
+    }
+
+    /// Adds services that get no replicas. Unlike drained ones, they have a fair share.
+    ///
+    /// They are named as in [`drain`](Self::drain). A service that is also drained or decommissioned
+    /// isn't held. Can be called several times: the services accumulate. Defaults to none.
+    #[must_use]
+    pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        self.hold.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
+        self
+    }
+
+    /// Sets how the new service of each freed replica is chosen. Defaults to [`Strategy::Optimal`].
+    #[must_use]
+    pub const fn strategy(mut self, strategy: Strategy) -> Self {
+        self.strategy = strategy;
+        self
+    }
+
+    /// The rules.
+    #[must_use]
+    pub const fn get_rules(&self) -> Rules {
+        self.rules
+    }
+
+    /// The tolerance, which widens the bands.
+    #[must_use]
+    pub const fn get_tolerance(&self) -> Tolerance {
+        self.tolerance
+    }
+
+    /// The bases that the services lose; `None` for all.
+    #[must_use]
+    pub fn get_bases(&self) -> Option<&[Base]> {
+        self.bases.as_deref()
+    }
+
+    /// The services that stay drained, as the caller named them.
+    #[must_use]
+    pub fn get_drain(&self) -> &[String] {
+        &self.drain
+    }
+
+    /// The services that get no replicas but have a fair share, as the caller named them.
+    #[must_use]
+    pub fn get_hold(&self) -> &[String] {
+        &self.hold
+    }
+
+    /// How the new service of each freed replica is chosen.
+    #[must_use]
+    pub const fn get_strategy(&self) -> Strategy {
+        self.strategy
+    }
+}

@@ -1,0 +1,11 @@
+//! The options of a rebalance and of a decommission.
+//!
+//! A plan records its options as its goal. So the options are not part of the operations: the code
+//! that verifies a plan needs them, and must not use the planner.
+
+mod decommission;
+mod holds;
+mod rebalance;
+
+pub use decommission::{DecommissionOptions, Strategy};
+pub use rebalance::RebalanceOptions;

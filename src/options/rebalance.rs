@@ -1,0 +1,205 @@
+//! The options of a rebalance.
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::{Base, Rules, Tolerance, short_names};
+use crate::util::Uncompared;
+
+/// Options of [`PrefixMapping::rebalance`](crate::PrefixMapping::rebalance): the rules and the
+/// restrictions.
+///
+/// Services are named by address, by ID, or by a location that stands for all its services
+/// (`paris.rack1`). Names are resolved when the plan is made. A name that matches nothing, or two
+/// things, is then an error.
+///
+/// | restriction | the plan | may leave |
+/// |---|---|---|
+/// | none, [`tolerance`](Self::tolerance), [`drain`](Self::drain) | has the fewest moves | nothing |
+/// | [`hold`](Self::hold), [`hold_bases`](Self::hold_bases) | has the fewest broken rules, then the loads nearest to their bands, then the fewest moves | rules that held replicas break, loads outside their bands |
+/// | [`max_moves`](Self::max_moves) | restores quorums, then makes bases valid, then balances loads, and has a proven limit on what other plans could do. Nothing gets worse | the rest |
+/// | [`max_moves_per_base`](Self::max_moves_per_base) | does the same, without a proven limit. Nothing gets worse | the rest |
+///
+/// [`Plan::shortfall`] lists what is left, with the reasons.
+///
+/// With serde, the options are an object with a key for each setter: `rules`, `tolerance`, `drain`,
+/// `hold`, `hold_bases`, `max_moves` and `max_moves_per_base`. Absent keys have their defaults, and
+/// unknown keys are an error. Bases have their short names, such as `"0A"` for a base of 2 digits.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{Base, Digits, RebalanceOptions, Rules};
+///
+/// let options = RebalanceOptions::new(Rules::new(3)?)
+///     .tolerance("5%".parse()?)
+///     .drain(["paris.rack1"])
+///     .drain(["10.0.0.9:6001"])
+///     .hold(["rome"])
+///     .hold_bases([Base::parse("0A", Digits::try_from(2)?)?])
+///     .max_moves(1_000);
+/// assert_eq!(options.get_drain(), ["paris.rack1", "10.0.0.9:6001"]);
+/// assert_eq!((options.get_max_moves(), options.get_max_moves_per_base()), (Some(1_000), None));
+///
+/// let json = r#"{"rules": {"replicas": 3}, "drain": ["paris"], "hold_bases": ["0A"]}"#;
+/// let options: RebalanceOptions = serde_json::from_str(json)?;
+/// assert_eq!(options.get_hold_bases()[0].digits(), Digits::try_from(2)?);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
+/// [`Plan::shortfall`]: crate::Plan::shortfall
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct RebalanceOptions {
+    pub(crate) rules: Rules,
+    pub(crate) tolerance: Tolerance,
+    pub(crate) drain: Vec<String>,
+    pub(crate) hold: Vec<String>,
+    #[serde(with = "short_names")]
+    pub(crate) hold_bases: Vec<Base>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) max_moves: Option<usize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) max_moves_per_base: Option<usize>,
+    /// The held bases that nobody has asked to hold, ascending: OpenIO couldn't move them when a
+    /// setup was made. A review finds such bases again, since the services can have changed.
+    #[serde(skip)]
+    pub(crate) immovable: Uncompared<Vec<Base>>,
+}
+
+impl RebalanceOptions {
+    /// Creates options with these rules, no tolerance and no restrictions.
+    #[must_use]
+    pub fn new(rules: Rules) -> Self {
+        Self { rules, ..Self::default() }
+    }
+
+    /// Replaces the rules.
+    #[must_use]
+    pub const fn rules(mut self, rules: Rules) -> Self {
+        self.rules = rules;
+        self
+    }
+
+    /// Sets the tolerance, which widens the bands. A higher tolerance means fewer moves and less
+    /// equal loads. The number of moves is still the exact minimum. Defaults to 0.
+    #[must_use]
+    pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
+        self.tolerance = tolerance;
+        self
+    }
+
+    /// Adds services to drain: they lose all replicas and get none, as if their score were 0.
+    ///
+    /// Services are named by address, by ID, or by location (`paris.rack1`). Names that only the
+    /// mapping has need not be listed: they are drained too, unless they are held. Can be called
+    /// several times: the services accumulate. Defaults to none.
+    #[doc(alias = "evacuate")]
+    #[must_use]
+    pub fn drain(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        self.drain.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
+        self
+    }
+
+    /// Adds services to hold: they keep their replicas and get no new ones.
+    ///
+    /// Services are named as in [`drain`](Self::drain). [Put-locked](crate::Service::is_put_locked)
+    /// services are always held, unless they are drained by name. Can be called several times: the
+    /// services accumulate. Defaults to none.
+    ///
+    /// Loads may then have to miss their bands, by as little as possible. If the held replicas
+    /// leave a base no room for all its replicas:
+    ///
+    /// - no replica on a service that is up is removed for this reason, and the base keeps its quorum;
+    /// - no domain gets more replicas of the base than its cap or than it had;
+    /// - within these limits, the base breaks the fewest rules, and the loads are balanced around
+    ///   it.
+    #[must_use]
+    pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        self.hold.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
+        self
+    }
+
+    /// Adds bases to hold: they keep their services and get no new ones, even if they are invalid.
+    ///
+    /// Loads may then have to miss their bands, by as little as possible. Can be called several
+    /// times: the bases accumulate. Defaults to none.
+    #[must_use]
+    pub fn hold_bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
+        self.hold_bases.extend(bases);
+        self
+    }
+
+    /// Sets the maximum number of moves. Defaults to no limit.
+    ///
+    /// The plan first restores the quorum of bases that still have a replica on a service that is up.
+    /// Then it makes bases valid, and then it balances the loads.
+    ///
+    /// No base and no load ends up worse than before, since the cluster may stay in this state.
+    /// There is one exception: if services or bases are held, a load may get further from its band
+    /// if other bases would otherwise stay invalid.
+    ///
+    /// The plan is found by heuristics. [`Shortfall::budget`](crate::Shortfall::budget) tells what
+    /// its moves achieve, and has a proven limit for all plans with as many moves. Most plans reach
+    /// this limit. A larger maximum can occasionally give a worse plan.
+    ///
+    /// A limited plan is not a part of the unlimited plan. So several limited plans, one after
+    /// another, may have more moves in total. A very low limit may never complete changes that need
+    /// several moves together.
+    #[must_use]
+    pub const fn max_moves(mut self, most: usize) -> Self {
+        self.max_moves = Some(most);
+        self
+    }
+
+    /// Sets the maximum number of moves of each base. Defaults to no limit.
+    ///
+    /// The plan makes its moves in the same order as with [`max_moves`](Self::max_moves), and keeps
+    /// the same promises.
+    #[must_use]
+    pub const fn max_moves_per_base(mut self, most: usize) -> Self {
+        self.max_moves_per_base = Some(most);
+        self
+    }
+
+    /// The rules.
+    #[must_use]
+    pub const fn get_rules(&self) -> Rules {
+        self.rules
+    }
+
+    /// The tolerance, which widens the bands.
+    #[must_use]
+    pub const fn get_tolerance(&self) -> Tolerance {
+        self.tolerance
+    }
+
+    /// The services to drain, as the caller named them.
+    #[must_use]
+    pub fn get_drain(&self) -> &[String] {
+        &self.drain
+    }
+
+    /// The services to hold, as the caller named them.
+    #[must_use]
+    pub fn get_hold(&self) -> &[String] {
+        &self.hold
+    }
+
+    /// The bases to hold.
+    #[must_use]
+    pub fn get_hold_bases(&self) -> &[Base] {
+        &self.hold_bases
+    }
+
+    /// The maximum number of moves; `None` if there is no limit.
+    #[must_use]
+    pub const fn get_max_moves(&self) -> Option<usize> {
+        self.max_moves
+    }
+
+    /// The maximum number of moves of each base; `None` if there is no limit.
+    #[must_use]
+    pub const fn get_max_moves_per_base(&self) -> Option<usize> {
+        self.max_moves_per_base
+    }
+}
