@@ -5,13 +5,12 @@ use std::io;
 use thiserror::Error;
 
 use crate::cluster::{
-    DecimalWeightError, InputError, LocationError, PrefixError, RatioError, RulesError,
-    ServiceListError, ToleranceError, TopologyError,
+    InputError, LocationError, PrefixError, RatioError, RulesError, ServiceListError,
+    ToleranceError, TopologyError,
 };
+use crate::files::{DecimalWeightError, RulesFileError};
 use crate::mapping::{AssignError, JsonError};
-use crate::operations::{
-    BootstrapError, DecommissionError, ReaddressError, ReplaceError, RulesFileError,
-};
+use crate::operations::{BootstrapError, DecommissionError, ReaddressError, ReplaceError};
 use crate::placement::Unsatisfiable;
 use crate::plan::{ApplyError, DiffError, PlanFileError, RestError, VerifyError};
 use crate::planner::RebalanceError;

@@ -92,6 +92,7 @@ mod plan;
 
 mod any_error;
 mod cluster;
+pub mod files;
 // The guide is text, for the documentation and its tests only.
 #[cfg(any(doc, doctest))]
 pub mod guide;
@@ -124,20 +125,6 @@ pub use review::guards::{Mistake, Safety};
 pub use self::{
     files::*, parts::*, plans::*, proof::*, proxy::*, questions::*, reports::*, run::*,
 };
-
-pub mod files {
-    //! Reads the files of the command line as it does, and reports what is wrong with a file.
-    //!
-    //! [`RulesFile::apply`] turns rules, a list of services and a mapping into the input of a plan.
-
-    pub use crate::cluster::{
-        DecimalWeight, DecimalWeightError, InputError, ServiceList, ServiceListError,
-    };
-    pub use crate::mapping::{JsonError, Naming, SyntaxError, with_digits};
-    pub use crate::operations::{Degradation, RulesFile, RulesFileError};
-    pub use crate::plan::PlanFileError;
-    pub use crate::review::setup::Setup;
-}
 
 pub mod meta2 {
     //! Moves, rebuilds and indexes containers, without I/O. A container is a database of meta2 services.

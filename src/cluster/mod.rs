@@ -1,6 +1,5 @@
 //! The terms of all other modules: bases, locations, services, their topology, and rules.
 
-mod decimal_weight;
 mod input_error;
 mod location;
 mod pattern;
@@ -13,7 +12,7 @@ pub(crate) mod short_names;
 mod tolerance;
 mod topology;
 
-pub use decimal_weight::{DecimalWeight, DecimalWeightError};
+pub use input_error::InputError;
 pub use location::{Level, Location, LocationError, MinDist};
 pub use prefix::{
     Base, Digits, PREFIXES, Prefix, PrefixError, count_prefixes, generate_prefixes,
@@ -26,6 +25,6 @@ pub use service_list::{MissingLocation, ServiceList, ServiceListError, read_serv
 pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
-pub use input_error::InputError;
+pub(crate) use ratio::{common_divisor, whole};
 pub(crate) use rules::{AtMost, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;

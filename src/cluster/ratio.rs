@@ -169,7 +169,7 @@ impl Ratio {
     }
 }
 
-pub(super) const fn common_divisor(a: u128, b: u128) -> u128 {
+pub(crate) const fn common_divisor(a: u128, b: u128) -> u128 {
     let (mut divisor, mut rest) = (a, b);
     while rest != 0 {
         (divisor, rest) = (rest, divisor % rest);

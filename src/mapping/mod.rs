@@ -20,7 +20,6 @@ mod edit;
 mod known_names;
 mod naming;
 mod rows;
-pub mod with_digits;
 
 use std::sync::OnceLock;
 use std::{fmt, mem};

@@ -22,12 +22,12 @@ use serde::{Serialize, Serializer};
 
 use crate::check::{CheckOptions, CheckReport};
 use crate::cluster::{Level, Rules, Topology};
+use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
 use crate::options::RebalanceOptions;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
-use crate::review::setup::Setup;
 use crate::review::{Drawback, Review};
 use crate::util::serialize_object;
 

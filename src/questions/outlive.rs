@@ -29,13 +29,13 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::cluster::{Digits, Level, Rules, Topology};
+use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::placement::{Addition, Shares};
 use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
-use crate::review::setup::Setup;
 
 /// A change with which every base survives a loss.
 ///

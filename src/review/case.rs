@@ -10,11 +10,11 @@ use super::setting::Setting;
 use super::wish::{Operation, Wish};
 use crate::check::{CheckReport, ServiceLoad};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
+use crate::files::SeenRun;
 use crate::mapping::PrefixMapping;
 use crate::operations::ReplaceError;
 use crate::options::{RebalanceOptions, Strategy};
 use crate::plan::Plan;
-use crate::run::RunMark;
 
 /// An input with exact names.
 #[derive(Debug, Clone)]
@@ -40,13 +40,6 @@ pub(super) struct Shared {
     pub(super) exposure: OnceCell<Exposure>,
     /// The search for a safer plan and the advice ask for the same plans.
     pub(super) plans: RefCell<Vec<(PlanInput, Result<Plan, ReplaceError>)>>,
-}
-
-/// The mark of a run in the namespace.
-#[derive(Debug, Clone)]
-pub(super) struct SeenRun {
-    pub(super) mark: RunMark,
-    pub(super) is_running: bool,
 }
 
 /// All that a plain operation depends on, except the mapping.

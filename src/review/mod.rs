@@ -40,7 +40,7 @@ pub(crate) mod guards;
 // What goes in.
 mod case;
 mod setting;
-pub(crate) mod setup;
+mod setup;
 mod wish;
 
 // The plan and its verdict.

@@ -1,103 +1,17 @@
-//! The input of a review.
+//! The entry points of a review: from a setup and a wish to the case that is planned and judged.
 
-use std::collections::BTreeSet;
-
-use super::case::{Case, SeenRun, Shared};
+use super::case::{Case, Shared};
 use super::guards::Mistake;
 use super::wish::Operation;
 use super::{Refusal, Review, Wish};
 use crate::cluster::{InputError, Tolerance, Topology};
+use crate::files::{RulesFile, Setup};
 use crate::mapping::{Naming, PrefixMapping};
-use crate::operations::{ReplaceError, RulesFile};
-use crate::options::RebalanceOptions;
+use crate::operations::ReplaceError;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
-use crate::run::RunMark;
-
-/// All that a plan needs. [`Setup::review`] makes the plan, and judges it.
-///
-/// [`RulesFile::apply`] makes a setup from files. You can edit its fields: each review finds the dead
-/// bases again, and resolves service IDs.
-///
-/// # Examples
-///
-/// ```
-/// use meta0::files::Setup;
-/// use meta0::review::Wish;
-/// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
-///
-/// let service = |n| Service::new(format!("s{n}"), format!("host{n}.disk").parse().unwrap());
-/// let topology = Topology::new((1..=6).map(service))?;
-/// let rules = Rules::new(3)?;
-/// let mapping = PrefixMapping::bootstrap(&topology, Digits::try_from(2)?, &BootstrapOptions::new(rules))?;
-/// let mut setup = Setup::new(topology.clone(), mapping, RebalanceOptions::new(rules));
-///
-/// // One host fails, and a program can repair the mapping by itself.
-/// setup.topology = topology.with_down_named(["host1"])?;
-/// assert_eq!(setup.review(&Wish::rebalance())?.approved_plan()?.moves(), 128);
-///
-/// // With three hosts down, some bases are dead. They keep their services, and a person decides.
-/// setup.topology = topology.with_down_named(["host1", "host2", "host3"])?;
-/// let review = setup.review(&Wish::rebalance())?;
-/// assert_eq!(review.plan.starting_empty().len(), 0);
-/// assert!(review.approved_plan().unwrap_err().to_string().contains("are dead"));
-/// # Ok::<(), meta0::AnyError>(())
-/// ```
-#[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct Setup {
-    /// The services with their weights and maximum loads, and the caps of single domains.
-    pub topology: Topology,
-    /// The mapping, with addresses in place of service IDs.
-    pub mapping: PrefixMapping,
-    /// The options. For the plain operations, a new setup also holds the bases that OpenIO can't
-    /// move: dead and [stuck](PrefixMapping::stuck_bases) ones. A review doesn't depend on this.
-    pub options: RebalanceOptions,
-    /// The names in the file that the cluster no longer has. They have no effect.
-    pub gone: Vec<String>,
-    /// The namespace that the file names. Give it to other plans with [`Plan::with_namespace`].
-    pub namespace: Option<String>,
-    /// Whether the number of replicas was chosen. If it is only the default, a mapping with another
-    /// number is a [`Mistake`].
-    pub states_replicas: bool,
-    /// Whether the digits were chosen. If they are only the default, a mapping that fits any digits
-    /// is a [`Mistake`].
-    pub states_digits: bool,
-    recreates_dead: bool,
-    run: Option<SeenRun>,
-}
 
 impl RulesFile {
-    /// Applies all keys of the file to the JSON of a list of services and of a mapping.
-    /// [`Setup::review`] then has the plan that `meta0 rebalance --rules` makes.
-    ///
-    /// # Errors
-    ///
-    /// [`InputError`] if an input is invalid, or the file doesn't fit the cluster.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::files::RulesFile;
-    ///
-    /// let services = r#"[
-    ///     {"addr": "a:1", "score": 9, "tags": {"tag.loc": "r1.h1.d1", "tag.size": 1}},
-    ///     {"addr": "b:1", "score": 9, "tags": {"tag.loc": "r1.h2.d1", "tag.size": 3}}]"#;
-    /// let text = r#"{"digits": 0, "replicas": 1, "weight_from": "tag.size", "drained": ["h1"],
-    ///     "namespace": "PROD"}"#;
-    /// let file: RulesFile = serde_json::from_str(text)?;
-    /// let setup = file.apply(services, r#"{"0000": ["a:1"]}"#)?;
-    /// assert_eq!(setup.topology.services()[1].weight().get(), 3);
-    /// let plan = setup.rebalance()?;
-    /// assert_eq!((plan.moves(), plan.namespace()), (1, Some("PROD")));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
-        let cluster = self.read_cluster(services)?;
-        let mapping = self.read_mapping(mapping, &cluster)?;
-        self.setup(&cluster, services, mapping)
-    }
-
     /// Makes the first mapping for the JSON of a list of services, as `meta0 bootstrap --rules` does.
     /// It is [`Review::after`]. The [module](crate::review) has an example.
     ///
@@ -109,69 +23,9 @@ impl RulesFile {
         let setup = self.setup(&cluster, services, PrefixMapping::new(self.digits()));
         setup.map_err(Refusal::new)?.review(&Wish::bootstrap(0))
     }
-
-    /// `list` is the JSON of the cluster.
-    fn setup(
-        &self,
-        cluster: &Topology,
-        list: &str,
-        mapping: PrefixMapping,
-    ) -> Result<Setup, InputError> {
-        let naming = Naming { cluster, mapping: Some(&mapping) };
-        let gone = self.gone(naming);
-        let mut file = self.clone();
-        file.remove_names(&gone);
-        file.drained = naming.all("drained", &file.drained)?;
-        file.held = naming.all("held", &file.held)?;
-        let topology = naming.weigh(&file, list, None)?;
-        let options = file.options().map_err(|error| InputError::of(&error))?;
-        Ok(Setup {
-            gone,
-            namespace: file.namespace,
-            states_replicas: file.replicas.is_some(),
-            states_digits: file.digits.is_some(),
-            ..Setup::new(topology, mapping, options)
-        })
-    }
 }
 
 impl Setup {
-    /// Creates a setup without files. The options must have [exact](Naming) names.
-    #[must_use]
-    pub fn new(topology: Topology, mapping: PrefixMapping, options: RebalanceOptions) -> Self {
-        let has_ids = topology.services().iter().any(|service| service.id().is_some());
-        let mut setup = Self {
-            mapping: if has_ids { mapping.resolve(&topology) } else { mapping },
-            topology,
-            options,
-            gone: Vec::new(),
-            namespace: None,
-            states_replicas: true,
-            states_digits: true,
-            recreates_dead: false,
-            run: None,
-        };
-        setup.options = setup.current_options();
-        setup
-    }
-
-    /// Lets dead bases start empty on other services, unless they are held by name. Their data is
-    /// then lost. By default, they keep their services.
-    #[must_use]
-    pub fn recreate_dead_bases(mut self) -> Self {
-        self.recreates_dead = true;
-        self.options = self.current_options();
-        self
-    }
-
-    /// Adds the mark of a run that the namespace has. `now` is the time in seconds since 1970. A
-    /// review then warns of a run that is under way, or has left half-changed bases.
-    #[must_use]
-    pub fn with_mark(mut self, mark: RunMark, now: u64) -> Self {
-        self.run = Some(SeenRun { is_running: mark.is_running(now), mark });
-        self
-    }
-
     /// The mistakes of a [review](Setup::review), without planning.
     #[must_use]
     pub fn mistakes(&self, wish: &Wish) -> Vec<Mistake> {
@@ -269,17 +123,6 @@ impl Setup {
     )]
     pub(crate) fn settle(&self, wish: &Wish) -> Result<Review, ReplaceError> {
         self.with_case(wish.clone(), |case| case.settle())
-    }
-
-    /// The options that also hold the bases which OpenIO can't move in the current topology.
-    pub(crate) fn current_options(&self) -> RebalanceOptions {
-        let mut immovable = BTreeSet::from_iter(self.mapping.immovable_bases(&self.topology));
-        if self.recreates_dead {
-            for base in self.mapping.dead_bases(&self.topology) {
-                immovable.remove(&base);
-            }
-        }
-        self.options.with_immovable(immovable)
     }
 
     /// Derives the case of a wish with exact names from the current fields, and passes it to `work`.

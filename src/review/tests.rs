@@ -3,10 +3,10 @@
 use super::guards::Mistake;
 use super::{Concern, Objection, Review, Setting, Verdict, Wish};
 use crate::cluster::{Digits, Rules, Service, Topology};
+use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
 use crate::options::RebalanceOptions;
-use crate::review::setup::Setup;
 
 /// Three racks with two hosts each. Each of the 16 bases has one replica in each rack.
 fn three_racks() -> Setup {

@@ -2,6 +2,7 @@
 
 mod edit;
 mod error;
+mod hosts;
 mod limits;
 mod planned;
 

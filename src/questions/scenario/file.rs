@@ -11,10 +11,9 @@ use serde_json::{Value, json};
 
 use super::{Outcome, Round, Scenario};
 use crate::cluster::{Base, InputError, Level, Location, Service, Topology};
+use crate::files::{RulesFile, level_named, names, texts, truth, unquoted, whole};
 use crate::mapping::{Naming, PrefixMapping};
-use crate::operations::{
-    BootstrapOptions, RulesFile, level_named, names, texts, truth, unquoted, whole,
-};
+use crate::operations::BootstrapOptions;
 use crate::util::{Shown, distinct, read_whole};
 
 /// A scenario file: what `meta0 scenario` plays.

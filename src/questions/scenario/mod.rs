@@ -29,11 +29,11 @@ use thiserror::Error;
 
 use crate::check::CheckOptions;
 use crate::cluster::{Base, Location, Rules, Service, Tolerance, Topology, TopologyError};
+use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::{DecommissionError, ReplaceError};
 use crate::options::RebalanceOptions;
 use crate::planner::RebalanceError;
-use crate::review::setup::Setup;
 use crate::review::{Drawback, Review, Verdict, Wish};
 
 /// A cluster with its mapping and rules, through several rounds of events.

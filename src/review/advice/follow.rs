@@ -6,8 +6,8 @@ use std::slice;
 
 use super::Advice;
 use crate::cluster::Topology;
+use crate::files::{Degradation, RulesFile};
 use crate::mapping::Naming;
-use crate::operations::{Degradation, RulesFile};
 use crate::review::Setting;
 
 impl RulesFile {

@@ -1,7 +1,6 @@
 //! The rules file, and how it is applied to a list of services and a mapping.
 
 mod gone;
-mod hosts;
 mod limits;
 mod naming;
 mod values;
@@ -21,9 +20,10 @@ use thiserror::Error;
 use self::limits::{Caps, read_max_loads, write_max_loads};
 use self::values::{digits, load_level, min_dist, parsed, proxies, replicas, some_parsed, weights};
 use crate::cluster::{
-    Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation,
-    PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
+    Base, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation, PrefixError, Rules,
+    RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
+use crate::files::decimal_weight::DecimalWeight;
 use crate::mapping::{Naming, PrefixMapping};
 use crate::options::RebalanceOptions;
 use crate::util::{Shown, read_whole};

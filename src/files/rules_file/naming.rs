@@ -9,7 +9,8 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::{RulesFile, RulesFileError};
-use crate::cluster::{DecimalWeight, InputError, Service, ServiceIndex, Topology};
+use crate::cluster::{InputError, Service, ServiceIndex, Topology};
+use crate::files::decimal_weight::DecimalWeight;
 use crate::mapping::Naming;
 use crate::util::{Shown, first_few, grouped, plural};
 

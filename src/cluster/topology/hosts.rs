@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cluster::{Level, Location, Service, Topology};
+use super::Topology;
+use crate::cluster::location::{Level, Location};
+use crate::cluster::service::Service;
 
 impl Topology {
     /// The same topology with each location as a host, and the port of its service as the volume.

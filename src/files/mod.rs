@@ -1,0 +1,20 @@
+//! Reads the files of the command line as it does.
+//!
+//! [`RulesFile::apply`] turns rules, a list of services and a mapping into a [`Setup`], which is the
+//! input of a plan.
+
+mod decimal_weight;
+mod rules_file;
+mod setup;
+pub mod with_digits;
+
+pub use decimal_weight::{DecimalWeight, DecimalWeightError};
+pub use rules_file::{Degradation, RulesFile, RulesFileError};
+pub use setup::Setup;
+
+pub use crate::cluster::{InputError, ServiceList, ServiceListError};
+pub use crate::mapping::{JsonError, Naming, SyntaxError};
+pub use crate::plan::PlanFileError;
+
+pub(crate) use rules_file::{level_named, names, texts, truth, unquoted, whole};
+pub(crate) use setup::SeenRun;
