@@ -84,7 +84,7 @@
 
 // The order of the modules is that of the methods on the page of `PrefixMapping`. Blank lines keep
 // rustfmt from sorting them.
-mod operations;
+pub mod operations;
 
 mod check;
 mod mapping;
@@ -97,6 +97,7 @@ pub mod files;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod impact;
+mod old_names;
 mod options;
 mod placement;
 mod planner;
@@ -114,17 +115,15 @@ pub use cluster::{
     Tolerance, Topology, generate_prefixes, read_services,
 };
 pub use mapping::PrefixMapping;
-pub use operations::{BootstrapError, BootstrapOptions, DecommissionError};
+pub use operations::bootstrap::{BootstrapError, BootstrapOptions};
+pub use operations::decommission::DecommissionError;
 pub use options::{DecommissionOptions, RebalanceOptions, Strategy};
 pub use plan::{Change, Plan};
 pub use planner::RebalanceError;
 pub use review::guards::{Mistake, Safety};
 
-// Earlier releases had all names here.
 #[doc(hidden)]
-pub use self::{
-    files::*, parts::*, plans::*, proof::*, proxy::*, questions::*, reports::*, run::*,
-};
+pub use old_names::*;
 
 pub mod meta2 {
     //! Moves, rebuilds and indexes containers, without I/O. A container is a database of meta2 services.
@@ -140,41 +139,47 @@ pub mod meta2 {
 }
 
 pub mod parts {
-    //! The lesser parts of mappings and clusters: indices, iterators, fractions and prefixes, and the
-    //! errors of invalid values.
+    //! The lesser parts of mappings and clusters: indices, iterators, fractions, prefixes and
+    //! names, and the errors of invalid values.
 
     pub use crate::cluster::{
-        LocationError, PREFIXES, PrefixError, Ratio, RatioError, RulesError, ServiceIndex,
-        ToleranceError, TopologyError, count_prefixes, generate_short_prefixes, prefix_siblings,
-        prefix_to_base,
+        InputError, LocationError, PREFIXES, PrefixError, Ratio, RatioError, RulesError,
+        ServiceIndex, ServiceList, ServiceListError, ToleranceError, TopologyError, count_prefixes,
+        generate_short_prefixes, prefix_siblings, prefix_to_base,
     };
-    pub use crate::mapping::{AssignError, Rows, ServicesOf};
+    pub use crate::mapping::{AssignError, JsonError, Naming, Rows, ServicesOf, SyntaxError};
     pub use crate::util::WordError;
 }
 
 pub mod plans {
-    //! More about a [`Plan`](crate::Plan): its waves, its progress and its verification, and other
-    //! ways to make one.
+    //! More about a [`Plan`](crate::Plan): its waves, its progress, its file and its verification.
 
-    pub use crate::operations::Stuck;
-    pub use crate::operations::{ReaddressError, ReplaceError, ReplaceOptions};
     pub use crate::plan::{
-        ApplyError, DiffError, Partial, Progress, RestError, Shortfall, Verified, VerifyError,
-        Wave, WavePartial, WithoutSteps,
+        ApplyError, DiffError, Partial, PlanFileError, Progress, RestError, Shortfall, Verified,
+        VerifyError, Wave, WavePartial, WithoutSteps,
     };
-    pub use crate::planner::{Candidate, Freed};
-    pub use crate::questions::prepared::Prepared;
+
+    // Paths of earlier releases.
+    #[doc(hidden)]
+    pub use crate::operations::{
+        Candidate, Freed, ReaddressError, ReplaceError, ReplaceOptions, Stuck,
+    };
+    #[doc(hidden)]
+    pub use crate::questions::Prepared;
 }
 
 pub mod reports {
-    //! The details of a [`CheckReport`](crate::CheckReport) and a [`Safety`](crate::Safety), fair
-    //! shares, and the reasons why rules can't be satisfied.
+    //! The details of a [`CheckReport`](crate::CheckReport), fair shares, and the reasons why
+    //! rules can't be satisfied.
 
     pub use crate::check::{
         Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, OverCap, ServiceLoad, Spread,
     };
     pub use crate::placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
-    pub use crate::review::guards::{Confined, ToleranceDrop, WorstLoss};
+
+    // Paths of earlier releases.
+    #[doc(hidden)]
+    pub use crate::review::{Confined, ToleranceDrop, WorstLoss};
 }
 
 /// Runs the examples of the README.

@@ -1,8 +1,7 @@
 //! Checks: of what is sound, of what is broken, and under caps.
 
-use meta0::{
-    BootstrapOptions, CheckOptions, Digits, Level, PrefixMapping, Rules, Shares, Topology,
-};
+use meta0::reports::Shares;
+use meta0::{BootstrapOptions, CheckOptions, Digits, Level, PrefixMapping, Rules, Topology};
 
 use super::cluster::{racks_of_twelve, slices};
 use super::{Case, MORE_SIZES, Run, SIZES, Size, bootstrap, run};

@@ -1,6 +1,7 @@
 //! Losses: what a rack's does, the worst ones of a level, and restarts.
 
-use meta0::{Level, LossOptions, WorstOptions};
+use meta0::Level;
+use meta0::questions::{LossOptions, WorstOptions};
 
 use super::{Case, Run, SIZES, Size, run};
 use crate::fixture;

@@ -1,6 +1,7 @@
 //! A story of 50 rounds: services are lost and come back, one after another.
 
-use meta0::{Round, Scenario, Service};
+use meta0::Service;
+use meta0::questions::{Round, Scenario};
 
 use super::{Case, Size, run};
 use crate::fixture;

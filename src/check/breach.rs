@@ -107,8 +107,8 @@ impl FromStr for BreachKind {
 /// # Examples
 ///
 /// ```
-/// use meta0::reports::BrokenRule;
-/// use meta0::{BreachKind, CheckOptions, Digits, Level, PrefixMapping, Rules, Service, Topology};
+/// use meta0::reports::{BreachKind, BrokenRule};
+/// use meta0::{CheckOptions, Digits, Level, PrefixMapping, Rules, Service, Topology};
 ///
 /// let services = ["a", "b", "c"].map(|name| Service::new(name, "paris.r.h.d".parse().unwrap()));
 /// let topology = Topology::new(services)?.with(Service::new("d", "rome.r.h.d".parse()?))?;

@@ -51,7 +51,8 @@ use crate::util::{plural, serialize_object};
 /// # Examples
 ///
 /// ```
-/// use meta0::{BreachKind, CheckOptions, Digits, Level, PrefixMapping, Rules, Service, Topology};
+/// use meta0::reports::BreachKind;
+/// use meta0::{CheckOptions, Digits, Level, PrefixMapping, Rules, Service, Topology};
 ///
 /// let topology = Topology::new([
 ///     Service::new("a", "h1.d1".parse()?),

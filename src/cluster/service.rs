@@ -219,7 +219,7 @@ impl Service {
     /// Sets the weight: how much the service holds beside others. Defaults to 1.
     ///
     /// Within a domain of the rules' [level](crate::Rules::level), loads are proportional to
-    /// weights, as far as the rules allow ([`Shares`](crate::Shares)). Only proportions count: 7
+    /// weights, as far as the rules allow ([`Shares`](crate::reports::Shares)). Only proportions count: 7
     /// for all services is the same as 1 for all. The domains of the level get equal loads,
     /// whatever the weights of their services.
     #[must_use]
@@ -250,7 +250,7 @@ impl Service {
 
     /// Sets the maximum number of bases on the service. Defaults to `None`, for no maximum.
     ///
-    /// Its [share](crate::Shares) and its band end there, and other services get the rest. No plan
+    /// Its [share](crate::reports::Shares) and its band end there, and other services get the rest. No plan
     /// ends with more bases on the service, unless it had them before. If the replicas don't fit,
     /// the error has the smallest maximum that works.
     ///

@@ -24,7 +24,7 @@ const SUGGESTIONS: usize = 3;
 /// # Examples
 ///
 /// ```
-/// use meta0::files::{InputError, Naming};
+/// use meta0::parts::{InputError, Naming};
 /// use meta0::{AnyError, Service, Topology};
 ///
 /// let cluster = &Topology::new([Service::new("10.0.0.1:6001", "paris.r01.h1.d1".parse()?)])?;

@@ -114,7 +114,7 @@ impl PrefixMapping {
     /// Creates a valid, balanced and mixed mapping.
     ///
     /// - *Valid*: every base has the wanted number of replicas and keeps all caps.
-    /// - *Balanced*: the load of every service and domain is in its [`Band`](crate::Band).
+    /// - *Balanced*: the load of every service and domain is in its [`Band`](crate::reports::Band).
     /// - *Spread*: each domain holds its [share](Shares) of each base, rounded down or up.
     /// - *Mixed*: a service shares its bases with about as many others as in a random placement.
     ///

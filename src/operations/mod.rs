@@ -1,19 +1,24 @@
-//! The operations that make a mapping or a plan.
+//! More about the operations that make a mapping or a plan: replacements, the reasons why a
+//! decommission fails, and the input of your own strategy.
+//!
+//! The operations are methods of [`PrefixMapping`](crate::PrefixMapping).
 
 // The order is that of the methods on the page of `PrefixMapping`.
-mod bootstrap;
+pub(crate) mod bootstrap;
 
 mod rebalance;
 
-mod decommission;
+pub(crate) mod decommission;
 
 mod replace;
 
 mod readdress;
 
-pub use bootstrap::{BootstrapError, BootstrapOptions};
-pub use decommission::{DecommissionError, Stuck};
+pub use crate::planner::{Candidate, Freed};
+pub use decommission::Stuck;
 pub use readdress::ReaddressError;
 pub use replace::{ReplaceError, ReplaceOptions};
 
+pub(crate) use bootstrap::{BootstrapError, BootstrapOptions};
+pub(crate) use decommission::DecommissionError;
 pub(crate) use replace::same_restrictions;

@@ -12,10 +12,10 @@ impl PrefixMapping {
     /// Plans the fewest moves to a valid and balanced mapping, with a [proof](Plan::certificate).
     ///
     /// With held services or bases, the plan minimizes exactly, in this order:
-    /// [broken rules](crate::BreachKind), the distance of services from their bands, that of domains,
+    /// [broken rules](crate::reports::BreachKind), the distance of services from their bands, that of domains,
     /// and moves. [Limited moves](RebalanceOptions::max_moves) have their own guarantees.
     ///
-    /// If a minimal plan makes no base more [crowded](crate::Spread), the result is such a plan.
+    /// If a minimal plan makes no base more [crowded](crate::reports::Spread), the result is such a plan.
     /// Otherwise few crowded bases are preferred. Other ties are broken as if at random, but
     /// reproducibly. No wave makes a base break a rule that it kept. The plan names services
     /// [by address](Self::resolve).

@@ -138,7 +138,7 @@ impl RebalanceOptions {
     /// There is one exception: if services or bases are held, a load may get further from its band
     /// if other bases would otherwise stay invalid.
     ///
-    /// The plan is found by heuristics. [`Shortfall::budget`](crate::Shortfall::budget) tells what
+    /// The plan is found by heuristics. [`Shortfall::budget`](crate::plans::Shortfall::budget) tells what
     /// its moves achieve, and has a proven limit for all plans with as many moves. Most plans reach
     /// this limit. A larger maximum can occasionally give a worse plan.
     ///

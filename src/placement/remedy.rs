@@ -2,7 +2,7 @@
 //!
 //! # The problem
 //!
-//! [`Unsatisfiable`](crate::Unsatisfiable) names the domains that limit the replicas of a base.
+//! [`Unsatisfiable`](crate::reports::Unsatisfiable) names the domains that limit the replicas of a base.
 //! This module finds out how much the rules or the cluster have to change.
 //!
 //! # Algorithm
@@ -167,7 +167,7 @@ impl Topology {
     ///
     /// Each remedy is enough by itself, and the smallest of its kind. Looser rules come first, then
     /// more services. The list is empty if a base can have all its replicas. Maximum loads don't
-    /// count here: [`Unsatisfiable::max_load`](crate::Unsatisfiable::max_load) is their remedy.
+    /// count here: [`Unsatisfiable::max_load`](crate::reports::Unsatisfiable::max_load) is their remedy.
     ///
     /// This takes `O(replicas * services)`.
     #[must_use]

@@ -49,7 +49,7 @@ impl<'a> Candidate<'a> {
 /// This strategy replaces each replica within its site:
 ///
 /// ```
-/// use meta0::plans::Freed;
+/// use meta0::operations::Freed;
 /// use meta0::{DecommissionOptions, Level, Rules};
 /// # use meta0::{Digits, PrefixMapping, Service, Topology};
 /// # let service = |(name, place): (&str, &str)| Service::new(name, place.parse().unwrap());

@@ -10,7 +10,7 @@ use crate::options::{DecommissionOptions, RebalanceOptions};
 /// [`Plan::goal`](crate::Plan::goal) returns the goal with all names resolved, and
 /// [`Plan::verify`](crate::Plan::verify) checks the plan against it. Make a goal yourself to
 /// compute the bound of a certificate
-/// ([`Certificate::lower_bound`](crate::Certificate::lower_bound)).
+/// ([`Certificate::lower_bound`](crate::proof::Certificate::lower_bound)).
 ///
 /// # Examples
 ///

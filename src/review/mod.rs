@@ -62,6 +62,7 @@ mod tests;
 pub use advice::{Advice, Refusal, ReviewError};
 pub use concern::Concern;
 pub use drawback::{Drawback, Proposal};
+pub use guards::{Confined, ToleranceDrop, WorstLoss};
 pub use setting::Setting;
 pub use wish::Wish;
 

@@ -5,9 +5,10 @@
 use std::collections::{BTreeMap, HashMap};
 
 use itertools::{Itertools, iproduct};
+use meta0::reports::Shares;
 use meta0::{
-    BootstrapError, BootstrapOptions, Digits, Level, PrefixMapping, Rules, Service, Shares,
-    Tolerance, Topology,
+    BootstrapError, BootstrapOptions, Digits, Level, PrefixMapping, Rules, Service, Tolerance,
+    Topology,
 };
 use proptest::prelude::*;
 use rand::rngs::StdRng;
@@ -207,7 +208,7 @@ const STEP: f64 = 1.0 / BASES as f64;
 /// no pair in common, which few bases with different orders have either.
 fn chance(topology: &Topology, shares: &Shares, bases: usize, seed: u64) -> Vec<Vec<usize>> {
     #[expect(clippy::cast_precision_loss, reason = "shares this small are near enough")]
-    let share = |share: &meta0::Ratio| {
+    let share = |share: &meta0::parts::Ratio| {
         let (numerator, denominator) = share.parts();
         numerator as f64 / denominator as f64 / bases as f64
     };
@@ -310,7 +311,7 @@ fn mix(topology: &Topology, digits: Digits, rules: Rules) -> Option<f64> {
     let mapping = bootstrap(topology, digits, rules, 0);
     let row = |base| {
         let holders = mapping.services_of(base).filter_map(|name| topology.find(name));
-        holders.map(meta0::ServiceIndex::index).collect()
+        holders.map(meta0::parts::ServiceIndex::index).collect()
     };
     let found = partners(services, digits.bases().map(row));
     let wanted = partners(services, chance(topology, &shares, digits.count(), 1).into_iter());

@@ -3,10 +3,8 @@
 mod losses;
 mod naive;
 
-use meta0::{
-    Band, BreachKind, BrokenRule, CheckOptions, CheckReport, CheckSummary, Level, PrefixMapping,
-    Rules, Service, Topology,
-};
+use meta0::reports::{Band, BreachKind, BrokenRule, CheckSummary};
+use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, Service, Topology};
 use serde_json::{Value, json};
 
 use crate::instance::{Instance, Size, for_all, instances};

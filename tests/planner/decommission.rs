@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
+use meta0::operations::{Candidate, Freed};
 use meta0::{
-    Base, Candidate, DecommissionError, DecommissionOptions, Freed, Plan, PrefixMapping, Rules,
-    Strategy, Tolerance, Topology,
+    Base, DecommissionError, DecommissionOptions, Plan, PrefixMapping, Rules, Strategy, Tolerance,
+    Topology,
 };
 
 use crate::examples::vectors::{Decommission, vectors};

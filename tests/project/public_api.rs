@@ -44,6 +44,22 @@ fn the_root_shows_few_names_and_each_name_has_one_place() {
     assert!(modules.values().flat_map(|names| names.keys()).all_unique());
 }
 
+#[test]
+fn the_program_imports_the_documented_paths() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let modules = Source::read(&root.join("src")).modules();
+    let program = Source::read(&root.join("src/bin/meta0"));
+    let imports: Vec<_> = program.imports().filter(|path| path[0] == "meta0").collect();
+    assert!(imports.len() > 500, "{}", imports.len());
+    for path in imports {
+        let is_documented = (1..path.len()).any(|split| {
+            let name = path[split].split(" as ").next().unwrap();
+            modules.get(&path[..split].join("::")).is_some_and(|names| names.contains_key(name))
+        });
+        assert!(is_documented, "{}", path.join("::"));
+    }
+}
+
 /// The lines that another text lacks, each with the item that it belongs to.
 fn lacking(text: &str, other: &str) -> String {
     let lines = |text: &str| {
@@ -66,11 +82,11 @@ fn what_a_caller_keeps_goes_from_thread_to_thread() {
     const fn is_sent<T: Send + Sync + 'static>() {}
     is_sent::<meta0::PrefixMapping>();
     is_sent::<meta0::Topology>();
-    is_sent::<meta0::Shares>();
+    is_sent::<meta0::reports::Shares>();
     is_sent::<meta0::Plan>();
-    is_sent::<meta0::Certificate>();
+    is_sent::<meta0::proof::Certificate>();
     is_sent::<meta0::CheckReport>();
     is_sent::<meta0::RebalanceError>();
     is_sent::<meta0::DecommissionError>();
-    is_sent::<meta0::JsonError>();
+    is_sent::<meta0::parts::JsonError>();
 }

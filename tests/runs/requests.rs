@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use itertools::Itertools;
-use meta0::{
-    AdminRequest as Admin, Answer, Database, Digits, DirectoryRequest as Directory, LinkedService,
-    Meta0Request as Meta0, MissingLocation, PrefixMapping, Reference, Request,
+use meta0::proxy::{
+    AdminRequest as Admin, Answer, Database, DirectoryRequest as Directory, LinkedService,
+    Meta0Request as Meta0, Reference, Request,
 };
+use meta0::{Digits, MissingLocation, PrefixMapping};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 

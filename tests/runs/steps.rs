@@ -1,9 +1,9 @@
 //! The steps of a plan: the order of the requests that change a base, and their format.
 
 use itertools::Itertools;
-use meta0::{
-    Plan, PrefixMapping, RebalanceOptions, Rules, Service, Step, StepKind, Topology, WithoutSteps,
-};
+use meta0::plans::WithoutSteps;
+use meta0::proxy::{Step, StepKind};
+use meta0::{Plan, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 use serde_json::{Value, json};
 
 use crate::notation::{filled, mapping, topology};

@@ -37,7 +37,7 @@ pub(crate) use object::{AtMost, LoadLevel, RulesObject};
 /// sense.
 ///
 /// [`Rules::new`] and the setters reject rules that no base could satisfy. Whether a topology can
-/// satisfy them is checked by [`Shares::new`](crate::Shares::new) and every operation.
+/// satisfy them is checked by [`Shares::new`](crate::reports::Shares::new) and every operation.
 ///
 /// Two rules are equal if they have the same effect on every operation. So these are equal: a level
 /// and the same level by default, a cap of `replicas` or more and no cap, and two degradations that
@@ -158,13 +158,13 @@ impl Rules {
 
     /// Sets whether crowded bases are invalid. Defaults to false.
     ///
-    /// The *even cap* of a domain is its [share](crate::Shares) divided by the number of bases,
+    /// The *even cap* of a domain is its [share](crate::reports::Shares) divided by the number of bases,
     /// rounded up. A base is *crowded* if it has more replicas in a domain than this. A bootstrap
     /// crowds no base, so this rule never makes the others unsatisfiable.
     ///
     /// Without this rule, a plan crowds bases only if this saves moves. With it, a rebalance
     /// repairs all crowded bases, and a check reports them as
-    /// [`BreachKind::Crowded`](crate::BreachKind).
+    /// [`BreachKind::Crowded`](crate::reports::BreachKind).
     #[must_use]
     pub const fn spread(mut self, spread: bool) -> Self {
         self.spread = spread;

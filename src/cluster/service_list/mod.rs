@@ -65,7 +65,7 @@ pub enum MissingLocation {
 /// assert!(refused.to_string().starts_with("service 10.0.0.1:6001 has no location"));
 /// let list = read_services(nowhere, MissingLocation::UseHost)?;
 /// assert_eq!(list.services()[0].location().to_string(), "10-0-0-1.6001");
-/// # Ok::<(), meta0::files::ServiceListError>(())
+/// # Ok::<(), meta0::parts::ServiceListError>(())
 /// ```
 pub fn read_services(
     json: impl AsRef<[u8]>,

@@ -16,7 +16,8 @@ impl RulesFile {
     /// # Examples
     ///
     /// ```
-    /// use meta0::files::{Naming, RulesFile};
+    /// use meta0::files::RulesFile;
+    /// use meta0::parts::Naming;
     /// use meta0::{Service, Topology};
     ///
     /// let cluster = &Topology::new([Service::new("10.0.0.2:6001", "r1.stor-b.d1".parse()?)])?;

@@ -6,7 +6,7 @@
 //! its band and its value before the plan ([`loads`]).
 //!
 //! The result is not always the best one, and a larger limit can give a worse one.
-//! [`Budget`](crate::Budget) tells how far it can be from the best.
+//! [`Budget`](crate::proof::Budget) tells how far it can be from the best.
 //!
 //! # The method
 //!

@@ -4,7 +4,8 @@
 use std::fs;
 
 use itertools::Itertools;
-use meta0::{Base, Digits, PrefixMapping, ServicesOf};
+use meta0::parts::ServicesOf;
+use meta0::{Base, Digits, PrefixMapping};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

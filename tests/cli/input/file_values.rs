@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use meta0::{MissingLocation, RulesFile, ScenarioFile, read_services};
+use meta0::files::RulesFile;
+use meta0::questions::ScenarioFile;
+use meta0::{MissingLocation, read_services};
 use serde_json::{Value, json};
 
 use crate::program::{THREE, answer, complaint, folder_with, meta0};

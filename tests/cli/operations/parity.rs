@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use meta0::{BootstrapOptions, Plan, PrefixMapping, Rules, RulesFile, ScenarioFile, Topology};
+use meta0::files::RulesFile;
+use meta0::questions::ScenarioFile;
+use meta0::{BootstrapOptions, Plan, PrefixMapping, Rules, Topology};
 use serde_json::{Value, json};
 
 use crate::notation::{digits, short_json};

@@ -64,7 +64,7 @@ fn a_retired_host_is_one_note_in_every_command() {
 fn the_library_ignores_a_retired_host_too() {
     let folder = cluster(json!({"drained": ["r1.stor-a"]}));
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
-    let file: meta0::RulesFile = serde_json::from_str(&read("r.json")).unwrap();
+    let file: meta0::files::RulesFile = serde_json::from_str(&read("r.json")).unwrap();
     assert_eq!(file.apply(&read("s.json"), &read("m.json")).unwrap().gone, ["r1.stor-a"]);
 }
 

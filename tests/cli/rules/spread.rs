@@ -2,7 +2,8 @@
 
 use std::fs;
 
-use meta0::{DecimalWeight, PrefixMapping, RulesFile};
+use meta0::PrefixMapping;
+use meta0::files::{DecimalWeight, RulesFile};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -2,7 +2,8 @@
 
 use std::fs;
 
-use meta0::{MissingLocation, PrefixMapping, RulesFile, Topology, read_services};
+use meta0::files::RulesFile;
+use meta0::{MissingLocation, PrefixMapping, Topology, read_services};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -21,7 +21,7 @@ fn left_without_quorum(
         let peer = |name| topology.find(name).ok_or(name);
         let peers: BTreeSet<_> = mapping.services_of(base).map(peer).collect();
         let stays = |peer: &&Result<_, _>| {
-            peer.is_ok_and(|service: meta0::ServiceIndex| {
+            peer.is_ok_and(|service: meta0::parts::ServiceIndex| {
                 topology.services()[service.index()].is_up()
                     && !lost.contains(&&topology.domain_of(level, service).unwrap())
             })

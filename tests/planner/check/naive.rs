@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
+use meta0::reports::BreachKind;
 use meta0::{
-    BreachKind, CheckOptions, CheckReport, Digits, Level, PrefixMapping, Rules, Service, Tolerance,
-    Topology,
+    CheckOptions, CheckReport, Digits, Level, PrefixMapping, Rules, Service, Tolerance, Topology,
 };
 use proptest::prelude::*;
 use rand::SeedableRng;
@@ -194,7 +194,7 @@ fn assert_same(
         let first = report.examples(kind).first().map(|breach| breach.base().index());
         let wanted = naive.first.get(&*word).copied().filter(|_| most_examples > 0);
         assert_eq!(first, wanted, "{kind}");
-        assert!(report.examples(kind).is_sorted_by_key(meta0::Breach::base));
+        assert!(report.examples(kind).is_sorted_by_key(meta0::reports::Breach::base));
         assert_eq!(
             report.examples(kind).len() as u64,
             report.count(kind).min(most_examples as u64)

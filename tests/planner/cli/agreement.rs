@@ -4,8 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use itertools::Itertools;
+use meta0::files::{RulesFile, Setup};
 use meta0::review::{Review, Wish};
-use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Rules, RulesFile, Setup, Topology};
+use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Rules, Topology};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};

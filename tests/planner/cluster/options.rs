@@ -2,9 +2,10 @@
 
 use std::fmt::Debug;
 
+use meta0::questions::{Harm, LossOptions, WorstOptions};
 use meta0::{
-    Base, BootstrapOptions, CheckOptions, DecommissionOptions, Digits, Harm, Level, LossOptions,
-    RebalanceOptions, Rules, Strategy, WorstOptions,
+    Base, BootstrapOptions, CheckOptions, DecommissionOptions, Digits, Level, RebalanceOptions,
+    Rules, Strategy,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;

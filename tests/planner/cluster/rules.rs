@@ -3,9 +3,10 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use itertools::Itertools;
+use meta0::parts::RulesError;
+use meta0::reports::Shares;
 use meta0::{
     BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, RebalanceOptions, Rules,
-    RulesError, Shares,
 };
 use proptest::prelude::*;
 
@@ -193,7 +194,7 @@ fn a_name_that_stands_twice_is_rejected_under_every_key() {
     for key in ["at_most", "max_load", "weight"] {
         let read = |second| {
             let text = format!(r#"{{"{key}": {{"h1": 1, "{second}": 2}}}}"#);
-            serde_json::from_str::<meta0::RulesFile>(&text).is_ok()
+            serde_json::from_str::<meta0::files::RulesFile>(&text).is_ok()
         };
         assert_eq!(["h2", "h1", " h1"].map(read), [true, false, false], "{key}");
     }

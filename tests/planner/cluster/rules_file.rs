@@ -2,10 +2,9 @@
 
 use std::num::NonZeroU64;
 
-use meta0::{
-    Base, Degradation, Level, RebalanceOptions, Rules, RulesFile, RulesFileError, ScenarioFile,
-    Tolerance,
-};
+use meta0::files::{Degradation, RulesFile, RulesFileError};
+use meta0::questions::ScenarioFile;
+use meta0::{Base, Level, RebalanceOptions, Rules, Tolerance};
 
 use crate::notation::topology;
 

@@ -1,9 +1,10 @@
 //! What broke once, or would hurt most: each found by trying to.
 
 use itertools::Itertools;
+use meta0::reports::BreachKind;
 use meta0::{
-    BreachKind, CheckOptions, DecommissionOptions, Digits, PrefixMapping, RebalanceOptions, Rules,
-    Service, Topology,
+    CheckOptions, DecommissionOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service,
+    Topology,
 };
 
 use crate::depth;

@@ -1,8 +1,9 @@
 //! Large clusters: those that the benches time, and as many services as fit.
 
+use meta0::parts::ServiceIndex;
 use meta0::{
     BootstrapOptions, CheckOptions, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions,
-    Rules, Service, ServiceIndex, Topology,
+    Rules, Service, Topology,
 };
 
 use crate::depth;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use meta0::{
-    Band, Base, MissingLocation, PrefixMapping, Rules, RulesError, Topology, read_services,
-};
+use meta0::parts::RulesError;
+use meta0::reports::Band;
+use meta0::{Base, MissingLocation, PrefixMapping, Rules, Topology, read_services};
 use serde_json::Value;
 
 use crate::notation;

@@ -10,7 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Sum;
 use std::ops::{Add, Mul, Sub};
 
-use meta0::{Band, Digits, Level, Ratio, Rules, Service, Tolerance, Topology};
+use meta0::parts::Ratio;
+use meta0::reports::Band;
+use meta0::{Digits, Level, Rules, Service, Tolerance, Topology};
 
 use crate::judge::{cap, named_cap};
 

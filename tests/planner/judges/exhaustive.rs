@@ -7,7 +7,8 @@
 use std::iter;
 
 use itertools::Itertools;
-use meta0::{Base, Level, PrefixMapping, Rules, Service, ServiceIndex, Tolerance, Topology};
+use meta0::parts::ServiceIndex;
+use meta0::{Base, Level, PrefixMapping, Rules, Service, Tolerance, Topology};
 
 use crate::bands::Bands;
 use crate::instance::Instance;

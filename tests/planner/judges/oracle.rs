@@ -16,7 +16,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
-use meta0::{Band, Base, Level, PrefixMapping, Rules, ServiceIndex, Tolerance, Topology};
+use meta0::parts::ServiceIndex;
+use meta0::reports::Band;
+use meta0::{Base, Level, PrefixMapping, Rules, Tolerance, Topology};
 
 use super::flow::Network;
 use crate::bands::{self, Bands};

@@ -6,7 +6,8 @@ mod quorums;
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
-use meta0::{AssignError, Base, Digits, Prefix, PrefixMapping};
+use meta0::parts::AssignError;
+use meta0::{Base, Digits, Prefix, PrefixMapping};
 use proptest::prelude::*;
 use proptest::string::{RegexGeneratorStrategy, string_regex};
 
@@ -121,7 +122,7 @@ proptest! {
     fn iterators_read_the_same_from_both_ends(rows in rows(), at in 0..16_usize) {
         prop_assume!(wrong(&rows).is_none());
         let mapping = PrefixMapping::from_rows(D, by_ref(&rows)).unwrap();
-        let names = |(base, services): (Base, meta0::ServicesOf<'_>)| {
+        let names = |(base, services): (Base, meta0::parts::ServicesOf<'_>)| {
             let reversed = services.clone().rev().map(str::to_owned).collect_vec();
             assert_eq!(services.len(), reversed.len());
             (base, reversed.into_iter().rev().collect_vec())
@@ -177,8 +178,8 @@ fn prefixes_and_bases_read_the_same_from_both_ends() {
         assert_eq!(last.prefixes().next_back().unwrap().to_string(), "FFFF");
         let first = last.first_prefix();
         assert_eq!(meta0::generate_prefixes(digits).next_back(), Some(first));
-        assert_eq!(meta0::generate_short_prefixes(digits).next_back(), Some(last));
-        assert_eq!(meta0::prefix_siblings(first, digits).len(), digits.siblings());
+        assert_eq!(meta0::parts::generate_short_prefixes(digits).next_back(), Some(last));
+        assert_eq!(meta0::parts::prefix_siblings(first, digits).len(), digits.siblings());
     }
 }
 

@@ -2,9 +2,12 @@
 
 use std::num::NonZeroU32;
 
+use meta0::operations::{ReplaceError, ReplaceOptions};
+use meta0::plans::VerifyError;
+use meta0::reports::Shares;
 use meta0::{
-    DecommissionError, DecommissionOptions, Plan, RebalanceError, RebalanceOptions, ReplaceError,
-    ReplaceOptions, Rules, Service, Shares, Strategy, Topology, VerifyError,
+    DecommissionError, DecommissionOptions, Plan, RebalanceError, RebalanceOptions, Rules, Service,
+    Strategy, Topology,
 };
 use serde_json::json;
 

@@ -1,8 +1,8 @@
 //! Put-locked services keep what they have and get nothing new, in every operation.
 
+use meta0::plans::VerifyError;
 use meta0::{
     BootstrapOptions, DecommissionOptions, PrefixMapping, RebalanceOptions, Service, Strategy,
-    VerifyError,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};

@@ -1,6 +1,7 @@
 //! `remedies`: each works, and nothing less of its kind does.
 
-use meta0::{Addition, Level, Location, MinDist, Remedy, Rules, Topology};
+use meta0::reports::{Addition, Remedy};
+use meta0::{Level, Location, MinDist, Rules, Topology};
 
 use crate::bands::has_room;
 use crate::instance::{Instance, Size, for_all, instances};

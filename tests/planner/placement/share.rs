@@ -1,7 +1,8 @@
 //! Fair shares against the vectors, and against plain progressive filling.
 
 use itertools::Itertools;
-use meta0::{Band, Digits, Level, Rules, Service, Shares, Topology};
+use meta0::reports::{Band, Shares};
+use meta0::{Digits, Level, Rules, Service, Topology};
 use proptest::prelude::*;
 
 use crate::bands::{self, Exact};

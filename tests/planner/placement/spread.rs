@@ -7,9 +7,10 @@ mod aged;
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
+use meta0::reports::{BreachKind, Shares};
 use meta0::{
-    Base, BootstrapOptions, BreachKind, CheckOptions, Digits, Level, MinDist, Plan, PrefixMapping,
-    RebalanceOptions, Rules, Service, Shares, Tolerance, Topology,
+    Base, BootstrapOptions, CheckOptions, Digits, Level, MinDist, Plan, PrefixMapping,
+    RebalanceOptions, Rules, Service, Tolerance, Topology,
 };
 use proptest::collection::{btree_set, vec};
 use proptest::prelude::*;
@@ -30,7 +31,7 @@ struct EvenCaps<'a> {
 impl<'a> EvenCaps<'a> {
     fn new(topology: &'a Topology, digits: Digits, rules: Rules) -> Self {
         let shares = bands::shares(topology, digits, rules).unwrap();
-        let cap = |members: &[meta0::ServiceIndex]| {
+        let cap = |members: &[meta0::parts::ServiceIndex]| {
             let names = members.iter().map(|it| topology.services()[it.index()].address());
             let share = names.filter_map(|name| shares.get(name)).fold(Exact::ZERO, |a, &b| a + b);
             match usize::try_from(share.over(digits.count()).ceil()).unwrap().max(1) {
@@ -240,7 +241,7 @@ proptest! {
             even.caps[at].iter().map(|&cap| if at == 3 { usize::MAX } else { cap }).collect()
         }), topology };
         let report = mapping.check(topology, &CheckOptions::new(rules.spread(true)).examples(16));
-        let breaches = report.examples(BreachKind::Crowded).iter().map(meta0::Breach::base);
+        let breaches = report.examples(BreachKind::Crowded).iter().map(meta0::reports::Breach::base);
         prop_assert_eq!(breaches.collect_vec(), even.crowded(mapping, None));
     }
 

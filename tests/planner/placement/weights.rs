@@ -2,9 +2,11 @@
 
 use std::num::NonZeroU16;
 
+use meta0::plans::VerifyError;
+use meta0::reports::{ServiceLoad, Shares};
 use meta0::{
     BootstrapOptions, CheckOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules,
-    Service, ServiceLoad, Shares, Topology, VerifyError,
+    Service, Topology,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};

@@ -1,8 +1,9 @@
 //! Plans as files: what is written is read back, and nothing else is.
 
+use meta0::operations::Freed;
 use meta0::{
-    DecommissionOptions, Digits, Freed, Level, Plan, PrefixMapping, RebalanceOptions, Rules,
-    Strategy, Tolerance,
+    DecommissionOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy,
+    Tolerance,
 };
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};

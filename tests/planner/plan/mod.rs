@@ -10,9 +10,10 @@ mod senders;
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
+use meta0::parts::ServiceIndex;
+use meta0::proxy::StepKind;
 use meta0::{
-    Base, Change, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules, ServiceIndex,
-    StepKind, Topology,
+    Base, Change, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Topology,
 };
 use serde_json::Value;
 

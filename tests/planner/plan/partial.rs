@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
-use meta0::{Base, Partial, PrefixMapping};
+use meta0::plans::Partial;
+use meta0::{Base, PrefixMapping};
 
 use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{digits, mapping, topology};

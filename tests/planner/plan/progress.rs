@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
+use meta0::plans::{RestError, VerifyError};
+use meta0::proof::Goal;
 use meta0::{
-    Base, BootstrapOptions, Goal, Level, Plan, PrefixMapping, RebalanceOptions, RestError, Rules,
-    Topology, VerifyError,
+    Base, BootstrapOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Topology,
 };
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};

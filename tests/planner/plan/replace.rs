@@ -1,9 +1,9 @@
 //! `replace`: services take the place of others, like for like.
 
 use itertools::Itertools;
+use meta0::operations::{ReplaceError, ReplaceOptions};
 use meta0::{
-    DecommissionError, DecommissionOptions, Level, Plan, RebalanceOptions, ReplaceError,
-    ReplaceOptions, Rules, Service, Topology,
+    DecommissionError, DecommissionOptions, Level, Plan, RebalanceOptions, Rules, Service, Topology,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Service, Step, StepKind, Topology};
+use meta0::proxy::{Step, StepKind};
+use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Service, Topology};
 use serde_json::Value;
 
 use crate::instance::{Size, for_all, satisfiable};

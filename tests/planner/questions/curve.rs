@@ -1,6 +1,8 @@
 //! The curve of a rebalance: held against its proofs, the plan, and all there is.
 
-use meta0::{Curve, CurvePoint, Goal, RebalanceOptions, Rules};
+use meta0::proof::Goal;
+use meta0::questions::{Curve, CurvePoint};
+use meta0::{RebalanceOptions, Rules};
 
 use crate::exhaustive::{self, Left};
 use crate::instance::{Instance, Size, for_all, satisfiable};

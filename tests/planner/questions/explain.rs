@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
+use meta0::parts::Ratio;
+use meta0::questions::{Cost, ExplainedBase, Obstacle, Replica, ServiceState};
 use meta0::{
-    Base, BootstrapOptions, CheckOptions, Cost, ExplainedBase, Level, Obstacle, PrefixMapping,
-    Ratio, RebalanceOptions, Replica, Rules, Service, ServiceState, Tolerance, Topology,
+    Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules, Service,
+    Tolerance, Topology,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
@@ -201,7 +203,8 @@ fn a_load_is_what_a_recount_says() {
                 let Some(full) = portion.full() else { continue };
                 let domains = topology.domains(full.level);
                 let place = domains.iter().position(|domain| domain.name() == full.name).unwrap();
-                let shares = meta0::Shares::new(topology, mapping.digits(), *rules).unwrap();
+                let shares =
+                    meta0::reports::Shares::new(topology, mapping.digits(), *rules).unwrap();
                 let most = mapping.num_bases() as u64 * u64::from(full.cap);
                 assert_eq!(shares.domains(full.level)[place], Ratio::whole(most));
             }

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
+use meta0::questions::{DomainsLost, Harm, LossOptions, WorstOptions};
 use meta0::{
-    BootstrapOptions, CheckOptions, CheckReport, Digits, DomainsLost, Harm, Level, LossOptions,
-    Plan, PrefixMapping, RebalanceOptions, Rules, Service, Topology, WorstOptions,
+    BootstrapOptions, CheckOptions, CheckReport, Digits, Level, Plan, PrefixMapping,
+    RebalanceOptions, Rules, Service, Topology,
 };
 use proptest::collection::vec;
 use proptest::prelude::*;

@@ -1,7 +1,8 @@
 //! `ways_to_outlive`: each way does it, for the moves that it says.
 
 use itertools::Itertools;
-use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules, Way};
+use meta0::questions::Way;
+use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, topology};

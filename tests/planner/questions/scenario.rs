@@ -1,9 +1,7 @@
 //! A `Scenario` as a soak test: random rounds, and every guarantee judged after each.
 
-use meta0::{
-    BootstrapOptions, Level, MinDist, Outcome, PrefixMapping, Round, Rules, Scenario,
-    ScenarioError, Service,
-};
+use meta0::questions::{Outcome, Round, Scenario, ScenarioError};
+use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Rules, Service};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -40,7 +38,8 @@ fn assert_sound(story: &Scenario, outcome: &Outcome) {
     if dead.is_empty() && !excused.is_empty() {
         let options = meta0::CheckOptions::new(rules).examples(usize::MAX);
         let check = mapping.check(&outcome.plans()[0].target(story.topology()), &options);
-        let mut breaches = meta0::BreachKind::ALL.into_iter().flat_map(|it| check.examples(it));
+        let mut breaches =
+            meta0::reports::BreachKind::ALL.into_iter().flat_map(|it| check.examples(it));
         assert!(breaches.all(|it| excused.contains(&it.base())), "{check}");
     } else if dead.is_empty() {
         assert!(outcome.report().is_clean(), "{}", outcome.report());
@@ -61,7 +60,12 @@ fn known_gap_a_round_leaves_the_extra_replicas_of_a_base_without_a_quorum() {
     let mut story = Scenario::new(cluster, mapping, Rules::new(2).unwrap());
     let outcome = story.play(&Round::new().lose(["a", "b", "c"]).rebalance()).unwrap();
     assert_eq!(outcome.moves(), 0);
-    assert_eq!(outcome.report().count(meta0::BreachKind::Excess), 1, "{}", outcome.report());
+    assert_eq!(
+        outcome.report().count(meta0::reports::BreachKind::Excess),
+        1,
+        "{}",
+        outcome.report()
+    );
 }
 
 /// A service is held through its planned downtime. A name can join later.

@@ -3,7 +3,8 @@
 mod within_loads;
 
 use itertools::Itertools;
-use meta0::{Budget, Goal, Level, Plan, RebalanceOptions, Rules};
+use meta0::proof::{Budget, Goal};
+use meta0::{Level, Plan, RebalanceOptions, Rules};
 
 use crate::bands::Bands;
 use crate::depth;
@@ -308,7 +309,7 @@ fn every_move_repairs_a_base_as_long_as_there_are_any() {
         let options = options.clone().max_moves(most).hold_bases([held]);
         let after = mapping.apply(&mapping.rebalance(&topology, &options).unwrap()).unwrap();
         let report = after.check(&topology, &meta0::CheckOptions::new(rules(3, 4)));
-        assert_eq!(report.count(meta0::BreachKind::TooClose), 256 - most as u64);
+        assert_eq!(report.count(meta0::reports::BreachKind::TooClose), 256 - most as u64);
     }
 }
 

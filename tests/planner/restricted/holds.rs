@@ -1,8 +1,8 @@
 //! Held and drained services, and held bases, without limits on moves.
 
+use meta0::reports::BreachKind;
 use meta0::{
-    BreachKind, DecommissionOptions, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
-    Topology,
+    DecommissionOptions, PrefixMapping, RebalanceError, RebalanceOptions, Rules, Topology,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
@@ -206,7 +206,7 @@ fn a_host_is_repaired_while_another_site_is_down_or_unlisted() {
         let rules = Rules::new(2 * cap + 1).unwrap().at_most(meta0::Level::Site, cap).unwrap();
         let options = RebalanceOptions::new(rules).tolerance("100%".parse().unwrap());
         assert!(mapping.rebalance(&cluster, &options).is_err());
-        let only = meta0::ReplaceOptions::new(options.clone()).only(true);
+        let only = meta0::operations::ReplaceOptions::new(options.clone()).only(true);
         for plan in [
             mapping
                 .decommission(&cluster, ["a1"], &meta0::DecommissionOptions::new(rules))

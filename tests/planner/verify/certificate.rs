@@ -11,9 +11,10 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
+use meta0::operations::Freed;
 use meta0::{
-    DecommissionOptions, Digits, Freed, Level, Plan, PrefixMapping, RebalanceOptions, Rules,
-    Service, Strategy, Topology,
+    DecommissionOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Service,
+    Strategy, Topology,
 };
 
 use serde_json::{Value, json};

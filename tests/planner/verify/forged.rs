@@ -1,9 +1,11 @@
 //! Forged plans: an honest one as JSON, one thing of it changed, and the rest made to
 //! fit. What `Plan::verify` still accepts has to be true.
 
+use meta0::plans::Verified;
+use meta0::proof::Goal;
 use meta0::{
-    CheckOptions, DecommissionError, DecommissionOptions, Goal, Plan, PrefixMapping,
-    RebalanceOptions, Service, Topology, Verified,
+    CheckOptions, DecommissionError, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions,
+    Service, Topology,
 };
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};

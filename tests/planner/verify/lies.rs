@@ -1,8 +1,8 @@
 //! Lies that one look alone sees: each plan is right but for that.
 
+use meta0::plans::VerifyError;
 use meta0::{
     DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy, Topology,
-    VerifyError,
 };
 use serde_json::{Value, json};
 

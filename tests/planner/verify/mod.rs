@@ -4,9 +4,9 @@ mod certificate;
 pub(crate) mod forged;
 mod lies;
 
+use meta0::plans::Verified;
 use meta0::{
     DecommissionOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy,
-    Verified,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use syn::token::Brace;
-use syn::{File, Item, ItemEnum, ItemImpl, ItemStruct, UseTree};
+use syn::{File, Item, ItemEnum, ItemImpl, ItemStruct, ItemUse, UseTree};
 
 use super::item::{Impl, has_cfg_test, header_of, is_public, members_of, name_of, text};
 
@@ -59,6 +59,14 @@ impl Source {
         modules.chain(public.iter().map(item)).collect::<Vec<_>>().join("\n")
     }
 
+    /// The paths that the files import, each as its words.
+    pub(super) fn imports(&self) -> impl Iterator<Item = Vec<String>> {
+        self.files.values().flatten().flat_map(|item| match item {
+            Item::Use(used) => paths(&used.tree),
+            _ => Vec::new(),
+        })
+    }
+
     fn item(&self, name: &str, path: &Path) -> &Item {
         let mut items = self.files[path].iter();
         items.find(|item| name_of(item).as_deref() == Some(name)).expect("it was found there")
@@ -90,7 +98,7 @@ impl Source {
     }
 
     /// The names of each public module, each with the file that has its item. The root is `meta0`.
-    /// Its hidden names are those of all modules, and the guide is only text.
+    /// Hidden names are left out, and the guide is only text.
     pub(super) fn modules(&self) -> BTreeMap<String, BTreeMap<String, PathBuf>> {
         let root = &self.files[&self.root.join("lib.rs")];
         let mut modules = BTreeMap::from([("meta0".to_owned(), self.exported(root, &self.root))]);
@@ -109,7 +117,8 @@ impl Source {
                 Some((_, items)) => self.exported(items, &self.root),
                 None => {
                     let (path, items) = self.files.get_key_value(&folder.join("mod.rs")).unwrap();
-                    let own = items.iter().filter(|it| is_public_type(it)).filter_map(name_of);
+                    let own =
+                        items.iter().filter(|item| is_public_definition(item)).filter_map(name_of);
                     own.map(|name| (name, path.clone()))
                         .chain(self.exported(items, &folder))
                         .collect()
@@ -123,11 +132,11 @@ impl Source {
     /// The names that some items export by `pub use`. Their paths begin in a folder.
     fn exported(&self, items: &[Item], folder: &Path) -> BTreeMap<String, PathBuf> {
         let used = items.iter().filter_map(|item| match item {
-            Item::Use(used) if is_public(&used.vis) => Some(paths(&used.tree)),
+            Item::Use(used) if is_public(&used.vis) && !is_hidden(used) => Some(paths(&used.tree)),
             _ => None,
         });
         let export = |path: Vec<String>| {
-            let (name, modules) = path.split_last().filter(|(name, _)| *name != "*")?;
+            let (name, modules) = path.split_last()?;
             let (folder, modules) = match modules.strip_prefix(&["crate".to_owned()]) {
                 Some(rest) => (folder.ancestors().find(|it| it.ends_with("src"))?, rest),
                 None => (folder, modules),
@@ -157,7 +166,14 @@ impl Source {
     }
 }
 
-fn is_public_type(item: &Item) -> bool {
+fn is_hidden(used: &ItemUse) -> bool {
+    used.attrs.iter().any(|attribute| text(attribute) == "#[doc(hidden)]")
+}
+
+fn is_public_definition(item: &Item) -> bool {
+    if let Item::Mod(module) = item {
+        return is_public(&module.vis);
+    }
     matches!(item, Item::Struct(ItemStruct { vis, .. }) | Item::Enum(ItemEnum { vis, .. }) if is_public(vis))
 }
 

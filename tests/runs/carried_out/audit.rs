@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use meta0::{Audit, Base, Hindrance, Next, Retention, Run, RunOptions, RunReport};
+use meta0::Base;
+use meta0::run::{Audit, Hindrance, Next, Retention, Run, RunOptions, RunReport};
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::test_runner::RngSeed;

@@ -4,8 +4,10 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use itertools::Itertools;
+use meta0::Base;
 use meta0::meta2::{Container, ContainerOutcome as Outcome, Handled, Maintenance, Operation};
-use meta0::{Answer, Base, Call, Hindrance, Next, RunError, RunReport};
+use meta0::proxy::Answer;
+use meta0::run::{Call, Hindrance, Next, RunError, RunReport};
 use serde_json::json;
 
 use super::draining::Runs;

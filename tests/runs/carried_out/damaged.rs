@@ -6,8 +6,9 @@
 use std::collections::BTreeMap;
 
 use itertools::{Itertools, iproduct};
+use meta0::Base;
 use meta0::meta2::{Container, Maintenance, Operation};
-use meta0::{Base, RunOptions};
+use meta0::run::RunOptions;
 use serde_json::{Value, json};
 
 use super::draining::Runs;

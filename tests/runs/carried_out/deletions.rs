@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use itertools::{Itertools, iproduct};
-use meta0::Hindrance;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, Operation};
+use meta0::run::Hindrance;
 
 use super::containers::{base, maintenance, moved, moving, of, outcomes, player, requests_before};
 use super::draining::Runs;

@@ -7,7 +7,8 @@ use itertools::Itertools;
 use meta0::meta2::{
     Container, ContainerOutcome as Outcome, Event, Handled, Maintenance, Operation,
 };
-use meta0::{Answer, Call, Hindrance, Next, Preview, RunReport};
+use meta0::proxy::Answer;
+use meta0::run::{Call, Hindrance, Next, Preview, RunReport};
 
 use super::judge::{self, Verdict, Way, fail};
 use super::operator::{CALM, COMMANDS, Operator};

@@ -3,10 +3,8 @@
 use std::time::Duration;
 
 use itertools::Itertools;
-use meta0::{
-    DecommissionOptions, Hindrance, Plan, PrefixMapping, RebalanceOptions, Rules, RunError,
-    RunOptions, RunReport,
-};
+use meta0::run::{Hindrance, RunError, RunOptions, RunReport};
+use meta0::{DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules};
 
 use super::judge::{self, Way};
 use super::player::{Outcome, Player};

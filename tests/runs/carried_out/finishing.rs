@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use meta0::{
-    Answer, Base, Call, Hindrance, Next, PrefixMapping, Retention, Run, RunError, RunMark,
-};
+use meta0::proxy::Answer;
+use meta0::run::{Call, Hindrance, Next, Retention, Run, RunError, RunMark};
+use meta0::{Base, PrefixMapping};
 
 use super::examples::{complete, mapping, moving, options, player, run};
 use super::player::{Player, Procedure};

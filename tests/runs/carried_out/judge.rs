@@ -4,7 +4,8 @@
 
 use std::fmt::Display;
 
-use meta0::{Base, Hindrance};
+use meta0::Base;
+use meta0::run::Hindrance;
 use serde::Serialize;
 use serde_json::Value;
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use meta0::meta2::{Container, Maintenance, Operation};
-use meta0::{Hindrance, Retention};
+use meta0::run::{Hindrance, Retention};
 use serde_json::{Value, json};
 
 use super::defect::Defect;

@@ -1,6 +1,6 @@
 //! The request at which an incident strikes.
 
-use meta0::Call;
+use meta0::run::Call;
 use serde::{Deserialize, Serialize};
 
 use crate::namespace::Request;

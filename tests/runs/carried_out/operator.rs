@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use itertools::Itertools;
-use meta0::{Hindrance, Run, RunMark, RunOptions, RunReport};
+use meta0::run::{Hindrance, Run, RunMark, RunOptions, RunReport};
 
 use super::judge::{self, Breach, Verdict, Way, fail, kind_of};
 use super::player::{Outcome, Player};

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use meta0::{
-    Answer, Base, Call, Next, PrefixMapping, Preview, Run, RunError, RunOptions, RunReport,
-};
+use meta0::proxy::Answer;
+use meta0::run::{Call, Next, Preview, Run, RunError, RunOptions, RunReport};
+use meta0::{Base, PrefixMapping};
 
 use super::defect::Defect;
 use super::judge::{Verdict, fail};
@@ -265,7 +265,7 @@ impl Player {
         if reply.http == Reply::NO_ANSWER {
             return Answer::none("time-out");
         }
-        if let meta0::Request::List { digits } = call.request() {
+        if let meta0::proxy::Request::List { digits } = call.request() {
             let Some(left) = self.intact_lists.checked_sub(1) else {
                 return Answer::Mapping(PrefixMapping::new(*digits));
             };
@@ -276,7 +276,7 @@ impl Player {
         }
         let is_short = self.stage.namespace.settings.has_short_links && reply.http == 200;
         let answer = match call.request() {
-            meta0::Request::List { digits } if is_short => {
+            meta0::proxy::Request::List { digits } if is_short => {
                 Answer::Mapping(short_list(&reply.body, *digits))
             }
             request => request.answer(reply.http, reply.body.as_bytes()),
@@ -364,7 +364,9 @@ impl Player {
 
     fn send(&mut self, call: &Call, path: &str) -> Verdict<Reply> {
         let body = match call.request() {
-            meta0::Request::Link { rows } if self.stage.namespace.settings.has_short_links => {
+            meta0::proxy::Request::Link { rows }
+                if self.stage.namespace.settings.has_short_links =>
+            {
                 Some(short_link(rows))
             }
             _ => call.body(),
@@ -386,7 +388,7 @@ impl Player {
             }
         }
         let reply = self.stage.namespace.send(request);
-        if matches!(call.request(), meta0::Request::Load { .. }) {
+        if matches!(call.request(), meta0::proxy::Request::Load { .. }) {
             // The time of a link, with its loads, doesn't count for the bases that wait for it.
             self.lull_start += reply.takes;
         }

@@ -15,7 +15,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use meta0::{Base, Preview};
+use meta0::Base;
+use meta0::run::Preview;
 
 use super::judge::{Breach, Verdict, fail};
 use super::stage::{Kind, Stage};

@@ -6,10 +6,9 @@
 use std::cmp::max_by_key;
 
 use clap::{Args, ValueEnum};
+use meta0::files::Setup;
 use meta0::review::Wish;
-use meta0::{
-    Base, Digits, Level, Mistake, PrefixMapping, RebalanceOptions, Rules, Setup, Topology,
-};
+use meta0::{Base, Digits, Level, Mistake, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::cluster::locations::level_remedy;
 use crate::cluster::topology::has_level;

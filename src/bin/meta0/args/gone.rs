@@ -2,7 +2,7 @@
 
 use std::slice;
 
-use meta0::Naming;
+use meta0::parts::Naming;
 
 use crate::input::Input;
 use crate::text::note::Note;

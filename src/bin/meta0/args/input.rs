@@ -4,8 +4,10 @@ use std::fmt;
 use std::str::FromStr;
 
 use clap::{Args, ValueHint};
+use meta0::files::Setup;
+use meta0::parts::Naming;
 use meta0::review::{Review, Wish};
-use meta0::{Digits, Location, Naming, PrefixMapping, Setup, Topology};
+use meta0::{Digits, Location, PrefixMapping, Topology};
 
 use crate::args::confirm::ConfirmArgs;
 use crate::args::name;

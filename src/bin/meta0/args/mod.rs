@@ -20,7 +20,9 @@ use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
-use meta0::{DecimalWeight, Level, LocationError, Rules, RulesError};
+use meta0::files::DecimalWeight;
+use meta0::parts::{LocationError, RulesError};
+use meta0::{Level, Rules};
 
 pub(crate) use self::caps::{Caps, at_most};
 pub(crate) use self::confirm::{

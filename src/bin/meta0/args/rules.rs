@@ -7,9 +7,11 @@ use std::{env, fmt};
 
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
+use meta0::files::{DecimalWeight, Degradation, RulesFile, Setup};
+use meta0::parts::Naming;
 use meta0::{
-    Base, DecimalWeight, Degradation, Digits, Level, Location, MinDist, MissingLocation, Naming,
-    PrefixMapping, RebalanceError, RebalanceOptions, Rules, RulesFile, Setup, Tolerance, Topology,
+    Base, Digits, Level, Location, MinDist, MissingLocation, PrefixMapping, RebalanceError,
+    RebalanceOptions, Rules, Tolerance, Topology,
 };
 use serde::Serialize;
 

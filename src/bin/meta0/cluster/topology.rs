@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::iter;
 
-use meta0::{Level, Location, Service, ServiceIndex, Topology};
+use meta0::parts::ServiceIndex;
+use meta0::{Level, Location, Service, Topology};
 
 /// The service with this address or ID.
 pub(crate) fn find_service<'a>(cluster: &'a Topology, name: &str) -> Option<&'a Service> {

@@ -1,7 +1,7 @@
 //! `meta0 rules`: a rules file.
 
 use clap::{Args, ValueHint};
-use meta0::RulesFile;
+use meta0::files::RulesFile;
 use serde_json::{Value, json};
 
 use crate::args::{Hidden, RuleArgs, ServicesArgs, name, order};

@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 use std::slice;
 
+use meta0::parts::{Naming, ServiceIndex};
+use meta0::reports::Addition;
 use meta0::review::{Advice, Concern, Drawback, Setting};
-use meta0::{Addition, Naming, RebalanceOptions, ServiceIndex, Topology};
+use meta0::{RebalanceOptions, Topology};
 
 use crate::text::note::Hint;
 use crate::text::words::{

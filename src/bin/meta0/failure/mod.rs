@@ -9,7 +9,8 @@ use std::io::Write;
 use std::iter;
 use std::process::ExitCode;
 
-use meta0::{ApplyError, InputError};
+use meta0::parts::InputError;
+use meta0::plans::ApplyError;
 use serde::Serialize;
 
 use crate::system::terminal::{self, wrap};

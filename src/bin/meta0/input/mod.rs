@@ -15,10 +15,8 @@ use std::fs::File;
 use std::io::{self, BufReader, Cursor};
 use std::path::PathBuf;
 
-use meta0::{
-    Base, Digits, JsonError, Location, MissingLocation, Plan, PrefixMapping, Service,
-    ServiceListError, Topology,
-};
+use meta0::parts::{JsonError, ServiceListError};
+use meta0::{Base, Digits, Location, MissingLocation, Plan, PrefixMapping, Service, Topology};
 use serde::de::{DeserializeOwned, Error as _};
 use serde_path_to_error::Segment;
 

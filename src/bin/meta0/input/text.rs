@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::io::{self, Chain, Cursor, Read, Take};
 
-use meta0::{Prefix, RulesFile};
+use meta0::Prefix;
+use meta0::files::RulesFile;
 use serde_json::Value;
 use serde_json::value::RawValue;
 

@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
 
 use meta0::meta2::{self, Handled, Maintenance, Workload};
-use meta0::{Next, Preview, Run, RunError, RunReport};
+use meta0::run::{Next, Preview, Run, RunError, RunReport};
 
 use crate::failure::Failure;
 use crate::live::Namespace;

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use gethostname::gethostname;
-use meta0::RunMark;
+use meta0::run::RunMark;
 use sha2::{Digest, Sha256};
 
 /// The mark of a run that begins at this time. Like its journal, it is the same for all links to the plan.

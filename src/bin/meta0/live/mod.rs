@@ -16,9 +16,9 @@ use std::{fmt, thread};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
-use meta0::{
-    Answer, Digits, PrefixMapping, Preview, Request, Run, RunError, RunOptions, Service, Topology,
-};
+use meta0::proxy::{Answer, Request};
+use meta0::run::{Preview, Run, RunError, RunOptions};
+use meta0::{Digits, PrefixMapping, Service, Topology};
 
 pub(crate) use self::driver::{Driver, Event, YES, confirm};
 pub(crate) use self::mark::{digest, is_killed, own_mark};

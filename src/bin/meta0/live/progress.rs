@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
-use meta0::{Hindrance, RunProgress};
+use meta0::run::{Hindrance, RunProgress};
 use terminal_size::terminal_size_of;
 
 use crate::system::signals::interrupt;

@@ -6,7 +6,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fmt, thread};
 
-use meta0::{AdminRequest, Answer, Call, JsonError, PrefixMapping, Request};
+use meta0::PrefixMapping;
+use meta0::parts::JsonError;
+use meta0::proxy::{AdminRequest, Answer, Request};
+use meta0::run::Call;
 use ureq::http::{self, Response, Uri};
 use ureq::{Agent, Body, Error};
 

@@ -5,7 +5,8 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use meta0::{Answer, Digits, Meta0Request, MissingLocation, Request, Topology};
+use meta0::proxy::{Answer, Meta0Request, Request};
+use meta0::{Digits, MissingLocation, Topology};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::{Namespace, Proxy};

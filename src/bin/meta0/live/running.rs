@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use meta0::{PrefixMapping, RunMark, RunReport};
+use meta0::PrefixMapping;
+use meta0::run::{RunMark, RunReport};
 
 use crate::live::{Namespace, unix_time};
 use crate::text::note::Note;

@@ -1,6 +1,6 @@
 //! Notes about the meta0 services of a running namespace.
 
-use meta0::Preview;
+use meta0::run::Preview;
 
 use crate::text::note::Note;
 use crate::text::words::{agree, first_names};

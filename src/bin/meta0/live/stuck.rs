@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use meta0::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
+use meta0::run::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
 
 use super::stale::GONE_META0;
 use crate::text::note::Note;

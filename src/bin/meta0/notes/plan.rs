@@ -1,7 +1,8 @@
 //! Notes about a plan: what users should know before they carry it out.
 
+use meta0::files::Setup;
 use meta0::review::{Advice, Concern, Drawback, Review};
-use meta0::{Level, Service, Setup};
+use meta0::{Level, Service};
 
 use crate::failure::advice::{Wording, is_about_loads};
 use crate::text::note::{Hint, Note};

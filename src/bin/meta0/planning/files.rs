@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use meta0::{Base, Location, Plan, PrefixMapping, Service, Topology, WithoutSteps};
+use meta0::plans::WithoutSteps;
+use meta0::{Base, Location, Plan, PrefixMapping, Service, Topology};
 use serde::Serialize;
 
 use crate::args::{DEFAULT_NAMESPACE, InputArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};

@@ -4,8 +4,11 @@ mod difference;
 mod files;
 mod journal;
 
+use meta0::Mistake;
+use meta0::files::Setup;
+use meta0::reports::BreachKind;
 use meta0::review::{Concern, Review, ReviewError, Wish};
-use meta0::{BreachKind, Mistake, RunMark, Setup};
+use meta0::run::RunMark;
 
 pub(crate) use self::difference::Difference;
 use self::files::PEER_DOWN;

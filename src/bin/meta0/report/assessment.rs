@@ -4,8 +4,10 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
+use meta0::parts::Naming;
+use meta0::reports::Spread;
 use meta0::review::{self, Advice, Concern, Drawback, Review};
-use meta0::{Base, CheckReport, Digits, Naming, Plan, PrefixMapping, Rules, Spread, Tolerance};
+use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Tolerance};
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};

@@ -1,7 +1,9 @@
 //! The lines with a title in the report of a review: its input, and what the cluster survives.
 
+use meta0::Base;
+use meta0::plans::Shortfall;
+use meta0::reports::BreachKind;
 use meta0::review::Review;
-use meta0::{Base, BreachKind, Shortfall};
 
 use crate::args::RuleArgs;
 use crate::report::copies::Copies;

@@ -6,7 +6,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
-use meta0::{Band, CheckReport, DomainLoad, Level, Location, Ratio, ServiceLoad};
+use meta0::parts::Ratio;
+use meta0::reports::{Band, DomainLoad, ServiceLoad};
+use meta0::{CheckReport, Level, Location};
 
 use crate::report::table::{Cell, Table, bar};
 use crate::report::{Checks, WIDE};

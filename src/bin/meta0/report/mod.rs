@@ -19,7 +19,10 @@ mod worst;
 
 use std::{fmt, iter};
 
-use meta0::{BreachKind, Budget, CheckReport, Level, Plan, Shortfall, Topology};
+use meta0::plans::Shortfall;
+use meta0::proof::Budget;
+use meta0::reports::BreachKind;
+use meta0::{CheckReport, Level, Plan, Topology};
 use serde::Serialize;
 
 pub(crate) use self::assessment::Assessment;

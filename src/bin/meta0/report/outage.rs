@@ -6,8 +6,10 @@ use std::net::SocketAddr;
 use std::{env, fmt};
 
 use clap::{Arg, Args, Command};
+use meta0::parts::ServiceIndex;
+use meta0::reports::ServiceLoad;
 use meta0::review::{Advice, Setting};
-use meta0::{CheckReport, Level, Service, ServiceIndex, ServiceLoad, Topology};
+use meta0::{CheckReport, Level, Service, Topology};
 
 use crate::args::InputArgs;
 use crate::failure::advice::risk_text;

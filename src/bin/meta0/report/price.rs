@@ -1,6 +1,7 @@
 //! What a suggested change does to the loads, in words.
 
-use meta0::{Band, CheckReport, Location, ServiceLoad};
+use meta0::reports::{Band, ServiceLoad};
+use meta0::{CheckReport, Location};
 
 use crate::text::words::grouped;
 

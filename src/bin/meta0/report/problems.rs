@@ -1,6 +1,7 @@
 //! What is wrong with a mapping and its namespace, the worst first.
 
-use meta0::{BreachKind, CheckReport, Rules, ServiceLoad};
+use meta0::reports::{BreachKind, ServiceLoad};
+use meta0::{CheckReport, Rules};
 
 use crate::report::cluster::Snapshot;
 use crate::report::sentences::{ReducedBases, have, stopped_phrases, uneven_loads};

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use meta0::{CheckReport, Level, ServiceIndex, ServiceLoad, Topology};
+use meta0::parts::ServiceIndex;
+use meta0::reports::ServiceLoad;
+use meta0::{CheckReport, Level, Topology};
 
 use crate::cluster::topology::take_domains;
 use crate::text::words::{first_names, sorted_names};

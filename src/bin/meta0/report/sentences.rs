@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use meta0::{
-    Band, BreachKind, CheckReport, DomainsLost, Level, Plan, Rules, Service, ServiceLoad, Spread,
-    Tolerance, Topology, WorstOptions,
-};
+use meta0::questions::{DomainsLost, WorstOptions};
+use meta0::reports::{Band, BreachKind, ServiceLoad, Spread};
+use meta0::{CheckReport, Level, Plan, Rules, Service, Tolerance, Topology};
 use serde::Serialize;
 
 use crate::args::RuleArgs;

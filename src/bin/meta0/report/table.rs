@@ -3,7 +3,7 @@
 use std::{fmt, iter};
 
 use anstyle::Style;
-use meta0::Band;
+use meta0::reports::Band;
 use unicode_width::UnicodeWidthStr;
 
 use crate::system::terminal::{BAD, PLAIN, STRONG};

@@ -5,7 +5,8 @@ use std::fmt;
 use std::process::ExitCode;
 
 use anstyle::Style;
-use meta0::{Progress, review};
+use meta0::plans::Progress;
+use meta0::review;
 use serde::Serialize;
 
 use crate::system::terminal::{BAD, STRONG};

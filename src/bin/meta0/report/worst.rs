@@ -1,6 +1,7 @@
 //! The report about all losses of some domains: the worst ones, and how many of them hurt a base.
 
-use meta0::{DomainsLost, Harm, Level, WorstLosses, WorstOptions};
+use meta0::Level;
+use meta0::questions::{DomainsLost, Harm, WorstLosses, WorstOptions};
 use serde::Serialize;
 
 use crate::failure::advice::KEEP_OPTIONS;

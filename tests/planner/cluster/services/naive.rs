@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
-use meta0::{Location, MissingLocation, Service, ServiceList, ServiceListError, read_services};
+use meta0::parts::{ServiceList, ServiceListError};
+use meta0::{Location, MissingLocation, Service, read_services};
 use proptest::prelude::*;
 use serde_json::{Map, Value};
 

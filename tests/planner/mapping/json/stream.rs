@@ -3,7 +3,8 @@
 use std::error::Error as _;
 use std::io::{self, Cursor, Read};
 
-use meta0::{Base, JsonError, PrefixMapping};
+use meta0::parts::JsonError;
+use meta0::{Base, PrefixMapping};
 
 use super::D;
 

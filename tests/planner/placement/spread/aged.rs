@@ -3,9 +3,10 @@
 use std::ops::Range;
 
 use itertools::Itertools;
+use meta0::proxy::StepKind;
 use meta0::{
     BootstrapOptions, DecommissionOptions, Digits, MinDist, Plan, PrefixMapping, RebalanceOptions,
-    Rules, Service, StepKind, Topology,
+    Rules, Service, Topology,
 };
 
 use super::EvenCaps;
@@ -171,7 +172,7 @@ fn all_peers_share_the_copies_of_a_dead_service() {
     let plan = plan.max_per_live_service(3, &mapping, &topology);
     let copies =
         plan.steps(&mapping, &topology, "NS").unwrap().filter(|it| it.kind() == StepKind::Copy);
-    let sender = |step: meta0::Step| {
+    let sender = |step: meta0::proxy::Step| {
         let body: serde_json::Value = serde_json::from_str(step.body().unwrap()).unwrap();
         (body["from"].to_string(), step.wave())
     };

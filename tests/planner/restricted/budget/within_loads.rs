@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
-use meta0::{Base, Budget, Level, RebalanceOptions, Service};
+use meta0::proof::Budget;
+use meta0::{Base, Level, RebalanceOptions, Service};
 
 use super::{is_harmless, options};
 use crate::instance::{Instance, Size, for_all, satisfiable};

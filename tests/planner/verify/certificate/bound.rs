@@ -1,9 +1,8 @@
 //! Certificates with any numbers: what they prove, and what is refused.
 
 use itertools::Itertools;
-use meta0::{
-    Certificate, Domain, Goal, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
-};
+use meta0::proof::{Certificate, Goal};
+use meta0::{Domain, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 

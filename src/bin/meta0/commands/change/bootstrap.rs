@@ -1,8 +1,9 @@
 //! `meta0 bootstrap`: a new mapping.
 
 use clap::{Args, ValueHint};
+use meta0::PrefixMapping;
+use meta0::parts::Naming;
 use meta0::review::Wish;
-use meta0::{Naming, PrefixMapping};
 
 use crate::args::no_effect::ignored_note;
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};

@@ -1,8 +1,10 @@
 //! `meta0 rebalance`: the fewest moves that make a mapping valid and balanced.
 
 use clap::Args;
+use meta0::RebalanceOptions;
+use meta0::proof::Goal;
+use meta0::questions::{Curve, CurvePoint};
 use meta0::review::{Review, Wish};
-use meta0::{Curve, CurvePoint, Goal, RebalanceOptions};
 use serde::Serialize;
 
 use crate::args::{InputArgs, PlanArgs, at_least, order};

@@ -3,8 +3,10 @@
 use std::net::{IpAddr, SocketAddr};
 
 use clap::Args;
+use meta0::operations::ReaddressError;
+use meta0::parts::Naming;
 use meta0::review::Wish;
-use meta0::{Naming, PrefixMapping, ReaddressError, Topology};
+use meta0::{PrefixMapping, Topology};
 
 use crate::args::{InputArgs, PlanArgs, name, order};
 use crate::cluster::topology::{find_service, is_up};

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
-use meta0::{Audit, Base, Preview, Run, RunError, RunReport, Service};
+use meta0::run::{Audit, Preview, Run, RunError, RunReport};
+use meta0::{Base, Service};
 use serde::Serialize;
 
 use crate::args::{Format, RuleArgs, order, up_to};

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
+use meta0::files::Setup;
+use meta0::parts::Naming;
+use meta0::reports::{Breach, BreachKind, ServiceLoad};
 use meta0::review::{Review, Wish};
-use meta0::{
-    Breach, BreachKind, CheckOptions, CheckReport, Level, Naming, PrefixMapping, ServiceLoad,
-    Setup, Topology,
-};
+use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::args::no_effect::ignored_note;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::Path;
 
-use meta0::Retention;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, IndexFault};
+use meta0::run::Retention;
 
 use crate::input::volume::Volume;
 use crate::live::{FIND_RENAMED, Namespace, RENAMED, Stuck, stuck_hints};

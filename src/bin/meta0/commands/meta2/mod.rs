@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueHint};
 use meta0::meta2::{Maintenance, Operation, Workload};
-use meta0::{RunError, RunOptions};
+use meta0::run::{RunError, RunOptions};
 
 use crate::args::{FormatArgs, TargetArgs, up_to, whole};
 use crate::failure::Failure;

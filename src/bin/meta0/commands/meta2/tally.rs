@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Seek, Write};
 use std::time::Instant;
 
-use meta0::RunReport;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, Workload};
+use meta0::run::RunReport;
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 

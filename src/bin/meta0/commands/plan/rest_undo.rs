@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{Args, ValueHint};
-use meta0::{
-    Base, BreachKind, CheckOptions, Plan, PrefixMapping, Progress, Rules, Topology, WithoutSteps,
-};
+use meta0::plans::{Progress, WithoutSteps};
+use meta0::reports::BreachKind;
+use meta0::{Base, CheckOptions, Plan, PrefixMapping, Rules, Topology};
 
 use crate::args::{FormatArgs, WaveArgs, order};
 use crate::cluster::topology::{find_service, takes_replicas};

@@ -5,7 +5,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use meta0::{Plan, Preview, Run, RunError, RunMark, RunOptions, RunReport, Step, StepKind};
+use meta0::Plan;
+use meta0::proxy::{Step, StepKind};
+use meta0::run::{Preview, Run, RunError, RunMark, RunOptions, RunReport};
 use percent_encoding::percent_decode_str;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize};

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use clap::{Args, ValueHint};
-use meta0::{Base, Change, Goal, Plan};
+use meta0::proof::Goal;
+use meta0::{Base, Change, Plan};
 use serde::Serialize;
 
 use crate::args::{FormatArgs, Hidden, RuleArgs, ServicesArgs};

@@ -1,8 +1,11 @@
 //! `meta0 plan verify`: whether the claims of a plan are true.
 
 use clap::{Arg, Args};
-use meta0::review::Drawback;
-use meta0::{Goal, Naming, RebalanceOptions, ToleranceDrop, Verified, VerifyError};
+use meta0::RebalanceOptions;
+use meta0::parts::Naming;
+use meta0::plans::{Verified, VerifyError};
+use meta0::proof::Goal;
+use meta0::review::{Drawback, ToleranceDrop};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs, Locations};

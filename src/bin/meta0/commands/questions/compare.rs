@@ -1,10 +1,11 @@
 //! `meta0 compare`: costs and benefits of other rules.
 
 use clap::{Args, ValueHint};
+use meta0::parts::Naming;
+use meta0::questions::{Comparison, Outlook};
+use meta0::reports::{Band, ServiceLoad};
 use meta0::review::Review;
-use meta0::{
-    Band, CheckReport, Comparison, Level, Naming, Outlook, Plan, Rules, ServiceLoad, Topology,
-};
+use meta0::{CheckReport, Level, Plan, Rules, Topology};
 use serde::Serialize;
 
 use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, default_rules_file, file, order};

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use clap::Args;
-use meta0::{
-    Alternative, Band, Base, Change, Cost, Digits, ExplainedBase, ExplainedLoad, Naming, Obstacle,
-    Partner, Plan, Prefix, PrefixMapping, RebalanceError, Setup, Topology,
-};
+use meta0::files::Setup;
+use meta0::parts::Naming;
+use meta0::questions::{Alternative, Cost, ExplainedBase, ExplainedLoad, Obstacle, Partner};
+use meta0::reports::Band;
+use meta0::{Base, Change, Digits, Plan, Prefix, PrefixMapping, RebalanceError, Topology};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 

@@ -2,11 +2,11 @@
 
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use meta0::files::Setup;
+use meta0::parts::{Naming, ServiceIndex};
+use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
 use meta0::review::{self, Review, Wish};
-use meta0::{
-    CheckOptions, Harm, Level, Loss, LossOptions, Naming, PrefixMapping, RollingRestart,
-    ServiceIndex, Setup, Topology, WorstOptions,
-};
+use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level};

@@ -1,7 +1,9 @@
 //! `meta0 outlive`: changes with which a cluster survives a loss.
 
 use clap::Args;
-use meta0::{CheckOptions, CheckReport, Level, Rules, Setup, Topology, Way};
+use meta0::files::Setup;
+use meta0::questions::Way;
+use meta0::{CheckOptions, CheckReport, Level, Rules, Topology};
 use serde::Serialize;
 use serde_json::{Value, json};
 

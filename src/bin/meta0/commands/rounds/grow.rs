@@ -3,7 +3,8 @@
 use std::iter;
 
 use clap::Args;
-use meta0::{Naming, RoundFile, RoundRebalance};
+use meta0::parts::Naming;
+use meta0::questions::{RoundFile, RoundRebalance};
 
 use crate::args::{FormatArgs, InputArgs, Locations, PageArgs, order};
 use crate::cluster::locations::location_mistakes;

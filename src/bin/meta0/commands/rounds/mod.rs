@@ -6,11 +6,12 @@ pub(super) mod scenario;
 use std::fmt::Display;
 use std::iter;
 
+use meta0::files::RulesFile;
+use meta0::parts::InputError;
+use meta0::plans::Shortfall;
+use meta0::questions::{ExpectedOutcome, Outcome, Round, RoundFile, Scenario};
 use meta0::review::Drawback;
-use meta0::{
-    ExpectedOutcome, InputError, Level, Outcome, PrefixMapping, Round, RoundFile, RulesFile,
-    Scenario, Shortfall,
-};
+use meta0::{Level, PrefixMapping};
 use serde::Serialize;
 
 use crate::args::{Dead, Format, PageArgs};

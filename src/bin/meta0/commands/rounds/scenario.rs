@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
-use meta0::{FilePart, Naming, RulesFile, Scenario, ScenarioFile};
+use meta0::files::RulesFile;
+use meta0::parts::Naming;
+use meta0::questions::{FilePart, Scenario, ScenarioFile};
 
 use crate::args::{
     ConfirmArgs, FormatArgs, Hidden, Locations, PageArgs, RuleArgs, ServicesArgs, order, reject,

@@ -3,7 +3,8 @@
 use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use meta0::{Base, BreachKind, Level};
+use meta0::reports::BreachKind;
+use meta0::{Base, Level};
 
 use crate::args::parse_level;
 use crate::failure::RejectedName;

@@ -5,7 +5,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
-use meta0::{CheckReport, Curve, CurvePoint, Plan};
+use meta0::questions::{Curve, CurvePoint};
+use meta0::{CheckReport, Plan};
 
 use crate::report::html::layout::{Block, Content, PANEL, Scale, blocks};
 use crate::report::html::picture::{clipped, colour};

@@ -7,7 +7,8 @@
 use std::mem;
 use std::slice::Iter;
 
-use meta0::{CheckReport, DomainLoad, Level, ServiceLoad};
+use meta0::reports::{DomainLoad, ServiceLoad};
+use meta0::{CheckReport, Level};
 
 use crate::report::distinct_levels;
 use crate::text::words::natural_key;

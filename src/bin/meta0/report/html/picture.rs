@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use askama::Template;
-use meta0::{Band, CheckReport, Harm, Level, ServiceLoad, WorstOptions};
+use meta0::questions::{Harm, WorstOptions};
+use meta0::reports::{Band, ServiceLoad};
+use meta0::{CheckReport, Level};
 
 use crate::input::Placement;
 use crate::report::html::layout::{Block, Cells, Content, Scale, blocks, place};
