@@ -2,5 +2,6 @@
 
 mod extremes;
 mod notation;
+mod recorded;
 mod scale;
 pub(crate) mod vectors;
