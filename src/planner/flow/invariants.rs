@@ -29,18 +29,25 @@ pub(super) fn debug_check_tree(tree: &LoadTree, short: &[(u32, u16)]) {
     }
     let lacking: i64 = short.iter().map(|&(_, lacking)| i64::from(lacking)).sum();
     debug_assert_eq!(tree.excess.iter().sum::<i64>(), -lacking, "sources and deficits differ");
-    for (at, spec) in tree.nodes.iter().enumerate().filter(|(_, spec)| spec.parent.is_some()) {
-        let (node, flow) = (Node::new(at), tree.flow[at]);
+
+    for (index, spec) in tree.nodes.iter().enumerate() {
+        if spec.parent.is_none() {
+            continue;
+        }
+        let node = Node::new(index);
+        let flow = tree.flow[index];
         let children = tree.children(node);
         let received: i64 = children.iter().map(|child| tree.flow[child.index()]).sum();
+        // A service receives its replicas from the table, so `debug_check_bases` checks its flow.
         debug_assert!(
-            children.is_empty() || received == flow + tree.excess[at],
-            "flow is not conserved at domain {at}"
+            children.is_empty() || received == flow + tree.excess[index],
+            "flow is not conserved at domain {index}"
         );
-        debug_assert!(flow <= spec.limit, "node {at} exceeds its limit");
+        debug_assert!(flow <= spec.limit, "node {index} exceeds its limit");
+        // Without flow, there is no residual arc down to the node.
         debug_assert!(
             tree.cost_up(node) >= 0 && (flow == 0 || tree.cost_down(node) >= 0),
-            "negative reduced cost between node {at} and its parent"
+            "negative reduced cost between node {index} and its parent"
         );
     }
 }
@@ -51,37 +58,44 @@ pub(super) fn debug_check_bases(bases: &Bases<'_>, tree: &LoadTree, caps: &Caps)
         return;
     }
     let count = bases.changed.len();
-    for (turn, base) in (0..count).step_by(count.div_ceil(SAMPLE)).enumerate() {
+    let sample = (0..count).step_by(count.div_ceil(SAMPLE));
+    for (turn, base) in sample.enumerate() {
         debug_assert!(are_changes_recorded(bases, base), "base {base} has an unrecorded change");
+        let is_allowed = |place| caps.is_open(place) && bases.allows(base, place, place, caps);
         debug_assert!(
-            bases.movable(base).all(|it| caps.is_open(it) && bases.allows(base, it, it, caps)),
+            bases.movable(base).all(is_allowed),
             "base {base} exceeds a cap, or is on a service that is not open"
         );
-        // Each replica has an arc to each service, so one replica of a base has to be enough.
+
+        // Each replica has an arc to each service, so only one replica of a base is checked.
         if let Some(from) = bases.movable(base).nth(turn % bases.width) {
             let cost = |place: Place| bases.cost(base, place) - tree.potential[place.index()];
-            let now = cost(from);
+            let current_cost = cost(from);
+            let is_cheaper = |to| cost(to) < current_cost && bases.allows(base, from, to, caps);
             debug_assert!(
-                caps.open().all(|to| cost(to) >= now || !bases.allows(base, from, to, caps)),
+                !caps.open().any(is_cheaper),
                 "negative reduced cost from place {from:?} through base {base}"
             );
         }
     }
-    for (at, load) in bases.movable_loads(caps.places()).into_iter().enumerate() {
-        let expected = tree.flow[at] + tree.excess[at];
-        debug_assert_eq!(load, expected, "flow is not conserved at place {at}");
+
+    for (place, load) in bases.movable_loads(caps.places()).into_iter().enumerate() {
+        let expected = tree.flow[place] + tree.excess[place];
+        debug_assert_eq!(load, expected, "flow is not conserved at place {place}");
     }
 }
 
 /// The number of moves, for invariant 5. `None` without debug assertions, and for a large table.
 pub(super) fn debug_count_moves(bases: &Bases<'_>) -> Option<usize> {
-    (cfg!(debug_assertions) && bases.changed.len() <= MAX_COUNTED).then(|| bases.total_moves())
+    let is_counted = cfg!(debug_assertions) && bases.changed.len() <= MAX_COUNTED;
+    is_counted.then(|| bases.total_moves())
 }
 
+/// Whether a base keeps invariant 4.
 fn are_changes_recorded(bases: &Bases<'_>, base: usize) -> bool {
     let is_recorded = |cell: usize| match bases.changed[base] {
         Changed::Nowhere => false,
-        Changed::Cell(only) => cell == usize::from(only),
+        Changed::Cell(recorded) => cell == usize::from(recorded),
         Changed::Anywhere => true,
     };
     let mut cells = bases.row(base).iter().enumerate();

@@ -9,8 +9,11 @@ use crate::util::{Lists, Node};
 pub(crate) struct NodeSpec {
     /// None for the root, and for services that take no part.
     pub(crate) parent: Node,
+    /// The lowest load in the band.
     pub(crate) low: i64,
+    /// The highest load in the band.
     pub(crate) high: i64,
+    /// The cost of each replica outside the band.
     pub(crate) weight: i64,
     /// The load that the node can't exceed at any cost. It is at least `high`.
     pub(crate) limit: i64,
@@ -25,6 +28,13 @@ impl NodeSpec {
     }
 }
 
+/// The loads with which a node and all nodes below it keep their bands.
+#[derive(Clone, Copy)]
+struct LoadRange {
+    min: i64,
+    max: i64,
+}
+
 /// The flow on the load side.
 ///
 /// The first nodes are the services, in location order. The last one is the root, and parents come
@@ -33,7 +43,6 @@ impl NodeSpec {
 #[derive(Debug, Default)]
 pub(crate) struct LoadTree {
     pub(super) nodes: Vec<NodeSpec>,
-
     pub(super) flow: Vec<i64>,
     pub(crate) excess: Vec<i64>,
     pub(crate) potential: Vec<i64>,
@@ -60,69 +69,84 @@ impl LoadTree {
     ///   all at least. In the second pass, all parts change in the same direction.
     pub(crate) fn new(nodes: Vec<NodeSpec>, loads: &[i64], total: i64) -> Self {
         debug_assert!(
-            nodes.iter().enumerate().all(|(at, node)| at < node.parent.index()),
+            nodes.iter().enumerate().all(|(node, spec)| node < spec.parent.index()),
             "a parent comes before its child"
         );
         let count = nodes.len();
-        let with_parent = nodes.iter().enumerate().filter(|(_, node)| node.parent.is_some());
-        let by_parent = with_parent.map(|(at, node)| (node.parent.index(), Node::new(at)));
-        let children = Lists::sorted(count, by_parent, Node::NONE);
         let mut tree = Self {
+            children: children_of(&nodes),
             flow: vec![0; count],
             excess: vec![0; count],
             potential: vec![0; count],
             nodes,
-            children,
         };
         tree.excess[..loads.len()].copy_from_slice(loads);
+
         let ranges = tree.ranges();
-        // Bottom up: children come first, so each node has received all its load.
-        for (node, &(least, most)) in ranges.iter().enumerate() {
-            let parent = tree.nodes[node].parent;
-            if parent.is_some() {
-                let carried = tree.excess[node].clamp(least, most);
-                tree.flow[node] = carried;
-                tree.excess[node] -= carried;
-                tree.excess[parent.index()] += carried;
-            }
+        tree.pass_loads_up(&ranges);
+        if let Some(root_excess) = tree.excess.last_mut() {
+            *root_excess -= total;
         }
-        if let Some(root) = tree.excess.last_mut() {
-            *root -= total;
-        }
-        // Top down: only services can trade replicas, so domains pass their excess to them.
-        for node in (loads.len()..count).rev() {
-            for child in tree.children.get(node).iter().map(|child| child.index()) {
-                let (least, most) = ranges[child];
-                let (flow, excess) = (tree.flow[child], tree.excess[node]);
-                let shift = (flow - excess).clamp(least, most) - flow;
-                tree.flow[child] += shift;
-                tree.excess[child] -= shift;
-                tree.excess[node] += shift;
-            }
-        }
+        tree.pass_excess_down(&ranges, loads.len());
         tree
     }
 
-    /// The range of each node: the loads with which it and all nodes below keep their bands. If
-    /// there is no such load, this is its own band.
-    fn ranges(&self) -> Vec<(i64, i64)> {
-        let own = |spec: &NodeSpec| (spec.low, spec.high);
-        let mut ranges: Vec<_> = self.nodes.iter().map(own).collect();
+    /// The range of each node. If no load keeps its band and all bands below, the range is its
+    /// band.
+    fn ranges(&self) -> Vec<LoadRange> {
+        let bands = self.nodes.iter().map(|spec| LoadRange { min: spec.low, max: spec.high });
+        let mut ranges: Vec<_> = bands.collect();
+        // Children come first, so their ranges are final when their parent needs them.
         for node in 0..ranges.len() {
             let children = self.children(Node::new(node));
             if children.is_empty() {
                 continue;
             }
-            let parts = children.iter().map(|&child| ranges[child.index()]);
-            let (least, most) = parts.fold((0_i64, 0_i64), |sum, part| {
-                (sum.0.saturating_add(part.0), sum.1.saturating_add(part.1))
-            });
-            let (low, high) = ranges[node];
-            if least.max(low) <= most.min(high) {
-                ranges[node] = (least.max(low), most.min(high));
+            let mut sum = LoadRange { min: 0, max: 0 };
+            for child in children {
+                let part = ranges[child.index()];
+                sum.min = sum.min.saturating_add(part.min);
+                sum.max = sum.max.saturating_add(part.max);
+            }
+            let band = ranges[node];
+            let common = LoadRange { min: sum.min.max(band.min), max: sum.max.min(band.max) };
+            if common.min <= common.max {
+                ranges[node] = common;
             }
         }
         ranges
+    }
+
+    /// Lets each node pass on the load that it receives, limited to its range.
+    fn pass_loads_up(&mut self, ranges: &[LoadRange]) {
+        // Children come first, so each node has received all its load.
+        for (node, range) in ranges.iter().enumerate() {
+            let parent = self.nodes[node].parent;
+            if parent.is_some() {
+                let carried = self.excess[node].clamp(range.min, range.max);
+                self.flow[node] = carried;
+                self.excess[node] -= carried;
+                self.excess[parent.index()] += carried;
+            }
+        }
+    }
+
+    /// Lets each domain pass its excess or deficit to its parts, within their ranges. It has to end
+    /// at the services, since only they can trade replicas.
+    fn pass_excess_down(&mut self, ranges: &[LoadRange], services: usize) {
+        for domain in (services..self.nodes.len()).rev() {
+            for child in self.children.get(domain) {
+                let child = child.index();
+                let range = ranges[child];
+                let old_flow = self.flow[child];
+                // With this flow from the child, the domain would have no excess.
+                let balancing_flow = old_flow - self.excess[domain];
+                let shift = balancing_flow.clamp(range.min, range.max) - old_flow;
+                self.flow[child] += shift;
+                self.excess[child] -= shift;
+                self.excess[domain] += shift;
+            }
+        }
     }
 
     /// The *free range* of a node: the loads that it reaches along tight arcs, and so at no cost.
@@ -132,6 +156,8 @@ impl LoadTree {
         if spec.parent.is_none() {
             return flow..=flow;
         }
+        // An arc is tight where its cost equals the rise of the potential. The cost is 0 within the
+        // band, `weight` above it, and `-weight` below it.
         match self.potential[spec.parent.index()] - self.potential[node.index()] {
             0 => spec.low..=spec.high,
             rise if rise == spec.weight => spec.high..=spec.limit,
@@ -142,14 +168,14 @@ impl LoadTree {
 
     /// Lets each node pass on its excess or deficit to its parent, as far as its free range allows.
     pub(super) fn carry_excess(&mut self) {
-        for at in 0..self.nodes.len() {
-            let parent = self.nodes[at].parent;
+        for node in 0..self.nodes.len() {
+            let parent = self.nodes[node].parent;
             if parent.is_some() {
-                let range = self.free_range(Node::new(at));
-                let load = self.flow[at] + self.excess[at];
-                let shift = load.clamp(*range.start(), *range.end()) - self.flow[at];
-                self.flow[at] += shift;
-                self.excess[at] -= shift;
+                let range = self.free_range(Node::new(node));
+                let load = self.flow[node] + self.excess[node];
+                let shift = load.clamp(*range.start(), *range.end()) - self.flow[node];
+                self.flow[node] += shift;
+                self.excess[node] -= shift;
                 self.excess[parent.index()] += shift;
             }
         }
@@ -157,17 +183,18 @@ impl LoadTree {
 
     /// The sum of the positive excesses.
     pub(crate) fn total_excess(&self) -> usize {
-        sum(self.excess.iter().filter(|&&excess| excess > 0))
+        absolute_sum(self.excess.iter().filter(|&&excess| excess > 0))
     }
 
     /// The sum of the deficits, as a positive number.
     pub(crate) fn total_deficit(&self) -> usize {
-        sum(self.excess.iter().filter(|&&excess| excess < 0))
+        absolute_sum(self.excess.iter().filter(|&&excess| excess < 0))
     }
 
     /// The sum of the deficits of these nodes.
     pub(super) fn deficit_of(&self, nodes: &[Node]) -> usize {
-        sum(nodes.iter().map(|node| &self.excess[node.index()]).filter(|&&excess| excess < 0))
+        let excesses = nodes.iter().map(|node| &self.excess[node.index()]);
+        absolute_sum(excesses.filter(|&&excess| excess < 0))
     }
 
     pub(super) fn parent(&self, node: Node) -> Node {
@@ -178,7 +205,7 @@ impl LoadTree {
         self.children.get(node.index())
     }
 
-    /// The reduced cost if a node passes one more replica on to its parent. `i64::MAX` at its limit.
+    /// The reduced cost if a node passes one more replica to its parent. `i64::MAX` at its limit.
     pub(super) fn cost_up(&self, node: Node) -> i64 {
         let spec = &self.nodes[node.index()];
         let flow = self.flow[node.index()];
@@ -204,6 +231,7 @@ impl LoadTree {
     pub(super) fn cost_down(&self, node: Node) -> i64 {
         let spec = &self.nodes[node.index()];
         let flow = self.flow[node.index()];
+        // Above the band, one replica fewer removes a penalty. Below the band, it adds one.
         let cost = if flow > spec.high {
             -spec.weight
         } else if flow > spec.low {
@@ -215,8 +243,16 @@ impl LoadTree {
     }
 }
 
-fn sum<'a>(excess: impl Iterator<Item = &'a i64>) -> usize {
-    let sum = excess.sum::<i64>().unsigned_abs();
+/// The children of each node, ascending.
+fn children_of(nodes: &[NodeSpec]) -> Lists<Node> {
+    let with_parent = nodes.iter().enumerate().filter(|(_, spec)| spec.parent.is_some());
+    let by_parent = with_parent.map(|(node, spec)| (spec.parent.index(), Node::new(node)));
+    Lists::sorted(nodes.len(), by_parent, Node::NONE)
+}
+
+/// The absolute value of the sum of some excesses.
+fn absolute_sum<'a>(excesses: impl Iterator<Item = &'a i64>) -> usize {
+    let sum = excesses.sum::<i64>().unsigned_abs();
     usize::try_from(sum).expect("at most all replicas of a table")
 }
 
@@ -276,19 +312,28 @@ mod tests {
         ) {
             let specs = specs(parents, &bands);
             let takes_part = |node: usize| specs[node].parent.is_some();
-            loads.iter_mut().zip(0..).for_each(|(load, node)| *load *= i64::from(takes_part(node)));
-            let tree = LoadTree::new(specs.clone(), &loads, total);
-            let excess = |flow: &[i64]| excess(&specs, &loads, total, flow);
-            prop_assert_eq!(&tree.excess, &excess(&tree.flow));
-            let band = |node| if takes_part(node) { specs[node].low..=specs[node].high } else { 0..=0 };
-            prop_assert!((0..6).all(|node| band(node).contains(&tree.flow[node])));
-            let flows = (0..6).map(band).multi_cartesian_product();
-            let excesses: Vec<_> = flows.map(|flow| excess(&flow)).collect();
-            let at_services = |excess: &[i64]| excess[4..].iter().all(|&excess| excess == 0);
-            if excesses.iter().any(|excess| at_services(excess)) {
-                prop_assert!(at_services(&tree.excess));
+            for (service, load) in loads.iter_mut().enumerate() {
+                if !takes_part(service) {
+                    *load = 0;
+                }
             }
-            prop_assert_eq!(Some(imbalance(&tree.excess)), excesses.iter().map(|it| imbalance(it)).min());
+            let tree = LoadTree::new(specs.clone(), &loads, total);
+            let excess_of = |flow: &[i64]| excess(&specs, &loads, total, flow);
+            prop_assert_eq!(&tree.excess, &excess_of(&tree.flow));
+
+            let band = |node| {
+                if takes_part(node) { specs[node].low..=specs[node].high } else { 0..=0 }
+            };
+            prop_assert!((0..6).all(|node| band(node).contains(&tree.flow[node])));
+
+            let flows_in_bands = (0..6).map(band).multi_cartesian_product();
+            let excesses: Vec<_> = flows_in_bands.map(|flow| excess_of(&flow)).collect();
+            let is_at_services = |excess: &[i64]| excess[4..].iter().all(|&excess| excess == 0);
+            if excesses.iter().any(|excess| is_at_services(excess)) {
+                prop_assert!(is_at_services(&tree.excess));
+            }
+            let min_imbalance = excesses.iter().map(|excess| imbalance(excess)).min();
+            prop_assert_eq!(Some(imbalance(&tree.excess)), min_imbalance);
         }
 
         #[test]
@@ -298,10 +343,13 @@ mod tests {
             potential in [0..9_i64, 0..9_i64],
         ) {
             let root = NodeSpec::ROOT;
-            let service = NodeSpec { parent: Node::new(1), low, high: low + width, weight: 9, ..root };
+            let high = low + width;
+            let service = NodeSpec { parent: Node::new(1), low, high, weight: 9, ..root };
             let mut tree = LoadTree::new(vec![service, root], &[0], 0);
-            (tree.flow[0], tree.potential) = (flow, potential.to_vec());
-            let cost = |flow: i64| 9 * ((low - flow).max(0) + (flow - low - width).max(0));
+            tree.flow[0] = flow;
+            tree.potential = potential.to_vec();
+
+            let cost = |flow: i64| 9 * ((low - flow).max(0) + (flow - high).max(0));
             let gain = potential[0] - potential[1];
             prop_assert_eq!(tree.cost_up(Node::new(0)), cost(flow + 1) - cost(flow) + gain);
             prop_assert_eq!(tree.cost_down(Node::new(0)), cost(flow - 1) - cost(flow) - gain);

@@ -46,11 +46,12 @@
 //!    With a tolerance, it then brings loads near their shares ([`level`]). [`random`] numbers
 //!    break other ties.
 //! 6. In a small plan, second moves are transferred to bases without a move. A move is also
-//!    transferred if it lets two hosts share too many bases ([`pairs`]).
+//!    transferred if it lets two hosts share too many bases ([`transfers`]).
 //!
 //! The residual arc between two services is a base: "`b` holds `s` and could hold `t` instead", at
-//! cost `new(t) - new(s)`. [`solver`] finds these arcs without looking at each `t`, so a search looks
-//! at each replica of the table once, and once more for each time that a path moved a replica there.
+//! cost `new(t) - new(s)`. [`vacancy`] finds these arcs without looking at each `t`. So a search
+//! looks at each replica of the table once, and once more for each time that a path moved a replica
+//! there.
 //!
 //! # Why it is optimal
 //!
@@ -133,29 +134,33 @@
 //!
 //! # Complexity
 //!
-//! The direct moves take one pass over the table. If services join or are drained, they usually leave
-//! nothing to search for. A search takes `O(table * replicas + services * log(services))` if caps are
-//! of one level, and usually stops early. There are about as many raises as different path costs: as
-//! many as the longest chain, if moves have to be chained.
+//! The direct moves take one pass over the table. If services join or are drained, they usually
+//! leave nothing to search for. A search takes `O(table * replicas + services * log(services))` if
+//! caps are of one level, and usually stops early. There are about as many raises as different path
+//! costs: as many as the longest chain, if moves have to be chained.
 //!
 //! An explicit graph would have 66 million arcs for 1,000 services.
 
 mod bases;
+mod by_service;
 mod direct;
 mod invariants;
 mod level;
 mod load_tree;
-mod pairs;
+mod marks;
+mod path;
 mod random;
-mod sealed;
 mod search;
 mod solver;
 mod sorted_services;
 mod spread;
+mod transfers;
+mod vacancy;
 
 pub(crate) use bases::{Bases, Before, Changed};
 pub(crate) use direct::most_overloaded;
 pub(crate) use load_tree::{LoadTree, NodeSpec};
+pub(crate) use path::Swap;
 pub(crate) use random::Random;
-pub(crate) use solver::{CapKind, Mixing, Solver, Swap, TieBreakers};
+pub(crate) use solver::{CapKind, Mixing, Solver, TieBreakers};
 pub(crate) use sorted_services::{Key, Layer, SortedServices};

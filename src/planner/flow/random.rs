@@ -3,13 +3,15 @@
 use rand_xoshiro::SplitMix64;
 use rand_xoshiro::rand_core::{Rng, SeedableRng};
 
+/// A generator of random numbers.
 #[derive(Debug, Clone)]
 pub(crate) struct Random(SplitMix64);
 
 impl Random {
     /// Creates a generator whose seed depends on all of `facts`.
     pub(crate) fn new(facts: impl Iterator<Item = u64>) -> Self {
-        let seed = facts.fold(0, |seed, fact| SplitMix64::seed_from_u64(seed ^ fact).next_u64());
+        let mix = |seed: u64, fact: u64| SplitMix64::seed_from_u64(seed ^ fact).next_u64();
+        let seed = facts.fold(0, mix);
         Self(SplitMix64::seed_from_u64(seed))
     }
 
@@ -21,20 +23,27 @@ impl Random {
     /// A number below `bound`, which is at most 2^32. 0 if `bound` is 0.
     #[inline]
     pub(crate) fn below(&mut self, bound: usize) -> usize {
-        usize::try_from(((self.0.next_u64() >> 32) * bound as u64) >> 32).unwrap_or_default()
+        // 32 random bits are a fraction of 2^32. Scaling it to the bound needs no division.
+        let fraction = self.0.next_u64() >> 32;
+        let scaled = (fraction * bound as u64) >> 32;
+        usize::try_from(scaled).unwrap_or_default()
     }
 
     /// A random permutation of `0..count`, computed lazily and without allocation. `count` must be
     /// a power of two.
     pub(crate) fn order(&mut self, count: usize) -> impl Iterator<Item = usize> + Clone + use<> {
-        let (mask, half) = (count - 1, count.ilog2().div_ceil(2));
-        let [first, second, offset] = [1, 1, 0].map(|odd| self.below(count) | odd);
+        let mask = count - 1;
+        let half_bits = count.ilog2().div_ceil(2);
+        let first_factor = self.below(count) | 1;
+        let second_factor = self.below(count) | 1;
+        let offset = self.below(count);
         // Each step is a bijection modulo `count`: a product with an odd number, a sum with a
         // constant, or an exclusive or with the upper bits.
-        (0..count).map(move |number: usize| {
-            let number = number.wrapping_mul(first).wrapping_add(offset) & mask;
-            let number = (number ^ number >> half).wrapping_mul(second) & mask;
-            number ^ number >> half
+        (0..count).map(move |mut number: usize| {
+            number = number.wrapping_mul(first_factor).wrapping_add(offset) & mask;
+            number ^= number >> half_bits;
+            number = number.wrapping_mul(second_factor) & mask;
+            number ^ (number >> half_bits)
         })
     }
 }

@@ -1,4 +1,4 @@
-//! Services sorted by layer and potential, from which a search takes those that a base has room for.
+//! Services sorted by layer and potential. A search picks those that a base has room for.
 
 use std::ops::RangeInclusive;
 
@@ -9,9 +9,11 @@ use crate::util::Place;
 /// The distance of a node from the sources of a search: a number of steps, and of hops since the
 /// last step.
 ///
-/// A *step* is a change of a base from one service to another. A *hop* is an arc of the load tree. So
-/// a path can go up and down the tree within one step, and needs no extra round for this. Each arc
-/// leads to a later layer, so arcs along the layers never form a cycle.
+/// A *step* is a change of a base from one service to another. A *hop* is an arc of the load tree.
+/// So a path can go up and down the tree within one step, and needs no extra round for this. Each
+/// arc leads to a later layer, so arcs along the layers never form a cycle.
+///
+/// The lowest 8 bits count the hops, and the other bits count the steps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Layer(u32);
 
@@ -30,7 +32,8 @@ impl Layer {
 
     /// The layer after a change of a base.
     pub(super) const fn next_step(self) -> Self {
-        Self((self.0 | (Self::STEP - 1)) + 1)
+        let last_of_this_step = self.0 | (Self::STEP - 1);
+        Self(last_of_this_step + 1)
     }
 
     /// Whether a change of a base can lead to this layer.
@@ -45,6 +48,35 @@ pub(crate) type Key = (Layer, i64);
 /// The number of positions at which [`SortedServices::pick_evenly`] starts.
 const TRIES: usize = 8;
 
+/// The number of seeds from which the solver draws one for [`SortedServices::pick`].
+pub(super) const SEEDS: usize = 1 << 16;
+
+/// The positions `start..end` in the order of the services.
+#[derive(Debug, Clone, Copy)]
+struct Span {
+    start: u32,
+    end: u32,
+}
+
+impl Span {
+    const EMPTY: Self = Self { start: 0, end: 0 };
+
+    /// A position in the span. Consecutive seeds lead to positions that are far apart.
+    fn scatter(self, seed: usize) -> u32 {
+        // Fibonacci hashing: the factor is 2^64 divided by the golden ratio.
+        let hash = (seed as u64).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32;
+        let length = u64::from(self.end - self.start);
+        self.start + ((hash * length) >> 32) as u32
+    }
+}
+
+/// The services that have the same key.
+#[derive(Debug, Clone, Copy)]
+struct Group {
+    key: Key,
+    span: Span,
+}
+
 /// Services sorted by key, then by location.
 ///
 /// Path-compressed jumps skip removed services, so a search over all takes `O(n * log*(n))` beside
@@ -54,52 +86,55 @@ const TRIES: usize = 8;
 pub(crate) struct SortedServices {
     order: Vec<Place>,
     /// The position of each place in `order`.
-    position: Vec<u32>,
+    positions: Vec<u32>,
     /// Links that skip removed services. The position of a remaining service links to itself, and
     /// that of a removed service to a later position.
     next: Vec<u32>,
-    /// The range of each key in `order`, ascending by key.
-    ranges: Vec<(Key, u32, u32)>,
+    /// The group of each key, ascending by key.
+    groups: Vec<Group>,
     /// A buffer for `fill`.
     sorting: Vec<(Key, Place)>,
-    /// A cache of the last range for an even potential, and for an odd one. Two entries are enough,
-    /// since the prices for the bases of one service differ by 1.
-    last: [Option<(Key, (u32, u32))>; 2],
+    /// The last group that was looked up for an even potential, and for an odd one. Two entries are
+    /// enough, since the prices for the bases of one service differ by 1.
+    cache: [Option<Group>; 2],
     /// The number of services removed since the last `fill`.
     removed: u32,
 }
 
 impl SortedServices {
     /// Sorts the services that have a key and may receive replicas.
-    pub(crate) fn fill(&mut self, caps: &Caps, key: impl Fn(Place) -> Option<Key>) {
+    pub(crate) fn fill(&mut self, caps: &Caps, key_of: impl Fn(Place) -> Option<Key>) {
         self.sorting.clear();
-        self.sorting.extend(caps.open().filter_map(|place| Some((key(place)?, place))));
+        self.sorting.extend(caps.open().filter_map(|place| Some((key_of(place)?, place))));
         self.sorting.sort_unstable();
         self.order.clear();
         self.order.extend(self.sorting.iter().map(|&(_, place)| place));
-        self.position.resize(caps.places(), u32::MAX);
-        self.ranges.clear();
-        self.last = [None; 2];
-        self.removed = 0;
+
         let count = u32::try_from(self.sorting.len()).expect("at most 65,535 places");
         self.next.clear();
-        // The extra position is never removed, so `find` always ends.
+        // The extra position is never removed, so `first_remaining` always ends.
         self.next.extend(0..=count);
-        for (index, &(key, place)) in (0..).zip(&self.sorting) {
-            self.position[place.index()] = index;
-            match self.ranges.last_mut() {
-                Some(range) if range.0 == key => range.2 = index + 1,
-                _ => self.ranges.push((key, index, index + 1)),
+        self.removed = 0;
+
+        self.positions.resize(caps.places(), u32::MAX);
+        self.groups.clear();
+        self.cache = [None; 2];
+        for (position, &(key, place)) in (0..).zip(&self.sorting) {
+            self.positions[place.index()] = position;
+            let end = position + 1;
+            match self.groups.last_mut() {
+                Some(group) if group.key == key => group.span.end = end,
+                _ => self.groups.push(Group { key, span: Span { start: position, end } }),
             }
         }
     }
 
     /// Removes a service. Does nothing if the last `fill` left it out.
     pub(crate) fn remove(&mut self, place: Place) {
-        let at = self.position[place.index()];
-        // `fill` doesn't clear `position`, so a service without a key has a stale entry.
-        if self.order.get(at as usize) == Some(&place) {
-            self.next[at as usize] = at + 1;
+        let position = self.positions[place.index()];
+        // `fill` doesn't clear `positions`, so a service without a key has a stale entry.
+        if self.order.get(position as usize) == Some(&place) {
+            self.next[position as usize] = position + 1;
             self.removed += 1;
         }
     }
@@ -109,69 +144,77 @@ impl SortedServices {
         self.removed
     }
 
-    /// The position of the first remaining service at or after `at`.
-    fn find(&mut self, mut at: u32) -> u32 {
-        while self.next[at as usize] != at {
+    /// The position of the first remaining service at or after `position`.
+    fn first_remaining(&mut self, mut position: u32) -> u32 {
+        while self.next[position as usize] != position {
             // Path halving, as in union-find: the next call needs half as many jumps.
-            let next = self.next[self.next[at as usize] as usize];
-            self.next[at as usize] = next;
-            at = next;
+            let after_one_jump = self.next[position as usize];
+            let after_two_jumps = self.next[after_one_jump as usize];
+            self.next[position as usize] = after_two_jumps;
+            position = after_two_jumps;
         }
-        at
+        position
     }
 
-    /// The range of a key in `order`; empty if no service has the key.
     #[inline]
-    fn range(&mut self, key: Key) -> (u32, u32) {
-        match self.last[slot(key)] {
-            Some((last, range)) if last == key => range,
-            _ => self.find_range(key),
+    fn has_remaining(&mut self, span: Span) -> bool {
+        self.first_remaining(span.start) < span.end
+    }
+
+    /// The positions of the services with a key; empty if there are none.
+    #[inline]
+    fn span_of(&mut self, key: Key) -> Span {
+        match self.cache[cache_slot(key)] {
+            Some(group) if group.key == key => group.span,
+            _ => self.search_span(key),
         }
     }
 
-    fn find_range(&mut self, key: Key) -> (u32, u32) {
-        let found = self.ranges.binary_search_by(|range| range.0.cmp(&key));
-        let range = found.map_or((0, 0), |index| (self.ranges[index].1, self.ranges[index].2));
-        self.last[slot(key)] = Some((key, range));
-        range
+    /// Like `span_of`, for a key that the cache lacks.
+    fn search_span(&mut self, key: Key) -> Span {
+        let found = self.groups.binary_search_by(|group| group.key.cmp(&key));
+        let span = found.map_or(Span::EMPTY, |index| self.groups[index].span);
+        self.cache[cache_slot(key)] = Some(Group { key, span });
+        span
     }
 
     /// Whether a service with this key is left.
     #[inline]
     pub(super) fn has(&mut self, key: Key) -> bool {
-        let (start, end) = self.range(key);
-        self.find(start) < end
+        let span = self.span_of(key);
+        self.has_remaining(span)
     }
 
-    /// Whether a layer has a service left whose potential differs by at most 1 from this one. A
-    /// change of a base costs -1, 0 or 1, so no tight arc leads further.
+    /// Whether a layer has a service left whose potential differs by at most 1 from this one.
     pub(super) fn has_near(&mut self, layer: Layer, potential: i64) -> bool {
-        (potential - 1..=potential + 1).any(|potential| self.has((layer, potential)))
+        (potential - 1..=potential + 1).any(|near| self.has((layer, near)))
     }
 
-    /// Whether a layer has a service left that has one of these potentials, and is in no full domain.
+    /// Whether a layer has a service left with one of these potentials, outside the full domains.
     pub(super) fn has_outside(
         &mut self,
         layer: Layer,
         potentials: RangeInclusive<i64>,
         full_domains: &FullDomains,
     ) -> bool {
-        let first = self.ranges.partition_point(|range| range.0 < (layer, *potentials.start()));
-        let end = self.ranges.partition_point(|range| range.0 <= (layer, *potentials.end()));
-        (first..end).any(|at| {
-            self.pick_within(self.ranges[at].1, self.ranges[at].2, full_domains).is_some()
-        })
+        let lowest_key = (layer, *potentials.start());
+        let highest_key = (layer, *potentials.end());
+        let start = self.groups.partition_point(|group| group.key < lowest_key);
+        let end = self.groups.partition_point(|group| group.key <= highest_key);
+        (start..end).any(|index| self.pick_within(self.groups[index].span, full_domains).is_some())
     }
 
     /// The highest potential of a remaining service of a layer, strictly between `low` and `high`.
     pub(super) fn highest_between(&mut self, layer: Layer, low: i64, high: i64) -> Option<i64> {
-        for at in (0..self.ranges.partition_point(|&(key, ..)| key < (layer, high))).rev() {
-            let (key, start, end) = self.ranges[at];
+        let end = self.groups.partition_point(|group| group.key < (layer, high));
+        for index in (0..end).rev() {
+            let Group { key, span } = self.groups[index];
             if key <= (layer, low) {
                 break;
             }
-            if self.find(start) < end {
-                return Some(key.1);
+            if self.has_remaining(span) {
+                let (_, potential) = key;
+                return Some(potential);
             }
         }
         None
@@ -185,10 +228,11 @@ impl SortedServices {
         full_domains: &FullDomains,
         seed: usize,
     ) -> Option<Place> {
-        let (start, end) = self.range(key);
-        let first = scatter(start, end, seed);
-        self.pick_within(first, end, full_domains)
-            .or_else(|| self.pick_within(start, first, full_domains))
+        let span = self.span_of(key);
+        let first_try = span.scatter(seed);
+        let tail = Span { start: first_try, end: span.end };
+        let head = Span { start: span.start, end: first_try };
+        self.pick_within(tail, full_domains).or_else(|| self.pick_within(head, full_domains))
     }
 
     /// Like [`SortedServices::pick`], but gives all services about equally many bases. `pick`
@@ -200,57 +244,54 @@ impl SortedServices {
         full_domains: &FullDomains,
         seed: &mut usize,
     ) -> Option<Place> {
-        let (start, end) = self.range(key);
-        if self.find(start) >= end {
+        let span = self.span_of(key);
+        if !self.has_remaining(span) {
+            // All tries would fail, so the seed advances as if they had.
             *seed += TRIES;
             return None;
         }
         for _ in 0..TRIES {
             *seed += 1;
-            let at = self.find(scatter(start, end, *seed));
-            if at < end && full_domains.allows(self.order[at as usize]) {
-                return Some(self.order[at as usize]);
+            let position = self.first_remaining(span.scatter(*seed));
+            if position < span.end && full_domains.allows(self.order[position as usize]) {
+                return Some(self.order[position as usize]);
             }
         }
         self.pick(key, full_domains, *seed)
     }
 
-    fn pick_within(&mut self, start: u32, end: u32, full_domains: &FullDomains) -> Option<Place> {
-        let mut at = self.find(start);
-        while at < end {
-            let place = self.order[at as usize];
+    /// The first remaining service of a span that is in no full domain. The span has to be within
+    /// one group, so that its places ascend.
+    fn pick_within(&mut self, span: Span, full_domains: &FullDomains) -> Option<Place> {
+        let mut position = self.first_remaining(span.start);
+        while position < span.end {
+            let place = self.order[position as usize];
             let Some(domain_end) = full_domains.around(place) else { return Some(place) };
-            let next = self.skip_to(at, end, domain_end);
-            at = self.find(next);
+            let after_domain = self.skip_to(Span { start: position, end: span.end }, domain_end);
+            position = self.first_remaining(after_domain);
         }
         None
     }
 
-    /// The first position from `at` to `end` whose service isn't before `place`. This is an
-    /// exponential search.
-    fn skip_to(&self, at: u32, end: u32, place: u16) -> u32 {
-        let order = &self.order[at as usize..end as usize];
-        let is_before = |&other: &Place| other.index() < usize::from(place);
-        let mut step = 1;
-        while order.get(step).is_some_and(is_before) {
-            step *= 2;
+    /// The first position of a span whose service isn't before `place`, or else the end of the
+    /// span. This is an exponential search, so a short domain is skipped in few steps.
+    fn skip_to(&self, span: Span, place: u16) -> u32 {
+        let services = &self.order[span.start as usize..span.end as usize];
+        let is_before = |&service: &Place| service.index() < usize::from(place);
+        let mut distance = 1;
+        while services.get(distance).is_some_and(is_before) {
+            distance *= 2;
         }
-        let (low, high) = (step / 2, order.len().min(step));
-        let found = low + order[low..high].partition_point(is_before);
-        at + u32::try_from(found).expect("at most 65,535 places")
+        let low = distance / 2;
+        let high = services.len().min(distance);
+        let skipped = low + services[low..high].partition_point(is_before);
+        span.start + u32::try_from(skipped).expect("at most 65,535 places")
     }
 }
 
-/// A position from `start` to `end`. Consecutive numbers lead to positions that are far apart.
-fn scatter(start: u32, end: u32, seed: usize) -> u32 {
-    // Fibonacci hashing: the factor is 2^64 divided by the golden ratio.
-    let hash = (seed as u64).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32;
-    start + ((hash * u64::from(end - start)) >> 32) as u32
-}
-
-/// The index in `last` for a key: whether its potential is odd.
+/// The index in the cache for a key: 0 for an even potential, and 1 for an odd one.
 #[inline]
-fn slot((_, potential): Key) -> usize {
+fn cache_slot((_, potential): Key) -> usize {
     usize::from(potential & 1 == 1)
 }
 

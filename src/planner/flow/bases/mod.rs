@@ -1,14 +1,20 @@
 //! The bases in the flow: their services before the plan, and their current ones.
 //!
-//! The *own* services of a base held it before and may lose it. Returning the base to an own service
-//! isn't a move. *Fixed* services held it before and have to keep it.
+//! The *own* services of a base held it before and may lose it. Returning the base to an own
+//! service isn't a move. *Fixed* services held it before and have to keep it.
+
+mod before;
 
 use std::collections::BTreeMap;
 
-use crate::mapping::distinct;
+pub(crate) use before::Before;
+
 use crate::planner::caps::Caps;
 use crate::planner::room::{FullDomains, Waiver};
-use crate::util::{Lists, MappingIndex, Place, TaskIndex};
+use crate::util::{Lists, MappingIndex, Place};
+
+/// From this width on, comparing all cells of a row at once beats stopping at the first match.
+const WIDE_ROW: usize = 16;
 
 /// The replicas of all bases, current and before the plan.
 ///
@@ -59,31 +65,41 @@ impl<'a> Bases<'a> {
 
     /// Lets a base keep at most `need` own services, as far as the rules allow. They are tried in
     /// the given order, and return to their old cells if possible. Passes each kept service to
-    /// `show`, and returns their number.
+    /// `on_kept`, and returns their number.
     pub(crate) fn keep(
         &mut self,
         base: usize,
         need: usize,
         caps: &Caps,
         order: impl Iterator<Item = Place>,
-        mut show: impl FnMut(Place),
+        mut on_kept: impl FnMut(Place),
     ) -> usize {
         let mut kept = 0;
         for service in order {
             if kept == need || !self.allows(base, Place::NONE, service, caps) {
                 continue;
             }
-            // A service in its old cell needs no record of a change.
-            let cell = self.before.cell(base, service);
-            let row = self.row_mut(base);
-            let free = row.iter().position(|cell| cell.is_none()).expect("need is below the width");
-            let cell = cell.filter(|&cell| row.get(cell).is_some_and(|cell| cell.is_none()));
-            row[cell.unwrap_or(free)] = service;
+            self.put_back(base, service);
             kept += 1;
-            show(service);
+            on_kept(service);
         }
         self.record_changes(base, need - kept);
         kept
+    }
+
+    /// Puts an own service in an empty cell of a base. Its old cell is preferred, since a service
+    /// there needs no record of a change.
+    #[inline]
+    fn put_back(&mut self, base: usize, service: Place) {
+        let old_cell = self.before.cell(base, service);
+        let row = self.row_mut(base);
+        let first_empty =
+            row.iter().position(|place| place.is_none()).expect("need is below the width");
+        let cell = match old_cell {
+            Some(cell) if row.get(cell) == Some(&Place::NONE) => cell,
+            _ => first_empty,
+        };
+        row[cell] = service;
     }
 
     /// Records where a base may differ from its services before the plan. `lacking` is the number
@@ -92,40 +108,53 @@ impl<'a> Bases<'a> {
     /// If the base lacks one replica for each empty cell, and all other cells are as before, only
     /// the empty cells can change.
     fn record_changes(&mut self, base: usize, lacking: usize) {
-        let (row, names) = (self.row(base), self.before.names(base));
-        let mut empty = None;
-        let mut count = 0;
-        let mut is_as_before = names.get(row.len()).is_none_or(|name| name.is_none());
+        let row = self.row(base);
+        let names = self.before.names(base);
+        let had_more_cells = names.get(row.len()).is_some_and(|name| name.is_some());
+
+        let mut is_as_before = !had_more_cells;
+        let mut empty_cells = 0;
+        let mut last_empty_cell = None;
         for (cell, &place) in row.iter().enumerate() {
             let name = names.get(cell).copied().unwrap_or(MappingIndex::NONE);
             let is_repeated = cell > 0 && name.is_some() && names[cell - 1] == name;
-            if place.is_none() {
-                (empty, count) = (u8::try_from(cell).ok(), count + 1);
+            if is_repeated || (place.is_some() && !self.before.is_named(place, name)) {
+                is_as_before = false;
             }
-            is_as_before &= !is_repeated && (place.is_none() || self.before.is_named(place, name));
+            if place.is_none() {
+                empty_cells += 1;
+                last_empty_cell = u8::try_from(cell).ok();
+            }
         }
-        let has_lost = self.own(base).any(|own| !self.holds(base, own));
-        match empty {
-            // `Task::changes` has to compare whole rows to find shifted or dropped replicas.
-            _ if !is_as_before || count != lacking => self.change(base, Changed::Anywhere),
-            Some(cell) if has_lost && count == 1 => self.change(base, Changed::Cell(cell)),
-            _ if has_lost => self.change(base, Changed::Anywhere),
-            _ => {}
+
+        // `Task::changes` has to compare whole rows to find shifted or dropped replicas.
+        if !is_as_before || empty_cells != lacking {
+            self.change(base, Changed::Anywhere);
+            return;
+        }
+        // Only a changed base is searched for own services that it can return to.
+        let has_lost = self.own(base).any(|service| !self.holds(base, service));
+        if has_lost {
+            let cells = match last_empty_cell {
+                Some(cell) if empty_cells == 1 => Changed::Cell(cell),
+                _ => Changed::Anywhere,
+            };
+            self.change(base, cells);
         }
     }
 
     /// Like `record_changes`, for a base that has only fixed replicas, each in its cell.
     /// `is_repeated` is true if the base listed a service twice.
     pub(crate) fn record_fixed_changes(&mut self, base: usize, lacking: usize, is_repeated: bool) {
-        let empty = self.row(base).iter().filter(|cell| cell.is_none()).count();
-        if is_repeated || empty != lacking {
+        let empty_cells = self.row(base).iter().filter(|place| place.is_none()).count();
+        if is_repeated || empty_cells != lacking {
             self.change(base, Changed::Anywhere);
         }
     }
 
     /// Records that a base may differ from before in more cells.
-    pub(crate) fn change(&mut self, base: usize, now: Changed) {
-        self.changed[base].merge(now);
+    pub(crate) fn change(&mut self, base: usize, cells: Changed) {
+        self.changed[base].merge(cells);
         self.is_any_changed = true;
     }
 
@@ -148,15 +177,22 @@ impl<'a> Bases<'a> {
     /// The own services of a base, without repeats.
     #[inline]
     pub(crate) fn distinct_own(&self, base: usize) -> impl Iterator<Item = Place> {
-        let mut last = Place::NONE;
-        self.own(base).filter(move |&own| std::mem::replace(&mut last, own) != own)
+        // Repeats are adjacent.
+        let mut previous = Place::NONE;
+        self.own(base).filter(move |&service| {
+            let is_repeat = service == previous;
+            previous = service;
+            !is_repeat
+        })
     }
 
     /// The own services that a base doesn't hold, without repeats.
     #[inline]
     pub(crate) fn lost(&self, base: usize) -> impl Iterator<Item = Place> {
-        let own = self.is_changed(base).then(|| self.distinct_own(base));
-        own.into_iter().flatten().filter(move |&own| !self.holds(base, own))
+        // An unchanged base has lost no service, so its row isn't read.
+        let own_if_changed = self.is_changed(base).then(|| self.distinct_own(base));
+        let own_services = own_if_changed.into_iter().flatten();
+        own_services.filter(move |&service| !self.holds(base, service))
     }
 
     /// The current services of a base that may lose it.
@@ -169,10 +205,11 @@ impl<'a> Bases<'a> {
         movable.map(|(_, place)| place)
     }
 
+    /// Whether a base has a replica on a service at the moment.
     pub(crate) fn holds(&self, base: usize, service: Place) -> bool {
         let row = self.row(base);
         match row.len() {
-            0..16 => row.contains(&service),
+            0..WIDE_ROW => row.contains(&service),
             // Without a branch per cell, many cells are compared at once.
             _ => row.iter().filter(|&&place| place == service).count() > 0,
         }
@@ -192,7 +229,8 @@ impl<'a> Bases<'a> {
             // new to the base.
             Changed::Cell(cell) => {
                 let cell = usize::from(cell);
-                self.before.differs(base, cell, self.rows[base * self.width + cell]).into()
+                let place = self.rows[base * self.width + cell];
+                usize::from(self.before.differs(base, cell, place))
             }
             Changed::Anywhere => self.moves_anywhere(base),
         }
@@ -224,8 +262,8 @@ impl<'a> Bases<'a> {
     /// The bases whose services may have changed, ascending, with the changed cells.
     #[inline]
     pub(crate) fn all_changed(&self) -> impl Iterator<Item = (usize, Changed)> {
-        let all = self.changed.iter().copied().enumerate();
-        all.filter(|(_, changed)| *changed != Changed::Nowhere)
+        let bases = self.changed.iter().copied().enumerate();
+        bases.filter(|(_, changed)| *changed != Changed::Nowhere)
     }
 
     /// Puts a service in a cell.
@@ -238,7 +276,7 @@ impl<'a> Bases<'a> {
 
     /// Replaces a service. If `from` is [`Place::NONE`], `to` gets an empty cell.
     pub(crate) fn replace(&mut self, base: usize, from: Place, to: Place) {
-        let cell = self.row(base).iter().position(|&cell| cell == from);
+        let cell = self.row(base).iter().position(|&place| place == from);
         self.set(base, cell.expect("the base has the service that leaves"), to);
     }
 
@@ -253,7 +291,10 @@ impl<'a> Bases<'a> {
         let held = self.without(base, leaving);
         match self.waiver(base) {
             None => full_domains.fill(held, caps, None),
-            waiver => full_domains.fill(held.chain(self.stays(base).iter().copied()), caps, waiver),
+            Some(waiver) => {
+                let with_stays = held.chain(waiver.stays.iter().copied());
+                full_domains.fill(with_stays, caps, Some(waiver));
+            }
         }
     }
 
@@ -274,7 +315,10 @@ impl<'a> Bases<'a> {
         let held = self.without(base, leaving);
         match self.waiver(base) {
             None => caps.allows_replacing(self.row(base), leaving, service),
-            Some(waiver) => waiver.allows(&held.chain(waiver.stays.iter().copied()), service, caps),
+            Some(waiver) => {
+                let with_stays = held.chain(waiver.stays.iter().copied());
+                waiver.allows(&with_stays, service, caps)
+            }
         }
     }
 
@@ -298,37 +342,40 @@ impl<'a> Bases<'a> {
         services: usize,
         order: impl Iterator<Item = usize>,
     ) -> Lists<u32> {
-        // A counting sort. Counts are stored two slots ahead, so `start[s + 1]` is first the write
+        // A counting sort. Counts are stored two slots ahead, so `starts[s + 1]` is first the write
         // position of service `s`, and ends as the start of the next service.
-        let mut start = vec![0_u32; services + 2];
-        self.for_each_movable(0..self.changed.len(), |_, service| start[service.index() + 2] += 1);
-        for service in 2..start.len() {
-            start[service] += start[service - 1];
+        let mut starts = vec![0_u32; services + 2];
+        self.for_each_movable(0..self.changed.len(), |_, service| starts[service.index() + 2] += 1);
+        for slot in 2..starts.len() {
+            starts[slot] += starts[slot - 1];
         }
-        let mut list = vec![0; start[services + 1] as usize];
+
+        let replicas = starts[services + 1] as usize;
+        let mut bases = vec![0; replicas];
         self.for_each_movable(order, |base, service| {
-            let slot = &mut start[service.index() + 1];
-            list[*slot as usize] = base;
-            *slot += 1;
+            let position = &mut starts[service.index() + 1];
+            bases[*position as usize] = base;
+            *position += 1;
         });
-        start.pop();
-        Lists::from_starts(start, list)
+        starts.pop();
+        Lists::from_starts(starts, bases)
     }
 
-    /// Passes each movable replica of some bases to `show`.
+    /// Passes the base and the service of each movable replica of some bases to `visit`.
     #[inline]
     fn for_each_movable(
         &self,
         bases: impl Iterator<Item = usize>,
-        mut show: impl FnMut(u32, Place),
+        mut visit: impl FnMut(u32, Place),
     ) {
-        let (has_fixed, are_all_fixed) = (!self.before.fixed.is_empty(), self.are_all_fixed());
+        let has_fixed = !self.before.fixed.is_empty();
+        let are_all_fixed = self.are_all_fixed();
         // If all former replicas are fixed, only changed bases have movable ones.
         for base in bases.filter(|&base| !are_all_fixed || self.is_changed(base)) {
-            let number = u32::try_from(base).expect("at most 65,536 bases");
+            let base_number = u32::try_from(base).expect("at most 65,536 bases");
             for (cell, &place) in self.row(base).iter().enumerate() {
                 if place.is_some() && !(has_fixed && self.before.is_fixed(base, cell, place)) {
-                    show(number, place);
+                    visit(base_number, place);
                 }
             }
         }
@@ -339,81 +386,6 @@ impl<'a> Bases<'a> {
         let mut loads = vec![0; services];
         self.for_each_movable(0..self.changed.len(), |_, place| loads[place.index()] += 1);
         loads
-    }
-}
-
-/// The services of all bases before the plan: a table of names, with a row for each base. Repeated
-/// names are adjacent.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Before<'a> {
-    pub(crate) table: &'a [MappingIndex],
-    pub(crate) width: usize,
-    /// The task index of each name.
-    pub(crate) ids: &'a [TaskIndex],
-    /// The place of each name whose replicas may stay or move; none for other names. Empty if there
-    /// are no such names.
-    pub(crate) own: &'a [Place],
-    /// The place of each name whose replicas have to stay, in the same form.
-    pub(crate) fixed: &'a [Place],
-}
-
-impl Before<'_> {
-    #[inline]
-    pub(crate) fn names(&self, base: usize) -> &[MappingIndex] {
-        &self.table[base * self.width..][..self.width]
-    }
-
-    /// The cell of an own service in the row of a base.
-    pub(super) fn cell(&self, base: usize, service: Place) -> Option<usize> {
-        let is = |&name: &MappingIndex| self.own.get(name.index()) == Some(&service);
-        self.names(base).iter().position(is)
-    }
-
-    /// The own services of a base. A service that the row lists twice appears twice.
-    pub(crate) fn own(&self, base: usize) -> impl Iterator<Item = Place> + Clone {
-        let names = if self.own.is_empty() { &[] } else { self.names(base) };
-        let place =
-            |&name: &MappingIndex| self.own.get(name.index()).copied().unwrap_or(Place::NONE);
-        names.iter().map(place).filter(|place| place.is_some())
-    }
-
-    /// The places of all services of a base, without repeats. An unknown service gets a number
-    /// after the last place, so it is in no domain.
-    pub(super) fn places(&self, base: usize) -> impl Iterator<Item = Place> + Clone {
-        let ids = distinct(self.names(base)).filter_map(|name| self.ids.get(name.index()));
-        ids.map(|id| Place::new(id.index()))
-    }
-
-    /// Whether a name stands for the service at a place.
-    #[inline]
-    pub(super) fn is_named(&self, place: Place, name: MappingIndex) -> bool {
-        self.ids.get(name.index()) == Some(&place.into())
-    }
-
-    /// Whether a service held a base before the plan.
-    #[inline]
-    pub(super) fn held(&self, base: usize, place: Place) -> bool {
-        self.names(base).iter().any(|&name| self.is_named(place, name))
-    }
-
-    /// Whether a cell has another service than before.
-    #[inline]
-    pub(super) fn differs(&self, base: usize, cell: usize, place: Place) -> bool {
-        let is_same = |&name: &MappingIndex| self.is_named(place, name);
-        place.is_some() && !self.names(base).get(cell).is_some_and(is_same)
-    }
-
-    /// Whether a cell has a service that the base did not hold. Most services are still in their cells.
-    #[inline]
-    pub(crate) fn is_new(&self, base: usize, cell: usize, place: Place) -> bool {
-        self.differs(base, cell, place) && !self.held(base, place)
-    }
-
-    /// Whether a cell still has its fixed service.
-    #[inline]
-    pub(crate) fn is_fixed(&self, base: usize, cell: usize, place: Place) -> bool {
-        let is = |name: &MappingIndex| self.fixed.get(name.index()) == Some(&place);
-        !self.fixed.is_empty() && self.names(base).get(cell).is_some_and(is)
     }
 }
 
@@ -436,8 +408,8 @@ impl Changed {
 
     /// Adds the cells of another change.
     #[inline]
-    pub(super) fn merge(&mut self, now: Self) {
-        *self = if *self == Self::Nowhere || *self == now { now } else { Self::Anywhere };
+    fn merge(&mut self, other: Self) {
+        *self = if *self == Self::Nowhere || *self == other { other } else { Self::Anywhere };
     }
 }
 

@@ -1,0 +1,416 @@
+//! The passes over the table that make direct moves.
+
+use std::ops::Range;
+
+use super::receivers::{Move, Receivers};
+use crate::planner::caps::{CappedDomain, Caps, Floors};
+use crate::planner::flow::bases::{Bases, Changed};
+use crate::planner::flow::random::Random;
+use crate::planner::flow::solver::Mixing;
+use crate::util::Place;
+
+/// The maximum number of services that are tried for a replica that a base lacks.
+const TRIES_TO_FILL: usize = 24;
+
+/// The maximum number of services that are tried for a replica that should leave its domain.
+const TRIES_TO_SPREAD: usize = TRIES_TO_FILL / 2;
+
+/// Replaces [`TRIES_TO_SPREAD`] if the replica should enter a domain that has a deficit.
+const TRIES_TO_REACH_FLOOR: usize = 2 * TRIES_TO_FILL;
+
+/// The maximum number of services that are tried for any other [optional move](OptionalMoves).
+const TRIES_TO_MOVE: usize = 4;
+
+/// Moves that only balance the loads. If one base can't make such a move, another base can.
+pub(super) struct OptionalMoves {
+    /// The maximum number of moves: the total excess of the services.
+    pub(super) max_moves: usize,
+    /// The crowded bases, which move first.
+    pub(super) crowded: Vec<u32>,
+    /// The bases below a floor, which move next.
+    pub(super) below_floors: Vec<u32>,
+    pub(super) mixing: Mixing,
+    /// The number of passes among which the remaining moves are divided.
+    pub(super) passes: usize,
+}
+
+impl OptionalMoves {
+    pub(super) const NONE: Self = Self {
+        max_moves: 0,
+        crowded: Vec::new(),
+        below_floors: Vec::new(),
+        mixing: Mixing::Free,
+        passes: 0,
+    };
+}
+
+/// Makes direct moves. `WIDTH` is the width of the rows, or 0 if it is known only at run time.
+pub(super) struct Mover<'s, const WIDTH: usize> {
+    rows: &'s mut [Place],
+    width: usize,
+    changed: &'s mut [Changed],
+    /// The excess of each node of the load tree.
+    excess: &'s mut [i64],
+    even: &'s Caps,
+    floors: &'s [Floors],
+    /// The excess of the domains, for each level with floors.
+    levels: Vec<DomainExcess<'s>>,
+    /// Whether a base may move again while others have not moved.
+    is_mixing: bool,
+    receivers: Receivers,
+    /// The total excess that is still to be moved.
+    moves_left: usize,
+}
+
+impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
+    #[inline]
+    pub(super) fn new(
+        bases: &'s mut Bases<'_>,
+        excess: &'s mut [i64],
+        even: &'s Caps,
+        floors: &'s [Floors],
+        receivers: Receivers,
+        optional: &OptionalMoves,
+    ) -> Self {
+        let service_excess = &excess[..even.places()];
+        let levels = floors.iter().map(|level| DomainExcess::new(level, service_excess)).collect();
+        Self {
+            rows: &mut bases.rows,
+            width: bases.width,
+            changed: &mut bases.changed,
+            excess,
+            even,
+            floors,
+            levels,
+            is_mixing: optional.passes > 1,
+            receivers,
+            moves_left: optional.max_moves,
+        }
+    }
+
+    /// The cells of a base in `rows`.
+    #[inline]
+    const fn cells(&self, base: usize) -> Range<usize> {
+        let width = if WIDTH == 0 { self.width } else { WIDTH };
+        base * width..base * width + width
+    }
+
+    #[inline]
+    fn is_changed(&self, base: usize) -> bool {
+        self.changed[base] != Changed::Nowhere
+    }
+
+    /// Gives bases the replicas that they lack: first those that they need for the floors.
+    pub(super) fn fill_all(&mut self, short: &mut [(u32, u16)]) {
+        if !self.floors.is_empty() {
+            for (base, lacking) in &mut *short {
+                while *lacking > 0 && self.fill_to_floor(*base as usize) {
+                    *lacking -= 1;
+                }
+            }
+        }
+        for (base, lacking) in short {
+            while *lacking > 0 && self.fill(*base as usize, CappedDomain::ALL) {
+                *lacking -= 1;
+            }
+        }
+    }
+
+    /// Gives a base a replica that it lacks, in a domain where it is below the floor. Returns
+    /// whether it could.
+    #[inline]
+    fn fill_to_floor(&mut self, base: usize) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let Some(goal) = Floors::lacking(self.floors, row) else { return false };
+        self.fill(base, goal)
+    }
+
+    /// Gives a base a replica that it lacks, in a domain. Returns whether it could.
+    #[inline]
+    fn fill(&mut self, base: usize, goal: CappedDomain) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let Some(cell) = row.iter().position(|place| place.is_none()) else { return false };
+        let fits = |to| goal.has(to) && self.even.allows_replacing(row, Place::NONE, to);
+        let Some(drawn) = self.receivers.draw(TRIES_TO_FILL, |to| fits(to).then_some(cell)) else {
+            return false;
+        };
+        self.apply(base, drawn);
+        true
+    }
+
+    /// Moves replicas out of crowded domains. The bases take turns.
+    pub(super) fn move_all_crowded(&mut self, mut crowded: Vec<u32>, mixing: Mixing) {
+        let may_move_again = mixing == Mixing::Free;
+        // A base stays listed as long as it improves and may have another move.
+        while !crowded.is_empty() {
+            crowded.retain(|&base| {
+                let has_moved = self.moves_left > 0 && self.move_crowded(base as usize);
+                has_moved && may_move_again
+            });
+        }
+    }
+
+    /// Moves a replica out of a crowded domain. Returns whether it could.
+    fn move_crowded(&mut self, base: usize) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let is_crowded = |place| self.even.is_crowded(row, place);
+        let Some(cell) = most_overloaded(row, self.excess, is_crowded) else { return false };
+        // If the base is also below a floor, one move can repair both.
+        if let Some(goal) = Floors::lacking(self.floors, row)
+            && self.move_into(base, cell, goal)
+        {
+            return true;
+        }
+        self.move_into(base, cell, CappedDomain::ALL)
+    }
+
+    /// Moves replicas into the domains in which bases are below the floor. The bases take turns.
+    pub(super) fn move_all_to_floors(&mut self, mut below_floors: Vec<u32>, mixing: Mixing) {
+        let may_move_again = mixing == Mixing::Free;
+        if !may_move_again {
+            below_floors.retain(|&base| !self.is_changed(base as usize));
+        }
+        while !below_floors.is_empty() {
+            below_floors.retain(|&base| {
+                let has_moved = self.moves_left > 0 && self.move_to_floor(base as usize);
+                has_moved && may_move_again
+            });
+        }
+    }
+
+    /// Moves a replica into a domain where the base is below the floor. Returns whether it could.
+    fn move_to_floor(&mut self, base: usize) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let Some(goal) = Floors::lacking(self.floors, row) else { return false };
+        let cell = Floors::cell_for(self.floors, row, goal, |may_leave| {
+            most_overloaded(row, self.excess, may_leave)
+        });
+        let Some(cell) = cell else { return false };
+        self.move_into(base, cell, goal)
+    }
+
+    /// Moves the replica in a cell to a service in a domain. Returns whether it could.
+    fn move_into(&mut self, base: usize, cell: usize, goal: CappedDomain) -> bool {
+        let row = &self.rows[self.cells(base)];
+        let from = row[cell];
+        let confining = Floors::confining(self.floors, row, from);
+        let fits =
+            |to| goal.has(to) && confining.has(to) && self.even.allows_replacing(row, from, to);
+
+        // A base that stays below a floor needs a slow search later. So a domain with a deficit
+        // gets more draws.
+        let has_deficit =
+            goal != CappedDomain::ALL && self.levels.iter().any(|level| level.excess_of(goal) < 0);
+        let tries = if has_deficit { TRIES_TO_REACH_FLOOR } else { TRIES_TO_SPREAD };
+        let Some(drawn) = self.receivers.draw(tries, |to| fits(to).then_some(cell)) else {
+            return false;
+        };
+        self.apply(base, drawn);
+        true
+    }
+
+    /// Moves replicas out of the overloaded domains that have a floor. Only bases above the floor
+    /// can make such a move, so each domain gets a pass of its own.
+    pub(super) fn relieve_domains(&mut self, random: &mut Random) {
+        for (level, floors) in self.floors.iter().enumerate() {
+            for &domain in &floors.large {
+                for base in random.order(self.changed.len()) {
+                    if self.levels[level].excess_of(domain) <= 0 {
+                        break;
+                    }
+                    self.move_out_of(base, domain);
+                }
+            }
+        }
+    }
+
+    /// Moves a replica out of a domain, if the base has more than the floor there. The cap of
+    /// `domain` is its floor.
+    #[inline]
+    fn move_out_of(&mut self, base: usize, domain: CappedDomain) {
+        let row = &self.rows[self.cells(base)];
+        let is_above_floor = domain.count_in(row) > domain.cap.into();
+        if !is_above_floor || (!self.is_mixing && self.is_changed(base)) {
+            return;
+        }
+        let Some(cell) = most_overloaded(row, self.excess, |place| domain.has(place)) else {
+            return;
+        };
+
+        let from = row[cell];
+        let confining = Floors::confining(self.floors, row, from);
+        let fits = |to| {
+            confining.has(to)
+                && !domain.has(to)
+                && self.even.allows_replacing(row, from, to)
+                && self.levels.iter().all(|level| level.allows(from, to))
+        };
+        if let Some(drawn) = self.receivers.draw(TRIES_TO_SPREAD, |to| fits(to).then_some(cell)) {
+            self.apply(base, drawn);
+        }
+    }
+
+    /// Divides the remaining moves equally among `passes` passes, and adds passes while they help.
+    pub(super) fn move_in_passes(&mut self, passes: usize, random: &mut Random) {
+        let bases = self.changed.len();
+        for pass in 0.. {
+            let left_before = self.moves_left;
+            // The last planned pass, and each further pass, aims at no excess.
+            let passes_left = passes.saturating_sub(pass).max(1);
+            let left_at_goal = left_before - left_before / passes_left;
+            let may_move_again = self.is_mixing || pass > 0;
+
+            for base in random.order(bases) {
+                if self.moves_left == left_at_goal || self.receivers.is_empty() {
+                    break;
+                }
+                if may_move_again || !self.is_changed(base) {
+                    self.move_any(base);
+                }
+            }
+
+            let is_worth_another = if self.is_mixing {
+                self.moves_left < left_before
+            } else {
+                needs_another_pass(left_before, self.moves_left, bases)
+            };
+            if pass + 1 >= passes && !is_worth_another {
+                return;
+            }
+        }
+    }
+
+    /// Draws a new service for a base, and moves a replica there. If several replicas can make
+    /// room, the one on the service with the most excess moves.
+    #[inline]
+    fn move_any(&mut self, base: usize) {
+        let row = &self.rows[self.cells(base)];
+        let has_excess =
+            |place: &Place| self.excess.get(place.index()).is_some_and(|&excess| excess > 0);
+        if !row.iter().any(has_excess) {
+            return;
+        }
+
+        let cell_for = |to| {
+            let full_domain = self.even.to_leave(row, to)?;
+            // This case gets its own loop, which has no test of the floors.
+            if self.levels.is_empty() {
+                return most_overloaded(row, self.excess, |from| full_domain.has(from));
+            }
+            let may_leave = |from| {
+                full_domain.has(from)
+                    && self.levels.iter().all(|level| level.allows_in_row(row, from, to))
+            };
+            most_overloaded(row, self.excess, may_leave)
+        };
+        if let Some(drawn) = self.receivers.draw(TRIES_TO_MOVE, cell_for) {
+            self.apply(base, drawn);
+        }
+    }
+
+    /// Makes a move, and updates the excess of the services and their domains.
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "a call costs as much as the work")]
+    fn apply(&mut self, base: usize, Move { cell, to }: Move) {
+        let index = self.cells(base).start + cell;
+        let from = std::mem::replace(&mut self.rows[index], to);
+        self.changed[base].add(cell);
+
+        self.excess[to.index()] += 1;
+        // A replica that the base lacked leaves no service, and is no optional move.
+        if from.is_some() {
+            self.excess[from.index()] -= 1;
+            self.moves_left -= 1;
+        }
+        for level in &mut self.levels {
+            level.add(from, -1);
+            level.add(to, 1);
+        }
+    }
+}
+
+/// The domains of a level with floors, and the total excess of each.
+struct DomainExcess<'s> {
+    floors: &'s Floors,
+    /// By the first place of the domain.
+    excess: Vec<i64>,
+}
+
+impl<'s> DomainExcess<'s> {
+    fn new(floors: &'s Floors, service_excess: &[i64]) -> Self {
+        let services = service_excess.len();
+        let mut level = Self { floors, excess: vec![0; services] };
+        for (place, &excess) in Place::all(services).zip(service_excess) {
+            level.add(place, excess);
+        }
+        level
+    }
+
+    /// The excess of the domain of this level that has the same first place; 0 if there is none.
+    #[inline]
+    fn excess_of(&self, domain: CappedDomain) -> i64 {
+        self.excess[domain.first.index()]
+    }
+
+    /// Adds replicas to the domain around a place. Does nothing for [`Place::NONE`].
+    #[inline]
+    fn add(&mut self, place: Place, replicas: i64) {
+        if let Some(domain) = self.floors.domains.domain(place) {
+            self.excess[domain.index()] += replicas;
+        }
+    }
+
+    /// Whether a move stays in its domain, or goes from an overloaded domain to an underloaded one.
+    /// Any other move would take a base below its floor, and few bases could make the opposite
+    /// move.
+    #[inline]
+    fn allows(&self, from: Place, to: Place) -> bool {
+        let (old_domain, _) = self.floors.domains.interval(from);
+        let (new_domain, _) = self.floors.domains.interval(to);
+        old_domain == new_domain
+            || (self.excess[old_domain.index()] > 0 && self.excess[new_domain.index()] < 0)
+    }
+
+    /// Like [`Self::allows`], but the base must also keep the floor of the domain that it leaves.
+    #[inline]
+    fn allows_in_row(&self, row: &[Place], from: Place, to: Place) -> bool {
+        let old_domain = self.floors.domains.around(from).unwrap_or(CappedDomain::ALL);
+        if old_domain.has(to) {
+            return true;
+        }
+        let floor = usize::from(old_domain.cap);
+        self.allows(from, to) && old_domain.count_in(row) > floor
+    }
+}
+
+/// Whether another pass is worth its time in a plan with few moves per base. It is if most bases
+/// moved in the last pass, or if about as many moves are left as there are bases.
+fn needs_another_pass(left_before: usize, left_after: usize, bases: usize) -> bool {
+    if left_after >= left_before {
+        return false;
+    }
+    let moved = left_before - left_after;
+    let most_bases = bases - bases / 8;
+    moved >= most_bases || left_after >= most_bases
+}
+
+/// The cell whose service has the most excess, among the services that may leave. `None` if none
+/// has any excess.
+#[inline]
+pub(crate) fn most_overloaded(
+    row: &[Place],
+    excess: &[i64],
+    may_leave: impl Fn(Place) -> bool,
+) -> Option<usize> {
+    let mut best_cell = None;
+    let mut max_excess = 0;
+    for (cell, &place) in row.iter().enumerate() {
+        // An empty cell is beyond the end of the list.
+        let service_excess = excess.get(place.index()).copied().unwrap_or(0);
+        if service_excess > max_excess && may_leave(place) {
+            best_cell = Some(cell);
+            max_excess = service_excess;
+        }
+    }
+    best_cell
+}

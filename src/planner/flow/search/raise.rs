@@ -1,0 +1,134 @@
+//! Raises the potentials after a search that reached no deficit, so that another arc becomes tight.
+//!
+//! The candidates are still those of this search: the unreached services.
+
+use crate::planner::flow::solver::Solver;
+use crate::planner::flow::sorted_services::Layer;
+use crate::planner::flow::vacancy::Vacancy;
+use crate::util::{Node, Place};
+
+/// No arc to an unreached node has a lower reduced cost, since the search followed all tight arcs.
+const MIN_RAISE: i64 = 1;
+
+impl Solver<'_> {
+    /// Raises the potentials of all unreached nodes.
+    pub(crate) fn raise_by(&mut self, raise: i64) {
+        for (potential, layer) in self.tree.potential.iter_mut().zip(&self.layers) {
+            if *layer == Layer::NONE {
+                *potential += raise;
+            }
+        }
+    }
+
+    /// The lowest reduced cost of an arc from a reached to an unreached node; `None` if there is no
+    /// such arc.
+    pub(crate) fn lowest_raise(&mut self) -> Option<i64> {
+        let mut raise = i64::MAX;
+        for index in 0..self.short.len() {
+            if raise <= MIN_RAISE {
+                break;
+            }
+            let (base, _) = self.short[index];
+            self.lower_by_vacancy(Vacancy::of_short_base(base), &mut raise);
+        }
+
+        for index in 0..self.queue.len() {
+            if raise <= MIN_RAISE {
+                break;
+            }
+            let node = self.queue[index];
+            self.lower_by_tree(node, &mut raise);
+            if let Some(place) = self.as_place(node) {
+                self.lower_by_bases(place, &mut raise);
+            }
+        }
+        (raise != i64::MAX).then_some(raise)
+    }
+
+    /// Lowers `raise` to the cheapest arc of the load tree from a node.
+    fn lower_by_tree(&self, node: Node, raise: &mut i64) {
+        let parent = self.tree.parent(node);
+        if parent.is_some() && self.is_unreached(parent) {
+            *raise = self.tree.cost_up(node).min(*raise);
+        }
+        for &child in self.tree.children(node) {
+            if self.is_unreached(child) {
+                *raise = self.tree.cost_down(child).min(*raise);
+            }
+        }
+    }
+
+    /// Lowers `raise` to the cheapest arc from a service through one of its bases.
+    fn lower_by_bases(&mut self, place: Place, raise: &mut i64) {
+        let potential = self.potential(place);
+        // A change of a base costs at least -1, so an arc to potential `p` has a reduced cost of at
+        // least `potential - 1 - p`. So arcs to `too_low` and below can't lower the raise.
+        let too_low = (potential - 1).saturating_sub(*raise);
+        // A change costs at most 1, so an arc to `too_high` or above would be tight or negative.
+        let too_high = potential + 1;
+        let Some(nearest) = self.candidates.highest_between(Layer::NONE, too_low, too_high) else {
+            return;
+        };
+        if self.is_cut_off(place, Layer::NONE, too_low..=too_high) {
+            return;
+        }
+
+        // No base of this service has a cheaper arc, so the loop can stop at this value.
+        let lower_bound = (potential - 1 - nearest).max(MIN_RAISE);
+        self.index_bases();
+        let by_service = self.by_service.as_ref().expect("found above");
+        for base in by_service.all_of(place, &self.bases) {
+            if *raise <= lower_bound {
+                break;
+            }
+            let base = base as usize;
+            if self.bases.holds(base, place) {
+                self.lower_by_vacancy(self.vacancy(base, place), raise);
+            }
+        }
+    }
+
+    /// Lowers `raise` to the cheapest arc that fills a vacancy.
+    fn lower_by_vacancy(&mut self, vacancy: Vacancy, raise: &mut i64) {
+        let Vacancy { base, leaving, price } = vacancy;
+        let may_move = self.may_move(base, leaving);
+        // A base that may not move has only arcs back to the services that it has lost.
+        if !may_move && self.bases.lost(base).all(|service| !self.is_unreached(service.into())) {
+            return;
+        }
+
+        self.bases.find_full_domains(base, leaving, self.caps, &mut self.full_domains);
+        self.lower_by_own_services(vacancy, raise);
+        if may_move {
+            self.lower_by_new_services(price, raise);
+        }
+    }
+
+    /// Lowers `raise` to the cheapest arc that returns a base to a service outside `full_domains`.
+    fn lower_by_own_services(&self, vacancy: Vacancy, raise: &mut i64) {
+        let reduced_cost = |service: Place| vacancy.return_price() - self.potential(service);
+        loop {
+            let is_cheaper = |service: Place| {
+                self.is_unreached(service.into())
+                    && (MIN_RAISE..*raise).contains(&reduced_cost(service))
+            };
+            let Some(service) = self.find_returnable(vacancy.base, is_cheaper) else { return };
+            *raise = reduced_cost(service);
+        }
+    }
+
+    /// Lowers `raise` to the cheapest arc to a new service outside `full_domains`. This also finds
+    /// own services, but overestimates their cost by 1, so they can't make the raise too low.
+    fn lower_by_new_services(&mut self, price: i64, raise: &mut i64) {
+        // The higher the potential, the cheaper the arc. So the potentials are tried downwards.
+        let mut too_high = price;
+        while let Some(potential) =
+            self.candidates.highest_between(Layer::NONE, price - *raise, too_high)
+        {
+            if self.candidates.pick((Layer::NONE, potential), &self.full_domains, 0).is_some() {
+                *raise = price - potential;
+            }
+            too_high = potential;
+        }
+    }
+}

@@ -1,0 +1,21 @@
+//! Transfers moves from one base to another.
+//!
+//! Suppose that a base, the *giver*, moves from `s` to `t`. Then a base that holds `s` and has no
+//! move can make this move instead. Loads and cost stay the same, so the flow stays optimal. Two
+//! passes use this:
+//!
+//! - [`second_moves`] spreads the moves over more bases.
+//! - [`pairs`] keeps two hosts from sharing too many bases.
+
+mod pairs;
+mod second_moves;
+
+use super::solver::Solver;
+use crate::util::Place;
+
+impl Solver<'_> {
+    /// Whether both bases keep their spread if `base` makes the move and `giver` undoes it.
+    fn can_take_over(&self, base: usize, giver: usize, from: Place, to: Place) -> bool {
+        self.keeps_spread(base, from, to) && self.keeps_spread(giver, to, from)
+    }
+}
