@@ -26,6 +26,7 @@ pub(crate) struct Tile {
 }
 
 impl RuleCaps {
+    /// The domains of the level, with their caps.
     pub(crate) fn tiles(&self, topology: &Topology) -> impl Iterator<Item = Tile> {
         tiles(topology, self.level, self.most.iter().copied())
     }
@@ -38,99 +39,138 @@ pub(crate) struct DomainCaps {
     /// another: two replicas on the same site can be on different hosts.
     pub(crate) by_rule: Vec<RuleCaps>,
     /// The smallest cap of each domain, by level, if it *binds*. A cap binds if it is less than the
-    /// number of replicas, and less than the caps of the coarser domains. Each service is in exactly
-    /// one domain with the binding cap 1, which is its *exclusive* domain.
+    /// number of replicas, and less than the caps of the coarser domains. Each service is in
+    /// exactly one domain with the binding cap 1, which is its *exclusive* domain.
     binding: [Vec<u16>; 4],
 }
 
 impl DomainCaps {
     /// The caps of the rules. Without `shares`, there are no even caps.
     pub(crate) fn new(topology: &Topology, rules: Rules, shares: Option<&Shares>) -> Self {
-        let even = shares.filter(|_| rules.is_spread());
+        let even_shares = if rules.is_spread() { shares } else { None };
         let mut by_rule = Vec::new();
         for level in Level::ALL {
-            let domains = 0..topology.domains(level).len();
             for rule in CapRule::ALL {
-                let common = rules.cap_of(rule, level);
-                let most = match (rule, even) {
-                    (CapRule::AtMost, Some(shares)) if level < Level::Volume => {
-                        Some(shares.even_caps(level, rules))
-                    }
-                    (CapRule::AtMost, _) if topology.has_named_caps(level) => {
-                        let own = |at| topology.named_cap(rules, level, at).unwrap_or(NO_CAP);
-                        Some(
-                            domains
-                                .clone()
-                                .map(|at| own(at).min(common.unwrap_or(NO_CAP)))
-                                .collect(),
-                        )
-                    }
-                    _ => common.map(|cap| vec![cap; domains.len()]),
-                };
-                by_rule.extend(most.map(|most| RuleCaps { rule, level, most }));
+                if let Some(caps) = caps_of_rule(topology, rules, even_shares, rule, level) {
+                    by_rule.push(RuleCaps { rule, level, most: caps });
+                }
             }
         }
-        let binding = binding(topology, rules, &by_rule);
+        let binding = binding_caps(topology, rules, &by_rule);
         Self { by_rule, binding }
     }
 
     /// The cap of a domain, if it binds.
     pub(crate) fn binding(&self, level: Level, domain: usize) -> Option<u16> {
-        Some(self.binding[level.index()][domain]).filter(|&most| most != NO_CAP)
+        match self.binding[level.index()][domain] {
+            NO_CAP => None,
+            cap => Some(cap),
+        }
     }
 
     /// All caps that bind: the exclusive domains, and then each level with higher caps, finest
     /// first. Exclusive domains can be of different levels.
     pub(crate) fn tiers(&self, topology: &Topology) -> Vec<Vec<Tile>> {
-        let of = |level: Level| tiles(topology, level, self.binding[level.index()].iter().copied());
-        let has =
-            |level: &Level, test: fn(&u16) -> bool| self.binding[level.index()].iter().any(test);
-        let levels = Level::ALL.into_iter().filter(|level| has(level, |&most| most == 1));
-        let mut exclusive: Vec<_> = levels.flat_map(of).filter(|tile| tile.most == 1).collect();
+        let mut tiers = vec![self.exclusive_tier(topology)];
+        for level in Level::ALL.into_iter().rev() {
+            let caps = &self.binding[level.index()];
+            let has_higher_cap = caps.iter().any(|cap| (2..NO_CAP).contains(cap));
+            if has_higher_cap {
+                // The first tier already has the caps of 1.
+                let higher_caps = caps.iter().map(|&cap| if cap == 1 { NO_CAP } else { cap });
+                tiers.push(tiles(topology, level, higher_caps).collect());
+            }
+        }
+        tiers
+    }
+
+    /// The exclusive domains, in the order of their places.
+    fn exclusive_tier(&self, topology: &Topology) -> Vec<Tile> {
+        let mut exclusive = Vec::new();
+        for level in Level::ALL {
+            let caps = &self.binding[level.index()];
+            if caps.contains(&1) {
+                let domains = tiles(topology, level, caps.iter().copied());
+                exclusive.extend(domains.filter(|tile| tile.most == 1));
+            }
+        }
         exclusive.sort_by_key(|tile| tile.places.start);
-        let levels = Level::ALL.into_iter().rev();
-        let levels = levels.filter(|level| has(level, |most| (2..NO_CAP).contains(most)));
-        // The first tier already has the caps of 1.
-        let wider = |tile: Tile| if tile.most == 1 { Tile { most: NO_CAP, ..tile } } else { tile };
-        [exclusive].into_iter().chain(levels.map(|level| of(level).map(wider).collect())).collect()
+        exclusive
     }
 }
 
+/// The domains of a level, each with the next of `caps`.
 fn tiles(
     topology: &Topology,
     level: Level,
     caps: impl Iterator<Item = u16>,
 ) -> impl Iterator<Item = Tile> {
-    topology.domains(level).iter().zip(caps).map(|(it, most)| Tile { places: it.members(), most })
+    let domains = topology.domains(level).iter();
+    domains.zip(caps).map(|(domain, cap)| Tile { places: domain.members(), most: cap })
 }
 
-/// The caps that bind, by level and domain.
-fn binding(topology: &Topology, rules: Rules, by_rule: &[RuleCaps]) -> [Vec<u16>; 4] {
-    // For each domain of the current level, the smallest cap around it. Only a lower cap binds.
-    let mut around = vec![rules.replicas(); topology.domains(Level::Site).len()];
-    let apart = rules.get_min_dist().level();
-    Level::ALL.map(|level| {
-        let mut binding = vec![NO_CAP; topology.domains(level).len()];
-        // The minimum distance sets a cap of 1, so no finer cap can bind.
-        if level > apart {
-            return binding;
+/// The cap that one rule sets for each domain of a level; `None` if it sets none at this level.
+/// `even_shares` are the shares if the rules ask for even caps.
+fn caps_of_rule(
+    topology: &Topology,
+    rules: Rules,
+    even_shares: Option<&Shares>,
+    rule: CapRule,
+    level: Level,
+) -> Option<Vec<u16>> {
+    let domains = topology.domains(level).len();
+    let common_cap = rules.cap_of(rule, level);
+    if rule == CapRule::AtMost {
+        // An even cap is never above another cap, so it replaces the common and the named caps. A
+        // volume needs none, since its cap is always 1.
+        if let Some(shares) = even_shares
+            && level < Level::Volume
+        {
+            return Some(shares.even_caps(level, rules));
         }
-        for caps in by_rule.iter().filter(|caps| caps.level == level) {
-            for ((binding, least), &most) in binding.iter_mut().zip(&mut around).zip(&caps.most) {
-                // Even a single replica has an exclusive domain.
-                if most < *least || rules.replicas() == 1 && caps.rule == CapRule::MinDist {
-                    (*binding, *least) = (most, most);
+        if topology.has_named_caps(level) {
+            let cap_of = |domain| {
+                let named_cap = topology.named_cap(rules, level, domain).unwrap_or(NO_CAP);
+                named_cap.min(common_cap.unwrap_or(NO_CAP))
+            };
+            return Some((0..domains).map(cap_of).collect());
+        }
+    }
+    common_cap.map(|cap| vec![cap; domains])
+}
+
+/// The caps that bind, by level and domain. All other domains have [`NO_CAP`].
+fn binding_caps(topology: &Topology, rules: Rules, by_rule: &[RuleCaps]) -> [Vec<u16>; 4] {
+    let mut binding = Level::ALL.map(|level| vec![NO_CAP; topology.domains(level).len()]);
+    // For each domain of the current level, the smallest cap around it. Only a lower cap binds.
+    let mut smallest = vec![rules.replicas(); topology.domains(Level::Site).len()];
+    let min_dist_level = rules.get_min_dist().level();
+    for level in Level::ALL {
+        let level_binding = &mut binding[level.index()];
+        for rule_caps in by_rule.iter().filter(|caps| caps.level == level) {
+            // The cap 1 is not below a single replica, but each service needs an exclusive domain.
+            let always_binds = rules.replicas() == 1 && rule_caps.rule == CapRule::MinDist;
+            let domains = level_binding.iter_mut().zip(&mut smallest);
+            for ((binding_cap, smallest_cap), &cap) in domains.zip(&rule_caps.most) {
+                if cap < *smallest_cap || always_binds {
+                    *binding_cap = cap;
+                    *smallest_cap = cap;
                 }
             }
         }
-        if level < apart {
-            let domains = topology.domains(level).iter().zip(&around);
-            let parts =
-                domains.flat_map(|(domain, &least)| topology.parts(domain).map(move |_| least));
-            around = parts.collect();
+        // The minimum distance sets a cap of 1, so no finer cap can bind.
+        if level == min_dist_level {
+            break;
         }
-        binding
-    })
+        smallest = pass_to_parts(topology, level, &smallest);
+    }
+    binding
+}
+
+/// Gives each domain of the next finer level the cap of the domain around it.
+fn pass_to_parts(topology: &Topology, level: Level, caps: &[u16]) -> Vec<u16> {
+    let domains = topology.domains(level).iter().zip(caps);
+    domains.flat_map(|(domain, &cap)| topology.parts(domain).map(move |_| cap)).collect()
 }
 
 #[cfg(test)]
@@ -149,30 +189,38 @@ mod tests {
             spread in any::<bool>(),
             named in prop::collection::vec((0..4_usize, 0..8_usize, 1..5_u16), 0..3),
         ) {
-            let service = |(at, place): (usize, &u8)| {
+            let service = |(number, place): (usize, &u8)| {
                 let location = format!("s{}.r{}.h{}.v{}", place / 16, place / 8, place / 2, place);
-                Service::new(format!("a{at}"), location.parse().unwrap())
+                Service::new(format!("a{number}"), location.parse().unwrap())
             };
             let topology = Topology::new(places.iter().enumerate().map(service)).unwrap();
-            let rules = Rules::new(replicas).unwrap().min_dist(min_dist.try_into().unwrap());
-            let rules = rules.level(Level::ALL[level]).spread(spread);
-            let caps = Level::ALL.into_iter().zip(at_most);
-            let rules = caps.fold(rules, |rules, (level, cap)| rules.at_most(level, cap).unwrap());
-            let named = named.iter().map(|&(level, at, cap)| {
+            let named = named.iter().map(|&(level, number, cap)| {
                 let domains = topology.domains(Level::ALL[level]);
-                (domains[at % domains.len()].name(), cap.try_into().unwrap())
+                (domains[number % domains.len()].name(), cap.try_into().unwrap())
             });
             let topology = topology.with_at_most(named).unwrap();
+
+            let mut rules = Rules::new(replicas).unwrap().min_dist(min_dist.try_into().unwrap());
+            rules = rules.level(Level::ALL[level]).spread(spread);
+            for (level, cap) in Level::ALL.into_iter().zip(at_most) {
+                rules = rules.at_most(level, cap).unwrap();
+            }
+
             let shares = Shares::new(&topology, Digits::MAX, rules).ok();
             let caps = DomainCaps::new(&topology, rules, shares.as_ref());
             let tiers = caps.tiers(&topology);
             prop_assert!(tiers[0].iter().flat_map(|tile| tile.places.clone()).eq(0..places.len()));
-            let all: Vec<_> = caps.by_rule.iter().flat_map(|caps| caps.tiles(&topology)).collect();
-            for set in (0..1_u32 << places.len()).filter(|set| set.count_ones() <= replicas.into()) {
+
+            let rule_tiles: Vec<_> =
+                caps.by_rule.iter().flat_map(|caps| caps.tiles(&topology)).collect();
+            // A set of services has one bit for each place.
+            let sets = 0..1_u32 << places.len();
+            for set in sets.filter(|set| set.count_ones() <= replicas.into()) {
                 let keeps = |tile: &Tile| {
-                    tile.places.clone().filter(|at| set >> at & 1 == 1).count() <= tile.most.into()
+                    let members = tile.places.clone().filter(|place| set >> place & 1 == 1);
+                    members.count() <= tile.most.into()
                 };
-                prop_assert_eq!(tiers.iter().flatten().all(keeps), all.iter().all(keeps));
+                prop_assert_eq!(tiers.iter().flatten().all(keeps), rule_tiles.iter().all(keeps));
             }
         }
     }

@@ -66,8 +66,8 @@
 use std::cmp::Ordering;
 use std::ops::Range;
 
+use super::room::{Room, Totals};
 use crate::cluster::{Digits, Domain, Level, Ratio, Rules, Topology};
-use crate::placement::room::{Room, Totals};
 
 /// Divides `total` replicas among the services. `room` is that for all bases.
 pub(crate) fn fair_shares(
@@ -79,39 +79,47 @@ pub(crate) fn fair_shares(
 ) -> Vec<Ratio> {
     let mut shares = vec![Ratio::ZERO; topology.services().len()];
     // Most services have the share of their predecessor, which saves reducing the fraction.
-    let mut last = (Water::whole(0), Ratio::ZERO);
-    let mut set_share = |service: usize, holds: Water| {
-        if last.0.cmp(holds).is_ne() {
-            last = (holds, holds.ratio());
+    let mut last_load = Fraction::whole(0);
+    let mut last_share = Ratio::ZERO;
+    let mut set_share = |service: usize, load: Fraction| {
+        if load.cmp(last_load).is_ne() {
+            last_load = load;
+            last_share = load.reduced();
         }
-        shares[service] = last.1;
+        shares[service] = last_share;
     };
-    let total = Water::whole(total);
+
+    let total = Fraction::whole(total);
     let sites = 0..topology.domains(Level::Site).len();
     let mut filling = Filling::new(topology, digits, room, Leaves::Services);
     if rules.is_cluster_level() {
-        filling.pour(Level::Site, sites, total, &mut set_share);
+        filling.divide(Level::Site, sites, total, &mut set_share);
         return shares;
     }
-    let level = rules.get_level();
-    let mut unit_holds = vec![Water::whole(0); topology.domains(level).len()];
-    filling.leaves = Leaves::Domains(level);
-    filling.pour(Level::Site, sites, total, &mut |unit, holds| unit_holds[unit] = holds);
+
+    // The first run: from the cluster down to the units.
+    let unit_level = rules.get_level();
+    let units = topology.domains(unit_level);
+    let mut unit_loads = vec![Fraction::whole(0); units.len()];
+    filling.leaves = Leaves::Domains(unit_level);
+    filling.divide(Level::Site, sites, total, &mut |unit, load| unit_loads[unit] = load);
+
+    // The second run: from each unit down to its services.
     filling.leaves = Leaves::Services;
-    for (unit, holds) in topology.domains(level).iter().zip(unit_holds) {
-        filling.divide(unit, holds, &mut set_share);
+    for (unit, load) in units.iter().zip(unit_loads) {
+        filling.divide_unit(unit, load, &mut set_share);
     }
     shares
 }
 
-/// A fill level, or a load: a fraction.
+/// A fill level, or a load. It has half the bits of a [`Ratio`], and is never reduced.
 #[derive(Debug, Clone, Copy)]
-struct Water {
+struct Fraction {
     numerator: u64,
     denominator: u64,
 }
 
-impl Water {
+impl Fraction {
     const fn whole(numerator: u64) -> Self {
         Self { numerator, denominator: 1 }
     }
@@ -120,8 +128,9 @@ impl Water {
         if self.denominator == other.denominator {
             return self.numerator.cmp(&other.numerator);
         }
-        let product = |a: u64, b: u64| u128::from(a) * u128::from(b);
-        product(self.numerator, other.denominator).cmp(&product(other.numerator, self.denominator))
+        let left = u128::from(self.numerator) * u128::from(other.denominator);
+        let right = u128::from(other.numerator) * u128::from(self.denominator);
+        left.cmp(&right)
     }
 
     fn min(self, other: Self) -> Self {
@@ -133,7 +142,9 @@ impl Water {
         Self { numerator: self.numerator * u64::from(weight), ..self }
     }
 
-    fn ratio(self) -> Ratio {
+    /// The same number in lowest terms.
+    fn reduced(self) -> Ratio {
+        // A division reduces its result.
         Ratio::new(self.numerator, self.denominator).over(1)
     }
 }
@@ -141,9 +152,18 @@ impl Water {
 /// A fill level at which some leaves stop rising, with the sum of their weights and of their loads.
 #[derive(Debug, Clone, Copy)]
 struct Stop {
-    at: Water,
+    fill_level: Fraction,
     weight: u64,
-    amount: u64,
+    load: u64,
+}
+
+/// The point at which some leaves hold a given amount together.
+struct Filled {
+    /// The index of the first stop that is not below the fill level.
+    first_rising: usize,
+    /// The fill level, with all leaves that still rise there. Their load is multiplied by the
+    /// denominator of the amount.
+    rising: Stop,
 }
 
 /// The leaves of a filling.
@@ -155,8 +175,24 @@ enum Leaves {
     Services,
 }
 
+/// The properties of a service that determine its load at a fill level.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Size {
+    weight: u16,
+    capacity: u64,
+}
+
+impl Size {
+    /// The load at a fill level. Without a fill level, the service is full.
+    fn load_at(self, fill_level: Option<Fraction>) -> Fraction {
+        let capacity = Fraction::whole(self.capacity);
+        fill_level.map_or(capacity, |fill_level| fill_level.times(self.weight).min(capacity))
+    }
+}
+
 /// A filling of a tree of domains, first from the cluster down to the units, then from each unit
-/// down to its services. The two runs have no level above the leaves in common.
+/// down to its services. The two runs have no level above the leaves in common, so they can share
+/// `full_at`.
 struct Filling<'a> {
     topology: &'a Topology,
     bases: u64,
@@ -164,8 +200,9 @@ struct Filling<'a> {
     leaves: Leaves,
     /// The fill level at which each domain above the leaves is full; `None` if it never is. Empty
     /// for a level without full domains.
-    full_at: [Vec<Option<Water>>; 4],
-    /// The stops of the current domain, after those of the domains before it.
+    full_at: [Vec<Option<Fraction>>; 4],
+    /// A stack of lists: the stops of the current domain, after those of the domains before it. A
+    /// list is given by the index at which it starts.
     stops: Vec<Stop>,
 }
 
@@ -176,191 +213,240 @@ impl<'a> Filling<'a> {
         Self { topology, bases, room, leaves, full_at, stops: Vec::new() }
     }
 
-    /// Divides an amount among the leaves in some domains of a level.
-    fn pour(
+    /// Divides an amount among the leaves in some domains of a level, by the three steps at the top
+    /// of this file. Calls `set_load` with the index and the load of each leaf.
+    fn divide(
         &mut self,
         level: Level,
         domains: Range<usize>,
-        amount: Water,
-        set_share: &mut impl FnMut(usize, Water),
+        amount: Fraction,
+        set_load: &mut impl FnMut(usize, Fraction),
     ) {
         self.stops.clear();
         self.rise_all(level, domains.clone());
-        let water = self.fill(0, amount).map(|filled| filled.0);
-        self.settle(level, domains, water, set_share);
+        let fill_level = self.fill_level_for(amount);
+        self.settle(level, domains, fill_level, set_load);
     }
 
-    /// Adds the stops of some domains of a level.
+    /// Divides the load of a unit among its available services.
+    fn divide_unit(
+        &mut self,
+        unit: &Domain,
+        load: Fraction,
+        set_load: &mut impl FnMut(usize, Fraction),
+    ) {
+        let places = unit.members();
+        let services = self.room.available(places.clone());
+        let has_no_limits = self.are_alike(services)
+            && self.room.sum_of_parts(self.topology, unit) == u64::from(services.room);
+
+        if has_no_limits {
+            // Nothing within the unit limits anything, so all services have the same fill level.
+            let denominator = load.denominator * u64::from(services.weight.max(1));
+            let fill_level = Fraction { numerator: load.numerator, denominator };
+            self.settle_services(places, Some(fill_level), set_load);
+        } else if let Some(finer) = unit.level().finer() {
+            self.divide(finer, self.topology.parts(unit), load, set_load);
+        } else {
+            // The unit is a volume, so its parts are services.
+            self.stops.clear();
+            self.rise_services(places.clone());
+            self.settle_services(places, self.fill_level_for(load), set_load);
+        }
+    }
+
+    /// Adds the stops of some domains of a level, in ascending order.
     fn rise_all(&mut self, level: Level, domains: Range<usize>) {
         let start = self.stops.len();
         for domain in domains {
             self.rise(level, domain, start);
         }
-        let by_water = |a: &Stop, b: &Stop| a.at.cmp(b.at);
-        if !self.stops[start..].is_sorted_by(|a, b| by_water(a, b).is_le()) {
-            self.stops[start..].sort_by(by_water);
+        let stops = &mut self.stops[start..];
+        let by_fill_level = |a: &Stop, b: &Stop| a.fill_level.cmp(b.fill_level);
+        if !stops.is_sorted_by(|a, b| by_fill_level(a, b).is_le()) {
+            stops.sort_by(by_fill_level);
         }
     }
 
-    /// Adds the stops of a domain. Those of its siblings begin at `start`.
-    fn rise(&mut self, level: Level, domain: usize, start: usize) {
-        let room = self.room.of(level, domain);
+    /// Adds the stops of a domain. Those of its siblings begin at `siblings_start`.
+    fn rise(&mut self, level: Level, index: usize, siblings_start: usize) {
+        let room = self.room.of(level, index);
         if room == 0 {
             return;
         }
         if self.leaves == Leaves::Domains(level) {
-            return self.stop(Water::whole(room), 1, room, start);
+            let full = Stop { fill_level: Fraction::whole(room), weight: 1, load: room };
+            self.add_stop(full, siblings_start);
+            return;
         }
-        let here = self.stops.len();
-        let domain_at = &self.topology.domains(level)[domain];
-        if let Some(finer) = level.finer() {
-            self.rise_all(finer, self.topology.parts(domain_at));
-        } else {
-            self.rise_services(domain_at.members());
+
+        let start = self.stops.len();
+        let domain = &self.topology.domains(level)[index];
+        match level.finer() {
+            Some(finer) => self.rise_all(finer, self.topology.parts(domain)),
+            None => self.rise_services(domain.members()),
         }
+
         // If the parts can hold more than the domain, the domain is full first. All later stops
         // then merge into one, at its fill level.
-        let binds = self.stops[here..].iter().map(|stop| stop.amount).sum::<u64>() > room;
-        if binds && let Some((water, kept, last)) = self.fill(here, Water::whole(room)) {
-            let full_at = &mut self.full_at[level.index()];
-            full_at.resize(self.topology.domains(level).len(), None);
-            full_at[domain] = Some(water);
-            self.stops.truncate(kept);
-            self.stop(water, last.weight, last.amount, here);
+        let room_of_parts: u64 = self.stops[start..].iter().map(|stop| stop.load).sum();
+        if room_of_parts > room
+            && let Some(filled) = self.fill(start, Fraction::whole(room))
+        {
+            self.set_full_at(level, index, filled.rising.fill_level);
+            self.stops.truncate(filled.first_rising);
+            self.add_stop(filled.rising, start);
         }
+
         // Equal siblings are the usual case. Merging their stops keeps the list short.
-        if here > start && self.stops.len() == here + 1 {
-            let Stop { at, weight, amount } = self.stops[here];
-            self.stops.truncate(here);
-            self.stop(at, weight, amount, start);
+        if start > siblings_start && self.stops.len() == start + 1 {
+            let only_stop = self.stops[start];
+            self.stops.truncate(start);
+            self.add_stop(only_stop, siblings_start);
         }
     }
 
-    /// Whether some services are all full at the same fill level, `B`.
-    fn are_alike(&self, all: Totals) -> bool {
-        all.weight == all.count && u64::from(all.room) == self.bases * u64::from(all.count)
+    fn set_full_at(&mut self, level: Level, domain: usize, fill_level: Fraction) {
+        let full_at = &mut self.full_at[level.index()];
+        full_at.resize(self.topology.domains(level).len(), None);
+        full_at[domain] = Some(fill_level);
     }
 
-    /// Adds the stops of the available services of a volume.
+    /// Whether some services all have the weight 1 and room for all bases. They are then all full
+    /// at the same fill level, `B`.
+    fn are_alike(&self, services: Totals) -> bool {
+        services.weight == services.count
+            && u64::from(services.room) == self.bases * u64::from(services.count)
+    }
+
+    /// Adds the stops of the available services of a volume, in ascending order.
     fn rise_services(&mut self, places: Range<usize>) {
-        let (start, all) = (self.stops.len(), self.room.available(places.clone()));
-        if self.are_alike(all) {
-            return self.stop(Water::whole(self.bases), all.count.into(), all.room.into(), start);
+        let start = self.stops.len();
+        let totals = self.room.available(places.clone());
+        if self.are_alike(totals) {
+            let fill_level = Fraction::whole(self.bases);
+            let all = Stop { fill_level, weight: totals.count.into(), load: totals.room.into() };
+            self.add_stop(all, start);
+            return;
         }
-        let services = self.topology.by_location()[places].iter().map(|&it| self.topology.at(it));
-        let full = services.filter(|service| service.is_available()).map(|service| Water {
-            numerator: service.limit(self.bases),
-            denominator: service.weight().get().into(),
-        });
-        let mut full: Vec<_> = full.collect();
-        full.sort_by(|a, b| a.cmp(*b));
-        for at in full {
-            self.stop(at, at.denominator, at.numerator, start);
+
+        // A service is full at its capacity divided by its weight.
+        let mut fill_levels = Vec::new();
+        for &index in &self.topology.by_location()[places] {
+            let service = self.topology.at(index);
+            if service.is_available() {
+                let capacity = service.limit(self.bases);
+                let weight = service.weight().get().into();
+                fill_levels.push(Fraction { numerator: capacity, denominator: weight });
+            }
+        }
+        fill_levels.sort_by(|a, b| a.cmp(*b));
+        for fill_level in fill_levels {
+            // The fraction is not reduced, so it still has both numbers.
+            let Fraction { numerator: capacity, denominator: weight } = fill_level;
+            self.add_stop(Stop { fill_level, weight, load: capacity }, start);
         }
     }
 
-    /// Adds a stop. If the last one from `start` on is at the same fill level, they are merged.
-    fn stop(&mut self, at: Water, weight: u64, amount: u64, start: usize) {
+    /// Adds a stop to the list at `start`. If the last stop of this list has the same fill level,
+    /// the two are merged.
+    fn add_stop(&mut self, stop: Stop, start: usize) {
         match self.stops[start..].last_mut() {
-            Some(last) if last.at.cmp(at).is_eq() => {
-                last.weight += weight;
-                last.amount += amount;
+            Some(last) if last.fill_level.cmp(stop.fill_level).is_eq() => {
+                last.weight += stop.weight;
+                last.load += stop.load;
             }
-            _ => self.stops.push(Stop { at, weight, amount }),
+            _ => self.stops.push(stop),
         }
     }
 
-    /// The fill level at which the stops from `start` on hold `amount`; `None` if they never hold
+    /// The fill level at which all leaves hold `amount`; `None` if they never hold so much.
+    fn fill_level_for(&self, amount: Fraction) -> Option<Fraction> {
+        self.fill(0, amount).map(|filled| filled.rising.fill_level)
+    }
+
+    /// Raises the leaves of the list at `start` until they hold `amount`; `None` if they never hold
     /// so much.
-    ///
-    /// Also returns the index of the first stop that is not below this level, and one stop for all
-    /// leaves that still rise there.
-    fn fill(&self, start: usize, amount: Water) -> Option<(Water, usize, Stop)> {
-        let mut rising: u64 = self.stops[start..].iter().map(|stop| stop.weight).sum();
-        let Water { numerator, denominator } = amount;
-        let mut left = numerator;
-        for (place, stop) in self.stops.iter().enumerate().skip(start) {
-            // The rising leaves hold the rest before this stop if `stop.at * rising >= left /
-            // denominator`. Both sides are multiplied by the denominators.
-            let held = u128::from(stop.at.numerator) * u128::from(rising) * u128::from(denominator);
-            if held >= u128::from(left) * u128::from(stop.at.denominator) {
-                let at = Water { numerator: left, denominator: denominator * rising };
-                return Some((at, place, Stop { at, weight: rising, amount: left }));
+    fn fill(&self, start: usize, amount: Fraction) -> Option<Filled> {
+        let mut rising_weight: u64 = self.stops[start..].iter().map(|stop| stop.weight).sum();
+        // The part of the amount that the stopped leaves don't hold is `rest / denominator`.
+        let Fraction { numerator: mut rest, denominator } = amount;
+        for (index, stop) in self.stops.iter().enumerate().skip(start) {
+            // The rising leaves hold the rest before this stop if `fill_level * rising_weight >=
+            // rest / denominator`. Both sides are multiplied by the denominators.
+            let scaled_load = u128::from(stop.fill_level.numerator)
+                * u128::from(rising_weight)
+                * u128::from(denominator);
+            let scaled_rest = u128::from(rest) * u128::from(stop.fill_level.denominator);
+            if scaled_load >= scaled_rest {
+                let fill_level =
+                    Fraction { numerator: rest, denominator: denominator * rising_weight };
+                let rising = Stop { fill_level, weight: rising_weight, load: rest };
+                return Some(Filled { first_rising: index, rising });
             }
-            rising -= stop.weight;
-            left -= stop.amount * denominator;
+            rising_weight -= stop.weight;
+            rest -= stop.load * denominator;
         }
         None
     }
 
-    /// Calls `set_share` with the load of each leaf in some domains of a level. `above` is the fill level
-    /// above the domains; `None` if nothing limits them.
+    /// Calls `set_load` with the load of each leaf in some domains of a level. `outer_fill_level`
+    /// is that of the domain around them; `None` if nothing limits them.
     fn settle(
         &self,
         level: Level,
         domains: Range<usize>,
-        above: Option<Water>,
-        set_share: &mut impl FnMut(usize, Water),
+        outer_fill_level: Option<Fraction>,
+        set_load: &mut impl FnMut(usize, Fraction),
     ) {
-        for domain in domains {
-            let room = self.room.of(level, domain);
+        let limited = |full: Fraction| outer_fill_level.map_or(full, |outer| outer.min(full));
+        for index in domains {
+            let room = self.room.of(level, index);
             if room == 0 {
                 continue;
             }
-            let lowest = |own: Water| above.map_or(own, |above| above.min(own));
             if self.leaves == Leaves::Domains(level) {
-                set_share(domain, lowest(Water::whole(room)));
+                // A unit has the weight 1, so its load is its fill level.
+                set_load(index, limited(Fraction::whole(room)));
                 continue;
             }
-            let full_at = self.full_at[level.index()].get(domain).copied().flatten();
-            let water = full_at.map(lowest).or(above);
-            let here = &self.topology.domains(level)[domain];
+
+            let fill_level = match self.full_at[level.index()].get(index) {
+                Some(&Some(full_at)) => Some(limited(full_at)),
+                _ => outer_fill_level,
+            };
+            let domain = &self.topology.domains(level)[index];
             match level.finer() {
-                Some(finer) => self.settle(finer, self.topology.parts(here), water, set_share),
-                None => self.settle_services(here.members(), water, set_share),
+                Some(finer) => {
+                    let parts = self.topology.parts(domain);
+                    self.settle(finer, parts, fill_level, set_load);
+                }
+                None => self.settle_services(domain.members(), fill_level, set_load),
             }
         }
     }
 
-    /// Divides the load of a unit among its available services.
-    fn divide(&mut self, unit: &Domain, holds: Water, set_share: &mut impl FnMut(usize, Water)) {
-        let all = self.room.available(unit.members());
-        let (level, places) = (unit.level().finer(), unit.members());
-        if self.are_alike(all) && self.room.sum_of_parts(self.topology, unit) == u64::from(all.room)
-        {
-            // Nothing within the unit limits anything, so all services have the same fill level.
-            let denominator = holds.denominator * u64::from(all.weight.max(1));
-            self.settle_services(places, Some(Water { denominator, ..holds }), set_share);
-        } else if let Some(finer) = level {
-            self.pour(finer, self.topology.parts(unit), holds, set_share);
-        } else {
-            self.stops.clear();
-            self.rise_services(places.clone());
-            self.settle_services(places, self.fill(0, holds).map(|filled| filled.0), set_share);
-        }
-    }
-
+    /// Calls `set_load` with the load of each available service at a fill level.
     fn settle_services(
         &self,
         places: Range<usize>,
-        above: Option<Water>,
-        set_share: &mut impl FnMut(usize, Water),
+        fill_level: Option<Fraction>,
+        set_load: &mut impl FnMut(usize, Fraction),
     ) {
-        let holds = |(weight, most): (u16, u64)| {
-            let most = Water::whole(most);
-            above.map_or(most, |above| above.times(weight).min(most))
-        };
-        // Most services have the same size as the one before them.
-        let mut last = ((1, self.bases), holds((1, self.bases)));
+        // Most services have the size of their predecessor, and so its load.
+        let mut last_size = Size { weight: 1, capacity: self.bases };
+        let mut last_load = last_size.load_at(fill_level);
         for &index in &self.topology.by_location()[places] {
             let service = &self.topology.services()[index.index()];
-            if service.is_available() {
-                let size = (service.weight().get(), service.limit(self.bases));
-                if last.0 != size {
-                    last = (size, holds(size));
-                }
-                set_share(index.index(), last.1);
+            if !service.is_available() {
+                continue;
             }
+            let size = Size { weight: service.weight().get(), capacity: service.limit(self.bases) };
+            if size != last_size {
+                last_size = size;
+                last_load = size.load_at(fill_level);
+            }
+            set_load(index.index(), last_load);
         }
     }
 }

@@ -2,8 +2,8 @@
 //!
 //! # The problem
 //!
-//! [`Unsatisfiable`](crate::reports::Unsatisfiable) names the domains that limit the replicas of a base.
-//! This module finds out how much the rules or the cluster have to change.
+//! [`Unsatisfiable`](crate::reports::Unsatisfiable) names the domains that limit the replicas of a
+//! base. This module finds out how much the rules or the cluster have to change.
 //!
 //! # Algorithm
 //!
@@ -21,8 +21,8 @@ use std::num::{NonZeroU16, NonZeroU32};
 
 use serde::Serialize;
 
-use crate::cluster::{Level, Location, MinDist, Rules, Service, Topology};
-use crate::placement::room::Room;
+use super::room::{Room, UNNAMED};
+use crate::cluster::{Domain, Level, Location, MinDist, Rules, Service, Topology};
 use crate::util::Shown;
 
 /// A remedy for rules that a cluster can't satisfy: looser rules, or more services.
@@ -90,19 +90,17 @@ pub struct Addition {
 }
 
 impl Addition {
-    /// The fewest new domains of a level that can hold this many replicas of a base together.
-    fn new(replicas: u64, level: Level, rules: Rules, domain: Option<&str>) -> Self {
-        let services = usize::try_from(replicas).unwrap_or(usize::MAX);
+    /// The fewest new domains of a level in which this many services can each hold a replica of the
+    /// same base.
+    fn new(services: u64, level: Level, rules: Rules, domain: Option<&str>) -> Self {
+        let services = usize::try_from(services).unwrap_or(usize::MAX);
         let count = services.div_ceil(rules.cap(level).into());
-        // "-" stands for the domain of services whose locations lack this level.
-        let domain = domain.filter(|name| *name != "-").map(str::to_owned);
-        Self { count, level, services, domain }
+        Self { count, level, services, domain: domain.and_then(real_name) }
     }
 
     /// New hosts in a rack, with one service each.
     pub(crate) fn hosts(count: usize, rack: &str) -> Self {
-        let domain = (rack != "-").then(|| rack.to_owned());
-        Self { count, level: Level::Host, services: count, domain }
+        Self { count, level: Level::Host, services: count, domain: real_name(rack) }
     }
 
     /// The total number of new services.
@@ -111,24 +109,32 @@ impl Addition {
     }
 
     /// The locations of the new services. They are dealt to the new domains in turn, and each gets
-    /// its own host. New tokens begin with `new`.
-    fn locations(&self, new: &str) -> impl Iterator<Item = Location> {
-        let domain = self.domain.iter().flat_map(|name| name.split('.'));
-        let domain: Vec<_> = domain.map(str::to_owned).collect();
-        let finer = Level::ALL.len() - 1 - self.level.index();
-        (0..self.services).map(move |at| {
-            let first = format!("{new}{}", at % self.count.max(1));
-            let others = std::iter::repeat_n(format!("{new}{at}"), finer);
-            let tokens = domain.iter().cloned().chain([first]).chain(others);
+    /// its own host. New tokens begin with `prefix`.
+    fn locations(&self, prefix: &str) -> impl Iterator<Item = Location> {
+        let outer_tokens: Vec<_> = match &self.domain {
+            Some(name) => name.split('.').map(str::to_owned).collect(),
+            None => Vec::new(),
+        };
+        let finer_levels = Level::ALL.len() - 1 - self.level.index();
+        (0..self.services).map(move |service| {
+            let new_domain = service % self.count.max(1);
+            let mut tokens = outer_tokens.clone();
+            tokens.push(format!("{prefix}{new_domain}"));
+            tokens.extend(std::iter::repeat_n(format!("{prefix}{service}"), finer_levels));
             Location::new(tokens).expect("a domain and the levels within have four tokens at most")
         })
     }
 }
 
+/// The name of a domain, unless the locations of its services lack this level.
+fn real_name(name: &str) -> Option<String> {
+    (name != UNNAMED).then(|| name.to_owned())
+}
+
 impl fmt::Display for Addition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let s = if self.count == 1 { "" } else { "s" };
-        let mut text = format!("{} more {}{s}", self.count, self.level);
+        let plural = if self.count == 1 { "" } else { "s" };
+        let mut text = format!("{} more {}{plural}", self.count, self.level);
         if self.services > self.count {
             write!(text, " with {} services in all", self.services)?;
         }
@@ -152,9 +158,9 @@ impl fmt::Display for Remedy {
             Self::Replicas(1) => f.write_str("1 replica"),
             Self::Replicas(replicas) => write!(f, "{replicas} replicas"),
             Self::Services(additions) => {
-                for (at, addition) in additions.iter().enumerate() {
-                    let and = if at == 0 { "" } else { " and " };
-                    write!(f, "{and}{addition}")?;
+                for (index, addition) in additions.iter().enumerate() {
+                    let separator = if index == 0 { "" } else { " and " };
+                    write!(f, "{separator}{addition}")?;
                 }
                 Ok(())
             }
@@ -167,7 +173,8 @@ impl Topology {
     ///
     /// Each remedy is enough by itself, and the smallest of its kind. Looser rules come first, then
     /// more services. The list is empty if a base can have all its replicas. Maximum loads don't
-    /// count here: [`Unsatisfiable::max_load`](crate::reports::Unsatisfiable::max_load) is their remedy.
+    /// count here: [`Unsatisfiable::max_load`](crate::reports::Unsatisfiable::max_load) is their
+    /// remedy.
     ///
     /// This takes `O(replicas * services)`.
     #[must_use]
@@ -176,77 +183,95 @@ impl Topology {
             return Vec::new();
         }
         let mut remedies = self.higher_caps(rules);
-        let mut fewer = (1..rules.replicas()).rev();
-        let fits = |&replicas: &u16| {
-            rules.with_replicas(replicas).is_ok_and(|smaller| self.can_keep(smaller))
-        };
-        remedies.extend(fewer.find(fits).map(Remedy::Replicas));
+        if let Some(replicas) = self.fewer_replicas(rules) {
+            remedies.push(Remedy::Replicas(replicas));
+        }
         remedies.push(Remedy::Services(self.additions(rules)));
         remedies
     }
 
+    /// The largest number of replicas below that of the rules with which they can be satisfied.
+    fn fewer_replicas(&self, rules: Rules) -> Option<u16> {
+        let fits = |&replicas: &u16| {
+            rules.with_replicas(replicas).is_ok_and(|smaller| self.can_keep(smaller))
+        };
+        (1..rules.replicas()).rev().find(fits)
+    }
+
     /// The remedies that keep the replicas and the services, for rules that can't be satisfied.
     pub(crate) fn higher_caps(&self, rules: Rules) -> Vec<Remedy> {
-        let named = self.at_most().filter_map(|(domain, cap)| self.higher_cap(rules, domain, cap));
-        named.chain(self.looser(rules).into_iter().map(|(_, remedy)| remedy)).collect()
+        let mut remedies = Vec::new();
+        for (domain, cap) in self.at_most() {
+            if let Some(remedy) = self.higher_cap(rules, domain, cap) {
+                remedies.push(remedy);
+            }
+        }
+        for (_, remedy) in self.looser(rules) {
+            remedies.push(remedy);
+        }
+        remedies
     }
 
     /// The remedy that raises the cap of one domain, if that is enough. Each step gives a base at
     /// most one more replica, so there is only one cap to try.
     fn higher_cap(&self, rules: Rules, domain: &str, cap: NonZeroU16) -> Option<Remedy> {
         let lacking = u64::from(rules.replicas()) - Room::new(self, rules).total();
-        let cap = cap.checked_add(lacking.try_into().ok()?)?;
+        let new_cap = cap.checked_add(lacking.try_into().ok()?)?;
         let mut caps = self.named_caps().clone();
-        caps.insert(domain.into(), cap);
+        caps.insert(domain.into(), new_cap);
         let is_enough = self.clone().with_named_caps(caps).can_keep(rules);
-        is_enough.then(|| Remedy::AtMostIn { domain: domain.to_owned(), cap: cap.get() })
+        is_enough.then(|| Remedy::AtMostIn { domain: domain.to_owned(), cap: new_cap.get() })
     }
 
     /// The remedies that loosen one cap of the rules, each with the rules that it leads to.
     pub(crate) fn looser(&self, rules: Rules) -> Vec<(Rules, Remedy)> {
-        let mut ladders: Vec<Vec<(Rules, Remedy)>> = Vec::new();
+        let mut steps_by_rule = Vec::new();
         for level in Level::ALL {
-            let Some(cap) = rules.get_at_most(level) else { continue };
-            let step = |cap| Some((rules.at_most(level, cap).ok()?, Remedy::AtMost { level, cap }));
-            ladders.push((cap + 1..=rules.replicas()).filter_map(step).collect());
+            steps_by_rule.push(higher_at_most(rules, level));
         }
-        let distances = (1..rules.get_min_dist().get()).rev().filter_map(MinDist::new);
-        let step = |distance| (rules.min_dist(distance), Remedy::MinDist(distance));
-        ladders.push(distances.map(step).collect());
-        let step = |lost| Some((rules.degradation(lost).ok()?, Remedy::Degradation(lost)));
-        ladders.push((0..rules.get_degradation()).rev().filter_map(step).collect());
-        // Each step of a ladder allows all that the step before it does.
-        let first_that_works = |ladder: Vec<(Rules, Remedy)>| {
-            let too_strict = ladder.partition_point(|(looser, _)| !self.can_keep(*looser));
-            ladder.into_iter().nth(too_strict)
-        };
-        ladders.into_iter().filter_map(first_that_works).collect()
+        steps_by_rule.push(smaller_min_dists(rules));
+        steps_by_rule.push(smaller_degradations(rules));
+
+        let mut remedies = Vec::new();
+        for steps in steps_by_rule {
+            // Each step allows all that the step before it does, so a bisection finds the first
+            // step that works.
+            let too_strict = steps.partition_point(|step| !self.can_keep(step.rules));
+            if let Some(step) = steps.into_iter().nth(too_strict) {
+                remedies.push((step.rules, step.remedy));
+            }
+        }
+        remedies
     }
 
     /// The topology with planned services. `None` if they are too many.
     pub(crate) fn with_additions(&self, additions: &[Addition]) -> Option<Self> {
-        u16::try_from(Addition::total(additions)).ok()?;
-        let new = self.unused_token();
-        additions.iter().try_fold(self.clone(), |smaller, addition| {
-            let larger = smaller.imagine(addition.locations(&new)).ok()?;
+        if Addition::total(additions) > usize::from(u16::MAX) {
+            return None;
+        }
+        let prefix = self.unused_prefix();
+        let mut topology = self.clone();
+        for addition in additions {
+            let larger = topology.imagine(addition.locations(&prefix)).ok()?;
             let mut added = larger.by_location().to_vec();
-            added.retain(|&service| smaller.find(larger.at(service).address()).is_none());
-            let most = self.new_max_load(addition.domain.as_deref());
-            Some(larger.with_each(&added, |service| service.with_max_load(most)))
-        })
+            added.retain(|&service| topology.find(larger.at(service).address()).is_none());
+            let max_load = self.new_max_load(addition.domain.as_deref());
+            topology = larger.with_each(&added, |service| service.with_max_load(max_load));
+        }
+        Some(topology)
     }
 
     /// A prefix for the locations of new services that no existing location uses.
-    fn unused_token(&self) -> String {
-        let mut token = "new".to_owned();
-        let is_used = |token: &str| {
+    fn unused_prefix(&self) -> String {
+        let is_used = |prefix: &str| {
             let mut locations = self.services().iter().map(Service::location);
-            locations.any(|location| location.tokens().any(|other| other.starts_with(token)))
+            locations.any(|location| location.tokens().any(|token| token.starts_with(prefix)))
         };
-        while is_used(&token) {
-            token.push('-');
+        let mut prefix = "new".to_owned();
+        while is_used(&prefix) {
+            prefix.push('-');
         }
-        token
+        prefix
     }
 
     /// Whether a base can have all its replicas under the rules.
@@ -268,55 +293,135 @@ impl Topology {
     /// domain have a maximum, a rule may apply to the whole domain. The result is then at most
     /// their lowest maximum.
     fn new_max_load(&self, domain: Option<&str>) -> Option<NonZeroU32> {
-        let members = domain.map_or_else(|| self.by_location().to_vec(), |it| self.in_location(it));
+        let members = match domain {
+            Some(name) => self.in_location(name),
+            None => self.by_location().to_vec(),
+        };
         // `None` is the minimum, so one service without a maximum load makes this `None`.
-        let lowest = members.iter().map(|&it| self.at(it).max_load()).min().flatten();
-        lowest.into_iter().chain(self.usual(Service::max_load).flatten()).min()
+        let lowest = members.iter().map(|&service| self.at(service).max_load()).min().flatten();
+        let usual = self.usual(Service::max_load).flatten();
+        match (lowest, usual) {
+            (Some(lowest), Some(usual)) => Some(lowest.min(usual)),
+            _ => lowest.or(usual),
+        }
+    }
+
+    /// The number of new services in a domain that can hold `replicas` replicas of `bases` bases.
+    fn new_services_for(&self, replicas: u64, bases: u64, domain: Option<&str>) -> u64 {
+        let per_service = match self.new_max_load(domain) {
+            Some(max_load) => bases.min(max_load.get().into()),
+            None => bases,
+        };
+        replicas.div_ceil(per_service)
     }
 
     /// Adds services to the domains of some levels, and then in new sites, until all replicas of
     /// `bases` bases have room.
     fn additions_in(&self, levels: &[Level], rules: Rules, bases: u64) -> Vec<Addition> {
         let room = Room::for_bases(self, rules, bases);
-        let lacking = (bases * u64::from(rules.replicas())).saturating_sub(room.total());
-        let each =
-            |domain| self.new_max_load(domain).map_or(bases, |it| bases.min(it.get().into()));
-        // How many more replicas each domain can hold, according to its cap and its contents.
-        let mut spare = Level::ALL.map(|level| -> Vec<u64> {
-            let cap = self.caps(rules, level);
-            let spare = |(at, domain)| match room.of(level, at) {
-                0 => 0,
-                _ => (bases * u64::from(cap(at))).saturating_sub(room.sum_of_parts(self, domain)),
-            };
-            self.domains(level).iter().enumerate().map(spare).collect()
-        });
+        let mut lacking = (bases * u64::from(rules.replicas())).saturating_sub(room.total());
+        let mut spare_room = SpareRoom::new(self, rules, &room, bases);
+
         let mut additions = Vec::new();
-        let mut left = lacking;
         for &level in levels {
-            let part = level.finer().expect("a volume is finer than these");
-            for (at, domain) in self.domains(level).iter().enumerate() {
-                let first = self.members(domain)[0];
-                let around = Level::ALL.into_iter().take_while(|coarser| *coarser <= level);
-                let around: Vec<_> = around
-                    .map(|coarser| (coarser.index(), self.domain_at(coarser, first)))
-                    .collect();
-                assert_eq!(around.last(), Some(&(level.index(), at)));
-                // A new replica takes room in this domain and in each domain around it.
-                let fits = around.iter().map(|&(level, at)| spare[level][at]).min();
-                let count = fits.unwrap_or(0).min(left);
-                if count > 0 {
-                    for &(level, at) in &around {
-                        spare[level][at] -= count;
-                    }
-                    left -= count;
+            let new_level = level.finer().expect("a volume is finer than these");
+            for domain in self.domains(level) {
+                let replicas = spare_room.take(self, domain, lacking);
+                if replicas > 0 {
+                    lacking -= replicas;
                     let name = Some(domain.name());
-                    additions.push(Addition::new(count.div_ceil(each(name)), part, rules, name));
+                    let services = self.new_services_for(replicas, bases, name);
+                    additions.push(Addition::new(services, new_level, rules, name));
                 }
             }
         }
-        if left > 0 {
-            additions.push(Addition::new(left.div_ceil(each(None)), Level::Site, rules, None));
+
+        if lacking > 0 {
+            let services = self.new_services_for(lacking, bases, None);
+            additions.push(Addition::new(services, Level::Site, rules, None));
         }
         additions
+    }
+}
+
+/// Rules of which one is looser than before, and the remedy that names this change.
+struct Step {
+    rules: Rules,
+    remedy: Remedy,
+}
+
+/// The steps that raise the cap of a level, the smallest first. Empty if the rules set no such cap.
+fn higher_at_most(rules: Rules, level: Level) -> Vec<Step> {
+    let Some(old_cap) = rules.get_at_most(level) else { return Vec::new() };
+    let mut steps = Vec::new();
+    for cap in old_cap + 1..=rules.replicas() {
+        if let Ok(looser) = rules.at_most(level, cap) {
+            steps.push(Step { rules: looser, remedy: Remedy::AtMost { level, cap } });
+        }
+    }
+    steps
+}
+
+/// The steps that reduce the minimum distance, the smallest first.
+fn smaller_min_dists(rules: Rules) -> Vec<Step> {
+    let distances = (1..rules.get_min_dist().get()).rev().filter_map(MinDist::new);
+    let step =
+        |distance| Step { rules: rules.min_dist(distance), remedy: Remedy::MinDist(distance) };
+    distances.map(step).collect()
+}
+
+/// The steps that reduce the degradation, the smallest first.
+fn smaller_degradations(rules: Rules) -> Vec<Step> {
+    let mut steps = Vec::new();
+    for lost in (0..rules.get_degradation()).rev() {
+        if let Ok(looser) = rules.degradation(lost) {
+            steps.push(Step { rules: looser, remedy: Remedy::Degradation(lost) });
+        }
+    }
+    steps
+}
+
+/// The number of replicas that the cap of each domain allows beyond the room of its parts. New
+/// services in the domain can hold them.
+struct SpareRoom {
+    /// By level and domain.
+    domains: [Vec<u64>; 4],
+}
+
+impl SpareRoom {
+    /// `room` is that for `bases` bases.
+    fn new(topology: &Topology, rules: Rules, room: &Room, bases: u64) -> Self {
+        let mut domains = [const { Vec::new() }; 4];
+        for level in Level::ALL {
+            let cap_of = topology.caps(rules, level);
+            let spare_of = |(index, domain)| {
+                // A domain without an available service gets no new services.
+                if room.of(level, index) == 0 {
+                    return 0;
+                }
+                let allowed = bases * u64::from(cap_of(index));
+                allowed.saturating_sub(room.sum_of_parts(topology, domain))
+            };
+            domains[level.index()] =
+                topology.domains(level).iter().enumerate().map(spare_of).collect();
+        }
+        Self { domains }
+    }
+
+    /// Takes room for up to `wanted` replicas in a domain, and returns their number.
+    fn take(&mut self, topology: &Topology, domain: &Domain, wanted: u64) -> u64 {
+        // A new replica takes room in this domain and in each domain around it.
+        let member = topology.members(domain)[0];
+        let levels = Level::ALL.into_iter().take_while(|&level| level <= domain.level());
+        let around = levels.map(|level| (level, topology.domain_at(level, member)));
+
+        let mut taken = wanted;
+        for (level, index) in around.clone() {
+            taken = taken.min(self.domains[level.index()][index]);
+        }
+        for (level, index) in around {
+            self.domains[level.index()][index] -= taken;
+        }
+        taken
     }
 }

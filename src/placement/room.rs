@@ -16,12 +16,15 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::{CapRule, Domain, Level, Rules, Topology};
 use crate::util::{Shown, first_few, padded, plural};
 
+/// The name of the domain of services whose locations lack its level.
+pub(super) const UNNAMED: &str = "-";
+
 /// The maximum number of replicas that each domain can hold.
 pub(crate) struct Room {
     /// By level and domain.
     domains: [Vec<u64>; 4],
     /// Prefix sums: entry `i` has the totals of the available services before place `i`.
-    available: Vec<Totals>,
+    totals_before: Vec<Totals>,
 }
 
 /// Totals of some services.
@@ -41,32 +44,24 @@ impl Room {
         Self::for_bases(topology, rules, 1)
     }
 
+    /// The room for the replicas of several bases together.
     pub(crate) fn for_bases(topology: &Topology, rules: Rules, bases: u64) -> Self {
-        let mut before = Totals::default();
-        let mut available = Vec::with_capacity(topology.services().len() + 1);
-        available.push(before);
-        for service in topology.by_location() {
-            let service = &topology.services()[service.index()];
-            if service.is_available() {
-                before.count += 1;
-                before.weight += u32::from(service.weight().get());
-                before.room += u32::try_from(service.limit(bases)).expect("at most 65,536 bases");
-            }
-            available.push(before);
-        }
-        let mut room = Self { domains: [const { Vec::new() }; 4], available };
+        let totals_before = prefix_sums(topology, bases);
+        let mut room = Self { domains: [const { Vec::new() }; 4], totals_before };
         // Finest first, since the room of a domain depends on its parts.
         for level in Level::ALL.into_iter().rev() {
-            let cap = topology.caps(rules, level);
-            let of = |(at, domain)| {
-                (bases * u64::from(cap(at))).min(room.sum_of_parts(topology, domain))
+            let cap_of = topology.caps(rules, level);
+            let room_of = |(index, domain)| {
+                let allowed = bases * u64::from(cap_of(index));
+                allowed.min(room.sum_of_parts(topology, domain))
             };
-            let here = topology.domains(level).iter().enumerate().map(of).collect();
-            room.domains[level.index()] = here;
+            let rooms = topology.domains(level).iter().enumerate().map(room_of).collect();
+            room.domains[level.index()] = rooms;
         }
         room
     }
 
+    /// The room of a domain.
     pub(crate) fn of(&self, level: Level, domain: usize) -> u64 {
         self.domains[level.index()][domain]
     }
@@ -79,19 +74,38 @@ impl Room {
         }
     }
 
+    /// The room of the cluster.
     pub(crate) fn total(&self) -> u64 {
         self.domains[Level::Site.index()].iter().sum()
     }
 
     /// The available services in a range of places.
     pub(crate) fn available(&self, places: Range<usize>) -> Totals {
-        let (end, start) = (self.available[places.end], self.available[places.start]);
+        let start = self.totals_before[places.start];
+        let end = self.totals_before[places.end];
         Totals {
             count: end.count - start.count,
             weight: end.weight - start.weight,
             room: end.room - start.room,
         }
     }
+}
+
+/// The totals of the available services before each place, and then those of all.
+fn prefix_sums(topology: &Topology, bases: u64) -> Vec<Totals> {
+    let mut totals = Totals::default();
+    let mut sums = Vec::with_capacity(topology.services().len() + 1);
+    sums.push(totals);
+    for index in topology.by_location() {
+        let service = &topology.services()[index.index()];
+        if service.is_available() {
+            totals.count += 1;
+            totals.weight += u32::from(service.weight().get());
+            totals.room += u32::try_from(service.limit(bases)).expect("at most 65,536 bases");
+        }
+        sums.push(totals);
+    }
+    sums
 }
 
 /// The maximum number of domains of a level in a message.
@@ -158,6 +172,13 @@ pub struct FullDomain {
     pub cap: u16,
 }
 
+impl FullDomain {
+    /// The name for a list of domains in a message.
+    fn shown_name(&self) -> impl fmt::Display {
+        Shown(if self.name == UNNAMED { "unnamed" } else { &self.name })
+    }
+}
+
 impl fmt::Display for FullDomain {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         padded(f, format_args!("{} in {} {}", self.cap, self.level, Shown(&self.name)))
@@ -165,76 +186,94 @@ impl fmt::Display for FullDomain {
 }
 
 impl Unsatisfiable {
-    /// The proof for a topology without room for `all` replicas of `bases` bases.
+    /// The proof for a topology without room for `bases` bases with `replicas` replicas in total.
     ///
     /// Goes down from the sites, and stops at each domain whose room is its cap. These domains
     /// contain every available service, and the sum of their caps is the room of the cluster.
-    pub(crate) fn new(topology: &Topology, rules: Rules, bases: usize, all: u64) -> Self {
-        let (room, wanted) = (Room::new(topology, rules), rules.replicas());
+    pub(crate) fn new(topology: &Topology, rules: Rules, bases: usize, replicas: u64) -> Self {
+        let room = Room::new(topology, rules);
+        let capacity = room.total();
         // The caps leave enough room, so the maximum loads are the cause.
-        if room.total() * bases as u64 >= all {
-            let fits = |it: &Topology| Room::for_bases(it, rules, bases as u64).total() >= all;
+        if capacity * bases as u64 >= replicas {
+            let fits = |raised: &Topology| {
+                Room::for_bases(raised, rules, bases as u64).total() >= replicas
+            };
             return Self::overloaded(topology, rules, topology.smallest_max_load(bases, fits));
         }
-        let (capacity, domains) = (room.total(), Vec::new());
-        let mut proof = Self { wanted, capacity, rules, domains, max_load: None };
+
+        let wanted = rules.replicas();
+        let mut proof = Self { wanted, capacity, rules, domains: Vec::new(), max_load: None };
         for site in 0..topology.domains(Level::Site).len() {
-            proof.add(topology, &room, Level::Site, site);
+            proof.add_full_domains(topology, &room, Level::Site, site);
         }
         proof
     }
 
     /// The error for maximum loads that have to rise to `needed`.
     pub(crate) fn overloaded(topology: &Topology, rules: Rules, needed: u64) -> Self {
-        let (wanted, capacity) = (rules.replicas(), Room::new(topology, rules).total());
-        Self { wanted, capacity, rules, domains: Vec::new(), max_load: Some(needed) }
+        Self {
+            wanted: rules.replicas(),
+            capacity: Room::new(topology, rules).total(),
+            rules,
+            domains: Vec::new(),
+            max_load: Some(needed),
+        }
     }
 
-    /// Adds the domain if its cap limits it, or else such domains within it.
-    fn add(&mut self, topology: &Topology, room: &Room, level: Level, index: usize) {
+    /// Adds a domain if its cap limits it, or else such domains within it.
+    fn add_full_domains(&mut self, topology: &Topology, room: &Room, level: Level, index: usize) {
         let domain = &topology.domains(level)[index];
         if room.available(domain.members()).count == 0 {
             return;
         }
-        let cap = topology.caps(self.rules, level)(index);
+        let cap_of = topology.caps(self.rules, level);
+        let cap = cap_of(index);
         match level.finer() {
+            // The domain has less room than its cap, so its parts limit it.
             Some(finer) if room.of(level, index) < u64::from(cap) => {
                 for part in topology.parts(domain) {
-                    self.add(topology, room, finer, part);
+                    self.add_full_domains(topology, room, finer, part);
                 }
             }
             _ => self.domains.push(FullDomain { level, name: domain.name().to_owned(), cap }),
         }
     }
 
-    /// The rule that sets the cap of a level.
-    fn cause(&self, level: Level) -> String {
-        let (rules, most) = (self.rules, self.rules.cap(level));
-        match CapRule::ALL.into_iter().find(|&rule| rules.cap_of(rule, level) == Some(most)) {
+    /// Describes the rule that sets the cap of a level.
+    fn describe_rule(&self, level: Level) -> String {
+        let rules = self.rules;
+        let cap = rules.cap(level);
+        let rule = CapRule::ALL.into_iter().find(|&rule| rules.cap_of(rule, level) == Some(cap));
+        match rule {
             Some(CapRule::MinDist) => format!("min_dist {}", rules.get_min_dist()),
             Some(CapRule::Degradation) => format!("degradation {}", rules.get_degradation()),
-            Some(CapRule::AtMost) | None => format!("at_most {level}={most}"),
+            Some(CapRule::AtMost) | None => format!("at_most {level}={cap}"),
         }
     }
 
     /// Describes the domains of a level that have the cap of the rules, if there are any.
     fn describe_level(&self, level: Level) -> Option<String> {
-        let (cause, cap) = (self.cause(level), self.rules.cap(level));
-        let here = self.domains.iter().filter(|it| (it.level, it.cap) == (level, cap));
-        let domains = match here.clone().count() {
+        let cap = self.rules.cap(level);
+        let domains =
+            self.domains.iter().filter(|domain| domain.level == level && domain.cap == cap);
+        let how_many = match domains.clone().count() {
             0 => return None,
             1 => format!("1 {level}"),
             count => format!("each of {count} {level}s"),
         };
-        let names = here.map(|it| Shown(if it.name == "-" { "unnamed" } else { &it.name }));
-        Some(format!("{cause} allows {cap} in {domains} ({})", first_few(names, SHOWN)))
+        let rule = self.describe_rule(level);
+        let names = first_few(domains.map(FullDomain::shown_name), SHOWN);
+        Some(format!("{rule} allows {cap} in {how_many} ({names})"))
     }
 
     /// Describes the domains with a cap of their own, if there are any.
     fn describe_named(&self) -> Option<String> {
-        let named = self.domains.iter().filter(|it| it.cap < self.rules.cap(it.level));
-        let any = named.clone().next();
-        any.map(|_| format!("at_most allows {}", first_few(named, SHOWN)))
+        let has_named_cap = |domain: &&FullDomain| domain.cap < self.rules.cap(domain.level);
+        let named: Vec<_> = self.domains.iter().filter(has_named_cap).collect();
+        if named.is_empty() {
+            return None;
+        }
+        Some(format!("at_most allows {}", first_few(named.into_iter(), SHOWN)))
     }
 }
 
@@ -251,8 +290,11 @@ impl fmt::Display for Unsatisfiable {
             return f.write_str("no service is available");
         }
         let possible = plural(self.capacity, "replica");
-        let levels = Level::ALL.into_iter().filter_map(|level| self.describe_level(level));
-        let causes: Vec<_> = levels.chain(self.describe_named()).collect();
+        let mut causes: Vec<_> =
+            Level::ALL.into_iter().filter_map(|level| self.describe_level(level)).collect();
+        if let Some(named) = self.describe_named() {
+            causes.push(named);
+        }
         write!(f, "a base can have at most {possible}, not {}: {}", self.wanted, causes.join(", "))
     }
 }
@@ -273,10 +315,10 @@ mod tests {
         let services = locations.iter().enumerate().map(service);
         let topology = Topology::new(services).unwrap();
         let room = Room::new(&topology, Rules::new(5).unwrap().at_most(Level::Rack, 1).unwrap());
-        let of = |level: Level| -> Vec<u64> {
+        let rooms = |level: Level| -> Vec<u64> {
             (0..topology.domains(level).len()).map(|domain| room.of(level, domain)).collect()
         };
-        assert_eq!(Level::ALL.map(of), [vec![2, 1], vec![1; 3], vec![1; 4], vec![1; 4]]);
+        assert_eq!(Level::ALL.map(rooms), [vec![2, 1], vec![1; 3], vec![1; 4], vec![1; 4]]);
         let count = |places| room.available(places).count;
         assert_eq!((room.total(), count(0..5), count(1..3)), (3, 5, 2));
     }

@@ -1,6 +1,6 @@
 //! Fair shares: the number of bases that each service and each domain should hold.
 //!
-//! [`filling`](crate::placement::filling) computes the shares of services and explains why they are fair. Here
+//! [`filling`](super::filling) computes the shares of services and explains why they are fair. Here
 //! they are added up for domains and rounded to bands.
 
 use std::fmt;
@@ -88,8 +88,9 @@ impl fmt::Display for Band {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shares {
     services: Vec<Ratio>,
+    /// By level and domain.
     domains: [Vec<Ratio>; 4],
-    /// By service. Empty if none has a maximum.
+    /// By service, with `u64::MAX` for a service without a maximum. Empty if none has a maximum.
     max_loads: Vec<u64>,
     bases: u64,
     tolerance: Tolerance,
@@ -119,23 +120,31 @@ impl Shares {
         let bases = digits.count() as u64;
         let mut total = (bases * u64::from(rules.replicas())).saturating_sub(absent);
         let room = Room::for_bases(topology, rules, bases);
+
         // Replicas that don't move may exceed the caps. So a lack of room for less than one replica
         // per base is no error here: the shares fill the room, and the planner tests its moves.
         if absent > 0 && Room::new(topology, rules).total() >= total / bases {
             total = total.min(room.total());
         }
-        if room.total() < total.max(1) {
-            return Err(Unsatisfiable::new(topology, rules, digits.count(), total.max(1)));
+        // A cluster without an available service has no shares, even if all replicas are absent.
+        let needed_room = total.max(1);
+        if room.total() < needed_room {
+            return Err(Unsatisfiable::new(topology, rules, digits.count(), needed_room));
         }
+
         let services = fair_shares(topology, digits, rules, &room, total);
         let domains = sum_by_domain(topology, &services);
         debug_assert_eq!(
-            domains[Level::Site.index()].iter().copied().fold(Ratio::ZERO, Ratio::plus),
+            sum(domains[Level::Site.index()].iter().copied()),
             Ratio::whole(total),
             "the shares don't add up to the replicas"
         );
-        let max_loads = topology.services().iter().map(|service| service.limit(u64::MAX));
-        let max_loads = if topology.has_max_loads() { max_loads.collect() } else { Vec::new() };
+
+        let max_loads = if topology.has_max_loads() {
+            topology.services().iter().map(|service| service.limit(u64::MAX)).collect()
+        } else {
+            Vec::new()
+        };
         Ok(Self { services, domains, max_loads, bases, tolerance: Tolerance::default() })
     }
 
@@ -168,12 +177,13 @@ impl Shares {
         (0..self.services.len()).map(|index| self.service_band(ServiceIndex::new(index)))
     }
 
+    /// The band of one service. It ends at the maximum load of the service at the latest.
     pub(crate) fn service_band(&self, service: ServiceIndex) -> Band {
-        let Band { floor, ceil } = self.band(self.services[service.index()]);
-        Band {
-            floor,
-            ceil: self.max_loads.get(service.index()).map_or(ceil, |&most| most.min(ceil)),
+        let mut band = self.band(self.services[service.index()]);
+        if let Some(&max_load) = self.max_loads.get(service.index()) {
+            band.ceil = band.ceil.min(max_load);
         }
+        band
     }
 
     /// The band of every domain of a level, in the order of [`Topology::domains`].
@@ -188,11 +198,16 @@ impl Shares {
     /// The even cap of every domain of a level. It is 1 for a domain without a share, whose
     /// replicas have to leave anyway.
     pub(crate) fn even_caps(&self, level: Level, rules: Rules) -> Vec<u16> {
-        let cap = |share: &Ratio| {
-            let most = u16::try_from(share.ceil().div_ceil(self.bases).max(1)).ok();
-            most.filter(|&most| most < rules.replicas()).unwrap_or(NO_CAP)
-        };
-        self.domains(level).iter().map(cap).collect()
+        self.domains(level).iter().map(|&share| self.even_cap(share, rules)).collect()
+    }
+
+    /// The even cap of a domain with this share; [`NO_CAP`] if it allows all replicas of a base.
+    fn even_cap(&self, share: Ratio, rules: Rules) -> u16 {
+        let per_base = share.ceil().div_ceil(self.bases).max(1);
+        match u16::try_from(per_base) {
+            Ok(cap) if cap < rules.replicas() => cap,
+            _ => NO_CAP,
+        }
     }
 
     fn band(&self, share: Ratio) -> Band {
@@ -204,22 +219,23 @@ impl Shares {
 /// The share of each domain: the sum of its parts, finest level first.
 ///
 /// Full parts of a domain hold whole numbers, and the others have the same fill level. So a sum of
-/// parts has at most the denominator of this fill level, which is below 2^48 (`src/placement/filling.rs`).
+/// parts has at most the denominator of this fill level, which is below 2^48
+/// ([`filling`](super::filling)).
 fn sum_by_domain(topology: &Topology, services: &[Ratio]) -> [Vec<Ratio>; 4] {
     let mut domains = [const { Vec::new() }; 4];
     for level in Level::ALL.into_iter().rev() {
-        let sums = topology.domains(level).iter().map(|domain| {
-            if let Some(finer) = level.finer() {
-                let parts = &domains[finer.index()][topology.parts(domain)];
-                return parts.iter().copied().fold(Ratio::ZERO, Ratio::plus);
-            }
-            let parts = topology.members(domain).iter().map(|service| services[service.index()]);
-            parts.fold(Ratio::ZERO, Ratio::plus)
-        });
-        let sums = sums.collect();
-        domains[level.index()] = sums;
+        let share_of = |domain| match level.finer() {
+            Some(finer) => sum(domains[finer.index()][topology.parts(domain)].iter().copied()),
+            None => sum(topology.members(domain).iter().map(|service| services[service.index()])),
+        };
+        let shares = topology.domains(level).iter().map(share_of).collect();
+        domains[level.index()] = shares;
     }
     domains
+}
+
+fn sum(shares: impl Iterator<Item = Ratio>) -> Ratio {
+    shares.fold(Ratio::ZERO, Ratio::plus)
 }
 
 #[cfg(test)]
