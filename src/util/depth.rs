@@ -1,5 +1,5 @@
-//! The depth of the tests. Every test runs in both depths: by default with few random cases and small
-//! inputs, and with many and large ones if `META0_DEEP` is set.
+//! The depth of the tests. Every test runs in both depths: by default with few random cases and
+//! small inputs, and with many and large ones if `META0_DEEP` is set.
 //!
 //! The tests of the library, those of the program and those in `tests/` share this file.
 
@@ -15,7 +15,8 @@ pub(crate) fn pick<T>(quick: T, deep: T) -> T {
     if is_deep() { deep } else { quick }
 }
 
-/// The number of random cases, given that of a deep run. A quick run has 1 % of them, and at least 4.
+/// The number of random cases, given that of a deep run. A quick run has 1 % of them, and at least
+/// 4.
 pub(crate) fn cases(deep: u32) -> u32 {
     pick((deep / 100).max(4).min(deep), deep)
 }

@@ -7,7 +7,7 @@ use std::marker::PhantomData;
 
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, Visitor};
 
-/// Reads an object. A key that stands twice is an error.
+/// Reads an object. A repeated key is an error.
 pub(crate) fn distinct<'de, D: Deserializer<'de>, K, V>(
     deserializer: D,
 ) -> Result<BTreeMap<K, V>, D::Error>
@@ -15,34 +15,34 @@ where
     K: Deserialize<'de> + Ord + Display,
     V: Deserialize<'de>,
 {
-    struct Entries<K, V>(PhantomData<(K, V)>);
+    deserializer.deserialize_map(DistinctEntries(PhantomData))
+}
 
-    impl<'de, K, V> Visitor<'de> for Entries<K, V>
-    where
-        K: Deserialize<'de> + Ord + Display,
-        V: Deserialize<'de>,
-    {
-        type Value = BTreeMap<K, V>;
+/// The visitor of [`distinct`]. Serde's own visitor for maps silently keeps the last of two equal
+/// keys.
+struct DistinctEntries<K, V>(PhantomData<(K, V)>);
 
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("an object")
-        }
+impl<'de, K, V> Visitor<'de> for DistinctEntries<K, V>
+where
+    K: Deserialize<'de> + Ord + Display,
+    V: Deserialize<'de>,
+{
+    type Value = BTreeMap<K, V>;
 
-        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-            let mut entries = BTreeMap::new();
-            while let Some((key, value)) = map.next_entry()? {
-                if entries.contains_key(&key) {
-                    return Err(A::Error::custom(format_args!(
-                        "{key} stands twice: expected it once"
-                    )));
-                }
-                entries.insert(key, value);
-            }
-            Ok(entries)
-        }
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
     }
 
-    deserializer.deserialize_map(Entries(PhantomData))
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut entries = BTreeMap::new();
+        while let Some((key, value)) = map.next_entry()? {
+            if entries.contains_key(&key) {
+                return Err(A::Error::custom(format_args!("{key} stands twice: expected it once")));
+            }
+            entries.insert(key, value);
+        }
+        Ok(entries)
+    }
 }
 
 /// Serializes an object with these keys and values.
@@ -57,16 +57,18 @@ macro_rules! serialize_object {
 pub(crate) use serialize_object;
 
 /// The byte offset at which `serde_json` stopped in a text.
-///
-/// It counts lines from 1 and columns in bytes. It stops ahead of a control
-/// character, and past anything else.
 pub(crate) fn byte_offset(text: &str, error: &serde_json::Error) -> usize {
     if error.is_eof() {
         return text.len();
     }
-    let lines = text.split_inclusive('\n').take(error.line().saturating_sub(1));
-    let before: usize = lines.map(str::len).sum();
-    let is_behind = error.to_string().starts_with("control character");
-    let within = error.column().saturating_sub(1) + usize::from(is_behind);
-    usize::min(before + within, text.len())
+    // `serde_json` counts lines and columns from 1, and columns in bytes.
+    let earlier_lines = text.split_inclusive('\n').take(error.line().saturating_sub(1));
+    let line_start: usize = earlier_lines.map(str::len).sum();
+    let mut offset = line_start + error.column().saturating_sub(1);
+
+    // It stops before a control character, but after any other wrong byte.
+    if error.to_string().starts_with("control character") {
+        offset += 1;
+    }
+    offset.min(text.len())
 }

@@ -32,7 +32,7 @@ impl<T> Lists<T> {
         Self { starts, items: Vec::with_capacity(items) }
     }
 
-    /// The lists in `items` that begin at `starts`. Its last number is the end of the last list.
+    /// Divides `items` into lists. `starts` has the start of each list, then the end of the last.
     pub(crate) const fn from_starts(starts: Vec<u32>, items: Vec<T>) -> Self {
         Self { starts, items }
     }
@@ -66,8 +66,9 @@ impl<T> Lists<T> {
         self.starts.push(u32::try_from(self.items.len()).expect("fewer than 2^32 items"));
     }
 
-    /// Sorts items into lists by counting. The items of a list keep their order. `blank` can be any
-    /// item.
+    /// Sorts items into lists by counting. Each item comes with the index of its list, and the
+    /// items of a list keep their order. `blank` can be any item, since all its copies are
+    /// overwritten.
     pub(crate) fn sorted(
         lists: usize,
         items: impl Iterator<Item = (usize, T)> + Clone,
@@ -76,17 +77,19 @@ impl<T> Lists<T> {
     where
         T: Clone,
     {
+        // Each length is counted in the entry after its list, so the running sums are the starts.
         let mut starts = vec![0; lists + 1];
         // For nested iterators, `for_each` is much faster than a loop.
         items.clone().for_each(|(list, _)| starts[list + 1] += 1);
         for list in 0..lists {
             starts[list + 1] += starts[list];
         }
-        let mut next = starts.clone();
+
+        let mut next_free = starts.clone();
         let mut sorted = vec![blank; starts[lists] as usize];
         items.for_each(|(list, item)| {
-            sorted[next[list] as usize] = item;
-            next[list] += 1;
+            sorted[next_free[list] as usize] = item;
+            next_free[list] += 1;
         });
         Self { starts, items: sorted }
     }

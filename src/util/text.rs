@@ -1,5 +1,5 @@
-//! Parts of messages: numbers, lists, padding, and text from input. Also reads values from the words
-//! that they print as.
+//! Parts of messages: numbers, lists, padding, and text from input. Also reads values from the
+//! words that they print as.
 
 use std::fmt::{self, Write};
 use std::str::FromStr;
@@ -7,20 +7,29 @@ use std::str::FromStr;
 /// Finds the value that prints as `text`. Its words can have any letter case, and can be joined by
 /// `-` or `_`, as in options and keys.
 pub(crate) fn read_word<T: Copy + fmt::Display>(text: &str, all: &[T]) -> Result<T, WordError> {
-    let spaced = |text: &str| text.replace(['-', '_'], " ").to_ascii_lowercase();
-    let wanted = spaced(text);
-    let found = all.iter().find(|value| spaced(&value.to_string()) == wanted);
-    found.copied().ok_or_else(|| {
-        let known = all.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-        WordError { text: text.to_owned(), known }
-    })
+    let wanted = normalize_words(text);
+    for &value in all {
+        if normalize_words(&value.to_string()) == wanted {
+            return Ok(value);
+        }
+    }
+    let known: Vec<_> = all.iter().map(ToString::to_string).collect();
+    Err(WordError { text: text.to_owned(), known: known.join(", ") })
+}
+
+/// The text in lower case, with spaces between its words.
+fn normalize_words(text: &str) -> String {
+    text.replace(['-', '_'], " ").to_ascii_lowercase()
 }
 
 /// Parses a whole number. It can have white space around it, and zeros after a point: `90.0`.
 pub(crate) fn read_whole<T: FromStr>(text: &str) -> Option<T> {
     let text = text.trim();
     let (number, decimals) = text.split_once('.').unwrap_or((text, ""));
-    number.parse().ok().filter(|_| decimals.bytes().all(|digit| digit == b'0'))
+    if decimals.bytes().any(|digit| digit != b'0') {
+        return None;
+    }
+    number.parse().ok()
 }
 
 /// Prints names as `a`, `a and b`, or `a, b and c`.
@@ -28,25 +37,28 @@ pub(crate) struct Listed<'a, T>(pub(crate) &'a [T]);
 
 impl<T: AsRef<str>> fmt::Display for Listed<'_, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (place, name) in self.0.iter().enumerate() {
-            f.write_str(match place {
-                0 => "",
-                _ if place + 1 == self.0.len() => " and ",
-                _ => ", ",
-            })?;
+        for (index, name) in self.0.iter().enumerate() {
+            if index > 0 {
+                let is_last = index + 1 == self.0.len();
+                f.write_str(if is_last { " and " } else { ", " })?;
+            }
             Shown(name.as_ref()).fmt(f)?;
         }
         Ok(())
     }
 }
 
-/// Prints up to `most` items, and the number of the others: `a, b and 3 more`.
-pub(crate) fn first_few<T: fmt::Display>(items: impl Iterator<Item = T>, most: usize) -> String {
-    let mut items = items.map(|item| item.to_string());
-    let text = items.by_ref().take(most).collect::<Vec<_>>().join(", ");
-    match items.count() {
-        0 => text,
-        more => format!("{text} and {more} more"),
+/// Prints up to `max_shown` items, and the number of the others: `a, b and 3 more`.
+pub(crate) fn first_few<T: fmt::Display>(
+    items: impl Iterator<Item = T>,
+    max_shown: usize,
+) -> String {
+    let mut texts = items.map(|item| item.to_string());
+    let shown: Vec<_> = texts.by_ref().take(max_shown).collect();
+    let list = shown.join(", ");
+    match texts.count() {
+        0 => list,
+        omitted => format!("{list} and {omitted} more"),
     }
 }
 
@@ -77,15 +89,17 @@ impl WordError {
 
 /// A number with its noun: `1 base`, `10,923 bases`.
 pub(crate) fn plural(count: u64, noun: &str) -> String {
-    format!("{} {noun}{}", grouped(count), if count == 1 { "" } else { "s" })
+    let ending = if count == 1 { "" } else { "s" };
+    format!("{} {noun}{ending}", grouped(count))
 }
 
 /// A number with commas between groups of three digits: `10,923`.
 pub(crate) fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
-    for (place, digit) in digits.chars().enumerate() {
-        if place > 0 && (digits.len() - place).is_multiple_of(3) {
+    for (index, digit) in digits.chars().enumerate() {
+        let digits_left = digits.len() - index;
+        if index > 0 && digits_left.is_multiple_of(3) {
             text.push(',');
         }
         text.push(digit);
@@ -104,6 +118,7 @@ pub(crate) struct Shown<'a>(pub(crate) &'a str);
 impl fmt::Display for Shown<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.chars().try_for_each(|letter| match letter {
+            // `escape_debug` would escape these too, although they are harmless.
             '"' | '\'' | '\\' => f.write_char(letter),
             _ => letter.escape_debug().fmt(f),
         })
@@ -112,10 +127,11 @@ impl fmt::Display for Shown<'_> {
 
 /// Prints a short value with the width of its format, such as `{:<24}`.
 pub(crate) fn padded(f: &mut fmt::Formatter<'_>, text: fmt::Arguments<'_>) -> fmt::Result {
-    match (f.width(), f.precision()) {
-        (None, None) => f.write_fmt(text),
-        _ => f.pad(&text.to_string()),
+    // Only padding and truncating need the text as a string, which takes an allocation.
+    if f.width().is_none() && f.precision().is_none() {
+        return f.write_fmt(text);
     }
+    f.pad(&text.to_string())
 }
 
 #[cfg(test)]
@@ -170,8 +186,9 @@ mod tests {
         let service = Service::new("a", "h.d".parse().unwrap());
         assert_eq!(format!("{:<8}|{:>4}|", service.location(), Ratio::new(7, 2)), "h.d     | 7/2|");
         assert_eq!(format!("{service:>9}|{:^6}|", Prefix::new(0xAF)), "  a (h.d)| 00AF |");
-        let [none, two] = [0, 2].map(|digits| Digits::new(digits).unwrap().base(0).unwrap());
-        assert_eq!(format!("{none:<4}|{two:<4}|{:<5}|", Level::Host), "    |00  |host |");
+        let first_base = |digits| Digits::new(digits).unwrap().base(0).unwrap();
+        let bases = format!("{:<4}|{:<4}|{:<5}|", first_base(0), first_base(2), Level::Host);
+        assert_eq!(bases, "    |00  |host |");
         let rules = Rules::new(3).unwrap();
         assert_eq!(format!("{rules:>40}"), format!("{:>40}", rules.to_string()));
         assert_eq!(
