@@ -67,8 +67,7 @@ impl FromStr for Strategy {
 /// down, a base may get an extra replica, to keep its quorum or the wanted number of replicas up.
 ///
 /// With serde, the options have the same form as [`RebalanceOptions`](crate::RebalanceOptions),
-/// with the keys `rules`,
-/// `tolerance`, `bases`, `drain`, `hold` and `strategy`.
+/// with the keys `rules`, `tolerance`, `bases`, `drain`, `hold` and `strategy`.
 ///
 /// # Examples
 ///
@@ -142,8 +141,9 @@ impl DecommissionOptions {
 
     /// Adds services that get no replicas. Unlike drained ones, they have a fair share.
     ///
-    /// They are named as in [`drain`](Self::drain). A service that is also drained or decommissioned
-    /// isn't held. Can be called several times: the services accumulate. Defaults to none.
+    /// They are named as in [`drain`](Self::drain). A service that is also drained or
+    /// decommissioned isn't held. Can be called several times: the services accumulate. Defaults to
+    /// none.
     #[must_use]
     pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
         self.hold.extend(services.into_iter().map(|name| name.as_ref().to_owned()));

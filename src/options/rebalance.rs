@@ -60,8 +60,8 @@ pub struct RebalanceOptions {
     pub(crate) max_moves: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) max_moves_per_base: Option<usize>,
-    /// The held bases that nobody has asked to hold, ascending: OpenIO couldn't move them when a
-    /// setup was made. A review finds such bases again, since the services can have changed.
+    /// The bases that are held only because OpenIO couldn't move them when a setup was made,
+    /// ascending. A review finds such bases again, since the services can have changed.
     #[serde(skip)]
     pub(crate) immovable: Uncompared<Vec<Base>>,
 }
@@ -131,16 +131,16 @@ impl RebalanceOptions {
 
     /// Sets the maximum number of moves. Defaults to no limit.
     ///
-    /// The plan first restores the quorum of bases that still have a replica on a service that is up.
-    /// Then it makes bases valid, and then it balances the loads.
+    /// The plan first restores the quorum of bases that still have a replica on a service that is
+    /// up. Then it makes bases valid, and then it balances the loads.
     ///
     /// No base and no load ends up worse than before, since the cluster may stay in this state.
     /// There is one exception: if services or bases are held, a load may get further from its band
     /// if other bases would otherwise stay invalid.
     ///
-    /// The plan is found by heuristics. [`Shortfall::budget`](crate::plans::Shortfall::budget) tells what
-    /// its moves achieve, and has a proven limit for all plans with as many moves. Most plans reach
-    /// this limit. A larger maximum can occasionally give a worse plan.
+    /// The plan is found by heuristics. [`Shortfall::budget`](crate::plans::Shortfall::budget)
+    /// tells what its moves achieve, and has a proven limit for all plans with as many moves. Most
+    /// plans reach this limit. A larger maximum can occasionally give a worse plan.
     ///
     /// A limited plan is not a part of the unlimited plan. So several limited plans, one after
     /// another, may have more moves in total. A very low limit may never complete changes that need
