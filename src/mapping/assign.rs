@@ -1,9 +1,11 @@
 //! Assigns services to single bases.
 //!
-//! The names of a mapping are ascending. So a new name takes the number of the next name, and that
-//! name and all later ones are renumbered. For a few new names, this is one pass over the table
-//! each, which changes many cells at a time. For more, it is one pass for all, which looks up each
-//! cell. Without ascending names, every reader would have to check whether they are sorted.
+//! The names of a mapping are ascending, so that no reader has to check their order. A new name
+//! therefore takes the index of the next name, and all later names are renumbered. There are two
+//! ways to do this:
+//!
+//! - one pass over the table for each new name, which changes many cells at a time;
+//! - one pass for all new names, which looks up each cell.
 //!
 //! Names that no base has are kept, since most of them are used again. They are dropped when new
 //! names need their room.
@@ -69,79 +71,93 @@ impl PrefixMapping {
         if base.digits() != self.digits {
             return Err(AssignError::OtherDigits { base, digits: self.digits });
         }
-        let services = sorted(base, services)?;
-        let new: Vec<_> = services.iter().copied().filter(|name| !self.has_name(name)).collect();
-        let (names, replicas) = (self.names.len() + new.len(), services.len());
+        let services = sorted_and_checked(base, services)?;
+        let new_names: Vec<_> =
+            services.iter().copied().filter(|name| !self.has_name(name)).collect();
+
+        let names = self.names.len() + new_names.len();
+        let replicas = services.len();
         if names > LIMIT || replicas * self.num_bases() > TABLE_LIMIT {
             // Rebuilding the mapping drops unused names, which may make enough room.
-            let extended = self.try_extend([(base, services)]);
-            return extended.map_err(|_| AssignError::TooLarge { names, replicas });
+            let rebuilt = self.try_extend([(base, services)]);
+            return rebuilt.map_err(|_| AssignError::TooLarge { names, replicas });
         }
-        self.insert_names(&new);
+
+        self.insert_names(&new_names);
         self.widen(replicas);
         self.set_row(base, &services);
         Ok(())
     }
 
-    /// Replaces the row of a base. The mapping must have all the names, and the table enough cells.
+    /// Replaces the row of a base by ascending names. The mapping must have all these names, and
+    /// the table enough cells.
     fn set_row(&mut self, base: Base, services: &[&str]) {
-        let number = |name: &&str| self.name_of(name).expect("the mapping has the name");
-        let numbers: Vec<_> = services.iter().map(number).collect();
+        let index_of = |name: &&str| self.name_of(name).expect("the mapping has the name");
+        let indices: Vec<_> = services.iter().map(index_of).collect();
+
+        // The cached digest belongs to the old row.
         self.digest.take();
         let start = base.index() * self.width;
         let row = &mut self.table[start..start + self.width];
         row.fill(MappingIndex::NONE);
-        row[..numbers.len()].copy_from_slice(&numbers);
+        row[..indices.len()].copy_from_slice(&indices);
         debug_assert!(row.is_sorted(), "the assigned row is unsorted");
     }
 
-    /// Inserts new names, which are ascending.
-    pub(super) fn insert_names(&mut self, new: &[&str]) {
-        if new.len() > FEW_NAMES {
-            return self.merge_names(new);
+    /// Inserts new names, which are ascending. The order of the other names stays, and so does that
+    /// of each row.
+    pub(super) fn insert_names(&mut self, new_names: &[&str]) {
+        if new_names.len() > FEW_NAMES {
+            self.insert_many_names(new_names);
+            return;
         }
-        for &name in new {
-            let number = self.names.partition_point(|other| **other < *name);
-            self.names.insert(number, name.into());
-            let new = MappingIndex::new(number);
-            for cell in &mut self.table {
-                *cell = cell.beside_new(new);
-            }
+        for name in new_names {
+            self.insert_name(name);
         }
     }
 
-    /// Inserts new names in one pass. The order of the other names stays, and so does that of each
-    /// row.
-    fn merge_names(&mut self, new: &[&str]) {
-        let mut new = new.iter().copied().peekable();
-        let mut names: Vec<Box<str>> = Vec::with_capacity(self.names.len() + new.len());
-        let mut numbers = Vec::with_capacity(self.names.len());
-        for name in std::mem::take(&mut self.names) {
-            while let Some(before) = new.next_if(|new| *new < &*name) {
-                names.push(before.into());
-            }
-            numbers.push(MappingIndex::new(names.len()));
-            names.push(name);
-        }
-        names.extend(new.map(Box::from));
-        self.names = names;
+    fn insert_name(&mut self, name: &str) {
+        let position = self.names.partition_point(|other| **other < *name);
+        self.names.insert(position, name.into());
+
+        let inserted = MappingIndex::new(position);
         for cell in &mut self.table {
-            *cell = renumbered(cell.index(), &numbers, MappingIndex::NONE);
+            *cell = cell.after_insertion(inserted);
+        }
+    }
+
+    /// Merges the new names with the old ones, and then renumbers the table in one pass.
+    fn insert_many_names(&mut self, new_names: &[&str]) {
+        let mut pending = new_names.iter().copied().peekable();
+        let mut merged: Vec<Box<str>> = Vec::with_capacity(self.names.len() + new_names.len());
+        let mut new_indices = Vec::with_capacity(self.names.len());
+        for old_name in std::mem::take(&mut self.names) {
+            while let Some(new_name) = pending.next_if(|new_name| *new_name < &*old_name) {
+                merged.push(new_name.into());
+            }
+            new_indices.push(MappingIndex::new(merged.len()));
+            merged.push(old_name);
+        }
+        merged.extend(pending.map(Box::from));
+        self.names = merged;
+
+        for cell in &mut self.table {
+            *cell = renumbered(cell.index(), &new_indices, MappingIndex::NONE);
         }
     }
 }
 
-/// The names of the services of a base, ascending.
-fn sorted(base: Base, mut services: Vec<&str>) -> Result<Vec<&str>, AssignError> {
+/// Sorts the names of the services of a base. Fails if a name is empty or repeated.
+fn sorted_and_checked(base: Base, mut services: Vec<&str>) -> Result<Vec<&str>, AssignError> {
     services.sort_unstable();
     // The empty name sorts first.
     if services.first() == Some(&"") {
         return Err(AssignError::EmptyName { base });
     }
-    match services.windows(2).find(|pair| pair[0] == pair[1]) {
-        Some(pair) => Err(AssignError::Repeated { base, name: pair[0].to_owned() }),
-        None => Ok(services),
+    if let Some(pair) = services.windows(2).find(|pair| pair[0] == pair[1]) {
+        return Err(AssignError::Repeated { base, name: pair[0].to_owned() });
     }
+    Ok(services)
 }
 
 /// Why services can't be assigned to a base.
@@ -252,14 +268,17 @@ mod tests {
     #[test]
     fn what_no_base_may_have_is_refused() {
         let mut mapping = PrefixMapping::new(Digits::try_from(1).unwrap());
-        let [first, other] =
-            [1, 2].map(|digits| Digits::try_from(digits).unwrap().base(0).unwrap());
+        let first = mapping.digits().base(0).unwrap();
+        let of_two_digits = Digits::try_from(2).unwrap().base(0).unwrap();
         let mut refused = |base, row: &[&str]| {
             let error = mapping.assign_missing(base, row.iter().copied()).unwrap_err();
             assert_eq!(mapping.names().len(), 0);
             error.to_string()
         };
-        assert_eq!(refused(other, &["a"]), "base \"00\" has 2 digits, and the mapping has 1");
+        assert_eq!(
+            refused(of_two_digits, &["a"]),
+            "base \"00\" has 2 digits, and the mapping has 1"
+        );
         assert_eq!(refused(first, &["a", ""]), "base \"0\" has a service without a name");
         assert_eq!(refused(first, &["b", "a", "b"]), "base \"0\" has service b twice");
         mapping.assign_missing(first, ["b", "a"]).unwrap();
@@ -271,7 +290,8 @@ mod tests {
     #[test]
     fn a_service_joins_those_of_a_base() {
         let mut mapping = PrefixMapping::new(Digits::try_from(1).unwrap());
-        let [base, other] = [3, 4].map(|index| mapping.digits().base(index).unwrap());
+        let base = mapping.digits().base(3).unwrap();
+        let other = mapping.digits().base(4).unwrap();
         for name in ["b", "a", "c"] {
             mapping.add_service(base, name).unwrap();
         }
@@ -297,7 +317,8 @@ mod tests {
     #[test]
     fn a_mapping_whose_names_are_all_used_takes_no_more() {
         let mut mapping = PrefixMapping::new(Digits::try_from(1).unwrap());
-        let (half, limit) = (1 << 15, LIMIT);
+        let half = 1 << 15;
+        let limit = LIMIT;
         assign(&mut mapping, 0, &names(0..half)).unwrap();
         assign(&mut mapping, 1, &names(half..limit)).unwrap();
         let before = mapping.clone();

@@ -21,7 +21,8 @@ impl PrefixMapping {
     #[must_use]
     pub fn digest(&self) -> u64 {
         *self.digest.get_or_init(|| {
-            let (mut digest, mut base) = (digest_of_digits(self.digits), 0);
+            let mut digest = digest_of_digits(self.digits);
+            let mut base = 0;
             self.for_each_sum(&self.hashes(), |sum| {
                 digest = digest.wrapping_add(digest_of_base(base, sum));
                 base += 1;
@@ -30,8 +31,8 @@ impl PrefixMapping {
         })
     }
 
-    /// The digest of the mapping, and its digest after some changes. The changes refer to `names`
-    /// and are ascending by base.
+    /// The digest of the mapping, and its digest after some changes, from one pass over the table.
+    /// The changes refer to `names` and are ascending by base.
     pub(crate) fn digests(
         &self,
         names: &[Box<str>],
@@ -40,30 +41,31 @@ impl PrefixMapping {
         if changes.is_empty() {
             return (self.digest(), self.digest());
         }
-        let new_hashes = hashes_of(names);
-        let hash = |name: PlanIndex| renumbered(name.index(), &new_hashes, 0);
-        let base_of = |changes: &[RawChange<PlanIndex>]| {
-            changes.first().map_or(usize::MAX, |change| change.base.into())
-        };
-        let (mut left, mut next) = (changes, base_of(changes));
-        let (mut digest, mut difference, mut base) = (digest_of_digits(self.digits), 0_u64, 0);
+        let plan_hashes = hashes_of(names);
+        let mut pending = changes;
+        let mut next_changed_base = first_base(pending);
+        let mut digest = digest_of_digits(self.digits);
+        let mut difference = 0_u64;
+        let mut base = 0;
         self.for_each_sum(&self.hashes(), |mut sum| {
-            let here = digest_of_base(base, sum);
-            digest = digest.wrapping_add(here);
+            let old_summand = digest_of_base(base, sum);
+            digest = digest.wrapping_add(old_summand);
             // The digest is a sum, so only the summands of changed bases have to be replaced.
-            if next == base {
-                while let [change, rest @ ..] = left
+            if next_changed_base == base {
+                while let [change, rest @ ..] = pending
                     && usize::from(change.base) == base
                 {
-                    sum = sum.wrapping_add(hash(change.to)).wrapping_sub(hash(change.from));
-                    left = rest;
+                    sum = sum_after(sum, *change, &plan_hashes);
+                    pending = rest;
                 }
-                next = base_of(left);
-                difference = difference.wrapping_add(digest_of_base(base, sum)).wrapping_sub(here);
+                next_changed_base = first_base(pending);
+                let new_summand = digest_of_base(base, sum);
+                difference = difference.wrapping_add(new_summand).wrapping_sub(old_summand);
             }
             base += 1;
         });
-        assert!(left.is_empty(), "changes ascend by base");
+        assert!(pending.is_empty(), "changes ascend by base");
+
         let cached = *self.digest.get_or_init(|| digest);
         debug_assert_eq!(cached, digest, "the mapping changed and kept its digest");
         (digest, digest.wrapping_add(difference))
@@ -76,17 +78,20 @@ impl PrefixMapping {
         names: &[Box<str>],
         changes: &[RawChange<PlanIndex>],
     ) -> (u64, u64) {
-        let hashes = hashes_of(names);
-        let hash = |name: PlanIndex| renumbered(name.index(), &hashes, 0);
-        let gain = |change: &RawChange<PlanIndex>| hash(change.to).wrapping_sub(hash(change.from));
-        let difference = |changes: &[RawChange<PlanIndex>]| {
-            let base = usize::from(changes[0].base);
-            let after = changes.iter().map(gain).fold(sums[base], u64::wrapping_add);
-            digest_of_base(base, after).wrapping_sub(digest_of_base(base, sums[base]))
-        };
-        let of_bases = changes.chunk_by(|a, b| a.base == b.base);
+        let plan_hashes = hashes_of(names);
         let before = self.digest();
-        (before, of_bases.map(difference).fold(before, u64::wrapping_add))
+        let mut after = before;
+        for changes_of_base in changes.chunk_by(|a, b| a.base == b.base) {
+            let base = usize::from(changes_of_base[0].base);
+            let mut sum = sums[base];
+            let old_summand = digest_of_base(base, sum);
+            for &change in changes_of_base {
+                sum = sum_after(sum, change, &plan_hashes);
+            }
+            let new_summand = digest_of_base(base, sum);
+            after = after.wrapping_add(new_summand).wrapping_sub(old_summand);
+        }
+        (before, after)
     }
 
     /// For each base, the sum of the hashes of its names.
@@ -96,17 +101,17 @@ impl PrefixMapping {
         sums
     }
 
-    /// Passes the sum of the hashes of the names of each base to `show`, ascending by base.
+    /// Passes the sum of the hashes of the names of each base to `visit`, ascending by base.
     #[inline]
-    fn for_each_sum(&self, hashes: &[u64], mut show: impl FnMut(u64)) {
+    fn for_each_sum(&self, hashes: &[u64], mut visit: impl FnMut(u64)) {
         let table = &self.table;
         by_width!(self.width, WIDTH => {
             for row in table.as_chunks::<WIDTH>().0 {
-                show(sum_of_row(row, hashes));
+                visit(sum_of_row(row, hashes));
             }
         }, else {
             for base in 0..self.num_bases() {
-                show(sum_of_row(self.cells(base), hashes));
+                visit(sum_of_row(self.cells(base), hashes));
             }
         });
     }
@@ -114,6 +119,22 @@ impl PrefixMapping {
     fn hashes(&self) -> Vec<u64> {
         hashes_of(&self.names)
     }
+}
+
+/// The base of the first change. Without changes, a number that no base has.
+#[inline]
+fn first_base(changes: &[RawChange<PlanIndex>]) -> usize {
+    changes.first().map_or(usize::MAX, |change| change.base.into())
+}
+
+/// The sum of the hashes of the names of a base, after a change. `hashes` belong to the names of
+/// the plan.
+#[inline]
+fn sum_after(sum: u64, change: RawChange<PlanIndex>, hashes: &[u64]) -> u64 {
+    // An addition has no `from`, and a removal no `to`. The absent name counts as 0.
+    let added = renumbered(change.to.index(), hashes, 0);
+    let removed = renumbered(change.from.index(), hashes, 0);
+    sum.wrapping_add(added).wrapping_sub(removed)
 }
 
 fn hashes_of(names: &[Box<str>]) -> Vec<u64> {
@@ -129,10 +150,14 @@ fn sum_of_row(row: &[MappingIndex], hashes: &[u64]) -> u64 {
 
 /// FNV-1a, then mixed so that each bit of the input affects all 64 bits of the hash.
 pub(crate) fn hash_of_name(name: &str) -> u64 {
-    let fnv = name.bytes().fold(0xCBF2_9CE4_8422_2325, |hash: u64, byte| {
-        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3)
-    });
-    mix(fnv)
+    const FNV_OFFSET_BASIS: u64 = 0xCBF2_9CE4_8422_2325;
+    const FNV_PRIME: u64 = 0x0100_0000_01B3;
+
+    let mut hash = FNV_OFFSET_BASIS;
+    for byte in name.bytes() {
+        hash = (hash ^ u64::from(byte)).wrapping_mul(FNV_PRIME);
+    }
+    mix(hash)
 }
 
 fn digest_of_digits(digits: Digits) -> u64 {
@@ -142,10 +167,10 @@ fn digest_of_digits(digits: Digits) -> u64 {
 /// The summand of one base in the digest, from its index and the sum of the hashes of its names. So
 /// the order of its replicas makes no difference. A missing base adds nothing.
 #[inline]
-pub(crate) fn digest_of_base(index: usize, names: u64) -> u64 {
+pub(crate) fn digest_of_base(index: usize, sum: u64) -> u64 {
     // An odd factor keeps the products of different indices different.
-    let index = (index as u64 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-    if names == 0 { 0 } else { mix(names.wrapping_add(index)) }
+    let salt = (index as u64 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15);
+    if sum == 0 { 0 } else { mix(sum.wrapping_add(salt)) }
 }
 
 /// The finalizer of `SplitMix64` (Steele, Lea and Flood 2014), which is a bijection.

@@ -18,112 +18,131 @@ impl PrefixMapping {
         changes: &[RawChange<PlanIndex>],
     ) -> Option<Self> {
         let mut mapping = self.clone();
+        // The cached digest belongs to the old rows.
         mapping.digest.take();
         if mapping.names.len() + names.len() > LIMIT {
             // Rebuilding the mapping drops unused names, which may make enough room.
-            mapping.try_extend(std::iter::empty::<(Base, [&str; 0])>()).ok()?;
+            let no_rows = std::iter::empty::<(Base, [&str; 0])>();
+            mapping.try_extend(no_rows).ok()?;
         }
-        // The extra flag is for `PlanIndex::NONE`. In `is_added`, it means that a replica is
-        // removed without a replacement.
-        let [mut is_added, mut is_removed] =
-            [vec![false; names.len() + 1], vec![false; names.len() + 1]];
-        for change in changes {
-            is_added[change.to.index().min(names.len())] = true;
-            is_removed[change.from.index().min(names.len())] = true;
-        }
-        let all = names.iter().zip(&is_added).zip(mapping.numbers_of(names));
-        let new = all.filter(|((_, is_added), number)| **is_added && number.is_none());
-        let new: Vec<&str> = new.map(|((name, _), _)| &**name).collect();
-        if mapping.names.len() + new.len() > LIMIT {
+
+        let usage = NameUsage::new(names.len(), changes);
+        let new_names = mapping.new_receivers(names, &usage);
+        if mapping.names.len() + new_names.len() > LIMIT {
             return None;
         }
-        mapping.insert_names(&new);
-        let numbers: Vec<_> = mapping.numbers_of(names).collect();
+        mapping.insert_names(&new_names);
+
         // A name that the mapping lacks is `NONE`, and would wrongly match an empty cell.
-        if numbers.iter().zip(is_removed).any(|(it, is_removed)| is_removed && it.is_none()) {
+        let indices: Vec<_> = mapping.indices_of(names).collect();
+        if indices.iter().zip(&usage.loses).any(|(index, &loses)| loses && index.is_none()) {
             return None;
         }
-        mapping.replace_all(changes, &numbers)?;
-        if mapping.width > self.width || is_added[names.len()] {
+        mapping.apply_changes(changes, &indices)?;
+
+        // Both widening and removals can leave columns that no row uses.
+        if mapping.width > self.width || usage.has_removals() {
             mapping.narrow();
         }
         mapping.debug_check();
         Some(mapping)
     }
 
-    /// The index of each name, or none if the mapping lacks the name. Both lists ascend, so the
-    /// next index is tried before a binary search.
-    fn numbers_of(&self, names: &[Box<str>]) -> impl Iterator<Item = MappingIndex> {
+    /// The names of a plan that receive a replica and that the mapping lacks, ascending.
+    fn new_receivers<'a>(&self, names: &'a [Box<str>], usage: &NameUsage) -> Vec<&'a str> {
+        let mut new_names = Vec::new();
+        for (plan_index, mapping_index) in self.indices_of(names).enumerate() {
+            if usage.receives[plan_index] && mapping_index.is_none() {
+                new_names.push(&*names[plan_index]);
+            }
+        }
+        new_names
+    }
+
+    /// The index of each name, or `NONE` if the mapping lacks the name.
+    fn indices_of(&self, names: &[Box<str>]) -> impl Iterator<Item = MappingIndex> {
+        // Both lists ascend, so the index after the last match is tried before a binary search.
         let mut next = 0;
         names.iter().map(move |name| {
             let is_next = self.names.get(next) == Some(name);
-            let number = if is_next { Some(MappingIndex::new(next)) } else { self.name_of(name) };
-            number.inspect(|number| next = number.index() + 1).unwrap_or(MappingIndex::NONE)
+            let found = if is_next { Some(MappingIndex::new(next)) } else { self.name_of(name) };
+            let Some(index) = found else { return MappingIndex::NONE };
+            next = index.index() + 1;
+            index
         })
     }
 
-    /// Applies changes. `numbers` has, for each name of the plan, its number in the mapping. `None`
-    /// if one of them fails.
-    fn replace_all(
+    /// Applies changes. `indices` has, for each name of the plan, its index in the mapping. `None`
+    /// if a change fails.
+    fn apply_changes(
         &mut self,
         changes: &[RawChange<PlanIndex>],
-        numbers: &[MappingIndex],
+        indices: &[MappingIndex],
     ) -> Option<()> {
-        let number = |name: PlanIndex| renumbered(name.index(), numbers, MappingIndex::NONE);
+        let index_of = |name: PlanIndex| renumbered(name.index(), indices, MappingIndex::NONE);
         let mut changes = changes.iter();
         loop {
-            // The width is constant until a row has no room. `set_cell` then widens the table.
+            // The fast path has a constant width. It applies changes until one doesn't fit its row.
             let table = &mut self.table;
-            let left = by_width!(self.width, WIDTH => {
+            let unapplied = by_width!(self.width, WIDTH => {
                 let rows = table.as_chunks_mut::<WIDTH>().0;
                 changes.find(|change| {
                     let row = &mut rows[usize::from(change.base)];
-                    !exchange_in(row, number(change.from), number(change.to))
+                    !replace_in_narrow_row(row, index_of(change.from), index_of(change.to))
                 })
             }, else changes.next());
-            let Some(change) = left else { return Some(()) };
-            self.set_cell(change.base.into(), number(change.from), number(change.to))?;
+
+            // The slow path can widen the table, so the fast path has to start anew after it.
+            let Some(change) = unapplied else { return Some(()) };
+            self.replace_cell(change.base.into(), index_of(change.from), index_of(change.to))?;
         }
     }
 
-    /// Replaces a name or an empty cell of a base. `None` if the base does not have it, or if the
-    /// table has no room.
-    fn set_cell(&mut self, base: usize, from: MappingIndex, to: MappingIndex) -> Option<()> {
+    /// Replaces a name or an empty cell of a base. `None` if the base does not have the name, or if
+    /// the table has no room.
+    fn replace_cell(&mut self, base: usize, from: MappingIndex, to: MappingIndex) -> Option<()> {
         let row = &mut self.table[base * self.width..][..self.width];
-        if exchange(row, from, to) {
+        if replace_in_row(row, from, to) {
             return Some(());
         }
-        if from.is_some() || self.width >= TABLE_LIMIT / self.num_bases() {
+        if from.is_some() {
             return None;
         }
-        let most = TABLE_LIMIT / self.num_bases();
+
+        // The change adds a replica to a full row.
+        let max_width = TABLE_LIMIT / self.num_bases();
+        if self.width >= max_width {
+            return None;
+        }
         // Doubling avoids a copy of the table for each added replica. `narrow` trims the rest.
-        self.widen(usize::clamp(2 * self.width, 1, most));
-        self.set_cell(base, from, to)
+        self.widen(usize::clamp(2 * self.width, 1, max_width));
+        self.replace_cell(base, from, to)
     }
 
     /// Drops the cells that no row uses. Wide rows take memory, and make each pass slower.
     fn narrow(&mut self) {
-        let old = self.width;
-        if self.rows().any(|row| row.len() == old) {
+        let old_width = self.width;
+        if self.rows().any(|row| row.len() == old_width) {
             return;
         }
-        let new = self.rows().map(<[MappingIndex]>::len).max().unwrap_or_default();
+        let new_width = self.rows().map(<[MappingIndex]>::len).max().unwrap_or_default();
+
         // Cells only move towards the front, so none is overwritten before it is read.
         for base in 0..self.num_bases() {
-            for cell in 0..new {
-                self.table[base * new + cell] = self.table[base * old + cell];
+            for column in 0..new_width {
+                self.table[base * new_width + column] = self.table[base * old_width + column];
             }
         }
-        self.table.truncate(self.num_bases() * new);
+        self.table.truncate(self.num_bases() * new_width);
         self.table.shrink_to_fit();
-        self.width = new;
+        self.width = new_width;
     }
 
     /// Makes room for rows of `width` names.
     pub(super) fn widen(&mut self, width: usize) {
         if width > self.width {
-            (self.table, self.width) = (self.widened(width).into_owned(), width);
+            self.table = self.widened(width).into_owned();
+            self.width = width;
         }
     }
 
@@ -133,51 +152,77 @@ impl PrefixMapping {
             return Cow::Borrowed(&self.table);
         }
         let mut table = vec![MappingIndex::NONE; width * self.num_bases()];
-        let old = self.table.chunks_exact(self.width.max(1));
-        for (row, old) in table.chunks_exact_mut(width).zip(old) {
-            row[..old.len()].copy_from_slice(old);
+        let old_rows = self.table.chunks_exact(self.width.max(1));
+        for (row, old_row) in table.chunks_exact_mut(width).zip(old_rows) {
+            row[..old_row.len()].copy_from_slice(old_row);
         }
         Cow::Owned(table)
     }
 }
 
+/// For each name of a plan, whether its service receives a replica, and whether it loses one.
+///
+/// Each list has an extra flag at its end for `PlanIndex::NONE`, so setting a flag needs no branch.
+struct NameUsage {
+    receives: Vec<bool>,
+    loses: Vec<bool>,
+}
+
+impl NameUsage {
+    fn new(num_names: usize, changes: &[RawChange<PlanIndex>]) -> Self {
+        let mut receives = vec![false; num_names + 1];
+        let mut loses = vec![false; num_names + 1];
+        for change in changes {
+            receives[change.to.index().min(num_names)] = true;
+            loses[change.from.index().min(num_names)] = true;
+        }
+        Self { receives, loses }
+    }
+
+    /// Whether a replica is removed without a replacement: its receiver is `NONE`.
+    fn has_removals(&self) -> bool {
+        self.receives.last() == Some(&true)
+    }
+}
+
 /// Replaces `from` by `to` in a row, and keeps the row ascending with the empty cells last. Returns
 /// whether the row had `from`.
-fn exchange(row: &mut [MappingIndex], from: MappingIndex, to: MappingIndex) -> bool {
-    let cell_of =
-        |row: &[MappingIndex], name: MappingIndex| row.partition_point(|&cell| cell < name);
-    let old = cell_of(row, from);
-    if row.get(old) != Some(&from) {
+fn replace_in_row(row: &mut [MappingIndex], from: MappingIndex, to: MappingIndex) -> bool {
+    let freed = row.partition_point(|&cell| cell < from);
+    if row.get(freed) != Some(&from) {
         return false;
     }
-    let new = cell_of(row, to);
-    if old < new {
-        row.copy_within(old + 1..new, old);
-        row[new - 1] = to;
+    // `to` belongs before the cell `successor`. The cells in between move towards the freed cell.
+    let successor = row.partition_point(|&cell| cell < to);
+    if freed < successor {
+        row.copy_within(freed + 1..successor, freed);
+        row[successor - 1] = to;
     } else {
-        row.copy_within(new..old, new + 1);
-        row[new] = to;
+        row.copy_within(successor..freed, successor + 1);
+        row[successor] = to;
     }
     true
 }
 
-/// Like [`exchange`], for a row of few cells, where visiting each is faster than a binary search.
+/// Like [`replace_in_row`], for a row of few cells, where visiting each is faster than a binary
+/// search.
 #[inline]
-fn exchange_in<const WIDTH: usize>(
+fn replace_in_narrow_row<const WIDTH: usize>(
     row: &mut [MappingIndex; WIDTH],
     from: MappingIndex,
     to: MappingIndex,
 ) -> bool {
-    let Some(mut at) = row.iter().position(|&cell| cell == from) else { return false };
-    while at + 1 < WIDTH && row[at + 1] < to {
-        row[at] = row[at + 1];
-        at += 1;
+    let Some(mut gap) = row.iter().position(|&cell| cell == from) else { return false };
+    // The gap moves right past smaller names, or left past greater ones, until `to` fits into it.
+    while gap + 1 < WIDTH && row[gap + 1] < to {
+        row[gap] = row[gap + 1];
+        gap += 1;
     }
-    while at > 0 && row[at - 1] > to {
-        row[at] = row[at - 1];
-        at -= 1;
+    while gap > 0 && row[gap - 1] > to {
+        row[gap] = row[gap - 1];
+        gap -= 1;
     }
-    row[at] = to;
+    row[gap] = to;
     true
 }
 
@@ -208,8 +253,8 @@ mod tests {
         let mapping = PrefixMapping::from_rows(digits, rows).unwrap();
         let names = ["a", "c", "x"].map(Box::from);
         let edit = |base, from| {
-            let (from, to) = (PlanIndex::new(from), PlanIndex::new(1));
-            mapping.edit(&names, &[RawChange { base, from, to }]).is_some()
+            let change = RawChange { base, from: PlanIndex::new(from), to: PlanIndex::new(1) };
+            mapping.edit(&names, &[change]).is_some()
         };
         assert_eq!([edit(0, 0), edit(1, 0), edit(1, 2)], [true, false, false]);
     }
@@ -219,24 +264,26 @@ mod tests {
         fn a_row_stays_in_order_whatever_its_width(
             numbers in prop::collection::btree_set(0..40_usize, 1..20),
             holes in 0..3_usize,
-            at in 0..20_usize,
+            column in 0..20_usize,
             to in prop::option::of(0..40_usize),
         ) {
             let mut row: Vec<_> = numbers.iter().map(|&n| MappingIndex::new(n)).collect();
             row.extend(vec![MappingIndex::NONE; holes]);
-            let (from, to) = (row[at % row.len()], to.map_or(MappingIndex::NONE, MappingIndex::new));
+            let column = column % row.len();
+            let from = row[column];
+            let to = to.map_or(MappingIndex::NONE, MappingIndex::new);
             let mut wanted = row.clone();
-            wanted[at % row.len()] = to;
+            wanted[column] = to;
             wanted.sort_unstable();
             by_width!(row.len(), WIDTH => {
                 let mut row = *row.first_chunk::<WIDTH>().unwrap();
-                prop_assert!(!exchange_in(&mut row, MappingIndex::new(50), to));
-                prop_assert!(exchange_in(&mut row, from, to));
+                prop_assert!(!replace_in_narrow_row(&mut row, MappingIndex::new(50), to));
+                prop_assert!(replace_in_narrow_row(&mut row, from, to));
                 prop_assert_eq!(&row[..], &wanted[..]);
             }, else {});
-            prop_assert!(exchange(&mut row, from, to));
+            prop_assert!(replace_in_row(&mut row, from, to));
             prop_assert_eq!(&row, &wanted);
-            prop_assert!(!exchange(&mut row, MappingIndex::new(50), to));
+            prop_assert!(!replace_in_row(&mut row, MappingIndex::new(50), to));
             prop_assert_eq!(row, wanted);
         }
     }
@@ -247,7 +294,8 @@ mod tests {
         let mapping = |row: &'static [&str]| {
             PrefixMapping::from_rows(digits, digits.bases().zip([row, &["a", "b"]])).unwrap()
         };
-        let (narrow, wide) = (mapping(&["a"]), mapping(&["a", "b", "c", "d"]));
+        let narrow = mapping(&["a"]);
+        let wide = mapping(&["a", "b", "c", "d"]);
         let plan = narrow.diff(&wide).unwrap();
         assert_eq!(narrow.apply(&plan).unwrap().width(), 4);
         assert_eq!(wide.apply(&plan.inverse()).unwrap().width(), 2);

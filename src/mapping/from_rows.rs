@@ -44,7 +44,7 @@ impl PrefixMapping {
         N: IntoIterator<Item: AsRef<str>>,
     {
         let mut builder = MappingBuilder::new(digits);
-        builder.take_all(rows)?;
+        builder.add_rows(rows)?;
         Ok(builder.into_mapping())
     }
 
@@ -63,8 +63,8 @@ impl PrefixMapping {
         N: IntoIterator<Item: AsRef<str>>,
     {
         let mut builder = MappingBuilder::new(self.digits);
-        builder.take_all(rows)?;
-        builder.keep_rest_of(self)?;
+        builder.add_rows(rows)?;
+        builder.copy_other_rows(self)?;
         let replaced = std::mem::take(&mut self.replaced);
         *self = builder.into_mapping().with_replaced(replaced);
         Ok(())
@@ -76,7 +76,7 @@ struct MappingBuilder {
     digits: Digits,
     names: KnownNames,
     rows: GatheredRows,
-    /// For each base, whether it has had a row.
+    /// For each base, whether the caller has given a row for it, even an empty one.
     has_row: Vec<bool>,
 }
 
@@ -90,74 +90,84 @@ impl MappingBuilder {
         }
     }
 
-    fn take_all<N>(&mut self, rows: impl IntoIterator<Item = (Base, N)>) -> Result<(), AssignError>
+    fn add_rows<N>(&mut self, rows: impl IntoIterator<Item = (Base, N)>) -> Result<(), AssignError>
     where
         N: IntoIterator<Item: AsRef<str>>,
     {
-        let most = TABLE_LIMIT / self.digits.count();
-        for (row, (base, names)) in (0_u32..).zip(rows) {
+        let max_replicas = TABLE_LIMIT / self.digits.count();
+        for (row_number, (base, names)) in (0_u32..).zip(rows) {
             if base.digits() != self.digits {
                 return Err(AssignError::OtherDigits { base, digits: self.digits });
             }
-            if std::mem::replace(&mut self.has_row[base.index()], true) {
+            let is_repeated = std::mem::replace(&mut self.has_row[base.index()], true);
+            if is_repeated {
                 return Err(AssignError::RepeatedBase { base });
             }
+
             for name in names {
                 let name = name.as_ref();
                 let packed = PackedName::from_short(name);
-                let index = match self.names.find(packed, row) {
+                let index = match self.names.find(packed, row_number) {
                     Some(index) => index,
-                    None => self.search(packed, base, row, name)?,
+                    None => self.search_name(packed, base, row_number, name)?,
                 };
                 self.rows.push(index);
             }
+
             let replicas = self.rows.open_len();
-            if replicas > most {
+            if replicas > max_replicas {
                 return Err(AssignError::TooLarge { names: self.names.len(), replicas });
             }
-            // A row without names is ignored, and its base is missing.
+            // This fails only for a row without names. Its base is then missing, as it should be.
             self.rows.close(base.index());
         }
         Ok(())
     }
 
+    /// The slow path for a name: finds or adds any name, and reports an invalid one. Not inlined,
+    /// to keep the loop over the names short.
     #[inline(never)]
-    fn search(
+    fn search_name(
         &mut self,
         packed: PackedName,
         base: Base,
-        row: u32,
+        row_number: u32,
         name: &str,
     ) -> Result<MappingIndex, AssignError> {
         if name.is_empty() {
             return Err(AssignError::EmptyName { base });
         }
-        let index = self.names.search(packed, name.as_bytes(), row, |_| Some(name));
+        let index = self.names.search(packed, name.as_bytes(), row_number, |_| Some(name));
         index.map_err(|declined| match declined {
             Declined::NoRoom => {
                 AssignError::TooLarge { names: LIMIT + 1, replicas: self.rows.open_len() + 1 }
             }
-            _ => AssignError::Repeated { base, name: name.to_owned() },
+            // The closure accepts every text, so only a repeat is possible here.
+            Declined::Repeated | Declined::InvalidText => {
+                AssignError::Repeated { base, name: name.to_owned() }
+            }
         })
     }
 
-    /// Copies the rows of another mapping for the bases that have had no row. Each name is looked up
-    /// once.
-    fn keep_rest_of(&mut self, mapping: &PrefixMapping) -> Result<(), AssignError> {
-        let mut indices = vec![MappingIndex::NONE; mapping.names.len()];
+    /// Copies the rows of a mapping for the bases that have got no row.
+    fn copy_other_rows(&mut self, mapping: &PrefixMapping) -> Result<(), AssignError> {
+        // No given row has this number, and each name is looked up only once. So no name is taken
+        // for a repeat.
+        const ROW_NUMBER: u32 = u32::MAX;
+
+        let mut new_indices = vec![MappingIndex::NONE; mapping.names.len()];
         for base in mapping.digits.bases() {
             if self.has_row[base.index()] {
                 continue;
             }
-            for &number in mapping.row(base.index()) {
-                let index = &mut indices[number.index()];
-                if index.is_none() {
-                    let name = mapping.name(number);
-                    // No given row has the number `u32::MAX`, so the name is not taken for a
-                    // repeat.
-                    *index = self.search(PackedName::from_short(name), base, u32::MAX, name)?;
+            for &old_index in mapping.row(base.index()) {
+                let new_index = &mut new_indices[old_index.index()];
+                if new_index.is_none() {
+                    let name = mapping.name(old_index);
+                    let packed = PackedName::from_short(name);
+                    *new_index = self.search_name(packed, base, ROW_NUMBER, name)?;
                 }
-                self.rows.push(*index);
+                self.rows.push(*new_index);
             }
             self.rows.close(base.index());
         }
@@ -173,29 +183,33 @@ impl MappingBuilder {
 
 /// The rows of a new table, which come in any order and with any length.
 ///
-/// Their cells are stored one after another, and each row has its range of them. So a row of
+/// Their cells are stored one after another, and each row has its *span* of them. So a row of
 /// thousands of services takes only its own memory. While rows ascend without gaps and have the
-/// same length, the cells are a table already, and need no ranges.
+/// same length, the cells are a table already, and need no spans.
+///
+/// Names are pushed to the *open* row, which gets its index when it is closed.
 pub(crate) struct GatheredRows {
     cells: Vec<MappingIndex>,
     /// The number of rows of the finished table.
-    rows: usize,
-    /// The range of the cells of each row, which is empty until the row is added. There are none while the
+    num_rows: usize,
+    /// The span of each row, which is `0..0` until the row is added. The list is empty while the
     /// cells are a table.
     spans: Vec<Range<u32>>,
     /// The length of the longest row.
     width: usize,
-    /// The first cell of the *open* row, to which `push` adds.
-    open: u32,
+    /// The first cell of the open row.
+    open_start: u32,
 }
 
 impl GatheredRows {
-    /// Creates a collection for this number of rows.
-    pub(crate) fn new(rows: usize) -> Self {
-        let cells = Vec::with_capacity(3 * rows);
-        Self { cells, rows, spans: Vec::new(), width: 0, open: 0 }
+    pub(crate) fn new(num_rows: usize) -> Self {
+        const USUAL_REPLICAS: usize = 3;
+
+        let cells = Vec::with_capacity(USUAL_REPLICAS * num_rows);
+        Self { cells, num_rows, spans: Vec::new(), width: 0, open_start: 0 }
     }
 
+    /// Adds a name to the open row.
     #[inline]
     pub(crate) fn push(&mut self, name: MappingIndex) {
         self.cells.push(name);
@@ -207,27 +221,44 @@ impl GatheredRows {
     pub(crate) fn close(&mut self, index: usize) -> Option<()> {
         let end = u32::try_from(self.cells.len()).ok()?;
         let length = self.open_len();
-        if length == 0 || index >= self.rows {
+        if length == 0 || index >= self.num_rows {
             return None;
         }
-        // The cells remain a table if this row follows the last one and is as long.
-        let is_next = index * length == self.open as usize && (length == self.width || index == 0);
-        if !is_next || !self.spans.is_empty() {
-            if self.spans.is_empty() {
-                self.list_spans();
+
+        // The cells remain a table if this row follows the last one and is as long. The first row
+        // sets the length.
+        let continues_table =
+            index * length == self.open_start as usize && (length == self.width || index == 0);
+        if !continues_table || !self.is_table() {
+            if self.is_table() {
+                self.switch_to_spans();
             }
-            *self.spans.get_mut(index).filter(|known| known.end == 0)? = self.open..end;
+            let span = self.spans.get_mut(index)?;
+            let is_taken = span.end != 0;
+            if is_taken {
+                return None;
+            }
+            *span = self.open_start..end;
         }
-        (self.open, self.width) = (end, self.width.max(length));
+
+        self.open_start = end;
+        self.width = self.width.max(length);
         Some(())
     }
 
-    /// Gives the rows so far their ranges, when the cells stop being a table.
+    /// Whether the closed rows are the start of the table as they are.
+    #[inline]
+    const fn is_table(&self) -> bool {
+        self.spans.is_empty()
+    }
+
+    /// Gives the closed rows their spans, when the cells stop being a table.
     #[cold]
-    fn list_spans(&mut self) {
-        self.spans = vec![0..0; self.rows];
+    fn switch_to_spans(&mut self) {
+        self.spans = vec![0..0; self.num_rows];
         let width = u32::try_from(self.width).expect("at most all cells");
-        for (span, start) in self.spans.iter_mut().zip((0..self.open).step_by(self.width.max(1))) {
+        let starts = (0..self.open_start).step_by(self.width.max(1));
+        for (span, start) in self.spans.iter_mut().zip(starts) {
             *span = start..start + width;
         }
     }
@@ -235,24 +266,22 @@ impl GatheredRows {
     /// The number of names in the open row.
     #[inline]
     pub(crate) fn open_len(&self) -> usize {
-        self.cells.len() - self.open as usize
+        self.cells.len() - self.open_start as usize
     }
 
-    /// Empties the open row.
-    pub(crate) fn clear(&mut self) {
-        self.cells.truncate(self.open as usize);
+    pub(crate) fn clear_open_row(&mut self) {
+        self.cells.truncate(self.open_start as usize);
     }
 
     /// The row at an index, with its names in the order in which they were added. Empty if there is
     /// none.
     #[inline]
     pub(crate) fn row(&self, index: usize) -> &[MappingIndex] {
-        match self.spans.get(index) {
-            Some(span) => &self.cells[span.start as usize..span.end as usize],
-            None => {
-                self.cells.get(index * self.width..(index + 1) * self.width).unwrap_or_default()
-            }
+        if let Some(span) = self.spans.get(index) {
+            return &self.cells[span.start as usize..span.end as usize];
         }
+        // The cells are a table, which may end before this row.
+        self.cells.get(index * self.width..(index + 1) * self.width).unwrap_or_default()
     }
 
     /// The length of the longest row.
@@ -260,22 +289,26 @@ impl GatheredRows {
         self.width
     }
 
-    pub(crate) fn renumber(&mut self, numbers: &[MappingIndex]) {
+    /// Replaces each name by its entry in `new_indices`.
+    pub(crate) fn renumber(&mut self, new_indices: &[MappingIndex]) {
         for cell in &mut self.cells {
-            *cell = numbers[cell.index()];
+            *cell = new_indices[cell.index()];
         }
     }
 
     /// Converts the rows into a table. Short rows end with empty cells.
     pub(crate) fn into_table(mut self) -> Vec<MappingIndex> {
         let width = self.width;
-        assert!(self.rows * width <= TABLE_LIMIT);
-        if self.spans.is_empty() {
-            self.cells.resize(self.rows * width, MappingIndex::NONE);
+        let num_cells = self.num_rows * width;
+        assert!(num_cells <= TABLE_LIMIT);
+        if self.is_table() {
+            // Only rows at the end can be absent.
+            self.cells.resize(num_cells, MappingIndex::NONE);
             self.cells.shrink_to_fit();
             return self.cells;
         }
-        let mut table = vec![MappingIndex::NONE; self.rows * width];
+
+        let mut table = vec![MappingIndex::NONE; num_cells];
         for (index, row) in table.chunks_exact_mut(width.max(1)).enumerate() {
             for (cell, &name) in row.iter_mut().zip(self.row(index)) {
                 *cell = name;
@@ -292,27 +325,33 @@ mod tests {
     use super::*;
 
     proptest! {
-            #[test]
-            fn each_place_keeps_its_first_row(
-                (regular, width) in (0..7_usize, 1..4_usize),
-                others in prop::collection::vec((0..6_usize, 0..4_usize), 0..4),
-            ) {
-                let (mut rows, mut wanted) = (GatheredRows::new(6), vec![Vec::new(); 6]);
-                let mut names = MappingIndex::all(99);
-                for (place, length) in (0..regular).map(|place| (place, width)).chain(others) {
-                    let row: Vec<_> = names.by_ref().take(length).collect();
-                    rows.cells.extend(&row);
-                    let is_new = length > 0 && wanted[place].is_empty();
-                    prop_assert_eq!(rows.close(place).is_some(), is_new);
-                    rows.clear();
-                    wanted[place].extend(row.into_iter().filter(|_| is_new));
+        #[test]
+        fn each_index_keeps_its_first_row(
+            num_regular in 0..7_usize,
+            regular_length in 1..4_usize,
+            other_rows in prop::collection::vec((0..6_usize, 0..4_usize), 0..4),
+        ) {
+            let mut rows = GatheredRows::new(6);
+            let mut wanted = vec![Vec::new(); 6];
+            let mut names = MappingIndex::all(99);
+            let regular_rows = (0..num_regular).map(|index| (index, regular_length));
+            for (index, length) in regular_rows.chain(other_rows) {
+                let row: Vec<_> = names.by_ref().take(length).collect();
+                rows.cells.extend(&row);
+                let is_new = length > 0 && wanted[index].is_empty();
+                prop_assert_eq!(rows.close(index).is_some(), is_new);
+                rows.clear_open_row();
+                if is_new {
+                    wanted[index] = row;
                 }
-                let width = wanted.iter().map(Vec::len).max().unwrap();
-                for (place, row) in wanted.iter_mut().enumerate() {
-                    prop_assert_eq!(rows.row(place), &row[..]);
-                    row.resize(width, MappingIndex::NONE);
-                }
-                prop_assert_eq!(rows.into_table(), wanted.concat());
             }
+
+            let width = wanted.iter().map(Vec::len).max().unwrap();
+            for (index, row) in wanted.iter_mut().enumerate() {
+                prop_assert_eq!(rows.row(index), &row[..]);
+                row.resize(width, MappingIndex::NONE);
+            }
+            prop_assert_eq!(rows.into_table(), wanted.concat());
+        }
     }
 }

@@ -49,8 +49,9 @@ impl PrefixMapping {
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let wanted = self.name_of(name);
-        let holds = move |row: &[MappingIndex]| wanted.is_some_and(|wanted| row.contains(&wanted));
-        self.digits.bases().filter(move |base| holds(self.row(base.index())))
+        let has_service =
+            move |row: &[MappingIndex]| wanted.is_some_and(|name| row.contains(&name));
+        self.digits.bases().filter(move |base| has_service(self.row(base.index())))
     }
 
     /// The number of bases that each service holds, ascending by name.
@@ -58,12 +59,14 @@ impl PrefixMapping {
     pub fn count_bases_by_service(
         &self,
     ) -> impl DoubleEndedIterator<Item = (&str, usize)> + ExactSizeIterator + Clone {
-        let Tally { loads, .. } = self.tally(self.names.iter().map(|_| false));
-        self.names.iter().map(AsRef::as_ref).zip(loads.into_iter().map(|load| load as usize))
+        let no_marks = self.names.iter().map(|_| false);
+        let Tally { loads, .. } = self.tally(no_marks);
+        self.names().zip(loads.into_iter().map(|load| load as usize))
     }
 
     /// The bases without any service, ascending.
     pub fn missing_bases(&self) -> impl DoubleEndedIterator<Item = Base> + Clone {
+        // Empty cells come last, so the first cell decides. A table of width 0 has no first cell.
         let first_cell = |base: &Base| self.table.get(base.index() * self.width);
         self.digits.bases().filter(move |base| first_cell(base).is_none_or(|cell| cell.is_none()))
     }
@@ -88,22 +91,26 @@ impl PrefixMapping {
     /// The guide has an [example](crate::guide::recipes#detect-wrong-digits).
     #[must_use]
     pub fn coarser_digits(&self) -> Option<Digits> {
-        // If two neighbouring rows differ, a base must begin at the second one. With `n` digits
-        // fewer, bases begin at the multiples of `16^n`.
-        let mut fewer = u32::from(self.digits().get());
+        let digits = u32::from(self.digits.get());
+        let mut spare_digits = digits;
         let mut rows = self.rows();
-        let mut last = rows.next();
+        let mut previous_row = rows.next();
         for (base, row) in (1_u32..).zip(rows) {
-            if fewer == 0 {
-                return None;
+            if spare_digits == 0 {
+                break;
             }
-            if Some(row) != last {
-                fewer = fewer.min(base.trailing_zeros() / 4);
-                last = Some(row);
+            // If two neighbouring rows differ, a base must begin at the second one. With `n` digits
+            // fewer, bases begin at the multiples of `16^n`.
+            if Some(row) != previous_row {
+                let trailing_hex_zeros = base.trailing_zeros() / 4;
+                spare_digits = spare_digits.min(trailing_hex_zeros);
+                previous_row = Some(row);
             }
         }
-        let digits = u32::from(self.digits().get()) - fewer;
-        Digits::new(u8::try_from(digits).ok()?).filter(|digits| *digits < self.digits())
+        if spare_digits == 0 {
+            return None;
+        }
+        Digits::new(u8::try_from(digits - spare_digits).ok()?)
     }
 }
 

@@ -1,8 +1,8 @@
 //! The mapping: which services hold each base.
 //!
-//! It is a table of numbers with a row for each base. The numbers stand for the names in a sorted
-//! list. 65,536 bases with 3 replicas take 384 KiB, and every operation is a pass over the table.
-//! This file has the table and its invariants. Other files query and change it.
+//! It is a table with a row for each base. Each cell is empty, or has the index of a name in a
+//! sorted list. 65,536 bases with 3 replicas take 384 KiB, and every operation is a pass over the
+//! table. This file has the table and its invariants. Other files query and change it.
 
 // The order is that of the methods on the page of `PrefixMapping`.
 mod json;
@@ -19,6 +19,7 @@ mod digest;
 mod edit;
 mod known_names;
 mod naming;
+mod packed_name;
 mod rows;
 
 use std::sync::OnceLock;
@@ -36,9 +37,10 @@ pub use naming::Naming;
 pub(crate) use digest::{digest_of_base, hash_of_name};
 pub(crate) use edit::RawChange;
 pub(crate) use from_rows::GatheredRows;
-pub(crate) use known_names::{Declined, KnownNames, PackedName};
+pub(crate) use known_names::{Declined, KnownNames};
+pub(crate) use packed_name::PackedName;
 pub(crate) use quorum::{can_restore_quorum, least_up, moves_to_quorum};
-pub(crate) use resolve::{Alias, merge};
+pub(crate) use resolve::Alias;
 pub(crate) use rows::{Tally, by_width, distinct, map_row, with_rows};
 
 /// The maximum number of cells of a table, including empty ones: 2^28, which take 512 MiB.
@@ -55,8 +57,8 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 /// | find broken rules and uneven loads | [`check`](Self::check) |
 /// | read and write the format of meta0 | [`from_json`](Self::from_json), [`to_json`](Self::to_json) |
 ///
-/// These operations plan for any valid input, even if the plan makes the cluster less safe. Before you
-/// carry a plan out, get it from a [review](crate::review), which warns of this.
+/// These operations plan for any valid input, even if the plan makes the cluster less safe. Before
+/// you carry a plan out, get it from a [review](crate::review), which warns of this.
 ///
 /// Other methods [build and edit](#build-and-edit) a mapping,
 /// [look up](#look-up-bases-and-services) its bases, make [other plans](#apply-diff-replace), and
@@ -119,17 +121,27 @@ impl PrefixMapping {
     /// Restores invariants 1 and 2.
     fn sort(&mut self) {
         if self.names.is_sorted() {
-            return sort_rows(&mut self.table, self.width, |cell| cell);
+            sort_rows(&mut self.table, self.width, |cell| cell);
+            return;
         }
+        let new_indices = self.sort_names();
+        let renumber =
+            |cell: MappingIndex| renumbered(cell.index(), &new_indices, MappingIndex::NONE);
+        sort_rows(&mut self.table, self.width, renumber);
+    }
+
+    /// Sorts the names, and returns the new index for each old one. The table keeps the old
+    /// indices.
+    fn sort_names(&mut self) -> Vec<MappingIndex> {
         let mut order: Vec<_> = MappingIndex::all(self.names.len()).collect();
         order.sort_by(|a, b| self.names[a.index()].cmp(&self.names[b.index()]));
-        let mut rank = vec![MappingIndex::NONE; order.len()];
-        for (&name, number) in order.iter().zip(MappingIndex::all(order.len())) {
-            rank[name.index()] = number;
+
+        let mut new_indices = vec![MappingIndex::NONE; order.len()];
+        for (&old, new) in order.iter().zip(MappingIndex::all(order.len())) {
+            new_indices[old.index()] = new;
         }
-        self.names = order.iter().map(|name| mem::take(&mut self.names[name.index()])).collect();
-        let rank_of = |cell: MappingIndex| renumbered(cell.index(), &rank, MappingIndex::NONE);
-        sort_rows(&mut self.table, self.width, rank_of);
+        self.names = order.iter().map(|old| mem::take(&mut self.names[old.index()])).collect();
+        new_indices
     }
 
     /// The services of a base, each once. A row has a service twice if the mapping named it by
@@ -142,9 +154,10 @@ impl PrefixMapping {
         self.name_of(name).is_some()
     }
 
-    /// The number of a name, if the mapping has this name.
+    /// The index of a name, if the mapping has this name.
     pub(crate) fn name_of(&self, name: &str) -> Option<MappingIndex> {
-        self.names.binary_search_by(|other| (**other).cmp(name)).ok().map(MappingIndex::new)
+        let index = self.names.binary_search_by(|other| (**other).cmp(name)).ok()?;
+        Some(MappingIndex::new(index))
     }
 
     pub(crate) fn name(&self, name: MappingIndex) -> &str {
@@ -181,9 +194,10 @@ impl PrefixMapping {
     #[inline]
     pub(crate) fn rows(&self) -> impl Iterator<Item = &[MappingIndex]> + Clone {
         // A table without cells has no chunks, but still has an empty row for each base.
-        let empty = if self.width == 0 { self.num_bases() } else { 0 };
+        let empty_rows = if self.width == 0 { self.num_bases() } else { 0 };
+        let empty_row: &[MappingIndex] = &[];
         let rows = self.table.chunks_exact(self.width.max(1)).map(without_empty_cells);
-        rows.chain(std::iter::repeat_n(&[][..], empty))
+        rows.chain(std::iter::repeat_n(empty_row, empty_rows))
     }
 }
 
@@ -208,8 +222,8 @@ pub(crate) fn write_other_digits(
     base: Base,
     digits: Digits,
 ) -> fmt::Result {
-    let (name, has) = (base.to_string(), base.digits());
-    write!(f, "base {name:?} has {has} digits, and the mapping has {digits}")
+    let name = base.to_string();
+    write!(f, "base {name:?} has {} digits, and the mapping has {digits}", base.digits())
 }
 
 /// Writes that a mapping has no room for this many replicas of each base.
@@ -218,6 +232,6 @@ pub(crate) fn write_too_many_replicas(
     replicas: usize,
     digits: Digits,
 ) -> fmt::Result {
-    let room = TABLE_LIMIT / digits.count();
-    write!(f, "{replicas} replicas are too many: with {digits} digits, a base can have {room}")
+    let limit = TABLE_LIMIT / digits.count();
+    write!(f, "{replicas} replicas are too many: with {digits} digits, a base can have {limit}")
 }

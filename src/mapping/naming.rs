@@ -8,13 +8,16 @@ use crate::cluster::{Domain, InputError, Level, Service, ServiceIndex, Topology}
 use crate::util::{first_few, plural};
 
 /// The maximum number of locations that are listed for an ambiguous name.
-const CANDIDATES: usize = 8;
+const MAX_LISTED_LOCATIONS: usize = 8;
 
-/// The minimum length of a name for which similar locations are suggested.
-const SHORTEST: usize = 4;
+/// The maximum number of services that are listed for a name that stands for too many.
+const MAX_LISTED_SERVICES: usize = 4;
 
-/// The maximum number of suggested locations.
-const SUGGESTIONS: usize = 3;
+/// The minimum length of a name in which a typo is suspected.
+const MIN_LENGTH_FOR_TYPOS: usize = 4;
+
+/// The maximum number of suggested locations. If more are similar, none is suggested.
+const MAX_SUGGESTIONS: usize = 3;
 
 /// Finds services by the names that the command line, rules files and scenario files accept.
 ///
@@ -51,61 +54,63 @@ impl<'a> Naming<'a> {
     ///
     /// [`InputError`] if a name is unknown or ambiguous.
     pub fn all(self, key: &str, names: &[String]) -> Result<Vec<String>, InputError> {
-        let mut all = Vec::new();
+        let mut exact_names = Vec::new();
         for name in names {
             let found = self.find(name).map_err(|error| error.under(key))?;
             if found.is_empty() {
-                return Err(self.unknown(name).under(key));
+                return Err(self.unknown_name_error(name).under(key));
             }
-            all.extend(found);
+            exact_names.extend(found);
         }
-        Ok(all)
+        Ok(exact_names)
     }
 
-    fn unknown(self, name: &str) -> InputError {
-        let similar = Some(self.similar(name)).filter(|similar| similar.len() <= SUGGESTIONS);
+    fn unknown_name_error(self, name: &str) -> InputError {
+        let mut similar = self.similar_locations(name);
+        if similar.len() > MAX_SUGGESTIONS {
+            similar.clear();
+        }
+        let hint = if looks_like_pattern(name) {
+            "a name has no ranges or lists: give each name by itself"
+        } else {
+            "the list of services has the addresses, IDs, locations and slots"
+        };
         let error = InputError::new(format!("no service or location is named {name:?}"));
         InputError {
             unknown: Some(name.into()),
-            similar: similar.into_iter().flatten().map(str::to_owned).collect(),
-            ..error.with_hint(
-                if name.contains([',', '{']) || name.contains('[') && !name.starts_with('[') {
-                    "a name has no ranges or lists: give each name by itself"
-                } else {
-                    "the list of services has the addresses, IDs, locations and slots"
-                },
-            )
+            similar: similar.into_iter().map(str::to_owned).collect(),
+            ..error.with_hint(hint)
         }
     }
 
-    /// The locations that differ from `name` only in letter case, or else by a typo. Another serial
-    /// number or letter is not a typo: `r01` doesn't suggest `r02`, nor `node-a` `node-b`.
-    fn similar(self, name: &str) -> Vec<&'a str> {
-        fn counters(text: &str) -> impl Iterator<Item = &str> {
-            let numbers = text.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty());
-            let ends = text.split('.').filter_map(|it| Some(it.rsplit_once(['-', '_'])?.1));
-            numbers.chain(ends.filter(|it| it.len() == 1 && it.parse::<u8>().is_err()))
-        }
-        let typed = name.to_lowercase();
-        let is_same = |it: &&str| format!(".{}", it.to_lowercase()).ends_with(&format!(".{typed}"));
-        let mut similar: Vec<_> = self.locations().filter(is_same).collect();
+    /// The locations that `name` would match in another letter case, or else without a typo.
+    fn similar_locations(self, name: &str) -> Vec<&'a str> {
+        let lower_name = name.to_lowercase();
+        // With a dot before both texts, only whole parts of a location match.
+        let suffix = format!(".{lower_name}");
+        let has_suffix =
+            |location: &&str| format!(".{}", location.to_lowercase()).ends_with(&suffix);
+        let mut similar: Vec<_> = self.locations().filter(has_suffix).collect();
+
         if similar.is_empty() {
-            similar.extend(
-                self.near(name).filter(|it| counters(&it.to_lowercase()).eq(counters(&typed))),
-            );
+            // Another serial number or letter is not a typo: `r01` doesn't suggest `r02`, nor
+            // `node-a` `node-b`.
+            let has_same_serials =
+                |location: &&str| serials(&location.to_lowercase()).eq(serials(&lower_name));
+            similar = self.locations_within_typo(name).filter(has_same_serials).collect();
         }
         similar.dedup();
         similar
     }
 
     /// The locations with the same digits as a name, and nearly the same letters.
-    fn near(self, name: &str) -> impl Iterator<Item = &'a str> {
-        let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
-        let (typed, most) = (name.to_lowercase(), 1 + name.len() / 10);
+    fn locations_within_typo(self, name: &str) -> impl Iterator<Item = &'a str> {
+        let lower_name = name.to_lowercase();
+        let max_edits = 1 + name.len() / 10;
         self.locations().filter(move |location| {
-            name.len() >= SHORTEST
-                && digits(location) == digits(name)
-                && strsim::damerau_levenshtein(&location.to_lowercase(), &typed) <= most
+            name.len() >= MIN_LENGTH_FOR_TYPOS
+                && digits_in(location).eq(digits_in(name))
+                && strsim::damerau_levenshtein(&location.to_lowercase(), &lower_name) <= max_edits
         })
     }
 
@@ -116,7 +121,8 @@ impl<'a> Naming<'a> {
     ///
     /// As [`Naming::all`].
     pub fn services(self, key: &str, names: &[String]) -> Result<Vec<ServiceIndex>, InputError> {
-        Ok(self.select(&self.all(key, names)?).into_iter().collect())
+        let exact_names = self.all(key, names)?;
+        Ok(self.select(&exact_names).into_iter().collect())
     }
 
     /// The services of some exact names.
@@ -127,7 +133,8 @@ impl<'a> Naming<'a> {
     /// Whether a name is unknown, and doesn't look like a misspelled one.
     #[must_use]
     pub fn is_gone(self, name: &str) -> bool {
-        self.find(name).is_ok_and(|found| found.is_empty()) && self.near(name).next().is_none()
+        let is_unknown = self.find(name).is_ok_and(|found| found.is_empty());
+        is_unknown && self.locations_within_typo(name).next().is_none()
     }
 
     /// Converts a name to a single exact one. An unknown name stays as it is.
@@ -136,26 +143,30 @@ impl<'a> Naming<'a> {
     ///
     /// [`InputError`] if it is ambiguous, or stands for only a part of a location.
     pub fn one(self, name: &str) -> Result<String, InputError> {
-        let mut names = self.find(name)?;
-        let [_, _, ..] = names[..] else {
-            return Ok(names.pop().unwrap_or_else(|| name.to_owned()));
-        };
-        let services = self.select(&names);
-        let is_all = |location: &&str| {
-            let members = self.cluster.in_location(location);
-            members.into_iter().collect::<BTreeSet<_>>() == services
+        let mut exact_names = self.find(name)?;
+        if exact_names.len() <= 1 {
+            return Ok(exact_names.pop().unwrap_or_else(|| name.to_owned()));
+        }
+        if let Some(location) = self.location_of_exactly(&self.select(&exact_names)) {
+            return Ok(location.to_owned());
+        }
+        let reason = format!(
+            "{name} stands for {}, which are only a part of their location: {}",
+            plural(exact_names.len() as u64, "service"),
+            first_few(exact_names.iter(), MAX_LISTED_SERVICES)
+        );
+        Err(InputError::new(reason).with_hint("name one of them"))
+    }
+
+    /// The finest location that has these services and no others.
+    fn location_of_exactly(self, services: &BTreeSet<ServiceIndex>) -> Option<&'a str> {
+        let has_same_services = |location: &&str| {
+            let members: BTreeSet<_> = self.cluster.in_location(location).into_iter().collect();
+            members == *services
         };
         // Several locations match if a host is alone in its rack, for example. The last one is the
         // finest.
-        let location = self.locations().filter(is_all).last().map(str::to_owned);
-        location.ok_or_else(|| {
-            InputError::new(format!(
-                "{name} stands for {}, which are only a part of their location: {}",
-                plural(names.len() as u64, "service"),
-                first_few(names.iter(), 4)
-            ))
-            .with_hint("name one of them")
-        })
+        self.locations().filter(has_same_services).last()
     }
 
     /// Converts a name to exact ones. Returns none for an unknown name.
@@ -164,64 +175,118 @@ impl<'a> Naming<'a> {
     ///
     /// [`InputError`] if it is ambiguous.
     pub fn find(self, name: &str) -> Result<Vec<String>, InputError> {
-        let service = self.cluster.find(name);
-        let is_in_mapping = |name: &str| {
-            self.mapping.is_some_and(|mapping| mapping.names().any(|other| other == name))
-        };
-        let is_service = service.is_some() || is_in_mapping(name);
-        let located = self.cluster.in_location(name);
-        if is_service && located.iter().any(|other| service != Some(*other)) {
-            return Err(InputError::new(format!(
-                "{name:?} is both a service and a location of {}",
-                plural(located.len() as u64, "service")
-            ))
-            .with_hint("name the service by its address, or the location by all of its parts"));
-        }
-        if is_service || !located.is_empty() {
+        // The first meaning that matches anything wins.
+        if self.is_exact(name)? {
             return Ok(vec![name.to_owned()]);
         }
-        let on_machine = self.on_machine(name);
-        let found = if on_machine.is_empty() { self.by_suffix(name)? } else { on_machine };
-        if !found.is_empty() {
-            return Ok(found);
+        let services = self.services_on_ip(name);
+        if !services.is_empty() {
+            return Ok(services);
         }
-        // Options and files trim their names, but a part of a location can have blanks around it.
-        let padded: BTreeSet<_> = self.locations().filter(|other| other.trim() == name).collect();
-        if !padded.is_empty() {
-            return Ok(padded.into_iter().map(str::to_owned).collect());
+        let locations = self.locations_ending_with(name)?;
+        if !locations.is_empty() {
+            return Ok(locations);
         }
-        let in_slot = self.cluster.services().iter().filter(|service| service.is_in_slot(name));
-        Ok(in_slot.map(|service| service.address().to_owned()).collect())
+        let padded_locations = self.locations_with_blanks(name);
+        if !padded_locations.is_empty() {
+            return Ok(padded_locations);
+        }
+        Ok(self.services_in_slot(name))
+    }
+
+    /// Whether a name is that of a service or of a whole location. Fails if it has both meanings.
+    fn is_exact(self, name: &str) -> Result<bool, InputError> {
+        let service = self.cluster.find(name);
+        let is_service =
+            service.is_some() || self.mapping.is_some_and(|mapping| mapping.has_name(name));
+        let members = self.cluster.in_location(name);
+
+        // A service may have the name of its location, as long as no other service is there.
+        if is_service && members.iter().any(|member| service != Some(*member)) {
+            let count = plural(members.len() as u64, "service");
+            let reason = format!("{name:?} is both a service and a location of {count}");
+            let hint = "name the service by its address, or the location by all of its parts";
+            return Err(InputError::new(reason).with_hint(hint));
+        }
+        Ok(is_service || !members.is_empty())
     }
 
     /// The services on an IP address, with any port.
-    fn on_machine(self, name: &str) -> Vec<String> {
+    fn services_on_ip(self, name: &str) -> Vec<String> {
         let Ok(ip) = name.parse::<IpAddr>() else { return Vec::new() };
-        let is_there =
-            |address: &&str| address.parse().is_ok_and(|address: SocketAddr| address.ip() == ip);
-        let listed = self.cluster.services().iter().map(Service::address);
-        let mapped = self.mapping.into_iter().flat_map(PrefixMapping::names);
-        let unlisted = mapped.filter(|name| self.cluster.find(name).is_none());
-        listed.chain(unlisted).filter(is_there).map(str::to_owned).collect()
+        let has_ip =
+            |address: &&str| address.parse().is_ok_and(|socket: SocketAddr| socket.ip() == ip);
+
+        let in_cluster = self.cluster.services().iter().map(Service::address);
+        let mut addresses: Vec<_> = in_cluster.filter(has_ip).map(str::to_owned).collect();
+        if let Some(mapping) = self.mapping {
+            let unknown = mapping.names().filter(|address| self.cluster.find(address).is_none());
+            addresses.extend(unknown.filter(has_ip).map(str::to_owned));
+        }
+        addresses
     }
 
     /// The location that ends with a name. Fails if there are several, unless `*.` asks for all.
-    fn by_suffix(self, name: &str) -> Result<Vec<String>, InputError> {
-        let (name, is_all) = name.strip_prefix("*.").map_or((name, false), |name| (name, true));
+    fn locations_ending_with(self, name: &str) -> Result<Vec<String>, InputError> {
+        let wants_all = name.starts_with("*.");
+        let suffix = name.strip_prefix("*.").unwrap_or(name);
         let has_suffix = |location: &&str| {
-            location.strip_suffix(name).is_some_and(|coarser| coarser.ends_with('.'))
+            location.strip_suffix(suffix).is_some_and(|coarser| coarser.ends_with('.'))
         };
         let found: BTreeSet<_> = self.locations().filter(has_suffix).collect();
-        if is_all || found.len() < 2 {
+        if wants_all || found.len() <= 1 {
             return Ok(found.into_iter().map(str::to_owned).collect());
         }
-        let some = first_few(found.iter(), CANDIDATES);
-        Err(InputError::new(format!("{} locations end with {name:?}: {some}", found.len()))
-            .with_hint("name one of them by all of its parts, or put *. before the name for all"))
+
+        let list = first_few(found.iter(), MAX_LISTED_LOCATIONS);
+        let reason = format!("{} locations end with {suffix:?}: {list}", found.len());
+        let hint = "name one of them by all of its parts, or put *. before the name for all";
+        Err(InputError::new(reason).with_hint(hint))
+    }
+
+    /// The locations that are a name with blanks around it. Options and files trim their names, so
+    /// they can't give such a location exactly.
+    fn locations_with_blanks(self, name: &str) -> Vec<String> {
+        let found: BTreeSet<_> =
+            self.locations().filter(|location| location.trim() == name).collect();
+        found.into_iter().map(str::to_owned).collect()
+    }
+
+    fn services_in_slot(self, slot: &str) -> Vec<String> {
+        let services = self.cluster.services().iter().filter(|service| service.is_in_slot(slot));
+        services.map(|service| service.address().to_owned()).collect()
     }
 
     /// The location of every domain, coarsest level first.
     fn locations(self) -> impl Iterator<Item = &'a str> {
         Level::ALL.into_iter().flat_map(move |level| self.cluster.domains(level)).map(Domain::name)
     }
+}
+
+/// Whether a name looks like a list or a range, such as `h1,h2` or `h[1-3]`.
+fn looks_like_pattern(name: &str) -> bool {
+    // A bracket at the start belongs to an IPv6 address.
+    let has_range = name.contains('[') && !name.starts_with('[');
+    has_range || name.contains([',', '{'])
+}
+
+/// The serial numbers in a location, and then its serial letters: `01` and `a` in `r01.node-a`.
+fn serials(location: &str) -> impl Iterator<Item = &str> {
+    let digit_runs = location.split(|letter: char| !letter.is_ascii_digit());
+    let numbers = digit_runs.filter(|run| !run.is_empty());
+    let letters = location.split('.').filter_map(serial_letter);
+    numbers.chain(letters)
+}
+
+/// The single letter with which a part of a location ends after `-` or `_`: `a` in `node-a`.
+fn serial_letter(part: &str) -> Option<&str> {
+    let (_, ending) = part.rsplit_once(['-', '_'])?;
+    match ending.as_bytes() {
+        [letter] if !letter.is_ascii_digit() => Some(ending),
+        _ => None,
+    }
+}
+
+fn digits_in(text: &str) -> impl Iterator<Item = char> {
+    text.chars().filter(char::is_ascii_digit)
 }

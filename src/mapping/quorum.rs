@@ -9,22 +9,30 @@ pub(crate) const fn can_restore_quorum(replicas: usize, up: usize) -> bool {
     up > 0 && up <= replicas / 2
 }
 
-/// The number of new replicas that restore the quorum of a base. It has `replicas` replicas, of
-/// which `up` are up, and should have at most `full`. At least one is needed, since without a master
-/// no service can leave the base. `None` if it has a quorum, or if no replica is up.
-pub(crate) fn moves_to_quorum(replicas: usize, up: usize, full: usize) -> Option<usize> {
-    can_restore_quorum(replicas, up).then(|| (replicas.min(full) / 2 + 1).saturating_sub(up).max(1))
+/// The number of new replicas that restore the quorum of a base. `None` if the base has a quorum,
+/// or if no replica is up.
+///
+/// The base has `replicas` replicas, of which `up` are up, and should have at most `wanted`.
+pub(crate) fn moves_to_quorum(replicas: usize, up: usize, wanted: usize) -> Option<usize> {
+    if !can_restore_quorum(replicas, up) {
+        return None;
+    }
+    let quorum = replicas.min(wanted) / 2 + 1;
+    // Dropping surplus replicas is never enough: without a master, no service can leave the base.
+    Some(quorum.saturating_sub(up).max(1))
 }
 
 /// The minimum number of replicas that are up after a plan, so that a base keeps its quorum and
 /// loses no copy that it should have.
 ///
-/// The base had `replicas`, of which `up` were up, and should have `full`. `down` replicas stay on
-/// services that are down.
-pub(crate) fn least_up(replicas: usize, up: usize, down: usize, full: usize) -> usize {
+/// The base had `replicas`, of which `up` were up, and should have `wanted`. `down` replicas stay
+/// on services that are down.
+pub(crate) fn least_up(replicas: usize, up: usize, down: usize, wanted: usize) -> usize {
     // A base that had a quorum keeps it if more replicas are up than down.
-    let for_quorum = if up > replicas / 2 { down + 1 } else { 0 };
-    up.min(full).max(for_quorum)
+    let had_quorum = up > replicas / 2;
+    let for_quorum = if had_quorum { down + 1 } else { 0 };
+    let for_copies = up.min(wanted);
+    for_copies.max(for_quorum)
 }
 
 impl PrefixMapping {
@@ -62,8 +70,8 @@ impl PrefixMapping {
     /// elect a master together with one new replica.
     ///
     /// This can only be the case with 4 or more replicas. Such a base works again when one of its
-    /// services is back. Until then, [hold](crate::RebalanceOptions::hold_bases) it: otherwise a plan
-    /// has changes for it that [can't be carried out](crate::Plan::bases_without_steps).
+    /// services is back. Until then, [hold](crate::RebalanceOptions::hold_bases) it: otherwise a
+    /// plan has changes for it that [can't be carried out](crate::Plan::bases_without_steps).
     #[must_use]
     pub fn stuck_bases(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, |replicas, up| up > 0 && up < replicas / 2)
@@ -74,19 +82,26 @@ impl PrefixMapping {
         self.bases_where(topology, |replicas, up| replicas > 0 && up < (replicas / 2).max(1))
     }
 
-    /// The bases for which `holds(replicas, up)` is true. It must be false if all replicas are up.
-    fn bases_where(&self, topology: &Topology, holds: impl Fn(usize, usize) -> bool) -> Vec<Base> {
-        // A service that a base names both by address and by ID counts once.
+    /// The bases for which `condition(replicas, up)` is true. It must be false if all replicas are
+    /// up.
+    fn bases_where(
+        &self,
+        topology: &Topology,
+        condition: impl Fn(usize, usize) -> bool,
+    ) -> Vec<Base> {
+        // With resolved names, a service that a base names both by address and by ID counts once.
         let (mapping, places) = self.located(topology);
         let is_up = topology.are_up(&places);
         if !is_up.contains(&false) {
             return Vec::new();
         }
-        let is_wanted = |row: &[MappingIndex]| {
-            let up = distinct(row).filter(|name| is_up[name.index()]);
-            holds(distinct(row).count(), up.count())
+
+        let meets_condition = |row: &[MappingIndex]| {
+            let replicas = distinct(row).count();
+            let up = distinct(row).filter(|name| is_up[name.index()]).count();
+            condition(replicas, up)
         };
-        let bases = mapping.digits().bases().zip(mapping.rows());
-        bases.filter(|(_, row)| is_wanted(row)).map(|(base, _)| base).collect()
+        let rows = mapping.digits().bases().zip(mapping.rows());
+        rows.filter(|(_, row)| meets_condition(row)).map(|(base, _)| base).collect()
     }
 }

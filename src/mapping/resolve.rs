@@ -45,21 +45,24 @@ impl PrefixMapping {
 
     /// The replaced names that still stand for the same addresses in this topology.
     pub(crate) fn replaced_in(&self, topology: &Topology) -> Vec<Alias> {
-        let is_known = |(name, address): &&Alias| {
-            topology.find(name).is_some_and(|it| topology.at(it).address() == &**address)
+        let is_current = |(name, address): &&Alias| {
+            topology.find(name).is_some_and(|service| topology.at(service).address() == &**address)
         };
-        self.replaced.iter().filter(is_known).cloned().collect()
+        self.replaced.iter().filter(is_current).cloned().collect()
     }
 
     /// The names that were replaced in this mapping or in another one, and that neither of them
     /// has. A name that stood for two services is left out.
     pub(crate) fn replaced_in_either(&self, other: &Self) -> Vec<Alias> {
-        let replaced = distinct_sorted(self.replaced.iter().chain(&other.replaced));
-        let is_clear = |same: &&[&Alias]| {
-            same.len() == 1 && !self.has_name(&same[0].0) && !other.has_name(&same[0].0)
-        };
-        let by_name = replaced.chunk_by(|(one, _), (next, _)| one == next);
-        by_name.filter(is_clear).map(|same| same[0].clone()).collect()
+        let aliases = distinct_sorted(self.replaced.iter().chain(&other.replaced));
+        let mut unambiguous = Vec::new();
+        for same_name in aliases.chunk_by(|(name, _), (next_name, _)| name == next_name) {
+            let &[(name, address)] = same_name else { continue };
+            if !self.has_name(name) && !other.has_name(name) {
+                unambiguous.push((name.clone(), address.clone()));
+            }
+        }
+        unambiguous
     }
 
     /// Like [`PrefixMapping::resolve`], but borrowed if nothing changes.
@@ -70,56 +73,74 @@ impl PrefixMapping {
     /// The resolved mapping, and for each of its names the place of the service in the topology.
     pub(crate) fn located(&self, topology: &Topology) -> (Cow<'_, Self>, Vec<Place>) {
         let places = topology.locate(&self.names);
-        let alias = |(name, place): (&str, &Place)| {
-            let address = topology.at(topology.index_at(*place)?).address();
-            (address != name).then(|| (name.into(), address.into()))
-        };
-        let aliases: Vec<Alias> = self.names().zip(&places).filter_map(alias).collect();
+        let mut aliases: Vec<Alias> = Vec::new();
+        for (name, &place) in self.names().zip(&places) {
+            let Some(service) = topology.index_at(place) else { continue };
+            let address = topology.at(service).address();
+            if address != name {
+                aliases.push((name.into(), address.into()));
+            }
+        }
         if aliases.is_empty() {
             return (Cow::Borrowed(self), places);
         }
+
+        // Renaming merges and reorders the names, so their places have to be found again.
         let mapping = self.renamed(&aliases);
-        let places = topology.locate(mapping.boxed_names());
-        (mapping, places)
+        let new_places = topology.locate(mapping.boxed_names());
+        (mapping, new_places)
     }
 
-    /// The mapping with each of these names replaced by its address.
+    /// The mapping with each of these names replaced by its address. The aliases ascend.
     pub(crate) fn renamed(&self, aliases: &[Alias]) -> Cow<'_, Self> {
         if !aliases.iter().any(|(name, _)| self.has_name(name)) {
             return Cow::Borrowed(self);
         }
-        let names = self.names.iter();
-        let names = names.map(|name| find(aliases, name).map_or(name, |(_, address)| address));
-        let (names, renamed) = merge(names);
-        let rename = |cell: &MappingIndex| renumbered(cell.index(), &renamed, MappingIndex::NONE);
-        let table = self.table.iter().map(rename).collect();
+        let new_names = self.names.iter().map(|name| match find_alias(aliases, name) {
+            Some((_, address)) => address,
+            None => name,
+        });
+        let MergedNames { names, new_indices } = MergedNames::new(new_names);
+        let renumber =
+            |cell: &MappingIndex| renumbered(cell.index(), &new_indices, MappingIndex::NONE);
+        let table = self.table.iter().map(renumber).collect();
+
         // The new aliases override the earlier ones.
-        let earlier = self.replaced.iter().filter(|(name, _)| find(aliases, name).is_none());
+        let earlier = self.replaced.iter().filter(|(name, _)| find_alias(aliases, name).is_none());
         let mut replaced: Vec<_> = earlier.chain(aliases).cloned().collect();
         replaced.sort_unstable();
-        Cow::Owned(Self::from_table(self.digits, names, self.width, table).with_replaced(replaced))
+
+        let mapping = Self::from_table(self.digits, names, self.width, table);
+        Cow::Owned(mapping.with_replaced(replaced))
     }
 }
 
-/// The alias with this name, if there is one.
-fn find<'a>(aliases: &'a [Alias], name: &str) -> Option<&'a Alias> {
-    let at = aliases.binary_search_by(|(alias, _)| (**alias).cmp(name)).ok()?;
-    Some(&aliases[at])
+/// The alias with this name, if there is one. The aliases ascend.
+fn find_alias<'a>(aliases: &'a [Alias], name: &str) -> Option<&'a Alias> {
+    let index = aliases.binary_search_by(|(other, _)| (**other).cmp(name)).ok()?;
+    Some(&aliases[index])
 }
 
-/// The distinct names in the order of their first occurrence, and for each given name its number
-/// among them.
-pub(crate) fn merge<'a>(
-    names: impl ExactSizeIterator<Item = &'a Box<str>>,
-) -> (Vec<Box<str>>, Vec<MappingIndex>) {
-    let mut merged = Vec::with_capacity(names.len());
-    let mut number_of = HashMap::with_capacity(names.len());
-    let numbers = names.map(|name| {
-        *number_of.entry(name).or_insert_with(|| {
-            merged.push(name.clone());
-            MappingIndex::new(merged.len() - 1)
-        })
-    });
-    let numbers = numbers.collect();
-    (merged, numbers)
+/// A list of names whose repeats are merged.
+pub(super) struct MergedNames {
+    /// The distinct names, in the order of their first occurrence.
+    pub(super) names: Vec<Box<str>>,
+    /// For each name of the original list, its index in `names`.
+    pub(super) new_indices: Vec<MappingIndex>,
+}
+
+impl MergedNames {
+    pub(super) fn new<'a>(original: impl ExactSizeIterator<Item = &'a Box<str>>) -> Self {
+        let mut names = Vec::with_capacity(original.len());
+        let mut new_indices = Vec::with_capacity(original.len());
+        let mut index_of = HashMap::with_capacity(original.len());
+        for name in original {
+            let index = index_of.entry(name).or_insert_with(|| {
+                names.push(name.clone());
+                MappingIndex::new(names.len() - 1)
+            });
+            new_indices.push(*index);
+        }
+        Self { names, new_indices }
+    }
 }

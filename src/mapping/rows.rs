@@ -29,8 +29,8 @@ macro_rules! by_width {
     };
 }
 
-/// Evaluates an expression with the rows of a mapping, including their empty cells. A function that is
-/// generic over these rows is compiled for each usual width.
+/// Evaluates an expression with the rows of a mapping, including their empty cells. A function that
+/// is generic over these rows is compiled for each usual width.
 macro_rules! with_rows {
     ($mapping:expr, $rows:ident => $body:expr) => {
         $crate::mapping::by_width!($mapping.width(), WIDTH => {
@@ -58,21 +58,26 @@ pub(super) fn without_empty_cells(row: &[MappingIndex]) -> &[MappingIndex] {
 /// and by ID.
 #[inline]
 pub(crate) fn distinct(row: &[MappingIndex]) -> impl Iterator<Item = MappingIndex> + Clone {
-    let mut last = MappingIndex::NONE;
-    row.iter().copied().filter(move |&name| std::mem::replace(&mut last, name) != name)
+    // The row is sorted, so equal names are neighbours.
+    let mut previous = MappingIndex::NONE;
+    row.iter().copied().filter(move |&name| {
+        let is_new = name != previous;
+        previous = name;
+        is_new
+    })
 }
 
-/// Returns `row.map(of)`. It is a loop, since the compiler does not inline `map` without link-time
-/// optimization. The loop replaces all values of `initial`.
+/// Returns `row.map(convert)`. It is a loop, since the compiler does not inline `map` without
+/// link-time optimization. The loop replaces all values of `initial`.
 #[inline]
 pub(crate) fn map_row<const WIDTH: usize, T: Copy, U: Copy>(
     row: &[T; WIDTH],
     initial: U,
-    of: impl Fn(T) -> U,
+    convert: impl Fn(T) -> U,
 ) -> [U; WIDTH] {
     let mut mapped = [initial; WIDTH];
-    for (at, &cell) in row.iter().enumerate() {
-        mapped[at] = of(cell);
+    for (column, &cell) in row.iter().enumerate() {
+        mapped[column] = convert(cell);
     }
     mapped
 }
@@ -83,7 +88,7 @@ pub(super) fn sort_rows(
     width: usize,
     rename: impl Fn(MappingIndex) -> MappingIndex,
 ) {
-    by_width!(width, WIDTH => sort_each::<WIDTH>(table, rename), else {
+    by_width!(width, WIDTH => sort_narrow_rows::<WIDTH>(table, rename), else {
         for row in table.chunks_exact_mut(width.max(1)) {
             for cell in &mut *row {
                 *cell = rename(*cell);
@@ -93,18 +98,20 @@ pub(super) fn sort_rows(
     });
 }
 
-/// Sorts without a branch on the cells. Which of two is smaller can't be predicted, and one wrong
-/// prediction takes longer than sorting the whole row.
-fn sort_each<const WIDTH: usize>(
+/// A bubble sort of each row, without a branch on the cells. Which of two cells is smaller can't be
+/// predicted, and one wrong prediction takes longer than sorting the whole row.
+fn sort_narrow_rows<const WIDTH: usize>(
     table: &mut [MappingIndex],
     rename: impl Fn(MappingIndex) -> MappingIndex,
 ) {
     for row in table.as_chunks_mut::<WIDTH>().0 {
         let mut sorted = map_row(row, MappingIndex::NONE, &rename);
         for last in (1..WIDTH).rev() {
-            for at in 0..last {
-                (sorted[at], sorted[at + 1]) =
-                    (sorted[at].min(sorted[at + 1]), sorted[at].max(sorted[at + 1]));
+            for column in 0..last {
+                let smaller = sorted[column].min(sorted[column + 1]);
+                let greater = sorted[column].max(sorted[column + 1]);
+                sorted[column] = smaller;
+                sorted[column + 1] = greater;
             }
         }
         *row = sorted;
@@ -115,7 +122,7 @@ fn sort_each<const WIDTH: usize>(
 pub(super) fn are_rows_sorted(table: &[MappingIndex], width: usize) -> bool {
     by_width!(width, WIDTH => {
         let rows = table.as_chunks::<WIDTH>().0;
-        rows.iter().all(|row| (1..row.len()).all(|at| row[at - 1] <= row[at]))
+        rows.iter().all(|row| (1..row.len()).all(|column| row[column - 1] <= row[column]))
     }, else table.chunks_exact(width.max(1)).all(<[_]>::is_sorted))
 }
 
@@ -128,37 +135,46 @@ pub(crate) struct Tally {
 }
 
 impl PrefixMapping {
-    /// Counts the bases of each name, and finds the bases of the marked names, in one pass.
+    /// Counts the bases of each name, and finds the bases of the marked names, in one pass. `marks`
+    /// tells for each name whether it is marked.
     pub(crate) fn tally(&self, marks: impl Iterator<Item = bool>) -> Tally {
-        // The last load is for empty cells.
-        let loads = marks.map(u32::from).chain([0]).collect();
-        let mut tally = Tally { loads, marked: Vec::new() };
-        with_rows!(self, rows => tally.count_all(rows));
+        // During the pass, each load is a counter that starts with its mark in the lowest bit. An
+        // extra counter at the end takes the empty cells.
+        let counters = marks.map(u32::from).chain([0]).collect();
+        let mut tally = Tally { loads: counters, marked: Vec::new() };
+        with_rows!(self, rows => tally.count_rows(rows));
+
+        // Dropping the extra counter and the marks leaves the loads.
         tally.loads.pop();
         for load in &mut tally.loads {
-            *load /= Tally::ONE;
+            *load /= Tally::ONE_BASE;
         }
         tally
     }
 }
 
 impl Tally {
-    /// The value of one base in a load while counting. The lowest bit of the load says whether the
-    /// name is marked, so one lookup gives both.
-    const ONE: u32 = 2;
+    /// The bit of a counter that says whether its name is marked. So one lookup gives both the load
+    /// and the mark.
+    const MARK: u32 = 1;
+
+    /// The amount that one base adds to a counter. It doesn't change [`Self::MARK`].
+    const ONE_BASE: u32 = 2;
 
     #[inline]
-    fn count_all<'a>(&mut self, rows: impl Iterator<Item = &'a [MappingIndex]>) {
-        let Some((hole, loads)) = self.loads.split_last_mut() else { return };
+    fn count_rows<'a>(&mut self, rows: impl Iterator<Item = &'a [MappingIndex]>) {
+        let Some((empty_cells, counters)) = self.loads.split_last_mut() else { return };
         for (base, row) in rows.enumerate() {
-            let (mut last, mut seen) = (MappingIndex::NONE, 0);
+            let mut previous = MappingIndex::NONE;
+            let mut seen_bits = 0;
             for &name in row {
-                let load = loads.get_mut(name.index()).unwrap_or(hole);
-                seen |= *load;
-                *load += u32::from(name != last) * Self::ONE;
-                last = name;
+                let counter = counters.get_mut(name.index()).unwrap_or(empty_cells);
+                seen_bits |= *counter;
+                // A repeated name adds 0. This is a hot loop, so a product replaces the branch.
+                *counter += u32::from(name != previous) * Self::ONE_BASE;
+                previous = name;
             }
-            if seen % Self::ONE == 1 {
+            if seen_bits & Self::MARK != 0 {
                 self.marked.push(base);
             }
         }
@@ -210,8 +226,9 @@ mod tests {
             let table = rows.iter().flat_map(cells).collect();
             let mapping = PrefixMapping::from_table(Digits::new(1).unwrap(), names, width, table);
             let tally = mapping.tally(marks.iter().copied());
-            let held = |name: &usize| rows.iter().filter(|row| row.contains(name)).count();
-            prop_assert!(tally.loads.iter().map(|&load| load as usize).eq((0..12).map(|name| held(&name))));
+            let load_of = |name: usize| rows.iter().filter(|row| row.contains(&name)).count();
+            let loads = tally.loads.iter().map(|&load| load as usize);
+            prop_assert!(loads.eq((0..12).map(load_of)));
             let is_marked = |base: &usize| rows[*base].iter().any(|&name| marks[name]);
             prop_assert_eq!(tally.marked, (0..16).filter(is_marked).collect::<Vec<_>>());
         }

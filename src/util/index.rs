@@ -31,7 +31,7 @@ macro_rules! indices {
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub(crate) struct $name($number);
 
-        #[allow(dead_code, clippy::allow_attributes, reason = "not every kind needs all")]
+        #[allow(dead_code, clippy::allow_attributes, reason = "not every type needs all")]
         impl $name {
             /// No index. It is greater than all others.
             pub(crate) const NONE: Self = Self(<$number>::MAX);
@@ -109,7 +109,7 @@ indices! {
 impl Place {
     /// Reads a place from the low 16 bits of a word.
     #[inline]
-    #[expect(clippy::cast_possible_truncation, reason = "what is above is cut off")]
+    #[expect(clippy::cast_possible_truncation, reason = "the high bits are dropped")]
     pub(crate) const fn from_low_bits(bits: u32) -> Self {
         Self(bits as u16)
     }
@@ -139,15 +139,18 @@ impl MappingIndex {
     /// Whether each cell is empty or has an index below `count`.
     pub(crate) fn are_below(cells: &[Self], count: usize) -> bool {
         // `NONE` wraps to 0, so the loop needs no branch and is vectorized.
-        usize::from(cells.iter().fold(0, |end, cell| cell.0.wrapping_add(1).max(end))) <= count
+        let needed_names = cells.iter().fold(0, |needed, cell| cell.0.wrapping_add(1).max(needed));
+        usize::from(needed_names) <= count
     }
 
-    /// The index of this name after a new name is inserted at `new`: names from there on move up by
-    /// one. `NONE` stays `NONE`.
+    /// The index of this name after another name is inserted at `inserted`: names from there on
+    /// move up by one. `NONE` stays `NONE`.
     #[inline]
-    pub(crate) const fn beside_new(self, new: Self) -> Self {
-        // This can't wrap. A check would keep the compiler from vectorizing loops over names.
-        Self(self.0.wrapping_add((self.0 >= new.0 && self.is_some()) as u16))
+    pub(crate) const fn after_insertion(self, inserted: Self) -> Self {
+        let moves_up = self.0 >= inserted.0 && self.is_some();
+        // This runs for each cell of a table. The sum can't wrap, and a check or a branch would
+        // keep the compiler from vectorizing the loop.
+        Self(self.0.wrapping_add(moves_up as u16))
     }
 }
 

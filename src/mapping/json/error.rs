@@ -194,7 +194,10 @@ impl JsonError {
 }
 
 fn position(last_key: Option<&str>) -> String {
-    last_key.map_or_else(|| "before the first key".to_owned(), |key| format!("after key {key:?}"))
+    match last_key {
+        Some(key) => format!("after key {key:?}"),
+        None => "before the first key".to_owned(),
+    }
 }
 
 /// The reason why a text is not JSON, as the JSON reader describes it. [`JsonError::Syntax`] has
@@ -209,7 +212,10 @@ impl SyntaxError {
     /// The error without its line and column, which refer to a part of the text.
     pub(super) fn new(error: &serde_json::Error) -> Self {
         let text = error.to_string();
-        let message = text.rsplit_once(" at line ").map_or(&*text, |(message, _)| message);
+        let message = match text.rsplit_once(" at line ") {
+            Some((message, _position)) => message,
+            None => &text,
+        };
         Self { message: message.into() }
     }
 }

@@ -18,27 +18,32 @@
 //! `quick` reads a document in pieces, which `stream` takes from an input. `thorough` continues
 //! where `quick` stopped.
 //!
-//! Both fill the same entries, one for each prefix. Then the entries of each base are compared as
-//! sets. If a topology is given, names of the same service are equal. Everything takes linear time
-//! in the length of the text, and the order of the keys does not matter.
+//! Both fill a `Document`, which has a row for each prefix. Then the rows of each base are compared
+//! as sets. If a topology is given, names of the same service are equal. Everything takes linear
+//! time in the length of the text, and the order of the keys does not matter.
 
+mod cursor;
 mod error;
 mod quick;
+mod seen_keys;
 mod stream;
 mod thorough;
 mod write;
 
 use std::io;
 
-use self::quick::{QuickReader, SeenKeys};
-use super::{Alias, GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT, merge};
+use self::quick::QuickReader;
+use self::seen_keys::SeenKeys;
+use self::write::Writer;
+use super::resolve::MergedNames;
+use super::{Alias, GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits, PREFIXES, Topology};
 use crate::util::{MappingIndex, distinct_sorted};
 
 pub use error::{JsonError, SyntaxError};
 
 /// The number of bytes that are read or written at once.
-const PIECE: usize = 64 << 10;
+const PIECE_SIZE: usize = 64 << 10;
 
 /// # Read and write JSON
 impl PrefixMapping {
@@ -59,7 +64,8 @@ impl PrefixMapping {
         read(text.as_ref())?.into_mapping(digits, None)
     }
 
-    /// The mapping as the JSON object that the request `meta0_force` takes, with ascending prefixes.
+    /// The mapping as the JSON object that the request `meta0_force` takes, with ascending
+    /// prefixes.
     ///
     /// It has no newline, not even at the end, since meta0 rejects a body with any control
     /// character. Missing bases are left out, so meta0 keeps their services.
@@ -74,7 +80,7 @@ impl PrefixMapping {
     /// ```
     #[must_use]
     pub fn to_json(&self) -> String {
-        self.text(self.digits().bases())
+        self.json_of_sorted(self.digits().bases())
     }
 
     /// Like [`PrefixMapping::from_json`], with [resolved](Self::resolve) names.
@@ -106,7 +112,7 @@ impl PrefixMapping {
     /// The errors of `from_json`, with the same offsets, and [`JsonError::Io`] for the errors of
     /// `input`.
     pub fn read_json(input: impl io::Read, digits: Digits) -> Result<Self, JsonError> {
-        stream::read(input, PIECE)?.into_mapping(digits, None)
+        stream::read(input, PIECE_SIZE)?.into_mapping(digits, None)
     }
 
     /// Like [`PrefixMapping::read_json`], with [resolved](Self::resolve) names.
@@ -119,7 +125,7 @@ impl PrefixMapping {
         digits: Digits,
         topology: &Topology,
     ) -> Result<Self, JsonError> {
-        stream::read(input, PIECE)?.into_mapping(digits, Some(topology))
+        stream::read(input, PIECE_SIZE)?.into_mapping(digits, Some(topology))
     }
 
     /// Like [`PrefixMapping::to_json`], for some bases only.
@@ -128,7 +134,7 @@ impl PrefixMapping {
     /// number of digits are left out, and repeated bases are written once.
     #[must_use]
     pub fn to_json_of(&self, bases: impl IntoIterator<Item = Base>) -> String {
-        self.text(self.valid_bases(bases).into_iter())
+        self.json_of_sorted(self.valid_bases(bases).into_iter())
     }
 
     /// Writes the text of [`PrefixMapping::to_json`], in pieces of about 64 KiB.
@@ -137,7 +143,7 @@ impl PrefixMapping {
     ///
     /// The errors of `out`.
     pub fn write_json(&self, out: impl io::Write) -> io::Result<()> {
-        self.stream(self.digits().bases(), out)
+        self.write_json_of_sorted(self.digits().bases(), out)
     }
 
     /// Writes the text of [`PrefixMapping::to_json_of`], in pieces of about 64 KiB.
@@ -150,7 +156,7 @@ impl PrefixMapping {
         bases: impl IntoIterator<Item = Base>,
         out: impl io::Write,
     ) -> io::Result<()> {
-        self.stream(self.valid_bases(bases).into_iter(), out)
+        self.write_json_of_sorted(self.valid_bases(bases).into_iter(), out)
     }
 
     /// The bases with as many digits as the mapping, ascending, each once.
@@ -158,37 +164,48 @@ impl PrefixMapping {
         distinct_sorted(bases.into_iter().filter(|base| base.digits() == self.digits()))
     }
 
-    fn text(&self, bases: impl Iterator<Item = Base> + Clone) -> String {
-        let writer = write::Writer::new(self);
-        let mut out = Vec::with_capacity(writer.length(bases.clone()));
-        writer.write(bases, &mut out, |_| Ok(())).expect("a vector takes whatever is written");
-        String::from_utf8(out).expect("keys are digits, and names were strings")
+    /// The document with these bases, which are valid and ascending.
+    fn json_of_sorted(&self, bases: impl Iterator<Item = Base> + Clone) -> String {
+        let writer = Writer::new(self);
+        let mut text = Vec::with_capacity(writer.capacity_for(bases.clone()));
+        let never_flush = |_: &mut Vec<u8>| Ok(());
+        writer.write(bases, &mut text, never_flush).expect("a vector takes whatever is written");
+        String::from_utf8(text).expect("keys are digits, and names were strings")
     }
 
-    fn stream(&self, bases: impl Iterator<Item = Base>, mut out: impl io::Write) -> io::Result<()> {
-        let mut piece = Vec::with_capacity(2 * PIECE);
-        let flush = |piece: &mut Vec<u8>| {
-            if piece.len() < PIECE {
+    /// Writes the document with these bases, which are valid and ascending.
+    fn write_json_of_sorted(
+        &self,
+        bases: impl Iterator<Item = Base>,
+        mut out: impl io::Write,
+    ) -> io::Result<()> {
+        // A piece is flushed only between bases, so it needs room beyond its nominal size.
+        let mut piece = Vec::with_capacity(2 * PIECE_SIZE);
+        let flush_if_full = |piece: &mut Vec<u8>| {
+            if piece.len() < PIECE_SIZE {
                 return Ok(());
             }
             out.write_all(piece)?;
             piece.clear();
             Ok(())
         };
-        write::Writer::new(self).write(bases, &mut piece, flush)?;
+        Writer::new(self).write(bases, &mut piece, flush_if_full)?;
         out.write_all(&piece)
     }
 }
 
-/// Reads a document.
-fn read(text: &[u8]) -> Result<Document, JsonError> {
-    let mut reader = QuickReader::new(SeenKeys::none());
-    let is_whole = reader.feed(text) == text.len();
-    if is_whole && reader.is_done() {
+/// Reads a document that is in memory as a whole.
+fn read(bytes: &[u8]) -> Result<Document, JsonError> {
+    // The thorough reader can start again from the beginning, so it needs no record of the keys.
+    let mut reader = QuickReader::new(SeenKeys::disabled());
+    let bytes_read = reader.feed(bytes);
+    if bytes_read == bytes.len() && reader.is_done() {
         return Ok(reader.document);
     }
-    let refused = |error: std::str::Utf8Error| JsonError::Encoding { offset: error.valid_up_to() };
-    thorough::read(str::from_utf8(text).map_err(refused)?)
+
+    let text = str::from_utf8(bytes)
+        .map_err(|error| JsonError::Encoding { offset: error.valid_up_to() })?;
+    thorough::read(text)
 }
 
 /// A document after reading, with a row for each prefix.
@@ -213,8 +230,13 @@ impl Document {
         digits: Digits,
         topology: Option<&Topology>,
     ) -> Result<PrefixMapping, JsonError> {
-        let (mut names, mut rows) = (self.names.into_vec(), self.rows);
-        let replaced = topology.map(|topology| resolve(&mut names, &mut rows, topology));
+        let mut names = self.names.into_vec();
+        let mut rows = self.rows;
+        let replaced = match topology {
+            Some(topology) => resolve_names(&mut names, &mut rows, topology),
+            None => Vec::new(),
+        };
+
         let width = rows.width();
         if width > TABLE_LIMIT / digits.count() {
             return Err(JsonError::TooManyReplicas { replicas: width, digits });
@@ -226,27 +248,34 @@ impl Document {
             table_of_bases(&rows, width, digits)?
         };
         let mapping = PrefixMapping::from_table(digits, names, width, table);
-        Ok(mapping.with_replaced(replaced.unwrap_or_default()))
+        Ok(mapping.with_replaced(replaced))
     }
 }
 
 /// Names every service that a topology knows by its address. Returns the names that this replaced,
 /// ascending.
-fn resolve(names: &mut Vec<Box<str>>, rows: &mut GatheredRows, topology: &Topology) -> Vec<Alias> {
+fn resolve_names(
+    names: &mut Vec<Box<str>>,
+    rows: &mut GatheredRows,
+    topology: &Topology,
+) -> Vec<Alias> {
     let mut replaced = Vec::new();
     for name in &mut *names {
         let Some(service) = topology.find(name) else { continue };
         let address = topology.services()[service.index()].address();
         if **name != *address {
-            let address = Box::<str>::from(address);
-            replaced.push((std::mem::replace(name, address.clone()), address));
+            let old_name = std::mem::replace(name, address.into());
+            replaced.push((old_name, address.into()));
         }
     }
     replaced.sort_unstable();
+
+    // If the document had both the ID and the address of a service, the address is now listed
+    // twice.
     if !replaced.is_empty() {
-        let (merged, numbers) = merge(names.iter());
-        *names = merged;
-        rows.renumber(&numbers);
+        let merged = MergedNames::new(names.iter());
+        *names = merged.names;
+        rows.renumber(&merged.new_indices);
     }
     replaced
 }
@@ -259,32 +288,35 @@ fn table_of_bases(
 ) -> Result<Vec<MappingIndex>, JsonError> {
     let mut table = vec![MappingIndex::NONE; digits.count() * width];
     for (base, row) in digits.bases().zip(table.chunks_exact_mut(width.max(1))) {
-        for (cell, &name) in row.iter_mut().zip(agreed(rows, base)?) {
+        let names = common_row(rows, base)?;
+        for (cell, &name) in row.iter_mut().zip(names) {
             *cell = name;
         }
     }
     Ok(table)
 }
 
-/// The row on which all prefixes of a base agree, in whatever order each of them has it. Empty if
-/// none has services.
+/// The row on which all prefixes of a base agree, in whatever order each of them has it. Prefixes
+/// without services don't count. Empty if no prefix has services.
 #[inline]
-fn agreed(rows: &GatheredRows, base: Base) -> Result<&[MappingIndex], JsonError> {
-    let rows = base.prefixes().map(|prefix| (prefix, rows.row(prefix.get().into())));
-    let mut given = rows.filter(|(_, row)| !row.is_empty());
-    let Some((first, row)) = given.next() else { return Ok(&[]) };
-    match given.find(|(_, other)| !same_set(row, other)) {
-        None => Ok(row),
+fn common_row(rows: &GatheredRows, base: Base) -> Result<&[MappingIndex], JsonError> {
+    let siblings = base.prefixes().map(|prefix| (prefix, rows.row(prefix.get().into())));
+    let mut with_services = siblings.filter(|(_, row)| !row.is_empty());
+    let Some((first, first_row)) = with_services.next() else { return Ok(&[]) };
+    match with_services.find(|(_, row)| !have_same_names(first_row, row)) {
+        None => Ok(first_row),
         Some((second, _)) => Err(JsonError::Siblings { base, first, second }),
     }
 }
 
 /// Whether two rows have the same names, each equally often.
-fn same_set(one: &[MappingIndex], other: &[MappingIndex]) -> bool {
-    let sorted = |row: &[MappingIndex]| {
-        let mut row = row.to_vec();
-        row.sort_unstable();
-        row
-    };
-    one == other || (one.len() == other.len() && sorted(one) == sorted(other))
+fn have_same_names(left: &[MappingIndex], right: &[MappingIndex]) -> bool {
+    // Rows in the same order need no copies.
+    left == right || (left.len() == right.len() && sorted_copy(left) == sorted_copy(right))
+}
+
+fn sorted_copy(row: &[MappingIndex]) -> Vec<MappingIndex> {
+    let mut copy = row.to_vec();
+    copy.sort_unstable();
+    copy
 }

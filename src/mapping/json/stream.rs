@@ -10,46 +10,53 @@
 
 use std::io::{self, Read};
 
-use super::quick::{QuickReader, SeenKeys};
+use super::quick::QuickReader;
+use super::seen_keys::SeenKeys;
 use super::{Document, JsonError, thorough};
 
 /// The factor by which a piece can grow.
-const GROWTH: usize = 16;
+const MAX_GROWTH: usize = 16;
 
-/// Reads a document from an input, in pieces of `piece` bytes.
-pub(super) fn read(mut input: impl Read, piece: usize) -> Result<Document, JsonError> {
+/// Reads a document from an input, in pieces of `piece_size` bytes.
+pub(super) fn read(mut input: impl Read, piece_size: usize) -> Result<Document, JsonError> {
     let mut reader = QuickReader::new(SeenKeys::new());
-    let mut text = vec![0; piece];
-    let mut held = 0;
+    let mut buffer = vec![0; piece_size];
+    // The number of bytes at the start of the buffer that the reader has yet to accept.
+    let mut pending = 0;
     loop {
-        held += fill(&mut input, &mut text[held..])?;
-        let is_end = held < text.len();
-        let done = reader.feed(&text[..held]);
-        if is_end && done == held && reader.is_done() {
+        pending += fill(&mut input, &mut buffer[pending..])?;
+        let is_last_piece = pending < buffer.len();
+        let accepted = reader.feed(&buffer[..pending]);
+        if is_last_piece && accepted == pending && reader.is_done() {
             return Ok(reader.document);
         }
-        text.copy_within(done..held, 0);
-        held -= done;
+        buffer.copy_within(accepted..pending, 0);
+        pending -= accepted;
+
         // The quick reader stops alike at an incomplete entry and at an unusual one. If no more
         // text can follow, or the piece has its maximum size, the thorough reader decides.
-        if is_end || done == 0 && held >= GROWTH * piece {
-            text.truncate(held);
-            input.read_to_end(&mut text)?;
-            return resume(reader, text);
+        let is_stuck = accepted == 0;
+        if is_last_piece || (is_stuck && pending >= MAX_GROWTH * piece_size) {
+            buffer.truncate(pending);
+            input.read_to_end(&mut buffer)?;
+            return read_rest_thoroughly(reader, buffer);
         }
-        if done == 0 {
-            text.resize(2 * held, 0);
+        if is_stuck {
+            // The entry may be longer than the piece.
+            buffer.resize(2 * pending, 0);
         }
     }
 }
 
-/// Reads the rest of a document, given its last bytes.
-fn resume(begun: QuickReader, rest: Vec<u8>) -> Result<Document, JsonError> {
-    let before = begun.read;
-    let refused = |offset| JsonError::Encoding { offset: before + offset };
-    let rest =
-        String::from_utf8(rest).map_err(|error| refused(error.utf8_error().valid_up_to()))?;
-    thorough::resume(begun, &rest)
+/// Reads the bytes of a document that the quick reader has not accepted.
+fn read_rest_thoroughly(quick: QuickReader, rest: Vec<u8>) -> Result<Document, JsonError> {
+    match String::from_utf8(rest) {
+        Ok(text) => thorough::resume(quick, &text),
+        Err(error) => {
+            let offset = quick.offset + error.utf8_error().valid_up_to();
+            Err(JsonError::Encoding { offset })
+        }
+    }
 }
 
 /// Reads until a piece is full or the input ends. `Read::read_to_end` would begin with small reads.
@@ -77,13 +84,16 @@ mod tests {
     use crate::mapping::PrefixMapping;
     use crate::util::depth;
 
-    /// An input that returns at most this number of bytes at a time.
-    struct Slow<'a>(Cursor<&'a [u8]>, usize);
+    /// An input that returns only a few bytes at a time.
+    struct SlowInput<'a> {
+        bytes: Cursor<&'a [u8]>,
+        bytes_per_read: usize,
+    }
 
-    impl Read for Slow<'_> {
+    impl Read for SlowInput<'_> {
         fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-            let few = out.len().min(self.1);
-            self.0.read(&mut out[..few])
+            let length = out.len().min(self.bytes_per_read);
+            self.bytes.read(&mut out[..length])
         }
     }
 
@@ -138,8 +148,8 @@ mod tests {
         fn a_piece_of_any_size_makes_no_difference(
             mut bytes in document(),
             edit in prop::option::of((any::<prop::sample::Index>(), any::<u8>())),
-            piece in 1..80_usize,
-            few in 1..20_usize,
+            piece_size in 1..80_usize,
+            bytes_per_read in 1..20_usize,
             digits in 0..=4_u8,
         ) {
             if let Some((place, byte)) = edit {
@@ -147,8 +157,9 @@ mod tests {
                 bytes[place] = byte;
             }
             let digits = Digits::try_from(digits).unwrap();
-            let read = read(Slow(Cursor::new(&bytes), few), piece);
-            let mapping = read.and_then(|document| document.into_mapping(digits, None));
+            let input = SlowInput { bytes: Cursor::new(&bytes), bytes_per_read };
+            let document = read(input, piece_size);
+            let mapping = document.and_then(|document| document.into_mapping(digits, None));
             prop_assert_eq!(outcome(mapping), read_whole(&bytes, digits));
         }
     }

@@ -8,186 +8,217 @@
 
 use std::fmt;
 
-use serde::de::{Deserializer as _, Error as _, IgnoredAny, MapAccess, Visitor};
+use serde::de::{self, Deserializer as _, IgnoredAny, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use super::Document;
 use super::error::{JsonError, SyntaxError};
-use super::quick::{QuickReader, Section, SeenKeys};
+use super::quick::{QuickReader, Section};
+use super::seen_keys::{SeenKey, SeenKeys};
 use crate::cluster::{PREFIXES, Prefix};
 use crate::mapping::{Declined, PackedName};
 use crate::util::{MappingIndex, byte_offset};
 
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
 
-/// Reads a document.
+/// The start of an object, with an entry that stands for those that the quick reader has read.
+const OPENING_WITH_DUMMY: &str = "{\"\":0,";
+
+/// Reads a document from its beginning.
 pub(super) fn read(document: &str) -> Result<Document, JsonError> {
     let text = document.strip_prefix(BYTE_ORDER_MARK).unwrap_or(document);
-    ThoroughReader::new(text, document.len() - text.len()).run()
+    let mark_length = document.len() - text.len();
+    ThoroughReader::new(text, mark_length).run()
 }
 
-/// Reads the rest of a document. The start of an object is prepended, so that `serde_json` reports
-/// the same errors as for the whole document.
-pub(super) fn resume(begun: QuickReader, rest: &str) -> Result<Document, JsonError> {
-    if begun.next == Section::Opening {
-        return read(rest);
+/// Reads the rest of a document, from where the quick reader has stopped.
+pub(super) fn resume(quick: QuickReader, rest: &str) -> Result<Document, JsonError> {
+    match quick.next_section {
+        Section::Opening => read(rest),
+        Section::Entry => resume_at_entry(quick, rest),
+        Section::TrailingSpace => Err(JsonError::Trailing { offset: quick.offset }),
     }
-    if begun.next == Section::Rest {
-        return Err(JsonError::Trailing { offset: begun.read });
-    }
-    let last_key = begun.keys.last();
-    let start = if last_key.is_some() { DUMMY } else { "{" };
-    let text = format!("{start}{rest}");
-    let mut reader = ThoroughReader::new(&text, begun.read);
-    reader.start = start.len();
-    reader.key = last_key;
-    (reader.document, reader.seen) = (begun.document, begun.keys);
+}
+
+fn resume_at_entry(quick: QuickReader, rest: &str) -> Result<Document, JsonError> {
+    // An opening is prepended, so that `serde_json` reports the same errors as for the whole
+    // document. It needs an entry if the document had one: `}` is valid after `{`, but not after
+    // `,`.
+    let last_key = quick.seen_keys.last();
+    let opening = if last_key.is_some() { OPENING_WITH_DUMMY } else { "{" };
+    let text = format!("{opening}{rest}");
+
+    let mut reader = ThoroughReader::new(&text, quick.offset);
+    reader.added_opening = opening;
+    reader.last_key = last_key;
+    reader.earlier_keys = quick.seen_keys;
+    reader.document = quick.document;
     reader.run()
 }
 
-/// The start of an object, with an entry that is skipped.
-const DUMMY: &str = "{\"\":0,";
-
+/// Reads a text with `serde_json`. A *part* is a slice of this text, such as a key or a value.
 struct ThoroughReader<'a> {
     text: &'a str,
-    /// The length of the added start in `text`.
-    start: usize,
-    /// The number of bytes in the document before the rest of `text`.
-    skipped: usize,
-    /// The keys of earlier entries, which the quick reader has read.
-    seen: SeenKeys,
-    /// The current key.
-    key: Option<String>,
-    /// The key of each prefix, as it is written in the text.
-    keys: Vec<Option<&'a str>>,
+    /// The start of `text`, if it is not from the document.
+    added_opening: &'static str,
+    /// The number of bytes of the document that come before those in `text`.
+    skipped_bytes: usize,
+    /// The keys that the quick reader has read.
+    earlier_keys: SeenKeys,
+    /// The key of the current entry, or of the last one between entries.
+    last_key: Option<String>,
+    /// For each prefix, the part with its key.
+    key_parts: Vec<Option<&'a str>>,
     document: Document,
-    refusal: Option<JsonError>,
+    /// The error with which an entry has stopped the reading.
+    entry_error: Option<JsonError>,
 }
 
 impl<'a> ThoroughReader<'a> {
-    fn new(text: &'a str, skipped: usize) -> Self {
+    fn new(text: &'a str, skipped_bytes: usize) -> Self {
         Self {
             text,
-            start: 0,
-            skipped,
-            seen: SeenKeys::none(),
-            key: None,
-            keys: vec![None; PREFIXES],
+            added_opening: "",
+            skipped_bytes,
+            earlier_keys: SeenKeys::disabled(),
+            last_key: None,
+            key_parts: vec![None; PREFIXES],
             document: Document::new(),
-            refusal: None,
+            entry_error: None,
         }
     }
 
     fn run(mut self) -> Result<Document, JsonError> {
         let text = self.text;
-        let mut source = serde_json::Deserializer::from_str(text);
-        let read = source.deserialize_map(&mut self);
-        if let Some(refusal) = self.refusal {
-            return Err(refusal);
+        let mut parser = serde_json::Deserializer::from_str(text);
+        let result = parser.deserialize_map(&mut self);
+        if let Some(error) = self.entry_error {
+            return Err(error);
         }
-        if let Err(error) = read {
-            let start = text.len() - text.trim_ascii_start().len();
-            return Err(if error.is_data() {
-                JsonError::NotAnObject { offset: self.skipped + start }
-            } else {
-                self.syntax(text, &error)
-            });
+        match result {
+            // Entries are read as raw values, so only the outermost value can have a wrong type.
+            Err(error) if error.is_data() => {
+                let leading_space = text.len() - text.trim_ascii_start().len();
+                return Err(JsonError::NotAnObject { offset: self.skipped_bytes + leading_space });
+            }
+            Err(error) => return Err(self.syntax_error(text, &error)),
+            Ok(()) => {}
         }
-        if let Err(error) = source.end() {
-            return Err(JsonError::Trailing { offset: self.offset_of(text, &error) });
+        if let Err(error) = parser.end() {
+            return Err(JsonError::Trailing { offset: self.offset_of_error(text, &error) });
         }
         Ok(self.document)
     }
 
-    /// The offset in the document of a part of the text.
-    fn offset(&self, part: &str) -> usize {
-        self.in_document(part.as_ptr().addr() - self.text.as_ptr().addr())
-    }
-
-    /// The offset in the document of a position in the text.
-    const fn in_document(&self, position: usize) -> usize {
-        self.skipped + position - self.start
-    }
-
-    /// The offset in the document of an error in a part of the text.
-    fn offset_of(&self, part: &str, error: &serde_json::Error) -> usize {
-        let within = part.as_ptr().addr() - self.text.as_ptr().addr();
-        self.in_document(within + byte_offset(part, error))
-    }
-
-    fn syntax(&self, part: &str, source: &serde_json::Error) -> JsonError {
-        JsonError::Syntax {
-            offset: self.offset_of(part, source),
-            key: self.key.clone(),
-            source: SyntaxError::new(source),
-        }
-    }
-
-    fn string(&self, part: &str) -> Result<String, JsonError> {
-        serde_json::from_str(part).map_err(|error| self.syntax(part, &error))
-    }
-
-    fn key(&self) -> String {
-        self.key.clone().expect("an array comes after its key")
-    }
-
+    /// Reads the key of an entry. Fails unless it is a prefix that has had no key.
     fn read_key(&mut self, part: &'a str) -> Result<Prefix, JsonError> {
-        let key = self.string(part)?;
-        let offset = self.offset(part);
+        let key = self.parse_string(part)?;
+        let offset = self.offset_of(part);
         let Ok(prefix) = key.parse::<Prefix>() else {
             return Err(JsonError::Key { offset, key });
         };
-        let first = match self.keys[usize::from(prefix.get())].replace(part) {
-            Some(first) => Some((self.string(first)?, self.offset(first))),
-            None => self.seen.get(prefix),
-        };
-        if let Some((first, first_offset)) = first {
+        if let Some(SeenKey { text: first, offset: first_offset }) = self.first_key_of(prefix)? {
             return Err(JsonError::RepeatedKey { offset, key, first_offset, first });
         }
-        self.key = Some(key);
+        self.key_parts[usize::from(prefix.get())] = Some(part);
+        self.last_key = Some(key);
         Ok(prefix)
     }
 
+    /// The key of a prefix, if this reader or the quick one has read it.
+    fn first_key_of(&self, prefix: Prefix) -> Result<Option<SeenKey>, JsonError> {
+        let Some(part) = self.key_parts[usize::from(prefix.get())] else {
+            return Ok(self.earlier_keys.get(prefix));
+        };
+        Ok(Some(SeenKey { text: self.parse_string(part)?, offset: self.offset_of(part) }))
+    }
+
+    /// Reads the value of an entry into the row of its prefix.
     fn read_row(&mut self, prefix: Prefix, part: &'a str) -> Result<(), JsonError> {
-        let found = kind(part);
         if !part.starts_with('[') {
-            return Err(JsonError::NotAnArray {
-                offset: self.offset(part),
-                key: self.key(),
-                found,
-            });
+            let offset = self.offset_of(part);
+            return Err(JsonError::NotAnArray { offset, key: self.key(), found: kind(part) });
         }
         let values: Vec<&RawValue> =
-            serde_json::from_str(part).map_err(|error| self.syntax(part, &error))?;
-        for value in &values {
-            let number = self.read_address(prefix, value.get())?;
-            self.document.rows.push(number);
-        }
+            serde_json::from_str(part).map_err(|error| self.syntax_error(part, &error))?;
         // A prefix with an empty array counts as absent.
-        if !values.is_empty() {
-            let closed = self.document.rows.close(prefix.get().into());
-            closed.expect("the first array of its prefix, and not empty");
+        if values.is_empty() {
+            return Ok(());
         }
+
+        for value in values {
+            let index = self.read_address(prefix, value.get())?;
+            self.document.rows.push(index);
+        }
+        let closed = self.document.rows.close(prefix.get().into());
+        closed.expect("the first array of its prefix, and not empty");
         Ok(())
     }
 
+    /// Reads an element of an array, and returns the index of its name.
     fn read_address(&mut self, prefix: Prefix, part: &'a str) -> Result<MappingIndex, JsonError> {
-        let offset = self.offset(part);
+        let offset = self.offset_of(part);
         if !part.starts_with('"') {
             return Err(JsonError::NotAnAddress { offset, key: self.key(), found: kind(part) });
         }
-        let address = self.string(part)?;
+        let address = self.parse_string(part)?;
+
         // The quick reader counts its entries up from 1. Counting down avoids its numbers, which
         // would make a name look repeated.
-        let entry = u32::MAX - u32::from(prefix.get());
-        let text = |_| Some(&*address).filter(|address| !address.is_empty());
+        let entry_number = u32::MAX - u32::from(prefix.get());
+        let unless_empty = |_| if address.is_empty() { None } else { Some(address.as_str()) };
         let packed = PackedName::from_short(&address);
-        let number = self.document.names.search(packed, address.as_bytes(), entry, text);
-        number.map_err(|declined| match declined {
-            Declined::NoText => JsonError::EmptyAddress { offset, key: self.key() },
+        let index =
+            self.document.names.search(packed, address.as_bytes(), entry_number, unless_empty);
+        index.map_err(|declined| match declined {
+            Declined::InvalidText => JsonError::EmptyAddress { offset, key: self.key() },
             Declined::NoRoom => JsonError::TooManyServices { offset, key: self.key() },
-            Declined::Again => JsonError::RepeatedAddress { offset, key: self.key(), address },
+            Declined::Repeated => JsonError::RepeatedAddress { offset, key: self.key(), address },
         })
+    }
+
+    /// Removes the quotes of a string, and resolves its escapes.
+    fn parse_string(&self, part: &str) -> Result<String, JsonError> {
+        serde_json::from_str(part).map_err(|error| self.syntax_error(part, &error))
+    }
+
+    /// The key of the current entry, for an error in its value.
+    fn key(&self) -> String {
+        self.last_key.clone().expect("an array comes after its key")
+    }
+
+    /// Converts an error that `serde_json` has found in a part.
+    fn syntax_error(&self, part: &str, error: &serde_json::Error) -> JsonError {
+        JsonError::Syntax {
+            offset: self.offset_of_error(part, error),
+            key: self.last_key.clone(),
+            source: SyntaxError::new(error),
+        }
+    }
+
+    /// Returns an error that stops `serde_json`. Such an error holds only text, so the typed error
+    /// is kept for [`Self::run`].
+    fn stop_with<E: de::Error>(&mut self, error: JsonError) -> E {
+        self.entry_error = Some(error);
+        E::custom("refused")
+    }
+
+    /// The offset of a part in the document.
+    fn offset_of(&self, part: &str) -> usize {
+        self.offset_in_document(self.position_in_text(part))
+    }
+
+    /// The offset in the document of an error in a part.
+    fn offset_of_error(&self, part: &str, error: &serde_json::Error) -> usize {
+        self.offset_in_document(self.position_in_text(part) + byte_offset(part, error))
+    }
+
+    fn position_in_text(&self, part: &str) -> usize {
+        part.as_ptr().addr() - self.text.as_ptr().addr()
+    }
+
+    const fn offset_in_document(&self, position_in_text: usize) -> usize {
+        self.skipped_bytes + position_in_text - self.added_opening.len()
     }
 }
 
@@ -199,19 +230,16 @@ impl<'de> Visitor<'de> for &mut ThoroughReader<'de> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
-        if self.start == DUMMY.len() {
+        if self.added_opening == OPENING_WITH_DUMMY {
             entries.next_entry::<IgnoredAny, IgnoredAny>()?;
         }
+        // The key is checked before its value is parsed, so that the first error is reported.
         while let Some(key) = entries.next_key::<&RawValue>()? {
-            let read = match self.read_key(key.get()) {
-                Ok(prefix) => self.read_row(prefix, entries.next_value::<&RawValue>()?.get()),
-                Err(refusal) => Err(refusal),
-            };
-            if let Err(refusal) = read {
-                // A serde error holds only text, so `run` takes the typed error from here.
-                self.refusal = Some(refusal);
-                return Err(A::Error::custom("refused"));
-            }
+            let prefix =
+                self.read_key(key.get()).map_err(|error| self.stop_with::<A::Error>(error))?;
+            let value = entries.next_value::<&RawValue>()?;
+            self.read_row(prefix, value.get())
+                .map_err(|error| self.stop_with::<A::Error>(error))?;
         }
         Ok(())
     }
