@@ -53,18 +53,10 @@ impl PrefixMapping {
         services: impl IntoIterator<Item: AsRef<str>>,
         options: &DecommissionOptions,
     ) -> Result<Plan, DecommissionError> {
-        let stranded = |base| DecommissionError::Stranded { base };
         let solve = |task: &Task<'_>, survey: Survey<'_>| match options.strategy {
             Strategy::Optimal => Ok(task.solve(survey)),
-            Strategy::FewestBases => {
-                let bases = |bases: u64, _| bases.cast_signed();
-                Ok(Replacement::new(task, survey).run_least(bases).map_err(stranded)?.into())
-            }
-            Strategy::MostAvailability => {
-                let lack_of_room =
-                    |bases: u64, band: Band| bases.cast_signed().saturating_sub_unsigned(band.ceil);
-                Ok(Replacement::new(task, survey).run_least(lack_of_room).map_err(stranded)?.into())
-            }
+            Strategy::FewestBases => place_greedily(task, survey, |load, _| load.cast_signed()),
+            Strategy::MostAvailability => place_greedily(task, survey, load_above_band),
         };
         self.plan_decommission(topology, services, options, solve)
     }
@@ -89,16 +81,18 @@ impl PrefixMapping {
         mut choose: impl FnMut(Freed<'_>) -> Option<usize>,
     ) -> Result<Plan, DecommissionError> {
         let solve = |task: &Task<'_>, survey: Survey<'_>| {
-            let changes = Replacement::new(task, survey).run(&mut choose);
-            let declined = |(base, candidates)| match candidates {
-                0 => DecommissionError::Stranded { base },
-                _ => DecommissionError::Declined { base, candidates },
-            };
-            Ok(changes.map_err(declined)?.into())
+            match Replacement::new(task, survey).run(&mut choose) {
+                Ok(changes) => Ok(Solution::from(changes)),
+                // Without any candidate, `choose` was not asked.
+                Err((base, 0)) => Err(DecommissionError::Stranded { base }),
+                Err((base, candidates)) => Err(DecommissionError::Declined { base, candidates }),
+            }
         };
         self.plan_decommission(topology, services, options, solve)
     }
 
+    /// Checks that a decommission is possible, lets `solve` place the freed replicas, and makes the
+    /// plan.
     pub(crate) fn plan_decommission(
         &self,
         topology: &Topology,
@@ -107,25 +101,58 @@ impl PrefixMapping {
         solve: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
     ) -> Result<Plan, DecommissionError> {
         let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
-        let goal = Goal::Decommission { services, options: options.clone() };
-        let task = match Task::new(self, topology, goal.clone()) {
-            Err(RebalanceError::Unsatisfiable(
-                proof @ Unsatisfiable { max_load: Some(needed), .. },
-            )) => {
-                // The error may name a maximum only if nothing else is in the way.
-                if let Ok(task) = Task::new(self, &topology.with_max_loads_raised(needed), goal) {
-                    survey_freed(&task, options)?;
-                }
-                return Err(DecommissionError::Unsatisfiable(proof));
-            }
-            task => task.map_err(DecommissionError::from_rebalance)?,
-        };
+        let task = self.decommission_task(topology, services, options)?;
         let survey = survey_freed(&task, options)?;
         let solution = solve(&task, survey)?;
         // Only the optimal strategy yields a certificate.
         let proof = solution.complete.is_some().then(|| task.prove(&solution));
         Ok(task.plan(solution.changes, proof))
     }
+
+    /// Resolves the names of a decommission. Fails if the remaining services can't satisfy the
+    /// rules.
+    fn decommission_task<'a>(
+        &'a self,
+        topology: &'a Topology,
+        services: Vec<String>,
+        options: &DecommissionOptions,
+    ) -> Result<Task<'a>, DecommissionError> {
+        let goal = Goal::Decommission { services, options: options.clone() };
+        let error = match Task::new(self, topology, goal.clone()) {
+            Ok(task) => return Ok(task),
+            Err(error) => DecommissionError::from_rebalance(error),
+        };
+
+        // An error that names a sufficient maximum load would mislead if the decommission fails
+        // even with this maximum. The other failure is then reported instead.
+        if let DecommissionError::Unsatisfiable(proof) = &error
+            && let Some(needed_max_load) = proof.max_load
+        {
+            let raised = topology.with_max_loads_raised(needed_max_load);
+            if let Ok(task) = Task::new(self, &raised, goal) {
+                survey_freed(&task, options)?;
+            }
+        }
+        Err(error)
+    }
+}
+
+/// Gives each freed replica to the allowed service with the lowest rank. `rank` gets the load and
+/// the band of a service.
+fn place_greedily(
+    task: &Task<'_>,
+    survey: Survey<'_>,
+    rank: impl Fn(u64, Band) -> i64,
+) -> Result<Solution, DecommissionError> {
+    match Replacement::new(task, survey).run_least(rank) {
+        Ok(changes) => Ok(Solution::from(changes)),
+        Err(base) => Err(DecommissionError::Stranded { base }),
+    }
+}
+
+/// How far a load is above the upper end of its band. Negative if the service has room.
+const fn load_above_band(load: u64, band: Band) -> i64 {
+    load.cast_signed().saturating_sub_unsigned(band.ceil)
 }
 
 /// Surveys the mapping. Fails unless each named base frees a replica, and the caps leave each freed
@@ -135,33 +162,53 @@ fn survey_freed<'a>(
     options: &DecommissionOptions,
 ) -> Result<Survey<'a>, DecommissionError> {
     let is_leaving = |&name: &MappingIndex| task.roles.role(task.ids.id(name)) == Role::Leaving;
-    let is_held = |base: &Base| task.mapping.row(base.index()).iter().any(is_leaving);
-    if let Some(&base) = options.get_bases().into_iter().flatten().find(|base| !is_held(base)) {
-        return Err(DecommissionError::NotHeld { base });
+    for &base in options.get_bases().unwrap_or_default() {
+        let frees_replica = task.mapping.row(base.index()).iter().any(is_leaving);
+        if !frees_replica {
+            return Err(DecommissionError::NotHeld { base });
+        }
     }
+
     let survey = task.survey();
     if survey.broken.iter().any(|broken| broken.stuck > 0) {
-        return Err(nowhere_to_go(task, &survey));
+        return Err(DecommissionError::NowhereToGo { stuck: stuck_groups(task, &survey) });
     }
     Ok(survey)
 }
 
+/// Why freed replicas of a base have no place. The groups of an error are in the order of this
+/// type.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct StuckReason<'a> {
+    /// The number of freed replicas without a place.
+    unplaced: u16,
+    /// The number of freed replicas for which the rules leave room.
+    room: u16,
+    /// The services that keep a replica of the base, ascending.
+    staying: Vec<&'a str>,
+}
+
 /// The bases with a freed replica that no service can take, grouped by reason.
-fn nowhere_to_go(task: &Task<'_>, survey: &Survey<'_>) -> DecommissionError {
-    let mut reasons: BTreeMap<(u16, u16, Vec<&str>), Vec<Base>> = BTreeMap::new();
-    for &Broken { base, need: room, stuck } in survey.broken.iter().filter(|b| b.stuck > 0) {
+fn stuck_groups(task: &Task<'_>, survey: &Survey<'_>) -> Vec<Stuck> {
+    let mut bases_by_reason: BTreeMap<StuckReason<'_>, Vec<Base>> = BTreeMap::new();
+    for &Broken { base, need, stuck } in &survey.broken {
+        if stuck == 0 {
+            continue;
+        }
         let index = base as usize;
-        let stay = task.names_of(index, Role::Fixed);
+        let staying = task.names_of(index, Role::Fixed);
+        let reason = StuckReason { unplaced: stuck, room: need, staying };
         let base = task.mapping.digits().base(index).expect("a base of the mapping");
-        reasons.entry((stuck, room, stay)).or_default().push(base);
+        bases_by_reason.entry(reason).or_default().push(base);
     }
-    let reason = |((lacking, room, stay), bases): ((u16, u16, Vec<&str>), Vec<Base>)| Stuck {
-        freed: lacking + room,
-        room,
-        beside: stay.into_iter().map(str::to_owned).collect(),
+
+    let groups = bases_by_reason.into_iter().map(|(reason, bases)| Stuck {
+        freed: reason.unplaced + reason.room,
+        room: reason.room,
+        beside: reason.staying.into_iter().map(str::to_owned).collect(),
         bases,
-    };
-    DecommissionError::NowhereToGo { stuck: reasons.into_iter().map(reason).collect() }
+    });
+    groups.collect()
 }
 
 /// Bases with freed replicas that no service can take, all for the same reason.
@@ -312,23 +359,32 @@ impl DecommissionError {
     }
 }
 
+/// The maximum number of groups in a message, and of bases in each group.
+const MAX_SHOWN: usize = 4;
+
 /// Writes the message of [`DecommissionError::NowhereToGo`].
-fn write_stuck(stuck: &[Stuck], f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    const SHOWN: usize = 4;
-    let count: usize = stuck.iter().map(|stuck| stuck.bases.len()).sum();
-    write!(f, "no service can take the replicas of {}", plural(count as u64, "base"))?;
-    for Stuck { freed, room, beside, bases } in stuck.iter().take(SHOWN) {
-        let names: Vec<_> =
-            bases.iter().take(SHOWN).map(|it| it.first_prefix().to_string()).collect();
-        let more = if bases.len() > SHOWN { ", …" } else { "" };
-        write!(f, "; {} ({}{more}): ", bases.len(), names.join(", "))?;
-        write!(f, "{freed} to move, room for {room}")?;
-        if !beside.is_empty() {
-            write!(f, " beside {}", Shown(&beside.join(", ")))?;
-        }
+fn write_stuck(groups: &[Stuck], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    let num_bases: usize = groups.iter().map(|group| group.bases.len()).sum();
+    write!(f, "no service can take the replicas of {}", plural(num_bases as u64, "base"))?;
+    for group in groups.iter().take(MAX_SHOWN) {
+        write_group(group, f)?;
     }
-    if stuck.len() > SHOWN {
-        write!(f, "; and {} more groups of bases", stuck.len() - SHOWN)?;
+    if groups.len() > MAX_SHOWN {
+        write!(f, "; and {} more groups of bases", groups.len() - MAX_SHOWN)?;
+    }
+    Ok(())
+}
+
+/// Writes a group such as `; 2 (0A00, 0B00): 1 to move, room for 0 beside b`.
+fn write_group(group: &Stuck, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    let Stuck { freed, room, beside, bases } = group;
+    let prefixes: Vec<_> =
+        bases.iter().take(MAX_SHOWN).map(|base| base.first_prefix().to_string()).collect();
+    let ellipsis = if bases.len() > MAX_SHOWN { ", …" } else { "" };
+    write!(f, "; {} ({}{ellipsis}): ", bases.len(), prefixes.join(", "))?;
+    write!(f, "{freed} to move, room for {room}")?;
+    if !beside.is_empty() {
+        write!(f, " beside {}", Shown(&beside.join(", ")))?;
     }
     Ok(())
 }

@@ -23,24 +23,29 @@ impl PrefixMapping {
         &self,
         pairs: impl IntoIterator<Item = (O, N)>,
     ) -> Result<Plan, ReaddressError> {
-        let pairs: BTreeMap<String, String> =
+        let new_addresses: BTreeMap<String, String> =
             pairs.into_iter().map(|(old, new)| (old.into(), new.into())).collect();
-        let is_held = |name: &str| self.names().any(|other| other == name);
-        if let Some(address) = pairs.keys().find(|old| !is_held(old)) {
+        if let Some(address) = new_addresses.keys().find(|old| !self.has_name(old)) {
             return Err(ReaddressError::Unknown { address: address.clone() });
         }
-        let mut new = self.clone();
+
+        // Rows are read from the old mapping, so two services can swap their addresses.
+        let mut after = self.clone();
         for base in self.digits().bases() {
-            let row = self.services_of(base);
-            if !row.clone().any(|name| pairs.contains_key(name)) {
+            let is_affected = self.services_of(base).any(|name| new_addresses.contains_key(name));
+            if !is_affected {
                 continue;
             }
-            let row: Vec<_> =
-                row.map(|name| pairs.get(name).map_or(name, String::as_str)).collect();
-            new.assign_services(base, row)
-                .map_err(|_| ReaddressError::Taken { base: base.first_prefix().to_string() })?;
+            let new_row = self.services_of(base).map(|name| match new_addresses.get(name) {
+                Some(new_address) => new_address.as_str(),
+                None => name,
+            });
+            if after.assign_services(base, new_row).is_err() {
+                return Err(ReaddressError::Taken { base: base.first_prefix().to_string() });
+            }
         }
-        let plan = self.diff(&new).map_err(|_| ReaddressError::TooMany)?;
+
+        let plan = self.diff(&after).map_err(|_| ReaddressError::TooMany)?;
         Ok(plan.without_copies())
     }
 }

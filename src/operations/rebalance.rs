@@ -12,11 +12,12 @@ impl PrefixMapping {
     /// Plans the fewest moves to a valid and balanced mapping, with a [proof](Plan::certificate).
     ///
     /// With held services or bases, the plan minimizes exactly, in this order:
-    /// [broken rules](crate::reports::BreachKind), the distance of services from their bands, that of domains,
-    /// and moves. [Limited moves](RebalanceOptions::max_moves) have their own guarantees.
+    /// [broken rules](crate::reports::BreachKind), the distance of services from their bands, that
+    /// of domains, and moves. [Limited moves](RebalanceOptions::max_moves) have their own
+    /// guarantees.
     ///
-    /// If a minimal plan makes no base more [crowded](crate::reports::Spread), the result is such a plan.
-    /// Otherwise few crowded bases are preferred. Other ties are broken as if at random, but
+    /// If a minimal plan makes no base more [crowded](crate::reports::Spread), the result is such a
+    /// plan. Otherwise few crowded bases are preferred. Other ties are broken as if at random, but
     /// reproducibly. No wave makes a base break a rule that it kept. The plan names services
     /// [by address](Self::resolve).
     ///
@@ -27,8 +28,9 @@ impl PrefixMapping {
     ///
     /// # Errors
     ///
-    /// [`RebalanceError`] if the topology can't satisfy the rules or its maximum loads, if an option
-    /// names an unknown service or has an ambiguous name, or if a service is both held and drained.
+    /// [`RebalanceError`] if the topology can't satisfy the rules or its maximum loads, if an
+    /// option names an unknown service or has an ambiguous name, or if a service is both held and
+    /// drained.
     ///
     /// # Examples
     ///
@@ -66,33 +68,46 @@ impl Task<'_> {
         let solution = self.solve_within(self.survey(), limits);
         let proof = self.prove(&solution);
         let plan = self.plan(solution.changes, Some(proof));
-        let shortfall = solution.complete.and_then(|whole| self.shortfall(&plan, &whole, options));
-        shortfall.into_iter().fold(plan, Plan::with_shortfall)
+
+        let Some(complete) = solution.complete else { return plan };
+        match self.shortfall(&plan, &complete, options) {
+            Some(shortfall) => plan.with_shortfall(shortfall),
+            None => plan,
+        }
     }
 
-    /// The problems that a plan leaves; `None` if there are none.
+    /// The problems that a plan leaves; `None` if there are none. `complete` describes the plan
+    /// without limits on moves.
     fn shortfall(
         &self,
         plan: &Plan,
-        whole: &CompletePlan,
+        complete: &CompletePlan,
         options: &RebalanceOptions,
     ) -> Option<Shortfall> {
-        let moves = whole.moves - plan.moves();
+        let omitted_moves = complete.moves - plan.moves();
         // Without holds, a complete plan leaves no problems.
-        if moves == 0 && !self.may_miss_bands {
+        if omitted_moves == 0 && !self.may_miss_bands {
             return None;
         }
+
         let after = self.mapping.apply(plan).expect("the plan is for this mapping");
-        let judged = CheckOptions::new(options.rules).tolerance(options.tolerance);
-        let report = after.check(&self.topology, &judged);
+        let check_options = CheckOptions::new(options.rules).tolerance(options.tolerance);
+        let report = after.check(&self.topology, &check_options);
         if report.is_clean() {
             return None;
         }
-        let budget = options.get_max_moves().and_then(|most| {
-            let proof = (&whole.numbers, plan.lower_bound()?);
-            self.terms().budget((&after, &plan.changed_flags()), proof, most)
+
+        let budget = options.get_max_moves().and_then(|max_moves| {
+            let proof = (&complete.numbers, plan.lower_bound()?);
+            let changed_bases = plan.changed_flags();
+            self.terms().budget((&after, &changed_bases), proof, max_moves)
         });
-        let (held, held_bases) = (options.hold.clone(), options.hold_bases.clone());
-        Some(Shortfall { report, held, held_bases, moves, budget })
+        Some(Shortfall {
+            report,
+            held: options.hold.clone(),
+            held_bases: options.hold_bases.clone(),
+            moves: omitted_moves,
+            budget,
+        })
     }
 }

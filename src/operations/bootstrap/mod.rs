@@ -1,0 +1,187 @@
+//! Bootstrap: creates a valid, balanced and mixed mapping.
+//!
+//! # The problem
+//!
+//! Place `B` bases with `R` replicas each, so that:
+//!
+//! - the load of every service and domain is in its band;
+//! - every base has `floor` or `ceil` of each domain's share of a base in this domain, at every
+//!   level;
+//! - the bases of a service are spread over about as many partner services as in a random
+//!   placement.
+//!
+//! # Algorithm
+//!
+//! 1. *Layout.* The services lie on a line in the order of their locations, each as long as its
+//!    share. The whole numbers on the line are *positions*, `B * R` in total. A position belongs to
+//!    the service at this point of the line. A domain is an interval, so it has `floor` or `ceil`
+//!    of its share of positions.
+//! 2. *Blocks.* The bases are divided into `m` blocks of `B / m`. Position `p` goes to block
+//!    `p mod m`. An interval of `n` positions has `floor(n/m)` or `ceil(n/m)` of them in each
+//!    block.
+//! 3. *Order.* Each block gets its own random order of its positions. The *leaves* are the largest
+//!    domains with at most `B` positions. The children of each larger domain are put in random
+//!    order, down to the leaves, so that every larger domain stays an interval. Consecutive leaves
+//!    of a domain form a *run* as long as they have at most `B/m` positions in the block together.
+//!    The positions of a run are shuffled.
+//! 4. *Sampling.* Base `t` of a block takes the positions `t`, `t + B/m`, `t + 2B/m`, … of this
+//!    order: a systematic sample.
+//!
+//! `layout` has step 1, and `blocks` has the other steps.
+//!
+//! # Why it keeps the rules
+//!
+//! A systematic sample with step `B/m` takes `floor` or `ceil` of `n / (B/m)` positions from an
+//! interval of `n`. An interval with `N` positions in total has between `floor(N/m)` and
+//! `ceil(N/m)` of them in the block. So each base gets between `floor(N/B)` and `ceil(N/B)` of
+//! them, since rounding twice can't pass a whole number. These are `floor` or `ceil` of the
+//! domain's share of a base. If a domain has a cap, its share of a base is at most this cap, so no
+//! base gets more replicas there.
+//!
+//! Within a run, the positions are shuffled, and each base gets at most one of them. This is enough
+//! for the domains in the run: each either has a share of less than one replica of a base, or is
+//! the whole run.
+//!
+//! Steps 1 and 2 don't depend on the seed. It changes only which services have bases in common.
+//!
+//! # Complexity
+//!
+//! `O(B * R + m * services)` time. Since `m` is at most the mean load, this is linear in the size
+//! of the table. The heap holds the table, and `O(services + B * R / m)` beside it.
+//!
+//! A single order, shifted by one for each base, would be balanced too. But a service would then
+//! share its bases with as few as four partners.
+
+mod blocks;
+mod layout;
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use self::blocks::TableBuilder;
+use self::layout::lay_out;
+use crate::cluster::{Digits, Rules, Topology};
+use crate::mapping::{PrefixMapping, TABLE_LIMIT};
+use crate::placement::{Shares, Unsatisfiable};
+use crate::planner::RebalanceError;
+
+/// Options of [`PrefixMapping::bootstrap`]: the rules and the seed.
+///
+/// With serde, the options are an object with a key for each setter: `rules` and `seed`. Absent
+/// keys have their defaults, and unknown keys are an error.
+#[must_use]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct BootstrapOptions {
+    rules: Rules,
+    seed: u64,
+}
+
+impl BootstrapOptions {
+    /// Creates options with these rules and the seed 0.
+    pub const fn new(rules: Rules) -> Self {
+        Self { rules, seed: 0 }
+    }
+
+    /// Sets the seed. Another seed changes which services have bases in common, and nothing else.
+    /// Defaults to 0.
+    pub const fn seed(mut self, seed: u64) -> Self {
+        self.seed = seed;
+        self
+    }
+
+    /// The rules.
+    #[must_use]
+    pub const fn get_rules(&self) -> Rules {
+        self.rules
+    }
+
+    /// The seed.
+    #[must_use]
+    pub const fn get_seed(&self) -> u64 {
+        self.seed
+    }
+}
+
+/// # Bootstrap, rebalance, decommission
+impl PrefixMapping {
+    /// Creates a valid, balanced and mixed mapping.
+    ///
+    /// - *Valid*: every base has the wanted number of replicas and keeps all caps.
+    /// - *Balanced*: the load of every service and domain is in its [`Band`](crate::reports::Band).
+    /// - *Spread*: each domain holds its [share](Shares) of each base, rounded down or up.
+    /// - *Mixed*: a service shares its bases with about as many others as in a random placement.
+    ///
+    /// Unavailable and [put-locked](crate::Service::is_put_locked) services get no replicas and no
+    /// share, although a check expects replicas on put-locked services. The same input gives the
+    /// same mapping on every machine, and in every version unless the changelog says otherwise.
+    ///
+    /// # Errors
+    ///
+    /// [`BootstrapError`] if the topology can't satisfy the rules, or if a mapping has no room for
+    /// this many replicas.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let three_hosts = Topology::new([
+    ///     Service::new("s1", "host1.disk".parse()?),
+    ///     Service::new("s2", "host2.disk".parse()?),
+    ///     Service::new("s3", "host3.disk".parse()?),
+    /// ])?;
+    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+    /// let mapping = PrefixMapping::bootstrap(&three_hosts, digits, &BootstrapOptions::new(rules))?;
+    /// assert_eq!(mapping.managed_bases("s1").count(), 256);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[doc(alias = "placement")]
+    pub fn bootstrap(
+        topology: &Topology,
+        digits: Digits,
+        options: &BootstrapOptions,
+    ) -> Result<Self, BootstrapError> {
+        let topology = with_put_locked_drained(topology);
+        let shares =
+            Shares::new(&topology, digits, options.rules).map_err(BootstrapError::Unsatisfiable)?;
+        let replicas = usize::from(options.rules.replicas());
+        if replicas > TABLE_LIMIT / digits.count() {
+            return Err(BootstrapError::TooManyReplicas { replicas, digits });
+        }
+
+        let segments = lay_out(&topology, &shares);
+        let builder =
+            TableBuilder::new(&topology, segments, digits.count(), replicas, options.seed);
+        let table = builder.run();
+        let names = topology.services().iter().map(|service| service.address().into()).collect();
+        Ok(Self::from_table(digits, names, replicas, table))
+    }
+}
+
+/// The topology in which put-locked services have no share, since they can't receive replicas.
+fn with_put_locked_drained(topology: &Topology) -> Cow<'_, Topology> {
+    let locked: Vec<_> = topology.put_locked().collect();
+    if locked.is_empty() {
+        return Cow::Borrowed(topology);
+    }
+    Cow::Owned(topology.drained(&locked))
+}
+
+/// The reason why there is no mapping.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum BootstrapError {
+    /// The topology can't satisfy the rules. The field has the proof.
+    #[error(transparent)]
+    Unsatisfiable(Unsatisfiable),
+    /// A mapping has no room for this many replicas of each base.
+    #[error("{}", RebalanceError::TooManyReplicas { replicas: *replicas, digits: *digits })]
+    TooManyReplicas {
+        /// The number of replicas.
+        replicas: usize,
+        /// The digits of the mapping.
+        digits: Digits,
+    },
+}

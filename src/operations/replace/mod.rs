@@ -1,0 +1,327 @@
+//! Replaces services by others, and keeps their replicas together.
+//!
+//! # The problem
+//!
+//! When a disk or host is exchanged, its replicas should go to the new one, so that one machine is
+//! copied to another and the rest of the cluster stays. A rebalance that drains the old one has the
+//! fewest moves, but may spread its replicas over the cluster.
+//!
+//! # Algorithm
+//!
+//! 1. Each replica on an old service goes to the new service of the same rank. There are four
+//!    exceptions: the base has enough replicas without it, it already has one there, a domain
+//!    would be over its cap, or the new service is at its maximum load.
+//! 2. This mapping is rebalanced with the old services drained. So replicas without a new place get
+//!    one, and all other problems are corrected, with the fewest moves from there.
+//! 3. The changes of both steps together are put in an order that breaks no rule.
+//!
+//! A rebalance that drains the old services is planned too. If the replacement doesn't have more
+//! moves, the proof of this rebalance is valid for both.
+//!
+//! With [`ReplaceOptions::only`], step 2 is a decommission of the old services. The plan then is a
+//! decommission with a strategy of its own, and is verified as one. If step 1 leaves the other
+//! replicas no room under the maximum loads, it is repeated with room reserved for them.
+
+mod exchange;
+mod pairs;
+
+use std::collections::BTreeSet;
+
+use thiserror::Error;
+
+use self::exchange::Exchange;
+use self::pairs::{NamePair, Pairs};
+use crate::cluster::{Base, Topology};
+use crate::mapping::PrefixMapping;
+use crate::operations::DecommissionError;
+use crate::options::{DecommissionOptions, RebalanceOptions};
+use crate::plan::{Origin, Plan};
+use crate::planner::{RebalanceError, Solution, Survey, Task, count_moves};
+use crate::proof::Goal;
+use crate::util::plural;
+
+/// Options of [`PrefixMapping::replace_pairs`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReplaceOptions {
+    rebalance: RebalanceOptions,
+    only: bool,
+}
+
+impl ReplaceOptions {
+    /// Creates options with the rules and the restrictions of a rebalance.
+    #[must_use]
+    pub const fn new(rebalance: RebalanceOptions) -> Self {
+        Self { rebalance, only: false }
+    }
+
+    /// Sets whether only the replicas of the old services move. Defaults to false.
+    ///
+    /// Those that the rules don't allow on their new service are placed as by a
+    /// [decommission](PrefixMapping::decommission). So are those beyond the maximum load of their
+    /// new service. Nothing else is repaired or balanced. The plan has the goal of a decommission
+    /// and no certificate; [`Plan::verify`] proves that no plan has fewer moves.
+    #[must_use]
+    pub const fn only(mut self, only: bool) -> Self {
+        self.only = only;
+        self
+    }
+}
+
+impl PrefixMapping {
+    /// Plans to replace services by others.
+    ///
+    /// The replicas of an old service go to its new one where the rules allow it. The fewest
+    /// further moves make the mapping valid and balanced.
+    ///
+    /// Both arguments name services as in [`RebalanceOptions::drain`]: one service, or a location
+    /// for all its services. These are paired in the order of their locations. The old services can
+    /// be unknown to the topology. They lose all replicas, except those for which the other
+    /// services have no room.
+    ///
+    /// If no plan that drains the old services has fewer moves, the plan has the
+    /// [certificate](Plan::certificate) of this rebalance. Otherwise it has no goal and no proof,
+    /// like a [diff](PrefixMapping::diff).
+    ///
+    /// See also the [guide](crate::guide::questions).
+    ///
+    /// # Errors
+    ///
+    /// [`ReplaceError`] if the numbers of old and new services differ, if a new service can't get
+    /// replicas, if the options limit moves, or if the rebalance fails.
+    pub fn replace(
+        &self,
+        topology: &Topology,
+        old: &str,
+        new: &str,
+        options: &RebalanceOptions,
+    ) -> Result<Plan, ReplaceError> {
+        self.replace_pairs(topology, [(old, new)], &ReplaceOptions::new(options.clone()))
+    }
+
+    /// Like [`PrefixMapping::replace`], for several pairs of an old and a new name in one plan.
+    ///
+    /// The guide has an [example](crate::guide::recipes#replace-hosts).
+    ///
+    /// # Errors
+    ///
+    /// Those of `replace`. Also if a service is in two pairs, or if only the old services are to
+    /// lose replicas and one of these has no place.
+    pub fn replace_pairs<O: AsRef<str>, N: AsRef<str>>(
+        &self,
+        topology: &Topology,
+        pairs: impl IntoIterator<Item = (O, N)>,
+        options: &ReplaceOptions,
+    ) -> Result<Plan, ReplaceError> {
+        let pairs: Vec<_> = pairs.into_iter().collect();
+        let names: Vec<_> = pairs
+            .iter()
+            .map(|(old, new)| NamePair { old: old.as_ref(), new: new.as_ref() })
+            .collect();
+        let rebalance = options.rebalance.clone().drain(names.iter().map(|pair| pair.old));
+        let goal = Goal::Rebalance(rebalance.clone());
+        if goal.limits_moves() {
+            return Err(ReplaceError::Limited);
+        }
+        if options.only {
+            return self.replace_only(topology, &names, &rebalance);
+        }
+
+        let task = Task::new(self, topology, goal)?;
+        let pairs = Pairs::resolve(&task, topology, &names)?;
+        let planner = ReplacePlanner { pairs, topology, options: &rebalance };
+        Ok(planner.plan_with_rebalance(&task)?)
+    }
+
+    /// Plans a replacement in which only the replicas of the old services move. `options` drain
+    /// these services.
+    fn replace_only(
+        &self,
+        topology: &Topology,
+        names: &[NamePair<'_>],
+        options: &RebalanceOptions,
+    ) -> Result<Plan, ReplaceError> {
+        // This task only resolves the names, so its replicas don't have to fit.
+        let unlimited =
+            topology.with_each(topology.by_location(), |service| service.with_max_load(None));
+        let task = match Task::new(self, &unlimited, Goal::Rebalance(options.clone())) {
+            // A decommission can still work: replicas on services that are down stay there, and
+            // need no room.
+            Err(RebalanceError::Unsatisfiable(_)) => {
+                let services = names.iter().map(|pair| pair.old.to_owned()).collect();
+                let goal = Goal::Decommission { services, options: same_restrictions(options) };
+                Task::new(self, &unlimited, goal)?
+            }
+            result => result?,
+        };
+
+        let pairs = Pairs::resolve(&task, topology, names)?;
+        let planner = ReplacePlanner { pairs, topology, options };
+        Ok(planner.plan_with_decommission(self)?)
+    }
+}
+
+/// The options of a decommission with the rules, drains and held services of a rebalance.
+pub(crate) fn same_restrictions(options: &RebalanceOptions) -> DecommissionOptions {
+    DecommissionOptions::new(options.get_rules())
+        .tolerance(options.get_tolerance())
+        .drain(options.get_drain())
+        .hold(options.get_hold())
+}
+
+/// The input of a replacement, with resolved names.
+struct ReplacePlanner<'a> {
+    pairs: Pairs<'a>,
+    /// The topology as the caller gave it. That of a task has its services drained.
+    topology: &'a Topology,
+    /// The caller's options, which also drain the old services.
+    options: &'a RebalanceOptions,
+}
+
+impl ReplacePlanner<'_> {
+    /// Plans the exchange and a rebalance. `task` is that of the rebalance alone.
+    fn plan_with_rebalance(&self, task: &Task<'_>) -> Result<Plan, RebalanceError> {
+        let exchanged = self.exchange(task, &task.mapping).mapping;
+        let rest = exchanged.rebalance(self.topology, self.options)?;
+        let after = exchanged.apply(&rest).expect("the plan is for this mapping");
+
+        let rebalance_alone = task.solve(task.survey());
+        // With held services, the exchange can break other rules than a rebalance would. Then the
+        // changes of the rebalance are used.
+        let is_like_rebalance = !task.may_miss_bands || task.terms().penalty_after(&after).is_ok();
+        let changes = if is_like_rebalance {
+            task.changes_to(&after)
+        } else {
+            rebalance_alone.changes.clone()
+        };
+
+        // The proof of the rebalance holds only for a plan that has no more moves.
+        if count_moves(&changes) > count_moves(&rebalance_alone.changes) {
+            return Ok(task.plan_from(Origin::Diff, changes, None));
+        }
+        let proof = task.prove(&rebalance_alone);
+        Ok(task.plan(changes, Some(proof)))
+    }
+
+    /// Plans the exchange, and a decommission of the replicas that it leaves on the old services.
+    fn plan_with_decommission(&self, mapping: &PrefixMapping) -> Result<Plan, DecommissionError> {
+        let options = self.decommission_options(&mapping.resolve(self.topology));
+        let solve = |task: &Task<'_>, _: Survey<'_>| {
+            let after = self.exchange_and_decommission(task)?;
+            Ok(Solution::from(task.changes_to(&after)))
+        };
+        mapping.plan_decommission(self.topology, &self.pairs.old, &options, solve)
+    }
+
+    /// The mapping after the exchange and the decommission.
+    fn exchange_and_decommission(
+        &self,
+        task: &Task<'_>,
+    ) -> Result<PrefixMapping, DecommissionError> {
+        let result = self.decommission_old(&self.exchange(task, &task.mapping).mapping);
+        match result {
+            // The exchange has filled a new service that other replicas need.
+            Err(DecommissionError::Unsatisfiable(_)) => self.exchange_with_reserved_room(task),
+            _ => result,
+        }
+    }
+
+    /// Like [`Self::exchange_and_decommission`], but reserves room on the new services for the
+    /// replicas that need it.
+    fn exchange_with_reserved_room(
+        &self,
+        task: &Task<'_>,
+    ) -> Result<PrefixMapping, DecommissionError> {
+        // A decommission without any exchange shows which replicas need the new services.
+        let mut after = self.decommission_old(&task.mapping)?;
+        let mut exchanged_replicas = 0;
+        // Each exchange beside these replicas can free more room. So it is repeated as long as it
+        // moves more replicas than before.
+        loop {
+            let exchange = self.exchange(task, &after);
+            if exchange.moves <= exchanged_replicas {
+                return Ok(after);
+            }
+            after = self.decommission_old(&exchange.mapping)?;
+            exchanged_replicas = exchange.moves;
+        }
+    }
+
+    /// Step 1. The bases that a new service has in `reserved` keep their room on it.
+    fn exchange(&self, task: &Task<'_>, reserved: &PrefixMapping) -> Exchange {
+        Exchange::new(task, &self.pairs, self.options.get_hold_bases(), reserved)
+    }
+
+    /// The mapping after a decommission of the old services.
+    fn decommission_old(
+        &self,
+        mapping: &PrefixMapping,
+    ) -> Result<PrefixMapping, DecommissionError> {
+        let options = self.decommission_options(mapping);
+        let plan = mapping.decommission(self.topology, &self.pairs.old, &options)?;
+        Ok(mapping.apply(&plan).expect("the plan is for this mapping"))
+    }
+
+    /// The options of a decommission of the old services with the same restrictions.
+    fn decommission_options(&self, mapping: &PrefixMapping) -> DecommissionOptions {
+        let options = same_restrictions(self.options);
+        let held: BTreeSet<_> = self.options.get_hold_bases().iter().collect();
+        if held.is_empty() {
+            return options;
+        }
+
+        // A decommission can't hold bases, so it names all other bases of the old services.
+        let is_old = |name: &str| self.pairs.old.contains(&name);
+        let is_freed = |base: &Base| !held.contains(base) && mapping.services_of(*base).any(is_old);
+        options.bases(mapping.digits().bases().filter(is_freed))
+    }
+}
+
+/// The reason why services can't be replaced.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum ReplaceError {
+    /// The rebalance failed.
+    #[error(transparent)]
+    Rebalance(#[from] RebalanceError),
+    /// There are more old services than new ones, or fewer.
+    #[error(
+        "{} can't replace {old}: name as many new services as old ones",
+        plural(*new as u64, "new service")
+    )]
+    Unpaired {
+        /// The number of old services.
+        old: usize,
+        /// The number of new services.
+        new: usize,
+    },
+    /// A service is both old and new.
+    #[error("service {service} can't replace itself: name another one")]
+    Same {
+        /// The address of the service.
+        service: String,
+    },
+    /// A new service can't get replicas: it is unavailable, drained, held, put-locked or unknown.
+    #[error(
+        "service {service} can't receive replicas: it is unavailable, drained, held, put-locked or \
+         unknown"
+    )]
+    Closed {
+        /// The address of the service.
+        service: String,
+    },
+    /// The options limit moves.
+    #[error(
+        "the moves of a replacement can't be limited: it moves all replicas of the old services"
+    )]
+    Limited,
+    /// A service is in two pairs.
+    #[error("service {service} is in two pairs: name each service once")]
+    Repeated {
+        /// The address of the service.
+        service: String,
+    },
+    /// [Only](ReplaceOptions::only) the replicas of the old services may move, and that is not
+    /// possible.
+    #[error(transparent)]
+    Decommission(#[from] DecommissionError),
+}
