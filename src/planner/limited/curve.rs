@@ -49,7 +49,7 @@
 
 use super::draft::Draft;
 use super::{LoadBound, MoveLimits, Problem, widened};
-use crate::planner::flow::{CapKind, Mixing};
+use crate::planner::flow::{CapKind, Mixing, Solver};
 use crate::planner::task::Task;
 use crate::proof::Certificate;
 
@@ -81,66 +81,93 @@ impl Task<'_> {
     pub(crate) fn milestones(&self) -> Vec<(Milestone, Option<Certificate>)> {
         let mut problem = Problem::new(self, self.survey());
         if self.may_miss_bands {
-            let after = self.final_loads(&problem.solve(Mixing::None).0);
-            problem.reachable = widened(&problem.load_nodes.nodes, &after);
+            let (bases, _) = problem.solve(Mixing::None);
+            problem.reachable = widened(&problem.load_nodes.nodes, &self.final_loads(&bases));
         }
         let loads = problem.loads(LoadBound::Unbounded);
         let Problem { start, load_nodes, reachable, .. } = problem;
-        let mut milestones = Vec::new();
-        let mut show = |milestone: Milestone, potentials: &[i64]| {
-            let numbers = || load_nodes.numbers(&self.topology, &self.caps, potentials);
-            let is_proven = !self.may_miss_bands && milestone.short == 0;
-            milestones.push((milestone, is_proven.then(|| numbers().by_name(&self.topology))));
-        };
         let mut draft = Draft::new(self, start.solver(&reachable), loads, MoveLimits::NONE);
         draft.solver.ignore_spread();
-        let mut now = repair_all(&mut draft, &mut show);
 
-        let (mut solver, mut price) = (draft.solver, 0);
-        while solver.has_source() {
-            // After the first search, no tight arc leads to an unreached node. So the raise is at
-            // least 1.
-            let raise = if price == 0 { Some(1) } else { solver.lowest_raise() };
-            let raise = raise.expect("loads in their bands can be reached");
-            solver.raise_by(raise);
-            price += usize::try_from(raise).expect("potentials never fall");
-            let before = solver.tree.total_excess();
-            if price == 1 {
-                solver.move_directly(Mixing::None);
-            }
-            solver.take_all_paths(&[CapKind::Rules]);
-            let paths = before - solver.tree.total_excess();
-            if paths > 0 {
-                show(Milestone { price, ..now }, &solver.tree.potential);
-                now.moves += paths * price;
-                now.misplaced -= paths;
-            }
-        }
-        show(now, &solver.tree.potential);
+        let mut milestones = Vec::new();
+        let mut record = |milestone: Milestone, potentials: &[i64]| {
+            let is_proven = !self.may_miss_bands && milestone.short == 0;
+            let certificate = is_proven.then(|| {
+                load_nodes.numbers(&self.topology, &self.caps, potentials).by_name(&self.topology)
+            });
+            milestones.push((milestone, certificate));
+        };
+        let repaired = repair_all(&mut draft, &mut record);
+        balance_all(&mut draft.solver, repaired, &mut record);
         milestones
     }
 }
 
 /// Repairs all bases, those that lack the fewest replicas first. Passes the milestone before each
-/// group to `show`, and returns the one after the last.
-fn repair_all(draft: &mut Draft<'_>, show: &mut impl FnMut(Milestone, &[i64])) -> Milestone {
-    let mut needed: Vec<_> = draft.invalid.iter().map(|it| it.needed).collect();
-    let mut last = 0;
+/// group to `record`, and returns the milestone after the last group.
+fn repair_all(draft: &mut Draft<'_>, record: &mut impl FnMut(Milestone, &[i64])) -> Milestone {
+    // The number of moves that each unrepaired base needs, ascending.
+    let mut needs: Vec<u16> = draft.invalid.iter().map(|base| base.needed).collect();
+    // The first group only drops replicas.
+    let mut max_needed = 0;
     loop {
-        draft.repair_many(&draft.pending(|it| (it.needed <= last).then_some(it.needed)));
-        needed.drain(..needed.partition_point(|&it| it <= last));
-        draft.aim_at_bands();
-        while draft.solver.has_source()
-            && draft.solver.find_layers()
-            && draft.take_paths(usize::MAX) > 0
-        {}
-        let (moves, misplaced) =
-            (draft.solver.bases.total_moves(), draft.solver.tree.total_deficit());
-        let price = needed.first().copied().map_or(0, usize::from);
-        let now = Milestone { moves, short: needed.len(), misplaced, price };
-        let Some(&most) = needed.last() else { return now };
-        show(now, &draft.solver.tree.potential);
-        let groups = needed.chunk_by(|a, b| a == b).count();
-        last = if groups > MAX_GROUPS { most } else { needed[0] };
+        let group = draft.pending(|base| (base.needed <= max_needed).then_some(base.needed));
+        draft.repair_many(&group);
+        let repaired = needs.partition_point(|&needed| needed <= max_needed);
+        needs.drain(..repaired);
+        take_free_paths(draft);
+
+        let milestone = Milestone {
+            moves: draft.solver.bases.total_moves(),
+            short: needs.len(),
+            misplaced: draft.solver.tree.total_deficit(),
+            price: needs.first().copied().map_or(0, usize::from),
+        };
+        let Some(&largest_need) = needs.last() else { return milestone };
+        record(milestone, &draft.solver.tree.potential);
+
+        let groups_left = needs.chunk_by(|a, b| a == b).count();
+        max_needed = if groups_left > MAX_GROUPS { largest_need } else { needs[0] };
     }
+}
+
+/// Takes the paths of cost 0, which exchange one new replica for another.
+fn take_free_paths(draft: &mut Draft<'_>) {
+    draft.aim_at_bands();
+    while draft.solver.has_source() && draft.solver.find_layers() {
+        if draft.take_paths(usize::MAX) == 0 {
+            return;
+        }
+    }
+}
+
+/// Brings all loads into their bands, starting from the milestone after the repairs. Passes the
+/// milestone before each cost of paths to `record`, and then the last milestone.
+fn balance_all(
+    solver: &mut Solver<'_>,
+    mut milestone: Milestone,
+    record: &mut impl FnMut(Milestone, &[i64]),
+) {
+    let mut price = 0;
+    while solver.has_source() {
+        // After the first search, no tight arc leads to an unreached node. So the raise is at
+        // least 1.
+        let raise = if price == 0 { Some(1) } else { solver.lowest_raise() };
+        let raise = raise.expect("loads in their bands can be reached");
+        solver.raise_by(raise);
+        price += usize::try_from(raise).expect("potentials never fall");
+
+        let excess_before = solver.tree.total_excess();
+        if price == 1 {
+            solver.move_directly(Mixing::None);
+        }
+        solver.take_all_paths(&[CapKind::Rules]);
+        let paths = excess_before - solver.tree.total_excess();
+        if paths > 0 {
+            record(Milestone { price, ..milestone }, &solver.tree.potential);
+            milestone.moves += paths * price;
+            milestone.misplaced -= paths;
+        }
+    }
+    record(milestone, &solver.tree.potential);
 }

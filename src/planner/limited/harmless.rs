@@ -1,13 +1,14 @@
 //! Spends the last moves of a limited plan on single moves that are harmless and help.
 //!
-//! A move is *harmless* if it takes no service or domain further from its band. It *helps* if it makes
-//! a base valid, or brings a load nearer to its band. The earlier steps can miss such moves. For
-//! example, the paths of [`balance`](super::balance) aim at the loads of the complete plan. Beside a
-//! hold, these loads can be beyond the bounds, and a series of plans would stall.
+//! A move is *harmless* if it takes no service or domain further from its band. It *helps* if it
+//! makes a base valid, or brings a load nearer to its band. The earlier steps can miss such moves.
+//! For example, the paths of [`balance`](super::balance) aim at the loads of the complete plan.
+//! Beside a hold, these loads can be beyond the bounds, and a series of plans would stall.
 //!
-//! A move changes only the loads below the finest domain that has both services. So the search climbs
-//! from the service that loses the replica, as long as the nodes can spare one. From each domain on
-//! this way, it descends along nodes that have room. It finds a move whenever there is one.
+//! A move changes only the loads below the finest domain that has both services. So the search
+//! climbs from the service that loses the replica, as long as the nodes can spare one. From each
+//! domain on this way, it descends along nodes that have room. It finds a move whenever there is
+//! one.
 
 use std::collections::BTreeSet;
 
@@ -17,27 +18,35 @@ use crate::planner::flow::{CapKind, NodeSpec};
 use crate::planner::room::FullDomains;
 use crate::util::{Node, Place};
 
-/// Makes harmless moves that help, until there is none or the limits allow none. `bands` are the real
-/// bands, which a hold doesn't widen.
+/// Makes harmless moves that help, until there is none or the limits allow none. `bands` are the
+/// real bands, which a hold doesn't widen.
 pub(super) fn make_harmless_moves(draft: &mut Draft<'_>, bands: &[NodeSpec]) {
     if draft.moves_left == 0 {
         return;
     }
     let mut room = Room::new(bands, &draft.loads);
     for cap_kind in [CapKind::Floors, CapKind::Even, CapKind::Rules] {
-        if draft.solver.differs(cap_kind) {
-            draft.solver.cap_kind = cap_kind;
-            // A move can make room for a base that an earlier pass has already seen.
-            while repair_bases(draft, &mut room) || balance_loads(draft, &mut room) {}
+        if !draft.solver.differs(cap_kind) {
+            continue;
+        }
+        draft.solver.cap_kind = cap_kind;
+        // A move can make room for a base that an earlier pass has already seen. The loads get
+        // moves only after a pass that repairs no base.
+        let mut has_moved = true;
+        while has_moved {
+            has_moved = repair_bases(draft, &mut room) || balance_loads(draft, &mut room);
         }
     }
 }
 
 /// Tries each base that one move makes valid. Returns whether a base moved.
 fn repair_bases(draft: &mut Draft<'_>, room: &mut Room<'_>) -> bool {
+    let repairs = draft.pending(|base| (base.can_be_valid && base.needed == 1).then_some(1));
     let mut has_moved = false;
-    for repair in draft.pending(|base| (base.can_be_valid && base.needed == 1).then_some(1)) {
-        has_moved |= draft.can_afford(repair) && repair_base(draft, room, repair);
+    for repair in repairs {
+        if draft.can_afford(repair) {
+            has_moved |= repair_base(draft, room, repair);
+        }
     }
     has_moved
 }
@@ -45,29 +54,18 @@ fn repair_bases(draft: &mut Draft<'_>, room: &mut Room<'_>) -> bool {
 /// Makes a base valid by one harmless move, if there is one.
 fn repair_base(draft: &mut Draft<'_>, room: &mut Room<'_>, repair: Repair) -> bool {
     let base = usize::from(draft.base_of(repair).base);
-    let caps = draft.solver.caps;
-    let kept = draft.kept(base);
-    let own: Vec<_> = draft.solver.bases.distinct_own(base).collect();
-    let surplus: Vec<_> = own.iter().copied().filter(|place| !kept.contains(place)).collect();
-    let choices = match surplus[..] {
-        // The base lacks a replica, or has one on a service whose load doesn't count.
-        [] => vec![(Place::NONE, kept.to_vec())],
-        // Any replica may leave if the surplus one fits in its place.
-        [surplus] => {
-            let fits =
-                |from: &Place| *from == surplus || caps.allows_replacing(kept, *from, surplus);
-            let without = |from| kept.iter().map(move |&at| if at == from { surplus } else { at });
-            own.into_iter().filter(fits).map(|from| (from, without(from).collect())).collect()
-        }
-        _ => return false,
+    let departures = departures(draft, base);
+    let caps = match draft.solver.cap_kind {
+        CapKind::Rules => draft.solver.caps,
+        _ => draft.solver.even_caps(),
     };
-    let caps =
-        if draft.solver.cap_kind == CapKind::Rules { caps } else { draft.solver.even_caps() };
-    for (from, row) in choices {
+    for Departure { from, row } in departures {
         let solver = &mut draft.solver;
-        solver.full_domains.fill(row.iter().copied().filter(|place| place.is_some()), caps, None);
-        let search = Search { room, loads: &draft.loads, full_domains: &solver.full_domains };
-        if let Some(to) = search.target(from, Need::Room, solver.random.below(1 << 16)) {
+        let staying = row.iter().copied().filter(|place| place.is_some());
+        solver.full_domains.fill(staying, caps, None);
+        let seed = solver.random.below(1 << 16);
+        let search = Search { room, loads: &draft.loads, full_domains: &solver.full_domains, seed };
+        if let Some(to) = search.target(from, Need::Room) {
             draft.repair_with(repair, row, to);
             room.update(from, to, &draft.loads);
             return true;
@@ -76,13 +74,48 @@ fn repair_base(draft: &mut Draft<'_>, room: &mut Room<'_>, repair: Repair) -> bo
     false
 }
 
+/// A way to make room in a base for the move that repairs it.
+#[derive(Debug)]
+struct Departure {
+    /// The service that loses its replica; none if no load falls.
+    from: Place,
+    /// The services that stay, and an empty cell.
+    row: Vec<Place>,
+}
+
+/// The ways in which a base that needs one move can make room for it.
+fn departures(draft: &Draft<'_>, base: usize) -> Vec<Departure> {
+    let kept = draft.kept(base);
+    let own: Vec<_> = draft.solver.bases.distinct_own(base).collect();
+    let not_kept: Vec<_> = own.iter().copied().filter(|place| !kept.contains(place)).collect();
+    let surplus = match not_kept[..] {
+        // The base lacks a replica, or has one on a service whose load doesn't count.
+        [] => return vec![Departure { from: Place::NONE, row: kept.to_vec() }],
+        [surplus] => surplus,
+        // The search follows only one falling load.
+        _ => return Vec::new(),
+    };
+
+    // Any replica may leave if the surplus replica fits in its place.
+    let mut departures = Vec::new();
+    for from in own {
+        if from == surplus || draft.solver.caps.allows_replacing(kept, from, surplus) {
+            let row = kept.iter().map(|&place| if place == from { surplus } else { place });
+            departures.push(Departure { from, row: row.collect() });
+        }
+    }
+    departures
+}
+
 /// Tries each replica for a move that brings a load nearer to its band. Returns whether one moved.
 fn balance_loads(draft: &mut Draft<'_>, room: &mut Room<'_>) -> bool {
+    // A look at each service is much faster than a pass over all bases.
     if !draft.solver.caps.open().any(|from| room.may_help(from, &draft.loads)) {
         return false;
     }
+    let num_bases = draft.solver.bases.changed.len();
     let mut has_moved = false;
-    for base in draft.solver.random.order(draft.solver.bases.changed.len()) {
+    for base in draft.solver.random.order(num_bases) {
         if draft.moves_left == 0 {
             break;
         }
@@ -96,24 +129,25 @@ fn move_replica(draft: &mut Draft<'_>, room: &mut Room<'_>, base: usize) -> bool
     let Draft { solver, loads, moves_left, .. } = draft;
     for cell in 0..solver.bases.width {
         let from = solver.bases.row(base)[cell];
-        if from.is_none()
-            || !room.may_help(from, loads)
-            || solver.bases.before.is_fixed(base, cell, from)
-            || !solver.may_move(base, from)
-        {
+        if from.is_none() || !room.may_help(from, loads) {
             continue;
         }
-        solver.find_full_domains(base, from, solver.cap_kind);
-        let search = Search { room, loads, full_domains: &solver.full_domains };
-        if let Some(to) = search.target(from, Need::Deficit, solver.random.below(1 << 16)) {
-            // A replica that has already moved only changes its target, which takes no further move.
-            *moves_left += solver.bases.moves(base);
-            solver.bases.set(base, cell, to);
-            *moves_left -= solver.bases.moves(base);
-            loads.shift(from, to);
-            room.update(from, to, loads);
-            return true;
+        if solver.bases.before.is_fixed(base, cell, from) || !solver.may_move(base, from) {
+            continue;
         }
+
+        solver.find_full_domains(base, from, solver.cap_kind);
+        let seed = solver.random.below(1 << 16);
+        let search = Search { room, loads, full_domains: &solver.full_domains, seed };
+        let Some(to) = search.target(from, Need::Deficit) else { continue };
+
+        // A replica that has already moved only changes its target, which takes no further move.
+        *moves_left += solver.bases.moves(base);
+        solver.bases.set(base, cell, to);
+        *moves_left -= solver.bases.moves(base);
+        loads.shift(from, to);
+        room.update(from, to, loads);
+        return true;
     }
     false
 }
@@ -131,15 +165,21 @@ enum Need {
 #[derive(Debug)]
 struct Room<'b> {
     bands: &'b [NodeSpec],
-    /// For each [`Need`] and node, the children at which such a way starts.
-    children: [Vec<BTreeSet<Node>>; 2],
-    services: usize,
+    /// For each node, the children at which a way for [`Need::Room`] starts.
+    receiving_children: Vec<BTreeSet<Node>>,
+    /// For each node, the children at which a way for [`Need::Deficit`] starts.
+    lacking_children: Vec<BTreeSet<Node>>,
+    num_services: usize,
 }
 
 impl<'b> Room<'b> {
     fn new(bands: &'b [NodeSpec], loads: &Loads) -> Self {
-        let children = [(); 2].map(|()| vec![BTreeSet::new(); bands.len()]);
-        let mut room = Self { bands, children, services: loads.services().len() };
+        let mut room = Self {
+            bands,
+            receiving_children: vec![BTreeSet::new(); bands.len()],
+            lacking_children: vec![BTreeSet::new(); bands.len()],
+            num_services: loads.services().len(),
+        };
         // Children come before their parents.
         for node in Node::all(bands.len()) {
             room.update_node(node, loads);
@@ -147,8 +187,16 @@ impl<'b> Room<'b> {
         room
     }
 
+    /// The children of a node at which a way down for a need starts.
     fn children(&self, node: Node, need: Need) -> &BTreeSet<Node> {
-        &self.children[need as usize][node.index()]
+        match need {
+            Need::Room => &self.receiving_children[node.index()],
+            Need::Deficit => &self.lacking_children[node.index()],
+        }
+    }
+
+    const fn is_service(&self, node: Node) -> bool {
+        node.index() < self.num_services
     }
 
     /// Follows a move from one service to another. The loads must already include it.
@@ -162,24 +210,23 @@ impl<'b> Room<'b> {
         }
     }
 
+    /// Updates the entries of a node in the sets of its parent. Its own sets must be up to date.
     fn update_node(&mut self, node: Node, loads: &Loads) {
         let NodeSpec { parent, low, high, .. } = self.bands[node.index()];
         if parent.is_none() {
             return;
         }
         let load = loads.of(node);
-        let leads_on = node.index() < self.services || !self.children(node, Need::Room).is_empty();
-        let has_room = load < high && leads_on;
-        let has_deficit =
-            has_room && (load < low || !self.children(node, Need::Deficit).is_empty());
-        for (need, is_met) in [(Need::Room, has_room), (Need::Deficit, has_deficit)] {
-            let siblings = &mut self.children[need as usize][parent.index()];
-            if is_met {
-                siblings.insert(node);
-            } else {
-                siblings.remove(&node);
-            }
-        }
+        let leads_to_room =
+            self.is_service(node) || !self.receiving_children[node.index()].is_empty();
+        let leads_to_deficit = load < low || !self.lacking_children[node.index()].is_empty();
+        let has_room = load < high && leads_to_room;
+        set_membership(&mut self.receiving_children[parent.index()], node, has_room);
+        set_membership(
+            &mut self.lacking_children[parent.index()],
+            node,
+            has_room && leads_to_deficit,
+        );
     }
 
     /// The ways up from a service on which each node can spare a replica, the shortest first.
@@ -195,16 +242,32 @@ impl<'b> Room<'b> {
             if load > high {
                 need = Need::Room;
             }
-            Some(Ascent { child: std::mem::replace(&mut child, parent), top: parent, need })
+            let ascent = Ascent { child, top: parent, need };
+            child = parent;
+            Some(ascent)
         })
     }
 
-    /// Whether a harmless move from a service would help the loads, if the caps of a base allowed it.
+    /// Whether a harmless move from a service would help the loads, if the caps of a base allowed
+    /// it.
     fn may_help(&self, from: Place, loads: &Loads) -> bool {
-        self.ascents(from, Need::Deficit, loads).any(|Ascent { child, top, need }| {
-            let children = self.children(top, need);
-            children.len() > usize::from(children.contains(&child))
+        self.ascents(from, Need::Deficit, loads).any(|ascent| {
+            // The way down has to start at another child than the one that loses the replica.
+            let ways_down = self.children(ascent.top, ascent.need);
+            match ways_down.len() {
+                0 => false,
+                1 => !ways_down.contains(&ascent.child),
+                _ => true,
+            }
         })
+    }
+}
+
+fn set_membership(nodes: &mut BTreeSet<Node>, node: Node, is_member: bool) {
+    if is_member {
+        nodes.insert(node);
+    } else {
+        nodes.remove(&node);
     }
 }
 
@@ -220,52 +283,65 @@ struct Ascent {
 }
 
 /// The search for the new service of one replica.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 struct Search<'s> {
     room: &'s Room<'s>,
     loads: &'s Loads,
     /// The domains in which the base can't get another replica.
     full_domains: &'s FullDomains,
+    /// Selects among equally near services.
+    seed: usize,
 }
 
 impl Search<'_> {
     /// The nearest service to which a replica can move without harm. If `from` is [`Place::NONE`],
-    /// the replica is an additional one. `seed` selects among equally near services.
-    fn target(self, from: Place, need: Need, seed: usize) -> Option<Place> {
-        let descend = |ascent: Ascent| {
-            // A move to a service with a deficit helps twice.
-            let best = self.descend(Ascent { need: Need::Deficit, ..ascent }, seed);
-            if best.is_some() || ascent.need == Need::Deficit {
-                best
-            } else {
-                self.descend(ascent, seed)
-            }
-        };
+    /// the replica is an additional one.
+    fn target(&self, from: Place, need: Need) -> Option<Place> {
         if from.is_none() {
             let root = Node::new(self.room.bands.len() - 1);
-            return descend(Ascent { child: Node::NONE, top: root, need });
+            return self.best_after(Ascent { child: Node::NONE, top: root, need });
         }
-        self.room.ascents(from, need, self.loads).find_map(descend)
+        self.room.ascents(from, need, self.loads).find_map(|ascent| self.best_after(ascent))
     }
 
-    /// A service below the top of an ascent, and not below its child.
-    fn descend(self, Ascent { child: left, top, need }: Ascent, seed: usize) -> Option<Place> {
+    /// The best service below the top of an ascent, and not below its child.
+    fn best_after(&self, ascent: Ascent) -> Option<Place> {
+        // A move to a service with a deficit helps twice.
+        if let Some(place) = self.descend(ascent.top, ascent.child, Need::Deficit) {
+            return Some(place);
+        }
+        match ascent.need {
+            Need::Room => self.descend(ascent.top, ascent.child, Need::Room),
+            Need::Deficit => None,
+        }
+    }
+
+    /// A service below the node `top` that meets a need, and is not below the child `excluded`.
+    fn descend(&self, top: Node, excluded: Node, need: Need) -> Option<Place> {
         let children = self.room.children(top, need);
         let first = children.first()?.index();
-        let start = Node::new(first + seed % (children.last()?.index() + 1 - first));
-        let children = children.range(start..).chain(children.range(..start));
-        children.filter(|&&child| child != left && !self.is_full(child)).find_map(|&child| {
-            if child.index() < self.room.services {
+        let last = children.last()?.index();
+        let start = Node::new(first + self.seed % (last + 1 - first));
+
+        for &child in children.range(start..).chain(children.range(..start)) {
+            if child == excluded || self.is_full(child) {
+                continue;
+            }
+            if self.room.is_service(child) {
                 return Some(Place::new(child.index()));
             }
+            // If this domain has a deficit, the move helps with any service in it that has room.
             let has_deficit = self.loads.of(child) < self.room.bands[child.index()].low;
-            let need = if has_deficit { Need::Room } else { need };
-            self.descend(Ascent { child: Node::NONE, top: child, need }, seed)
-        })
+            let need_below = if has_deficit { Need::Room } else { need };
+            if let Some(place) = self.descend(child, Node::NONE, need_below) {
+                return Some(place);
+            }
+        }
+        None
     }
 
     /// Whether all services below a node are in one full domain.
-    fn is_full(self, node: Node) -> bool {
+    fn is_full(&self, node: Node) -> bool {
         let places = self.loads.places(node);
         let end = self.full_domains.around(Place::new(places.start));
         end.is_some_and(|end| places.end <= end.into())

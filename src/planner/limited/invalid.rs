@@ -1,7 +1,7 @@
 //! The bases that break rules before a limited plan, and the moves that each of them needs.
 //!
-//! An invalid base needs a fixed number of moves, whatever other bases do: the number of replicas that
-//! it lacks beside the own ones that the rules let it keep.
+//! An invalid base needs a fixed number of moves, whatever other bases do: the number of replicas
+//! that it lacks beside the own ones that the rules let it keep.
 
 use crate::mapping::moves_to_quorum;
 use crate::planner::flow::{Bases, Solver};
@@ -9,17 +9,20 @@ use crate::planner::task::Task;
 use crate::proof::Role;
 use crate::util::{Lists, Place};
 
+/// The rank of a base tells this many numbers of running replicas apart. Larger numbers are equal.
+const UP_RANKS: usize = 16;
+
 /// A base that breaks rules before the plan.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct InvalidBase {
     pub(super) base: u16,
     /// The number of moves that repair it completely.
     pub(super) needed: u16,
-    /// Whether it is valid after that. Beside held services, it can still break rules.
+    /// Whether it is valid after these moves. Beside held services, it can still break rules.
     pub(super) can_be_valid: bool,
     /// The number of its replicas before the plan.
-    pub(super) all: u16,
-    /// The number of these that are up.
+    pub(super) replicas: u16,
+    /// The number of these replicas that are up.
     up: u16,
     /// The number of moves that restore its quorum; `None` if it has one, or has no replica up.
     pub(super) for_quorum: Option<u16>,
@@ -30,64 +33,107 @@ pub(super) struct InvalidBase {
 impl InvalidBase {
     /// Takes the invalid bases from a solver at its start, and sorts them by rank.
     ///
-    /// Those of one rank are in a random order. Adjacent bases may have the same services, and these
-    /// would lose all their replicas if the bases were repaired in ascending order.
+    /// Bases of one rank are in a random order. Adjacent bases may have the same services, and
+    /// these would lose all their replicas if the bases were repaired in ascending order.
     pub(super) fn list(task: &Task<'_>, solver: &mut Solver<'_>) -> Vec<Self> {
         let short = std::mem::take(&mut solver.short);
         if short.is_empty() && !solver.bases.is_any_changed {
             return Vec::new();
         }
+
         let mut needed = vec![0; task.mapping.num_bases()];
         let mut list = Vec::with_capacity(short.len());
         for (base, lacking) in short {
             needed[base as usize] = lacking;
         }
         for base in solver.random.order(needed.len()) {
+            // A base that only has to drop replicas needs no move, but is invalid too.
             if needed[base] > 0 || solver.bases.is_changed(base) {
                 list.push(Self::new(task, &solver.bases, base, needed[base]));
             }
         }
-        if list.is_sorted_by_key(Self::rank) {
-            return list;
-        }
-        let ranks = list.iter().map(Self::rank).max().unwrap_or(0) + 1;
-        Lists::sorted(ranks, list.iter().map(|it| (it.rank(), *it)), list[0]).into_items()
+        sorted_by_rank(list)
     }
 
     fn new(task: &Task<'_>, bases: &Bases<'_>, base: usize, needed: u16) -> Self {
-        let count = |(all, up), id| (all + 1, up + usize::from(task.caps.is_up(id)));
-        let (all, up) = task.ids_of(base).fold((0, 0), count);
-        let narrow = |number| u16::try_from(number).expect("bases and names have 16 bits");
-        let for_quorum = moves_to_quorum(all, up, task.replicas.into());
-        let for_quorum = for_quorum.map(|moves| narrow(moves).min(needed));
-        let placed = || bases.movable(base).count() + usize::from(needed);
+        let mut replicas = 0;
+        let mut up = 0;
+        for id in task.ids_of(base) {
+            replicas += 1;
+            if task.caps.is_up(id) {
+                up += 1;
+            }
+        }
+        let for_quorum = moves_to_quorum(replicas, up, task.replicas.into());
+
+        let is_any_fixed = !task.roles.fixed_place.is_empty();
         let can_be_valid = !bases.waivers.contains_key(&base)
-            && (task.roles.fixed_place.is_empty() || is_valid_with(task, base, placed()));
-        let (base, all, up) = (narrow(base), narrow(all), narrow(up));
-        Self { base, needed, can_be_valid, all, up, for_quorum, moves: None }
+            && (!is_any_fixed || can_be_valid_beside_fixed(task, bases, base, needed));
+        Self {
+            base: narrow(base),
+            needed,
+            can_be_valid,
+            replicas: narrow(replicas),
+            up: narrow(up),
+            for_quorum: for_quorum.map(|moves| narrow(moves).min(needed)),
+            moves: None,
+        }
     }
 
-    /// Bases that need few moves come first. Among them, those that can become valid come first, and
-    /// then those with few replicas up.
+    /// Bases that need few moves come first. Among them, those that can become valid come first,
+    /// and then those with few replicas up. The rank is a small number, for a counting sort.
     fn rank(&self) -> usize {
-        let group = 2 * usize::from(self.needed) + usize::from(!self.can_be_valid);
-        group * 16 + usize::from(self.up).min(15)
+        let first_group = 2 * usize::from(self.needed);
+        let group = if self.can_be_valid { first_group } else { first_group + 1 };
+        group * UP_RANKS + usize::from(self.up).min(UP_RANKS - 1)
+    }
+
+    /// Whether the repair of the base has started, with at least this many moves.
+    #[inline]
+    pub(super) fn has_moves(&self, count: u16) -> bool {
+        self.moves.is_some_and(|moves| moves >= count)
+    }
+
+    /// Whether the plan could restore the quorum of the base, and has not done so yet.
+    pub(super) fn awaits_quorum(&self) -> bool {
+        self.for_quorum.is_some_and(|moves| !self.has_moves(moves))
     }
 
     /// Whether the base has replicas, but none that is up.
     pub(super) const fn is_dead(&self) -> bool {
-        self.up == 0 && self.all > 0
+        self.up == 0 && self.replicas > 0
     }
 }
 
-/// Whether a base is valid with its fixed replicas and `placed` others. The fixed ones can break rules
+/// Sorts bases by rank. Bases of one rank keep their order.
+fn sorted_by_rank(list: Vec<InvalidBase>) -> Vec<InvalidBase> {
+    if list.is_sorted_by_key(InvalidBase::rank) {
+        return list;
+    }
+    let max_rank = list.iter().map(InvalidBase::rank).max().unwrap_or(0);
+    let ranked = list.iter().map(|base| (base.rank(), *base));
+    Lists::sorted(max_rank + 1, ranked, list[0]).into_items()
+}
+
+#[inline]
+fn narrow(number: usize) -> u16 {
+    u16::try_from(number).expect("bases and names have 16 bits")
+}
+
+/// Whether a base is valid after the moves that it needs. Its fixed replicas can break rules
 /// themselves.
 #[inline(never)]
-fn is_valid_with(task: &Task<'_>, base: usize, placed: usize) -> bool {
+fn can_be_valid_beside_fixed(task: &Task<'_>, bases: &Bases<'_>, base: usize, needed: u16) -> bool {
     let fixed: Vec<_> = task.ids_with(base, Role::Fixed).map(|id| task.ids.place(id)).collect();
-    let is_valid = |(at, &place): (usize, &Place)| {
-        task.topology.index_at(place).is_some_and(|it| task.topology.at(it).is_available())
-            && task.caps.allows(&fixed[..at].iter().copied(), place)
-    };
-    fixed.len() + placed == usize::from(task.replicas) && fixed.iter().enumerate().all(is_valid)
+    let placed = bases.movable(base).count() + usize::from(needed);
+    fixed.len() + placed == usize::from(task.replicas) && are_valid_together(task, &fixed)
+}
+
+/// Whether these services are all available, and keep the caps as the services of one base.
+pub(super) fn are_valid_together(task: &Task<'_>, places: &[Place]) -> bool {
+    places.iter().enumerate().all(|(cell, &place)| {
+        let Some(service) = task.topology.index_at(place) else { return false };
+        let earlier = places[..cell].iter().copied();
+        task.topology.at(service).is_available() && task.caps.allows(&earlier, place)
+    })
 }

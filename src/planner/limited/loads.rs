@@ -12,12 +12,12 @@ use crate::util::{Node, Place};
 /// The current loads of all nodes: the services by place, then the domains, then the root.
 #[derive(Debug, Clone)]
 pub(super) struct Loads {
-    load: Vec<i64>,
+    by_node: Vec<i64>,
     bounds: Vec<NodeSpec>,
     bands: Vec<NodeSpec>,
     /// The places below each node.
     places: Vec<Range<usize>>,
-    services: usize,
+    num_services: usize,
     /// The number of movable replicas after all repairs.
     total: i64,
     overload: i64,
@@ -31,31 +31,30 @@ impl Loads {
         bands: Vec<NodeSpec>,
         total: i64,
     ) -> Self {
-        let mut places: Vec<_> = (0..before.len()).map(|place| place..place + 1).collect();
-        places.resize(bounds.len(), 0..0);
-        for (at, node) in bounds.iter().enumerate().filter(|(_, node)| node.parent.is_some()) {
-            let (child, parent) = (places[at].clone(), &mut places[node.parent.index()]);
-            let start =
-                if Range::is_empty(parent) { child.start } else { parent.start.min(child.start) };
-            *parent = start..parent.end.max(child.end);
+        Self {
+            by_node: loads_by_node(&bounds, before),
+            places: places_by_node(&bounds, before.len()),
+            bounds,
+            bands,
+            num_services: before.len(),
+            total,
+            overload: 0,
         }
-        let (load, services) = (sums(&bounds, before), before.len());
-        Self { load, bounds, bands, places, services, total, overload: 0 }
     }
 
     /// The loads of the services, by place.
     pub(super) fn services(&self) -> &[i64] {
-        &self.load[..self.services]
+        &self.by_node[..self.num_services]
     }
 
     /// The load of a node.
     pub(super) fn of(&self, node: Node) -> i64 {
-        self.load[node.index()]
+        self.by_node[node.index()]
     }
 
     /// Whether a service is at the upper end of its bounds, or above it.
     pub(super) fn is_full(&self, place: Place) -> bool {
-        self.load[place.index()] >= self.bounds[place.index()].high
+        self.by_node[place.index()] >= self.bounds[place.index()].high
     }
 
     /// The places below a node.
@@ -65,13 +64,13 @@ impl Loads {
 
     /// The load and the bounds of each node.
     pub(super) fn with_bounds(&self) -> impl Iterator<Item = (i64, &NodeSpec)> {
-        self.load.iter().copied().zip(&self.bounds)
+        self.by_node.iter().copied().zip(&self.bounds)
     }
 
     /// Sets the loads of all services, by place.
     pub(super) fn set(&mut self, loads: &[i64]) {
-        self.load = sums(&self.bounds, loads);
-        self.overload = distances(&self.bounds, &self.load).sum();
+        self.by_node = loads_by_node(&self.bounds, loads);
+        self.overload = distances(&self.bounds, &self.by_node).sum();
     }
 
     /// The total number of replicas by which loads are above or below their bounds.
@@ -90,28 +89,32 @@ impl Loads {
 
     /// The load side of a flow that brings the loads within their bounds.
     pub(super) fn tree_to_bounds(&self) -> LoadTree {
-        LoadTree::new(self.bounds.clone(), self.services(), self.services().iter().sum())
+        let current_total = self.services().iter().sum();
+        LoadTree::new(self.bounds.clone(), self.services(), current_total)
     }
 
     /// Whether the bounds have room for the replicas after all repairs, if these could go anywhere.
     pub(super) fn can_hold_all(&self) -> bool {
         let tree = LoadTree::new(self.bounds.clone(), self.services(), self.total);
-        tree.excess[self.services..].iter().all(|&excess| excess == 0)
+        // If all bounds can be kept, a new tree leaves an excess or a deficit only at services.
+        tree.excess[self.num_services..].iter().all(|&excess| excess == 0)
     }
 
     /// Whether a replica can move from one service to another without increasing the overload.
     #[inline]
     pub(super) fn allows(&self, from: Place, to: Place) -> bool {
-        let (mut from, mut to, mut change) = (self.node(from).index(), self.node(to).index(), 0);
+        let mut losing = self.node(from).index();
+        let mut gaining = self.node(to).index();
+        let mut change = 0;
         // Both ends climb to the node where they meet. Parents come after their children, so the
         // node with the lower index has to climb.
-        while from != to {
-            if from < to {
-                change += overload_change(&self.bounds[from], self.load[from], -1);
-                from = self.bounds[from].parent.index();
+        while losing != gaining {
+            if losing < gaining {
+                change += overload_change(&self.bounds[losing], self.by_node[losing], -1);
+                losing = self.bounds[losing].parent.index();
             } else {
-                change += overload_change(&self.bounds[to], self.load[to], 1);
-                to = self.bounds[to].parent.index();
+                change += overload_change(&self.bounds[gaining], self.by_node[gaining], 1);
+                gaining = self.bounds[gaining].parent.index();
             }
         }
         change <= 0
@@ -120,11 +123,15 @@ impl Loads {
     /// Whether a service can get another replica without increasing the overload.
     #[inline]
     pub(super) fn has_room(&self, place: Place) -> bool {
-        let (mut node, mut change) = (self.node(place).index(), 0);
-        let loads = &self.load[..self.bounds.len()];
-        while let Some(spec) = self.bounds.get(node).filter(|spec| spec.parent.is_some()) {
-            change += overload_change(spec, loads[node], 1);
-            node = spec.parent.index();
+        let mut node = self.node(place).index();
+        let mut change = 0;
+        // With the same length, one check of the index serves both slices.
+        let loads = &self.by_node[..self.bounds.len()];
+        while let Some(bounds) = self.bounds.get(node)
+            && bounds.parent.is_some()
+        {
+            change += overload_change(bounds, loads[node], 1);
+            node = bounds.parent.index();
         }
         change <= 0
     }
@@ -137,23 +144,32 @@ impl Loads {
         self.add(to, 1);
     }
 
-    /// Changes the load of a service, and of the domains around it, by 1 or -1.
+    /// Changes the load of a service, and of the domains around it, by a `step` of 1 or -1.
     #[inline]
-    pub(super) fn add(&mut self, place: Place, by: i64) {
-        let (mut node, mut change) = (self.node(place).index(), 0);
-        let loads = &mut self.load[..self.bounds.len()];
-        while let Some(spec) = self.bounds.get(node).filter(|spec| spec.parent.is_some()) {
-            change += overload_change(spec, loads[node], by);
-            loads[node] += by;
-            node = spec.parent.index();
+    pub(super) fn add(&mut self, place: Place, step: i64) {
+        let mut node = self.node(place).index();
+        let mut change = 0;
+        let loads = &mut self.by_node[..self.bounds.len()];
+        while let Some(bounds) = self.bounds.get(node)
+            && bounds.parent.is_some()
+        {
+            change += overload_change(bounds, loads[node], step);
+            loads[node] += step;
+            node = bounds.parent.index();
         }
         self.overload += change;
     }
 
-    /// The places of each domain around a service, the finest domain first.
+    /// The places of each domain around a service, from the finest domain to the root.
     pub(super) fn domains(&self, place: Place) -> impl Iterator<Item = Range<usize>> + '_ {
-        let above = |node: &Node| Some(self.bounds[node.index()].parent).filter(|it| it.is_some());
-        iter::successors(above(&self.node(place)), above).map(|it| self.places[it.index()].clone())
+        let finest = self.parent(self.node(place));
+        iter::successors(finest, |&node| self.parent(node)).map(|node| self.places(node))
+    }
+
+    #[inline]
+    fn parent(&self, node: Node) -> Option<Node> {
+        let parent = self.bounds[node.index()].parent;
+        parent.is_some().then_some(parent)
     }
 
     /// The node of a place; the root if the place doesn't take part in the balance.
@@ -164,48 +180,73 @@ impl Loads {
     }
 }
 
-/// The change of the overload if the load of a node changes by 1 or -1.
+/// The change of the overload if the load of a node changes by a `step` of 1 or -1.
 #[inline]
-fn overload_change(&NodeSpec { low, high, .. }: &NodeSpec, load: i64, by: i64) -> i64 {
-    let (away, back) = if by > 0 { (load >= high, load < low) } else { (load <= low, load > high) };
-    i64::from(away) - i64::from(back)
+fn overload_change(bounds: &NodeSpec, load: i64, step: i64) -> i64 {
+    let gets_worse = if step > 0 { load >= bounds.high } else { load <= bounds.low };
+    let gets_better = if step > 0 { load < bounds.low } else { load > bounds.high };
+    // This runs for each node of each move, so it has no branch on the load.
+    i64::from(gets_worse) - i64::from(gets_better)
 }
 
-/// Widens bands to include these loads of services, by place. If there are no loads, the bands stay.
+/// Widens bands to include these loads of services, by place. If there are no loads, the bands
+/// stay.
 pub(super) fn widened(bands: &[NodeSpec], loads: &[i64]) -> Vec<NodeSpec> {
     if loads.is_empty() {
         return bands.to_vec();
     }
-    let widen = |(&node, load): (&NodeSpec, i64)| NodeSpec {
-        low: node.low.min(load),
-        high: node.high.max(load),
-        limit: node.limit.max(load),
-        ..node
+    let widen = |(&band, load): (&NodeSpec, i64)| NodeSpec {
+        low: band.low.min(load),
+        high: band.high.max(load),
+        limit: band.limit.max(load),
+        ..band
     };
-    bands.iter().zip(sums(bands, loads)).map(widen).collect()
+    bands.iter().zip(loads_by_node(bands, loads)).map(widen).collect()
 }
 
 /// Whether a service or domain is further from its band with the loads `after` than with those
 /// `before`. The loads are those of the services, by place.
 pub(super) fn is_any_worse(bands: &[NodeSpec], before: &[i64], after: &[i64]) -> bool {
-    let [before, after] = [before, after].map(|loads| sums(bands, loads));
-    distances(bands, &before).zip(distances(bands, &after)).any(|(before, after)| after > before)
+    let nodes_before = loads_by_node(bands, before);
+    let nodes_after = loads_by_node(bands, after);
+    let mut pairs = distances(bands, &nodes_before).zip(distances(bands, &nodes_after));
+    pairs.any(|(old_distance, new_distance)| new_distance > old_distance)
 }
 
 /// The distance of each load from its band, for the nodes that take part in the balance.
 fn distances(bands: &[NodeSpec], loads: &[i64]) -> impl Iterator<Item = i64> {
-    let nodes = bands.iter().zip(loads).filter(|(node, _)| node.parent.is_some());
-    nodes.map(|(node, load)| (node.low - load).max(load - node.high).max(0))
+    let taking_part = bands.iter().zip(loads).filter(|(band, _)| band.parent.is_some());
+    taking_part.map(|(band, load)| (band.low - load).max(load - band.high).max(0))
 }
 
 /// The loads of all nodes, from those of the services.
-fn sums(nodes: &[NodeSpec], loads: &[i64]) -> Vec<i64> {
-    let mut sums = loads.to_vec();
-    sums.resize(nodes.len(), 0);
-    for (at, node) in nodes.iter().enumerate().filter(|(_, node)| node.parent.is_some()) {
-        sums[node.parent.index()] += sums[at];
+fn loads_by_node(nodes: &[NodeSpec], service_loads: &[i64]) -> Vec<i64> {
+    let mut loads = service_loads.to_vec();
+    loads.resize(nodes.len(), 0);
+    // Children come before their parents, so each sum is complete when its turn comes.
+    for (child, node) in nodes.iter().enumerate() {
+        if node.parent.is_some() {
+            loads[node.parent.index()] += loads[child];
+        }
     }
-    sums
+    loads
+}
+
+/// For each node, the smallest range of places that has all services below it.
+fn places_by_node(nodes: &[NodeSpec], num_services: usize) -> Vec<Range<usize>> {
+    let mut places: Vec<_> = (0..num_services).map(|place| place..place + 1).collect();
+    places.resize(nodes.len(), 0..0);
+    for (child, node) in nodes.iter().enumerate() {
+        if node.parent.is_none() {
+            continue;
+        }
+        let Range { start, end } = places[child];
+        let of_parent = &mut places[node.parent.index()];
+        let is_first_child = Range::is_empty(of_parent);
+        of_parent.start = if is_first_child { start } else { of_parent.start.min(start) };
+        of_parent.end = of_parent.end.max(end);
+    }
+    places
 }
 
 #[cfg(test)]
@@ -214,13 +255,14 @@ mod tests {
 
     use super::*;
 
+    const SERVICES: usize = 4;
+
     /// Services 0 and 1 are in domain 4, and 2 and 3 in domain 5. The root is 6. Service 3 takes no
-    /// part.
+    /// part. Each band is given by its lower end and its width.
     fn nodes(bands: &[(i64, i64)]) -> Vec<NodeSpec> {
-        let parents = [4, 4, 5, usize::MAX, 6, 6, usize::MAX];
-        let parent = |at: usize| if at < 7 { Node::new(at) } else { Node::NONE };
-        let node = |(at, &(low, width)): (usize, &(i64, i64))| NodeSpec {
-            parent: parent(at),
+        let parents = [Some(4), Some(4), Some(5), None, Some(6), Some(6), None];
+        let node = |(parent, &(low, width)): (Option<usize>, &(i64, i64))| NodeSpec {
+            parent: parent.map_or(Node::NONE, Node::new),
             low,
             high: low + width,
             ..NodeSpec::ROOT
@@ -228,40 +270,55 @@ mod tests {
         parents.into_iter().zip(bands).map(node).collect()
     }
 
+    /// The distance from its band of each service and domain that takes part.
+    fn naive_distances(nodes: &[NodeSpec], loads: &[i64]) -> [i64; 5] {
+        let distance =
+            |node: usize, load: i64| (nodes[node].low - load).max(load - nodes[node].high).max(0);
+        [
+            distance(0, loads[0]),
+            distance(1, loads[1]),
+            distance(2, loads[2]),
+            distance(4, loads[0] + loads[1]),
+            distance(5, loads[2]),
+        ]
+    }
+
+    /// The number after the last service stands for no service.
+    fn place(service: usize) -> Place {
+        if service < SERVICES { Place::new(service) } else { Place::NONE }
+    }
+
     proptest! {
         #[test]
         fn an_allowed_move_takes_no_load_further_from_its_band(
             bands in prop::collection::vec((0..6_i64, 0..3_i64), 7),
-            held in prop::collection::vec(0..6_i64, 4),
-            shifts in prop::collection::vec((0..5_usize, 0..5_usize), 0..12),
+            before in prop::collection::vec(0..6_i64, SERVICES),
+            shifts in prop::collection::vec((0..=SERVICES, 0..=SERVICES), 0..12),
         ) {
-            // The loads of the services, the domains and the root, which has no band.
-            let loads = |held: &[i64]| [held[0], held[1], held[2], held[0] + held[1], held[2]];
             let nodes = nodes(&bands);
-            let distances = |held: &[i64]| {
-                let bands = [0, 1, 2, 4, 5].map(|at| (nodes[at].low, nodes[at].high));
-                let pairs = bands.into_iter().zip(loads(held));
-                pairs.map(|((low, high), load)| (low - load).max(load - high).max(0)).collect::<Vec<_>>()
-            };
-            let place = |at: usize| if at < 4 { Place::new(at) } else { Place::NONE };
-            let (mut bounds, mut now) =
-                (Loads::new(&held, widened(&nodes, &held), nodes.clone(), 0), held.clone());
+            let distances_before = naive_distances(&nodes, &before);
+            let mut loads = Loads::new(&before, widened(&nodes, &before), nodes.clone(), 0);
+            let mut naive_loads = before.clone();
             for &(from, to) in &shifts {
-                let mut next = now.clone();
-                next.get_mut(from).into_iter().for_each(|load| *load -= 1);
-                next.get_mut(to).into_iter().for_each(|load| *load += 1);
-                prop_assert_eq!(bounds.has_room(place(to)), bounds.allows(Place::NONE, place(to)));
-                if bounds.are_within_bounds() && bounds.allows(place(from), place(to)) {
-                    let mut worse = distances(&next).into_iter().zip(distances(&held));
-                    prop_assert!(worse.all(|(now, before)| now <= before));
+                if from < SERVICES {
+                    naive_loads[from] -= 1;
                 }
-                bounds.shift(place(from), place(to));
-                now = next;
+                if to < SERVICES {
+                    naive_loads[to] += 1;
+                }
+                prop_assert_eq!(loads.has_room(place(to)), loads.allows(Place::NONE, place(to)));
+                if loads.are_within_bounds() && loads.allows(place(from), place(to)) {
+                    let distances = naive_distances(&nodes, &naive_loads);
+                    let mut pairs = distances.into_iter().zip(distances_before);
+                    prop_assert!(pairs.all(|(new, old)| new <= old));
+                }
+                loads.shift(place(from), place(to));
             }
+
             for (from, to) in shifts {
-                bounds.shift(place(to), place(from));
+                loads.shift(place(to), place(from));
             }
-            prop_assert!(bounds.are_within_bounds(), "all moves are undone");
+            prop_assert!(loads.are_within_bounds(), "all moves are undone");
         }
     }
 }

@@ -1,20 +1,21 @@
 //! Repairs invalid bases within the limits on moves, such that no load gets worse.
 //!
-//! For a given set of repairs, the fewest moves that keep the loads within their bounds are a flow. So
-//! the hard part is the choice of the set. The cheapest repairs are the best set if they need no
+//! For a given set of repairs, the fewest moves that keep the loads within their bounds are a flow.
+//! So the hard part is the choice of the set. The cheapest repairs are the best set if they need no
 //! other moves. Otherwise, prices [`select`] a set.
 //!
 //! Repairs are made in *batches*. If the flow fails for a batch, it shows which services are too
-//! full, and the repairs that fill them are undone. After each batch, all loads are within their bounds.
+//! full, and the repairs that fill them are undone. After each batch, all loads are within their
+//! bounds.
 
-use super::draft::{Draft, Repair, Snapshot};
+use super::draft::{Draft, Repair, Snapshot, cap_kinds};
 use super::invalid::InvalidBase;
 use super::select::{Selection, select};
 use crate::planner::flow::CapKind;
 use crate::util::Place;
 
-/// The maximum number of batches for a list of repairs, and of flows for a batch. The limit keeps the
-/// time linear in the number of bases.
+/// The maximum number of batches for a list of repairs, and of flows for a batch. The limit keeps
+/// the time linear in the number of bases.
 const MAX_ROUNDS: usize = 24;
 
 /// One repair in this many is not worth a further search.
@@ -23,33 +24,90 @@ const PRECISION: usize = 256;
 /// The same for partial repairs, which make no base valid.
 const PARTIAL_PRECISION: usize = 16;
 
-/// The repairs that serve a purpose: the number of moves that each base should have for it.
-type Aim<'f> = &'f dyn Fn(&InvalidBase) -> Option<u16>;
+/// Whether a base may get fewer moves than it needs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum PartialRepairs {
+    Allowed,
+    OnlyForQuorum,
+}
 
-/// Repairs bases as far as there are moves and room. Without `allows_partial`, a base is partly
-/// repaired only for its quorum. Returns whether the loads prevented a quorum or a complete repair.
-pub(super) fn repair(draft: &mut Draft<'_>, allows_partial: bool) -> bool {
-    // Beside held services, some bases stay invalid after a complete repair. They come last.
-    let aims: [Aim<'_>; 3] =
-        [&|it| it.for_quorum, &|it| it.can_be_valid.then_some(it.needed), &|it| {
-            (!it.can_be_valid).then_some(it.needed)
-        }];
-    let lacks_room = aims.map(|aim| repair_most(draft, aim)).contains(&false);
-    let most_needed = draft.invalid.last().map_or(0, |it| it.needed);
-    for moves in (1..most_needed).rev().filter(|_| allows_partial) {
-        // A dead base is left out, since it has to start on all its services at once.
-        let aim = |it: &InvalidBase| (it.needed > moves && !it.is_dead()).then_some(moves);
-        let all = draft.pending(aim).len();
-        repair_singly(draft, &aim);
-        let mut batch = draft.pending(aim);
-        if batch.len() > all / PARTIAL_PRECISION || batch.iter().any(|&it| draft.lacks_replicas(it))
-        {
-            batch.extend(draft.pending(|it| (it.needed == 0).then_some(0)));
-            repair_batch(draft, &batch, true);
+/// Whether a flow may spend moves to make room for repairs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum ExtraMoves {
+    Allowed,
+    /// The flow can only exchange one new replica for another, which takes no move.
+    Forbidden,
+}
+
+/// The purpose of a kind of repairs.
+#[derive(Debug, Clone, Copy)]
+enum Aim {
+    /// Restore quorums.
+    Quorum,
+    /// Make bases valid.
+    Validity,
+    /// Repair the bases that stay invalid beside held services, as the complete plan does.
+    FewerBrokenRules,
+    /// Give this many moves to the bases that need more.
+    Partial { moves: u16 },
+}
+
+impl Aim {
+    /// The aims that every limited plan has, the most important first.
+    const MAIN: [Self; 3] = [Self::Quorum, Self::Validity, Self::FewerBrokenRules];
+
+    /// The number of moves that a base should have; `None` if the aim is not about this base.
+    #[inline]
+    fn wanted_moves(self, base: &InvalidBase) -> Option<u16> {
+        match self {
+            Self::Quorum => base.for_quorum,
+            Self::Validity if base.can_be_valid => Some(base.needed),
+            Self::FewerBrokenRules if !base.can_be_valid => Some(base.needed),
+            // A dead base is left out, since it has to start on all its services at once.
+            Self::Partial { moves } if base.needed > moves && !base.is_dead() => Some(moves),
+            _ => None,
         }
     }
+
+    /// The pending repairs of this aim that the limits allow, the cheapest first.
+    fn pending(self, draft: &Draft<'_>) -> Vec<Repair> {
+        draft.pending(|base| self.wanted_moves(base))
+    }
+}
+
+/// How well a draft has reached an aim. More is better, and the repairs outweigh the moves.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Progress {
+    /// The number of wanted repairs that are done.
+    repairs: usize,
+    moves_left: usize,
+}
+
+impl Progress {
+    fn of(draft: &Draft<'_>, wanted: &[Repair]) -> Self {
+        let repairs = wanted.iter().filter(|&&repair| !draft.is_pending(repair)).count();
+        Self { repairs, moves_left: draft.moves_left }
+    }
+}
+
+/// Repairs bases as far as there are moves and room. Returns whether the loads prevented a quorum
+/// or a complete repair.
+pub(super) fn repair(draft: &mut Draft<'_>, partial_repairs: PartialRepairs) -> bool {
+    let mut lacks_room = false;
+    for aim in Aim::MAIN {
+        let had_room = repair_most(draft, aim);
+        lacks_room |= !had_room;
+    }
+
+    if partial_repairs == PartialRepairs::Allowed {
+        let max_needed = draft.invalid.last().map_or(0, |base| base.needed);
+        for moves in (1..max_needed).rev() {
+            repair_partly(draft, moves);
+        }
+    }
+
     // Later repairs may have made room for earlier ones.
-    for aim in aims {
+    for aim in Aim::MAIN {
         repair_singly(draft, aim);
     }
     lacks_room
@@ -58,39 +116,63 @@ pub(super) fn repair(draft: &mut Draft<'_>, allows_partial: bool) -> bool {
 /// Repairs all bases, and restores the loads with the fewest further moves. Returns false if the
 /// moves or the bounds aren't enough: the draft is then unusable.
 pub(super) fn repair_all(draft: &mut Draft<'_>) -> bool {
-    let all = draft.pending(|it| Some(it.needed));
-    draft.repair_many(&all).len() == draft.invalid.len() && make_room(draft, true).is_ok()
+    let repairs = draft.pending(|base| Some(base.needed));
+    let repaired = draft.repair_many(&repairs).len();
+    repaired == draft.invalid.len() && make_room(draft, ExtraMoves::Allowed).is_ok()
 }
 
 /// Makes as many repairs of an aim as possible. Returns whether the cheapest ones had room.
-fn repair_most(draft: &mut Draft<'_>, aim: Aim<'_>) -> bool {
-    let wanted = draft.pending(aim);
-    let count = draft.count_affordable(&wanted);
-    let Some(&last) = wanted[..count].last() else { return true };
-    let cheapest = &wanted[..wanted.partition_point(|&it| draft.price(it) <= draft.price(last))];
-    let done = |draft: &Draft<'_>| wanted.iter().filter(|&&it| !draft.is_pending(it)).count();
+fn repair_most(draft: &mut Draft<'_>, aim: Aim) -> bool {
+    let wanted = aim.pending(draft);
+    // No plan can make more repairs than these.
+    let affordable = &wanted[..draft.count_affordable(&wanted)];
+    let Some(&last_affordable) = affordable.last() else { return true };
+    let total_price: usize = affordable.iter().map(|&repair| draft.price(repair)).sum();
+    let spare_moves = draft.moves_left - total_price;
 
-    let spare = draft.moves_left - wanted[..count].iter().map(|&it| draft.price(it)).sum::<usize>();
+    // First try the cheapest repairs. Those with the price of the last one are equally good.
+    let max_price = draft.price(last_affordable);
+    let cheapest = &wanted[..wanted.partition_point(|&repair| draft.price(repair) <= max_price)];
     let start = draft.snapshot();
-    repair_in_order(draft, cheapest, count, false);
+    repair_in_order(draft, cheapest, affordable.len(), ExtraMoves::Forbidden);
     repair_singly(draft, aim);
-    let plain = (done(draft), draft.moves_left);
-    if plain.0 >= count {
-        return plain.1 == spare;
+    let first_progress = Progress::of(draft, &wanted);
+    if first_progress.repairs >= affordable.len() {
+        // If fewer moves are left, more expensive repairs have replaced cheap ones without room.
+        return first_progress.moves_left == spare_moves;
     }
-    let without_prices = draft.snapshot();
-    let Selection { repairs, count } = if count - plain.0 > count / PRECISION {
+
+    // Then spend moves on room. If many repairs are missing, start again with a better selection.
+    let first_try = draft.snapshot();
+    let missing = affordable.len() - first_progress.repairs;
+    let selection = if missing > affordable.len() / PRECISION {
         draft.restore(start);
         select(draft, &wanted)
     } else {
-        Selection { repairs: draft.pending(aim), count: count - plain.0 }
+        Selection { repairs: aim.pending(draft), count: missing }
     };
-    repair_in_order(draft, &repairs, count, true);
+    repair_in_order(draft, &selection.repairs, selection.count, ExtraMoves::Allowed);
     repair_singly(draft, aim);
-    if (done(draft), draft.moves_left) <= plain {
-        draft.restore(without_prices);
+    if Progress::of(draft, &wanted) <= first_progress {
+        draft.restore(first_try);
     }
     false
+}
+
+/// Gives `moves` moves to the bases that need more, as far as there are moves and room.
+fn repair_partly(draft: &mut Draft<'_>, moves: u16) {
+    let aim = Aim::Partial { moves };
+    let wanted = aim.pending(draft).len();
+    repair_singly(draft, aim);
+
+    let mut batch = aim.pending(draft);
+    let are_many_left = batch.len() > wanted / PARTIAL_PRECISION;
+    if are_many_left || batch.iter().any(|&repair| draft.lacks_replicas(repair)) {
+        // Repairs without a move only drop replicas, which can make room for the batch.
+        let drops = draft.pending(|base| (base.needed == 0).then_some(0));
+        batch.extend(drops);
+        repair_batch(draft, &batch, ExtraMoves::Allowed);
+    }
 }
 
 /// Makes repairs in batches. `expected` of them should have room.
@@ -98,135 +180,215 @@ fn repair_in_order(
     draft: &mut Draft<'_>,
     mut repairs: &[Repair],
     expected: usize,
-    may_move_others: bool,
+    extra_moves: ExtraMoves,
 ) {
-    let (mut done, mut least) = (0, 1);
+    let mut total_made = 0;
+    let mut min_size = 1;
     for _ in 0..MAX_ROUNDS {
-        let Some(first) = repairs.iter().position(|&it| draft.can_afford(it)) else { return };
-        let missing = expected.saturating_sub(done).max(least);
-        let batch;
-        (batch, repairs) = repairs[first..].split_at(missing.min(repairs.len() - first));
-        let made = repair_batch(draft, batch, may_move_others);
-        done += made;
-        least = if made == missing { 2 * least } else { 1 };
-        if made == 0 && missing <= done / PRECISION {
+        let Some(first) = repairs.iter().position(|&repair| draft.can_afford(repair)) else {
+            return;
+        };
+        repairs = &repairs[first..];
+        let size = expected.saturating_sub(total_made).max(min_size);
+        let (batch, rest) = repairs.split_at(size.min(repairs.len()));
+        repairs = rest;
+
+        let made = repair_batch(draft, batch, extra_moves);
+        total_made += made;
+        // There may be room for more repairs than expected, so batches grow while they succeed.
+        min_size = if made == size { 2 * min_size } else { 1 };
+        if made == 0 && size <= total_made / PRECISION {
             return;
         }
     }
 }
 
 /// Makes the repairs that have room without any other change.
-fn repair_singly(draft: &mut Draft<'_>, aim: Aim<'_>) {
-    let repairs = draft.pending(aim);
-    if !repairs.is_empty() {
-        draft.find_candidates();
-        draft.solver.cap_kind = CapKind::Rules;
+fn repair_singly(draft: &mut Draft<'_>, aim: Aim) {
+    let repairs = aim.pending(draft);
+    if repairs.is_empty() {
+        return;
     }
+    draft.find_candidates();
+    draft.solver.cap_kind = CapKind::Rules;
     for repair in repairs {
-        if let Some(before) = draft.repair(repair)
+        if let Some(former) = draft.repair(repair)
             && !draft.loads.are_within_bounds()
         {
-            draft.swap_state(repair, before);
+            draft.swap_state(repair, former);
         }
     }
 }
 
 /// Makes the repairs of a batch for which a flow finds room, and returns their number.
-fn repair_batch(draft: &mut Draft<'_>, batch: &[Repair], may_move_others: bool) -> usize {
-    let before = draft.snapshot();
+fn repair_batch(draft: &mut Draft<'_>, batch: &[Repair], extra_moves: ExtraMoves) -> usize {
+    let start = draft.snapshot();
     let mut made = draft.repair_many(batch);
     for _ in 0..MAX_ROUNDS {
         if made.is_empty() {
             break;
         }
-        let Err(room) = make_room(draft, may_move_others) else { return made.len() };
+        let Err(no_room) = make_room(draft, extra_moves) else { return made.len() };
+
+        let mut excess = draft.solver.tree.total_excess();
         // If moves are lacking, each undone repair also frees a move that makes room for another.
-        let lacks_moves = may_move_others && draft.moves_left == 0;
-        let excess = draft.solver.tree.total_excess().div_ceil(1 + usize::from(lacks_moves));
-        undo_excess(draft, &mut made, &before, &room, excess);
+        if extra_moves == ExtraMoves::Allowed && draft.moves_left == 0 {
+            excess = excess.div_ceil(2);
+        }
+        undo_excess(draft, &mut made, &start, &no_room, excess);
     }
-    draft.restore(before);
+    draft.restore(start);
     0
 }
 
-/// Undoes enough repairs to remove the excess of a failed flow, the last ones first.
+/// The repairs that a pass of [`undo_excess`] undoes.
+#[derive(Debug, Clone, Copy)]
+enum UndoPass {
+    /// Those that fill a full service, and take a load beyond its bounds.
+    Overloading,
+    /// Those that fill a full service.
+    Filling,
+    Any,
+}
+
+/// Undoes repairs to remove the excess of a failed flow, the last ones first. `start` is the state
+/// before the repairs in `made`.
 fn undo_excess(
     draft: &mut Draft<'_>,
     made: &mut Vec<Repair>,
-    before: &Snapshot,
-    room: &[i64],
+    start: &Snapshot,
+    no_room: &NoRoom,
     mut excess: usize,
 ) {
-    let fullness = |draft: &Draft<'_>, repair| {
-        let (it, bases) = (draft.base_of(repair), &draft.solver.bases);
-        let of = |place: Place| room[room.len() - 1] - room[place.index()];
-        match it.moves {
-            Some(_) => bases.movable(it.base.into()).map(of).sum::<i64>(),
-            None => bases.distinct_own(it.base.into()).map(of).sum(),
-        }
-    };
-    // The best repairs to undo fill a full service, and take a load beyond its bounds.
-    let count = made.len();
-    for reasons in [2, 1, 0] {
+    let made_at_first = made.len();
+    for pass in [UndoPass::Overloading, UndoPass::Filling, UndoPass::Any] {
         for &repair in made.iter().rev() {
             if excess == 0 {
                 break;
             }
-            let (full, overload) = (fullness(draft, repair), draft.loads.overload());
-            let Some(repaired) = draft.undo(repair, before) else { continue };
-            let relief = usize::try_from(full - fullness(draft, repair)).unwrap_or(0);
-            if [relief > 0, draft.loads.overload() < overload][..reasons].contains(&false) {
-                draft.swap_state(repair, repaired);
-            } else {
+            if let Some(relief) = try_undo(draft, repair, start, no_room, pass) {
+                // An undone repair counts even without relief, or the last pass would undo all.
                 excess = excess.saturating_sub(relief.max(1));
             }
         }
-        made.retain(|&it| !draft.is_pending(it));
-        if count - made.len() >= excess {
+        made.retain(|&repair| !draft.is_pending(repair));
+
+        // If this is at least as much as is left, the flow runs again before a less exact pass.
+        let undone = made_at_first - made.len();
+        if undone >= excess {
             return;
         }
     }
 }
 
-/// Brings the loads within their bounds along shortest paths. Paths that only exchange one new replica
-/// for another take no move.
-///
-/// If this fails, returns a number for each node: the lower it is, the less room the node has.
-fn make_room(draft: &mut Draft<'_>, may_move_others: bool) -> Result<(), Vec<i64>> {
+/// Undoes a repair if it is of the kind that a pass looks for. Returns by how much this relieves
+/// full services; `None` if the repair stays.
+#[inline]
+fn try_undo(
+    draft: &mut Draft<'_>,
+    repair: Repair,
+    start: &Snapshot,
+    no_room: &NoRoom,
+    pass: UndoPass,
+) -> Option<usize> {
+    let fullness_before = no_room.fullness(draft, repair);
+    let overload_before = draft.loads.overload();
+    let repaired = draft.undo(repair, start)?;
+
+    let relief = usize::try_from(fullness_before - no_room.fullness(draft, repair)).unwrap_or(0);
+    let helps = match pass {
+        UndoPass::Overloading => relief > 0 && draft.loads.overload() < overload_before,
+        UndoPass::Filling => relief > 0,
+        UndoPass::Any => true,
+    };
+    if !helps {
+        draft.swap_state(repair, repaired);
+        return None;
+    }
+    Some(relief)
+}
+
+/// The result of a flow that has not brought the loads within their bounds.
+#[derive(Debug)]
+struct NoRoom {
+    /// A number for each node, the root last. The lower it is, the less room the node has.
+    potentials: Vec<i64>,
+}
+
+impl NoRoom {
+    fn of(draft: &Draft<'_>) -> Self {
+        Self { potentials: draft.solver.tree.potential.clone() }
+    }
+
+    /// How full the services are on which the base of a repair has its load at the moment.
+    fn fullness(&self, draft: &Draft<'_>, repair: Repair) -> i64 {
+        let root = self.potentials[self.potentials.len() - 1];
+        let of_service = |place: Place| root - self.potentials[place.index()];
+        let invalid = draft.base_of(repair);
+        let bases = &draft.solver.bases;
+        // Until its repair starts, a base has an empty row, but its own services have its load.
+        match invalid.moves {
+            Some(_) => bases.movable(invalid.base.into()).map(of_service).sum(),
+            None => bases.distinct_own(invalid.base.into()).map(of_service).sum(),
+        }
+    }
+}
+
+/// Brings the loads within their bounds along shortest paths.
+fn make_room(draft: &mut Draft<'_>, extra_moves: ExtraMoves) -> Result<(), NoRoom> {
     draft.solver.set_tree(draft.loads.tree_to_bounds());
+    // The number of moves of each tight path.
     let mut price = 0;
     loop {
-        for kind in draft.cap_kinds() {
-            draft.solver.cap_kind = kind;
-            while !draft.loads.are_within_bounds() && draft.solver.find_layers() {
-                let taken =
-                    draft.take_paths(draft.moves_left.checked_div(price).unwrap_or(usize::MAX));
-                draft.moves_left -= taken * price;
-                draft.has_moved_others |= taken * price > 0;
-                match (taken, kind) {
-                    (0, CapKind::Rules) => return Err(draft.solver.tree.potential.clone()),
-                    (0, _) => break,
-                    _ => {}
-                }
-            }
-        }
+        take_tight_paths(draft, price)?;
         if draft.loads.are_within_bounds() {
             return Ok(());
         }
-        let solver = &mut draft.solver;
-        if may_move_others
-            && price < draft.moves_left
-            && let Some(raise) = solver.lowest_raise()
-            && let Some(step) =
-                usize::try_from(raise).ok().filter(|&it| it <= draft.moves_left - price)
-        {
-            price += step;
-            solver.raise_by(raise);
-        } else {
-            // The nodes that the last search reached are full.
-            solver.tree.potential.fill(0);
-            solver.raise_by(1);
-            return Err(solver.tree.potential.clone());
+        if extra_moves == ExtraMoves::Forbidden {
+            break;
+        }
+        let Some(higher_price) = raise_price(draft, price) else { break };
+        price = higher_price;
+    }
+
+    // The nodes that the last search reached are full. They get 0, and all others get 1.
+    draft.solver.tree.potential.fill(0);
+    draft.solver.raise_by(1);
+    Err(NoRoom::of(draft))
+}
+
+/// Takes tight paths of `price` moves each, until the loads are within their bounds or no such path
+/// is left. Fails if the limits on moves forbid the paths that are left.
+fn take_tight_paths(draft: &mut Draft<'_>, price: usize) -> Result<(), NoRoom> {
+    for &kind in cap_kinds(&draft.solver) {
+        draft.solver.cap_kind = kind;
+        while !draft.loads.are_within_bounds() && draft.solver.find_layers() {
+            let max_paths = draft.moves_left.checked_div(price).unwrap_or(usize::MAX);
+            let paths = draft.take_paths(max_paths);
+            if paths == 0 {
+                if kind == CapKind::Rules {
+                    return Err(NoRoom::of(draft));
+                }
+                break;
+            }
+            draft.moves_left -= paths * price;
+            draft.has_moved_others |= price > 0;
         }
     }
+    Ok(())
+}
+
+/// Raises the potentials until a further arc is tight, and returns the new price of a path. `None`
+/// if there is no further arc, or if such a path takes more moves than are left.
+fn raise_price(draft: &mut Draft<'_>, price: usize) -> Option<usize> {
+    if price >= draft.moves_left {
+        return None;
+    }
+    let raise = draft.solver.lowest_raise()?;
+    let step = usize::try_from(raise).ok()?;
+    if step > draft.moves_left - price {
+        return None;
+    }
+    draft.solver.raise_by(raise);
+    Some(price + step)
 }

@@ -1,0 +1,327 @@
+//! A limited plan under construction: its bases, its loads, and the moves that it has left.
+//!
+//! Until its repair starts, an invalid base has an empty row. So no path passes through it.
+//!
+//! This file has the state of a draft, and the ways back to an earlier state. [`repairs`] gives
+//! invalid bases their new services, which it takes from the [`candidates`].
+
+mod candidates;
+mod repairs;
+
+use std::collections::BTreeMap;
+
+use self::candidates::Candidates;
+use super::MoveLimits;
+use super::invalid::InvalidBase;
+use super::loads::Loads;
+use crate::planner::flow::{Bases, CapKind, Changed, Solver};
+use crate::planner::room::Waiver;
+use crate::planner::task::Task;
+use crate::util::Place;
+
+/// A limited plan under construction.
+#[derive(Debug)]
+pub(super) struct Draft<'a> {
+    task: &'a Task<'a>,
+    pub(super) solver: Solver<'a>,
+    pub(super) loads: Loads,
+    pub(super) max_moves: usize,
+    pub(super) moves_left: usize,
+    /// The bases that break rules before the plan, ascending by the moves that they need.
+    pub(super) invalid: Vec<InvalidBase>,
+    /// The services that each base keeps within the rules, as a table of all bases.
+    kept: Vec<Place>,
+    /// The rules that bases waive even in the complete plan.
+    pub(super) waivers: BTreeMap<usize, Waiver>,
+    /// Whether bases have moved only to make room.
+    pub(super) has_moved_others: bool,
+    candidates: Candidates,
+}
+
+/// A complete or partial repair of an invalid base.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Repair {
+    /// The index of the base in [`Draft::invalid`].
+    index: u16,
+    /// The number of moves that the base should have afterwards.
+    pub(super) moves: u16,
+}
+
+/// The repairs that a plan leaves undone. Less is better, and an earlier field outweighs all later
+/// fields.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Unrepaired {
+    /// The number of bases whose quorum is not restored.
+    pub(super) without_quorum: usize,
+    /// The number of invalid bases that the complete plan makes valid.
+    pub(super) invalid: usize,
+    /// The number of bases that are not completely repaired.
+    pub(super) incomplete: usize,
+    /// The number of moves that these bases still need.
+    pub(super) moves: usize,
+}
+
+/// The state of a whole draft, to which it can return.
+#[derive(Debug)]
+pub(super) struct Snapshot {
+    rows: Vec<Place>,
+    waivers: BTreeMap<usize, Waiver>,
+    loads: Loads,
+    /// [`InvalidBase::moves`] of each invalid base.
+    moves: Vec<Option<u16>>,
+    moves_left: usize,
+    has_moved_others: bool,
+}
+
+/// The state of one invalid base. The default is its state before the plan.
+#[derive(Debug, Default)]
+pub(super) struct BaseState {
+    /// `None` until its repair starts. The row is then ignored.
+    moves: Option<u16>,
+    row: Vec<Place>,
+    waiver: Option<Waiver>,
+}
+
+/// The caps that repairs and their paths try in turn.
+pub(super) const fn cap_kinds(solver: &Solver<'_>) -> &'static [CapKind] {
+    if solver.even.is_some() { &[CapKind::Even, CapKind::Rules] } else { &[CapKind::Rules] }
+}
+
+impl<'a> Draft<'a> {
+    /// Finds the invalid bases. None of them is repaired yet.
+    pub(super) fn new(
+        task: &'a Task<'a>,
+        mut solver: Solver<'a>,
+        loads: Loads,
+        limits: MoveLimits,
+    ) -> Self {
+        solver.max_moves_per_base = limits.per_base;
+        let max_moves = limits.total(task.mapping.num_bases());
+
+        let invalid = InvalidBase::list(task, &mut solver);
+        // Without invalid bases, nothing reads this table.
+        let kept = if invalid.is_empty() { Vec::new() } else { solver.bases.rows.clone() };
+        for invalid_base in &invalid {
+            solver.bases.row_mut(invalid_base.base.into()).fill(Place::NONE);
+        }
+        Self {
+            task,
+            waivers: solver.bases.waivers.clone(),
+            solver,
+            loads,
+            max_moves,
+            moves_left: max_moves,
+            invalid,
+            kept,
+            has_moved_others: false,
+            candidates: Candidates::default(),
+        }
+    }
+
+    /// The bases of the plan. Those whose repair has not started count as unchanged.
+    pub(super) fn into_bases(self) -> Bases<'a> {
+        let mut bases = self.solver.bases;
+        for invalid in &self.invalid {
+            if invalid.moves.is_none() {
+                bases.changed[usize::from(invalid.base)] = Changed::Nowhere;
+            }
+        }
+        bases
+    }
+
+    pub(super) fn unrepaired(&self) -> Unrepaired {
+        let mut unrepaired = Unrepaired::default();
+        for base in &self.invalid {
+            if base.moves == Some(base.needed) {
+                continue;
+            }
+            if base.awaits_quorum() {
+                unrepaired.without_quorum += 1;
+            }
+            if base.can_be_valid {
+                unrepaired.invalid += 1;
+            }
+            unrepaired.incomplete += 1;
+            unrepaired.moves += usize::from(base.needed - base.moves.unwrap_or(0));
+        }
+        unrepaired
+    }
+
+    /// The services that a base keeps within the rules.
+    pub(super) fn kept(&self, base: usize) -> &[Place] {
+        let width = self.solver.bases.width;
+        &self.kept[base * width..][..width]
+    }
+
+    /// Makes the solver look for paths that bring the loads into their bands.
+    pub(super) fn aim_at_bands(&mut self) {
+        self.solver.set_tree(self.loads.tree_to_bands());
+    }
+
+    /// Takes at most `max_paths` paths along the layers, whatever they do to the loads. Returns
+    /// their number.
+    pub(super) fn take_paths(&mut self, max_paths: usize) -> usize {
+        self.solver.take_paths(max_paths, |path| {
+            path.swaps().for_each(|swap| self.loads.shift(swap.from, swap.to));
+            true
+        })
+    }
+
+    #[inline]
+    pub(super) fn base_of(&self, repair: Repair) -> InvalidBase {
+        self.invalid[usize::from(repair.index)]
+    }
+
+    /// Whether a repair is still to be done.
+    pub(super) fn is_pending(&self, repair: Repair) -> bool {
+        !self.base_of(repair).has_moves(repair.moves)
+    }
+
+    /// The number of additional moves that a repair takes.
+    pub(super) fn price(&self, repair: Repair) -> usize {
+        let spent = self.base_of(repair).moves.unwrap_or(0);
+        repair.moves.saturating_sub(spent).into()
+    }
+
+    pub(super) fn can_afford(&self, repair: Repair) -> bool {
+        self.price(repair) <= self.moves_left
+    }
+
+    /// The number of repairs at the start of a list for which there are moves.
+    pub(super) fn count_affordable(&self, repairs: &[Repair]) -> usize {
+        let mut moves_left = self.moves_left;
+        for (count, &repair) in repairs.iter().enumerate() {
+            let price = self.price(repair);
+            if price > moves_left {
+                return count;
+            }
+            moves_left -= price;
+        }
+        repairs.len()
+    }
+
+    /// The pending repairs that the limits allow, the cheapest first. `wanted_moves` returns the
+    /// number of moves that a base should have, or `None` to leave the base out.
+    pub(super) fn pending(
+        &self,
+        wanted_moves: impl Fn(&InvalidBase) -> Option<u16>,
+    ) -> Vec<Repair> {
+        let mut repairs = Vec::new();
+        for (index, base) in (0..=u16::MAX).zip(&self.invalid) {
+            let Some(moves) = wanted_moves(base) else { continue };
+            let repair = Repair { index, moves };
+            let keeps_base_limit = usize::from(moves) <= self.solver.max_moves_per_base;
+            if keeps_base_limit && self.is_pending(repair) && self.can_afford(repair) {
+                repairs.push(repair);
+            }
+        }
+        // The sort is stable, so repairs with the same price stay in the order of their ranks.
+        repairs.sort_by_key(|&repair| self.price(repair));
+        repairs
+    }
+
+    /// Whether the base of a repair has too few replicas on services where they may stay.
+    pub(super) fn lacks_replicas(&self, repair: Repair) -> bool {
+        let counts = self.task.counts(self.base_of(repair).base.into());
+        counts.all - counts.leaving < self.task.replicas.into()
+    }
+
+    pub(super) fn snapshot(&self) -> Snapshot {
+        Snapshot {
+            rows: self.solver.bases.rows.clone(),
+            waivers: self.solver.bases.waivers.clone(),
+            loads: self.loads.clone(),
+            moves: self.invalid.iter().map(|base| base.moves).collect(),
+            moves_left: self.moves_left,
+            has_moved_others: self.has_moved_others,
+        }
+    }
+
+    pub(super) fn restore(&mut self, snapshot: Snapshot) {
+        self.solver.bases.rows = snapshot.rows;
+        self.solver.bases.waivers = snapshot.waivers;
+        self.loads = snapshot.loads;
+        self.moves_left = snapshot.moves_left;
+        self.has_moved_others = snapshot.has_moved_others;
+        for (base, moves) in self.invalid.iter_mut().zip(snapshot.moves) {
+            base.moves = moves;
+        }
+    }
+
+    /// Returns a base to its state in a snapshot, if there are moves for that state. Returns the
+    /// state that the base had.
+    pub(super) fn undo(&mut self, repair: Repair, snapshot: &Snapshot) -> Option<BaseState> {
+        let bases = &self.solver.bases;
+        let base = usize::from(self.base_of(repair).base);
+        let row = &snapshot.rows[base * bases.width..][..bases.width];
+        let is_new = |place: Place| place.is_some() && bases.cost(base, place) == 1;
+        let moves_in_snapshot = row.iter().filter(|&&place| is_new(place)).count();
+        if moves_in_snapshot > self.moves_left + bases.moves(base) {
+            return None;
+        }
+
+        let state = BaseState {
+            moves: snapshot.moves[usize::from(repair.index)],
+            row: row.to_vec(),
+            waiver: snapshot.waivers.get(&base).cloned(),
+        };
+        Some(self.swap_state(repair, state))
+    }
+
+    /// Sets the state of a base, and returns the state that it had.
+    pub(super) fn swap_state(&mut self, repair: Repair, state: BaseState) -> BaseState {
+        let former = self.take_state(repair);
+
+        let invalid = &mut self.invalid[usize::from(repair.index)];
+        let base = usize::from(invalid.base);
+        invalid.moves = state.moves;
+        if let Some(waiver) = state.waiver {
+            self.solver.bases.waivers.insert(base, waiver);
+        }
+        if state.moves.is_some() {
+            self.solver.bases.row_mut(base).copy_from_slice(&state.row);
+            self.moves_left -= self.count_changes(base, 1);
+        }
+        former
+    }
+
+    /// Returns a base to its state before the plan, without a waiver. Returns the state that it
+    /// had.
+    fn take_state(&mut self, repair: Repair) -> BaseState {
+        let invalid = &mut self.invalid[usize::from(repair.index)];
+        let base = usize::from(invalid.base);
+        let moves = invalid.moves.take();
+
+        let mut row = Vec::new();
+        if moves.is_some() {
+            row.extend(self.solver.bases.row(base));
+            self.moves_left += self.count_changes(base, -1);
+            self.solver.bases.row_mut(base).fill(Place::NONE);
+        }
+        let waiver = self.solver.bases.waivers.remove(&base);
+        BaseState { moves, row, waiver }
+    }
+
+    /// Adds the changes of a base to the loads, or subtracts them if `sign` is -1. Returns the
+    /// number of its moves.
+    fn count_changes(&mut self, base: usize, sign: i64) -> usize {
+        let Solver { bases, tree, .. } = &mut self.solver;
+        if !bases.is_changed(base) {
+            return 0;
+        }
+        let mut add_load = |place: Place, change: i64| {
+            self.loads.add(place, change);
+            tree.excess[place.index()] += change;
+        };
+
+        bases.lost(base).for_each(|place| add_load(place, -sign));
+        let mut moves = 0;
+        for (cell, &place) in bases.row(base).iter().enumerate() {
+            if bases.before.is_new(base, cell, place) {
+                add_load(place, sign);
+                moves += 1;
+            }
+        }
+        moves
+    }
+}
