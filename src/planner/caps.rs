@@ -65,27 +65,29 @@ impl CappedDomain {
 pub(crate) struct Tier(Vec<CappedDomain>);
 
 impl Tier {
-    pub(super) fn new(tiles: impl IntoIterator<Item = Tile>, count: usize) -> Self {
-        let mut around = Vec::with_capacity(count);
+    /// Makes a tier from the domains of all places, in their order.
+    pub(super) fn new(tiles: impl IntoIterator<Item = Tile>, num_places: usize) -> Self {
+        let mut by_place = Vec::with_capacity(num_places);
         for Tile { places, most: cap } in tiles {
-            debug_assert_eq!(places.start, around.len(), "domains overlap or leave a gap");
+            debug_assert_eq!(places.start, by_place.len(), "domains overlap or leave a gap");
+            let first = Place::new(places.start);
             let end = u16::try_from(places.end).expect("at most 65,535 places");
-            around.resize(places.end, CappedDomain { first: Place::new(places.start), end, cap });
+            by_place.resize(places.end, CappedDomain { first, end, cap });
         }
-        Self(around)
+        Self(by_place)
     }
 
     /// The first place of the domain around a place, which identifies the domain. `None` if there
     /// is no service at the place.
     #[inline]
     pub(crate) fn domain(&self, place: Place) -> Option<Place> {
-        self.0.get(place.index()).map(|around| around.first)
+        self.0.get(place.index()).map(|domain| domain.first)
     }
 
     /// The cap of the domain around a place. `usize::MAX` if there is no service at the place.
     #[inline]
     pub(crate) fn cap(&self, place: Place) -> usize {
-        self.0.get(place.index()).map_or(usize::MAX, |around| around.cap.into())
+        self.0.get(place.index()).map_or(usize::MAX, |domain| domain.cap.into())
     }
 
     /// The interval of the domain around a place: its first place, and the one after its last.
@@ -97,12 +99,13 @@ impl Tier {
     /// The number of `places` in the domain that contains `around`.
     #[inline]
     pub(crate) fn count(&self, places: impl Iterator<Item = Place>, around: Place) -> usize {
-        self.0.get(around.index()).map_or(0, |around| around.count(places))
+        self.0.get(around.index()).map_or(0, |domain| domain.count(places))
     }
 
     /// All domains, in the order of their places.
     pub(crate) fn all(&self) -> impl Iterator<Item = CappedDomain> {
-        std::iter::successors(self.0.first(), |last| self.0.get(usize::from(last.end))).copied()
+        let next = |domain: &&CappedDomain| self.0.get(usize::from(domain.end));
+        std::iter::successors(self.0.first(), next).copied()
     }
 
     /// The domain around a place; `None` if there is no service at the place.
@@ -112,13 +115,20 @@ impl Tier {
     }
 }
 
+/// The caps of one rule.
+#[derive(Debug, Clone)]
+pub(crate) struct RuleTier {
+    pub(crate) rule: CapRule,
+    pub(crate) tier: Tier,
+}
+
 /// The caps of the rules on the services of one base, by place.
 #[derive(Debug, Clone)]
 pub(crate) struct Caps {
     /// The caps that bind, finest domains first. They ascend from 1.
     pub(crate) tiers: Vec<Tier>,
     /// The caps of every rule, finest domains first.
-    pub(crate) by_rule: Vec<(CapRule, Tier)>,
+    pub(crate) by_rule: Vec<RuleTier>,
     /// Whether each service may receive replicas.
     pub(crate) open_flags: Vec<bool>,
     /// Whether each service is up.
@@ -130,15 +140,22 @@ pub(crate) struct Caps {
 impl Caps {
     /// `open_flags` tells for each place whether it may receive replicas.
     pub(crate) fn new(topology: &Topology, caps: &DomainCaps, open_flags: Vec<bool>) -> Self {
-        let count = open_flags.len();
-        let tiers = caps.tiers(topology).into_iter().map(|tiles| Tier::new(tiles, count)).collect();
-        let mut by_rule: Vec<_> = caps.by_rule.iter().collect();
-        by_rule.sort_by_key(|caps| Reverse(caps.level));
-        let by_rule =
-            by_rule.iter().map(|it| (it.rule, Tier::new(it.tiles(topology), count))).collect();
+        let num_places = open_flags.len();
+        let binding = caps.tiers(topology).into_iter();
+        let tiers = binding.map(|tiles| Tier::new(tiles, num_places)).collect();
+
+        let mut finest_first: Vec<_> = caps.by_rule.iter().collect();
+        finest_first.sort_by_key(|rule_caps| Reverse(rule_caps.level));
+        let mut by_rule = Vec::with_capacity(finest_first.len());
+        for rule_caps in finest_first {
+            let tier = Tier::new(rule_caps.tiles(topology), num_places);
+            by_rule.push(RuleTier { rule: rule_caps.rule, tier });
+        }
+
+        let site_domains = topology.domains(Level::Site).iter();
+        let site_tiles = site_domains.map(|site| Tile { places: site.members(), most: u16::MAX });
+        let sites = Tier::new(site_tiles, num_places);
         let up = topology.by_place().map(Service::is_up).collect();
-        let sites = topology.domains(Level::Site).iter();
-        let sites = Tier::new(sites.map(|it| Tile { places: it.members(), most: u16::MAX }), count);
         Self { tiers, by_rule, open_flags, up, sites }
     }
 
@@ -183,7 +200,7 @@ impl Caps {
         place: Place,
     ) -> bool {
         self.tiers.iter().all(|tier| {
-            tier.around(place).is_none_or(|it| it.count(others.clone()) < it.cap.into())
+            tier.around(place).is_none_or(|domain| domain.count(others.clone()) < domain.cap.into())
         })
     }
 
@@ -191,9 +208,11 @@ impl Caps {
     /// [`Place::NONE`], the replica is added. This is faster than [`Caps::allows`].
     #[inline]
     pub(crate) fn allows_replacing(&self, row: &[Place], from: Place, to: Place) -> bool {
-        for around in self.tiers.iter().filter_map(|tier| tier.around(to)) {
-            // The row still has `from`, whose room is free after the change.
-            if around.count_in(row) >= usize::from(around.cap) + usize::from(around.has(from)) {
+        for domain in self.tiers.iter().filter_map(|tier| tier.around(to)) {
+            // The row still has `from`, whose room is free after the change. This runs for each
+            // move that is tried, so it is a sum and not a branch.
+            let freed = usize::from(domain.has(from));
+            if domain.count_in(row) >= usize::from(domain.cap) + freed {
                 return false;
             }
         }
@@ -206,10 +225,10 @@ impl Caps {
     pub(crate) fn to_leave(&self, row: &[Place], place: Place) -> Option<CappedDomain> {
         let mut finest = CappedDomain::ALL;
         for tier in self.tiers.iter().rev() {
-            let around = tier.around(place)?;
-            match around.count_in(row).cmp(&around.cap.into()) {
+            let domain = tier.around(place)?;
+            match domain.count_in(row).cmp(&domain.cap.into()) {
                 Ordering::Less => {}
-                Ordering::Equal => finest = around,
+                Ordering::Equal => finest = domain,
                 Ordering::Greater => return None,
             }
         }
@@ -220,7 +239,7 @@ impl Caps {
     #[inline]
     pub(crate) fn is_crowded(&self, row: &[Place], place: Place) -> bool {
         let mut domains = self.tiers.iter().filter_map(|tier| tier.around(place));
-        domains.any(|it| it.count_in(row) > it.cap.into())
+        domains.any(|domain| domain.count_in(row) > domain.cap.into())
     }
 }
 
@@ -229,8 +248,8 @@ impl Caps {
 ///
 /// Even caps alone allow too much. If three sites have the shares 1.01, 1.01 and 0.98, two of them
 /// have the cap 2. A bootstrap uses this for 2 % of the bases, and random moves would use it for
-/// many more. If the third site then grows, all these bases are crowded, and it has too few moves to
-/// repair them. So plans prefer the floors too ([`flow`](super::flow)).
+/// many more. If the third site then grows, all these bases are crowded, and it has too few moves
+/// to repair them. So plans prefer the floors too ([`flow`](super::flow)).
 #[derive(Debug)]
 pub(crate) struct Floors {
     /// The domains, with their floors in place of caps.
@@ -247,32 +266,35 @@ impl Floors {
         bases: usize,
         replicas: u16,
     ) -> Vec<Self> {
-        let floors_at = |level| {
-            let (shares, bases) = (shares.domains(level), bases as u64);
+        let bases = bases as u64;
+        let mut levels = Vec::new();
+        for level in [Level::Site, Level::Rack, Level::Host] {
+            let domain_shares = shares.domains(level);
+            let floors: Vec<u64> =
+                domain_shares.iter().map(|share| share.floor() / bases).collect();
             // If no domain has a floor, no finer one has.
-            let floors: Vec<u64> = shares.iter().map(|share| share.floor() / bases).collect();
-            floors.iter().any(|&floor| floor > 0).then_some((level, shares, floors))
-        };
-        let levels = [Level::Site, Level::Rack, Level::Host].into_iter().map_while(floors_at);
-        let needed = levels.filter_map(|(level, shares, floors)| {
-            let caps = || shares.iter().map(|share| share.ceil().div_ceil(bases as u64));
-            // If a base fills all other domains to their even caps, `cap - room` replicas remain
-            // for this domain. Only a floor above this number restricts anything.
-            let room = caps().sum::<u64>().saturating_sub(replicas.into());
-            let can_fall =
-                caps().zip(&floors).any(|(cap, &floor)| floor > cap.saturating_sub(room));
-            let domains = topology.domains(level).iter().zip(&floors);
-            let tiles = domains.map(|(domain, &floor)| Tile {
-                places: domain.members(),
-                most: u16::try_from(floor).unwrap_or(replicas),
-            });
-            let domains = can_fall.then(|| Tier::new(tiles, topology.services().len()))?;
-            Some(Self { large: domains.all().filter(|domain| domain.cap > 0).collect(), domains })
-        });
-        let mut all: Vec<_> = needed.collect();
+            if floors.iter().all(|&floor| floor == 0) {
+                break;
+            }
+            let even_caps = domain_shares.iter().map(|share| share.ceil().div_ceil(bases));
+            if can_fall_below(&floors, even_caps, replicas) {
+                levels.push(Self::new(topology, level, &floors, replicas));
+            }
+        }
         // Two levels have the same domains if, for example, each site has one rack.
-        all.dedup_by(|a, b| a.domains == b.domains);
-        all
+        levels.dedup_by(|a, b| a.domains == b.domains);
+        levels
+    }
+
+    /// `floors` has the floor of each domain of the level.
+    fn new(topology: &Topology, level: Level, floors: &[u64], replicas: u16) -> Self {
+        let tiles = topology.domains(level).iter().zip(floors).map(|(domain, &floor)| Tile {
+            places: domain.members(),
+            most: u16::try_from(floor).unwrap_or(replicas),
+        });
+        let domains = Tier::new(tiles, topology.services().len());
+        let large = domains.all().filter(|domain| domain.cap > 0).collect();
+        Self { domains, large }
     }
 
     /// A domain in which a row has fewer replicas than the floor. Finer levels come first.
@@ -295,25 +317,38 @@ impl Floors {
     ) -> Option<usize> {
         let may_leave =
             |from| !goal.has(from) && Self::confining(levels, row, from).has(goal.first);
-        let is_beyond = |from| {
+        let has_other_floor = |from| {
             let mut large = levels.iter().flat_map(|level| &level.large);
             large.any(|domain| domain.has(from) && !domain.has(goal.first))
         };
-        choose(&|from| may_leave(from) && is_beyond(from)).or_else(|| choose(&may_leave))
+        let preferred = choose(&|from| may_leave(from) && has_other_floor(from));
+        preferred.or_else(|| choose(&may_leave))
     }
 
-    /// The domain in which the replica at `from` has to stay, since the row would otherwise be below
-    /// a floor. For [`Place::NONE`], the domain that a new replica has to be in.
+    /// The domain in which the replica at `from` has to stay, since the row would otherwise be
+    /// below a floor. For [`Place::NONE`], the domain that a new replica has to be in.
     #[inline]
     pub(crate) fn confining(levels: &[Self], row: &[Place], from: Place) -> CappedDomain {
-        let found = if from.is_none() {
-            Self::lacking(levels, row)
-        } else {
-            let mut around = levels.iter().rev().filter_map(|level| level.domains.around(from));
-            around.find(|domain| domain.count_in(row) <= domain.cap.into())
-        };
-        found.unwrap_or(CappedDomain::ALL)
+        if from.is_none() {
+            return Self::lacking(levels, row).unwrap_or(CappedDomain::ALL);
+        }
+        let mut around = levels.iter().rev().filter_map(|level| level.domains.around(from));
+        let at_floor = around.find(|domain| domain.count_in(row) <= domain.cap.into());
+        at_floor.unwrap_or(CappedDomain::ALL)
     }
+}
+
+/// Whether a base that keeps the even caps of the domains of a level can be below one of their
+/// floors.
+fn can_fall_below(
+    floors: &[u64],
+    even_caps: impl Iterator<Item = u64> + Clone,
+    replicas: u16,
+) -> bool {
+    // If a base fills all other domains to their even caps, `cap - spare` replicas remain for this
+    // domain. Only a floor above this number restricts anything.
+    let spare = even_caps.clone().sum::<u64>().saturating_sub(replicas.into());
+    even_caps.zip(floors).any(|(cap, &floor)| floor > cap.saturating_sub(spare))
 }
 
 #[cfg(test)]
@@ -333,24 +368,16 @@ pub(super) mod tests {
 
     #[test]
     fn a_cap_that_a_coarser_one_implies_is_no_tier() {
-        let caps = |rules: Rules| -> Vec<usize> {
+        let tier_caps = |rules: Rules| -> Vec<usize> {
             caps_of(rules).tiers.iter().map(|tier| tier.cap(Place::new(0))).collect()
         };
         let rules = Rules::new(5).unwrap();
-        assert_eq!(caps(rules), [1]);
-        assert_eq!(
-            caps(rules.at_most(Level::Site, 3).unwrap().at_most(Level::Rack, 3).unwrap()),
-            [1, 3]
-        );
-        assert_eq!(
-            caps(rules.at_most(Level::Site, 3).unwrap().at_most(Level::Rack, 2).unwrap()),
-            [1, 2, 3]
-        );
-        assert_eq!(
-            caps(rules.at_most(Level::Site, 1).unwrap().at_most(Level::Host, 2).unwrap()),
-            [1]
-        );
-        assert_eq!(caps(rules.at_most(Level::Site, 5).unwrap()), [1]);
-        assert_eq!(caps(Rules::new(1).unwrap()), [1]);
+        let per_site = |cap| rules.at_most(Level::Site, cap).unwrap();
+        assert_eq!(tier_caps(rules), [1]);
+        assert_eq!(tier_caps(per_site(3).at_most(Level::Rack, 3).unwrap()), [1, 3]);
+        assert_eq!(tier_caps(per_site(3).at_most(Level::Rack, 2).unwrap()), [1, 2, 3]);
+        assert_eq!(tier_caps(per_site(1).at_most(Level::Host, 2).unwrap()), [1]);
+        assert_eq!(tier_caps(per_site(5)), [1]);
+        assert_eq!(tier_caps(Rules::new(1).unwrap()), [1]);
     }
 }

@@ -99,10 +99,10 @@ pub(crate) fn write_ambiguous(
         Some(address) => write!(f, "the service {}", Shown(address))?,
         None => f.write_str("a name that only the mapping has")?,
     }
-    let s = if located == 1 { "" } else { "s" };
+    let services = if located == 1 { "service" } else { "services" };
     write!(
         f,
-        " and a location of {located} service{s}: name a service by its address, and a location \
+        " and a location of {located} {services}: name a service by its address, and a location \
          by its parts"
     )
 }

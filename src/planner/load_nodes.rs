@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use super::caps::Caps;
 use super::flow::NodeSpec;
-use crate::cluster::{Domain, Level, Topology};
+use crate::cluster::{Level, Topology};
 use crate::placement::{Band, Shares};
 use crate::proof::{DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
 use crate::util::Node;
@@ -20,7 +20,7 @@ pub(crate) struct LoadNodes {
     /// The node of each domain, by level; none if no service in it may receive replicas.
     domain_node: [Vec<Node>; 4],
     /// For each level, the number of nodes for services and finer domains.
-    finer: [usize; 4],
+    finer_nodes: [usize; 4],
     /// The fixed replicas of each service, by place.
     fixed: Vec<u64>,
 }
@@ -35,59 +35,75 @@ impl LoadNodes {
         fixed: Vec<u64>,
         may_miss_bands: bool,
     ) -> Self {
-        let nodes = Vec::with_capacity(2 * caps.places() + 1);
-        let domain_node = [const { Vec::new() }; 4];
-        let mut load_nodes = Self { nodes, domain_node, finer: [0; 4], fixed: Vec::new() };
-        // The topmost node above each place so far.
-        let mut top: Vec<Node> = Vec::with_capacity(caps.places());
-        let mut parts = Vec::new();
-        let spec = |band: Band, places: Range<usize>, weight| {
-            // The flow carries only movable replicas, so fixed replicas lower the band.
-            let fixed = fixed[places].iter().sum();
-            let [low, high] = [band.floor, band.ceil].map(|end| left_beside(end, fixed));
-            NodeSpec { low, high, weight, ..NodeSpec::ROOT }
+        let mut load_nodes = Self {
+            nodes: Vec::with_capacity(2 * caps.places() + 1),
+            domain_node: [const { Vec::new() }; 4],
+            finer_nodes: [0; 4],
+            fixed,
         };
-        for (place, &service) in topology.by_location().iter().enumerate() {
-            let band = shares.service_band(service);
-            let limit = left_beside(topology.at(service).limit(u64::MAX), fixed[place]);
-            let spec = NodeSpec { limit, ..spec(band, place..place + 1, SERVICE_WEIGHT) };
-            top.push(load_nodes.add(spec, &[]));
-        }
+        // The topmost node above each place so far.
+        let mut top = load_nodes.add_services(topology, shares);
+        let mut children = Vec::new();
+
+        // The finest level comes first, since the flow needs children before their parents.
         for level in Level::ALL.into_iter().rev() {
-            load_nodes.finer[level.index()] = load_nodes.nodes.len();
+            load_nodes.finer_nodes[level.index()] = load_nodes.nodes.len();
             for (domain, band) in topology.domains(level).iter().zip(shares.domain_bands(level)) {
-                let spec = spec(band, domain.members(), DOMAIN_WEIGHT);
-                find_children(&top, caps, domain.members(), &mut parts);
-                let above = match parts[..] {
-                    [] => Node::NONE,
-                    [part]
-                        if !may_miss_bands && load_nodes.nodes[part.index()].has_band_of(&spec) =>
-                    {
-                        part
-                    }
-                    _ => load_nodes.add(spec, &parts),
+                let spec = load_nodes.spec(band, domain.members(), DOMAIN_WEIGHT);
+                let can_share = |child: Node| {
+                    !may_miss_bands && load_nodes.nodes[child.index()].has_band_of(&spec)
                 };
-                top[domain.members()].fill(above);
-                load_nodes.domain_node[level.index()].push(above);
+                find_children(&top, caps, domain.members(), &mut children);
+                let node = match children[..] {
+                    [] => Node::NONE,
+                    [child] if can_share(child) => child,
+                    _ => load_nodes.add(spec, &children),
+                };
+                top[domain.members()].fill(node);
+                load_nodes.domain_node[level.index()].push(node);
             }
         }
-        find_children(&top, caps, 0..top.len(), &mut parts);
-        load_nodes.add(NodeSpec::ROOT, &parts);
-        Self { fixed, ..load_nodes }
+
+        find_children(&top, caps, 0..top.len(), &mut children);
+        load_nodes.add(NodeSpec::ROOT, &children);
+        load_nodes
+    }
+
+    /// Adds a node for each service, and returns these nodes.
+    fn add_services(&mut self, topology: &Topology, shares: &Shares) -> Vec<Node> {
+        let mut nodes = Vec::with_capacity(topology.by_location().len());
+        for (place, &service) in topology.by_location().iter().enumerate() {
+            let spec = self.spec(shares.service_band(service), place..place + 1, SERVICE_WEIGHT);
+            let max_load = topology.at(service).limit(u64::MAX);
+            let limit = left_beside(max_load, self.fixed[place]);
+            nodes.push(self.add(NodeSpec { limit, ..spec }, &[]));
+        }
+        nodes
+    }
+
+    /// A node for the services at these places, without a parent or a limit.
+    #[inline]
+    fn spec(&self, band: Band, places: Range<usize>, weight: i64) -> NodeSpec {
+        // The flow carries only movable replicas, so fixed replicas lower the band.
+        let fixed = self.fixed[places].iter().sum();
+        let low = left_beside(band.floor, fixed);
+        let high = left_beside(band.ceil, fixed);
+        NodeSpec { low, high, weight, ..NodeSpec::ROOT }
+    }
+
+    fn add(&mut self, spec: NodeSpec, children: &[Node]) -> Node {
+        let node = Node::new(self.nodes.len());
+        self.nodes.push(spec);
+        for child in children {
+            self.nodes[child.index()].parent = node;
+        }
+        node
     }
 
     /// Adds the fixed replicas to these loads of services.
     pub(crate) fn with_fixed(&self, movable: &[i64]) -> Vec<u64> {
-        self.fixed.iter().zip(movable).map(|(fixed, it)| fixed + it.unsigned_abs()).collect()
-    }
-
-    fn add(&mut self, spec: NodeSpec, parts: &[Node]) -> Node {
-        let node = Node::new(self.nodes.len());
-        self.nodes.push(spec);
-        for part in parts {
-            self.nodes[part.index()].parent = node;
-        }
-        node
+        let loads = self.fixed.iter().zip(movable);
+        loads.map(|(fixed, movable)| fixed + movable.unsigned_abs()).collect()
     }
 
     /// Turns the potentials of the nodes into the numbers of a certificate.
@@ -95,54 +111,76 @@ impl LoadNodes {
     /// The lower bound doesn't change if the same value is subtracted from all numbers. So the most
     /// frequent potential is subtracted, since numbers that are 0 aren't stored. Domains without a
     /// service that may receive replicas also get 0.
+    pub(crate) fn numbers(&self, topology: &Topology, caps: &Caps, potentials: &[i64]) -> Numbers {
+        let zero = most_frequent_potential(caps, potentials);
+        let root = potentials.last().map_or(0, |potential| potential - zero);
+        let domains = self.domain_numbers(topology, potentials, zero, root);
+
+        let services = potentials.iter().zip(&caps.open_flags);
+        let services =
+            services.map(|(potential, &is_open)| if is_open { potential - zero } else { 0 });
+        Numbers { services: services.collect(), domains, root }
+    }
+
+    /// The number of each domain, by level. The potential `zero` becomes 0, and `root` is the
+    /// number of the root.
     ///
     /// A domain that shares the node of its only part gets the number of its parent. The domain and
     /// its part have the same load and band. So the sum of their terms is the same, whichever of
     /// them has the difference to the parent.
-    pub(crate) fn numbers(&self, topology: &Topology, caps: &Caps, potentials: &[i64]) -> Numbers {
-        let (services, rest) = potentials.split_at(caps.places());
-        let open = services.iter().zip(&caps.open_flags).filter(|(_, is_open)| **is_open);
-        let zero = most_frequent(open.map(|(number, _)| number).chain(rest).copied().collect());
-        let root = potentials.last().map_or(0, |root| root - zero);
-        let mut domains = [const { Vec::new() }; 4];
-        let mut above: Vec<i64> = vec![root; topology.by_location().len()];
+    fn domain_numbers(
+        &self,
+        topology: &Topology,
+        potentials: &[i64],
+        zero: i64,
+        root: i64,
+    ) -> [Vec<i64>; 4] {
+        let mut by_level = [const { Vec::new() }; 4];
+        // The number of the finest domain around each place so far.
+        let mut parent_numbers = vec![root; topology.by_location().len()];
         for level in Level::ALL {
+            let domains = topology.domains(level);
             let nodes = &self.domain_node[level.index()];
-            let number = |(domain, node): (&Domain, &Node)| {
+            let mut numbers = vec![0; nodes.len()];
+            for ((domain, node), number) in domains.iter().zip(nodes).zip(&mut numbers) {
                 if node.is_none() {
-                    return 0;
+                    continue;
                 }
-                // A node of a finer level means that the domain shares the node of its only part.
-                let own = if node.index() < self.finer[level.index()] {
-                    above[domain.members().start]
+                let shares_finer_node = node.index() < self.finer_nodes[level.index()];
+                *number = if shares_finer_node {
+                    parent_numbers[domain.members().start]
                 } else {
                     potentials[node.index()] - zero
                 };
-                above[domain.members()].fill(own);
-                own
-            };
-            domains[level.index()] =
-                topology.domains(level).iter().zip(nodes).map(number).collect();
+                parent_numbers[domain.members()].fill(*number);
+            }
+            by_level[level.index()] = numbers;
         }
-        let service = |(number, is_open): (&i64, &bool)| if *is_open { number - zero } else { 0 };
-        let services = services.iter().zip(&caps.open_flags).map(service).collect();
-        Numbers { services, domains, root }
+        by_level
     }
 }
 
-fn most_frequent(mut numbers: Vec<i64>) -> i64 {
-    numbers.sort_unstable();
-    let runs = numbers.chunk_by(|a, b| a == b);
+/// The most frequent potential; the highest of several. Services that may not receive replicas
+/// don't count.
+fn most_frequent_potential(caps: &Caps, potentials: &[i64]) -> i64 {
+    let (of_services, of_domains) = potentials.split_at(caps.places());
+    let open = of_services.iter().zip(&caps.open_flags).filter(|(_, is_open)| **is_open);
+    let of_open = open.map(|(potential, _)| potential);
+    let mut sorted: Vec<i64> = of_open.chain(of_domains).copied().collect();
+    sorted.sort_unstable();
+
+    let runs = sorted.chunk_by(|a, b| a == b);
     runs.max_by_key(|run| run.len()).map_or(0, |run| run[0])
 }
 
-/// Finds the nodes above these places. Only services that may receive replicas count.
-fn find_children(top: &[Node], caps: &Caps, places: Range<usize>, parts: &mut Vec<Node>) {
-    parts.clear();
+/// Sets `children` to the topmost nodes above these places. Only services that may receive replicas
+/// count.
+fn find_children(top: &[Node], caps: &Caps, places: Range<usize>, children: &mut Vec<Node>) {
+    children.clear();
     for (node, is_open) in top[places.clone()].iter().zip(&caps.open_flags[places]) {
         // The places below one node are adjacent, so repeats are too.
-        if *is_open && parts.last() != Some(node) {
-            parts.push(*node);
+        if *is_open && children.last() != Some(node) {
+            children.push(*node);
         }
     }
 }

@@ -1,16 +1,16 @@
 //! The planner: surveys a mapping, solves a flow, and returns the changes of each base with a
 //! proof.
 //!
-//! 1. A [`Task`] is the input of a rebalance or a decommission: a mapping and a topology with resolved
-//!    names, the fair shares, and the role of each service and base.
+//! 1. A [`Task`] is the input of a rebalance or a decommission: a mapping and a topology with
+//!    resolved names, the fair shares, and the role of each service and base.
 //! 2. [`survey`] finds the state of each base.
 //! 3. [`flow`] solves the problem. It uses only integers.
-//! 4. [`solve`] turns the flow into changes and a proof. [`sequence`] puts the changes of each base in
-//!    order.
+//! 4. [`solve`] turns the flow into changes and a proof. [`sequence`] puts the changes of each base
+//!    in order.
 //!
-//! If moves are limited, [`limited`] makes a plan with heuristics. [`strategy`] places the replicas of
-//! a decommission without a flow. The code that checks proofs, [`proof`](crate::proof), uses none of
-//! these modules.
+//! If moves are limited, [`limited`] makes a plan with heuristics. [`strategy`] places the replicas
+//! of a decommission without a flow. The code that checks proofs, [`proof`](crate::proof), uses
+//! none of these modules.
 //!
 //! # Terms
 //!
@@ -55,6 +55,8 @@ pub(crate) use task::{Baseline, Task};
 
 #[cfg(test)]
 pub(crate) mod tests {
+    use std::collections::BTreeSet;
+
     use proptest::collection::{btree_set, vec};
     use proptest::prelude::*;
 
@@ -83,19 +85,32 @@ pub(crate) mod tests {
         }
     }
 
-    fn topology(places: &[(u8, bool)]) -> Topology {
-        let service = |(at, &(place, is_down)): (usize, &(u8, bool))| {
-            let [site, rack, host, volume] = [0, 1, 2, 3].map(|bit| place >> bit & 1);
-            let location = format!("s{site}.r{rack}.h{host}.v{volume}");
-            let service = Service::new(format!("a{at}"), location.parse().unwrap());
-            let service = if at == 0 { service.with_id("id") } else { service };
-            match (is_down, at % 2) {
-                (false, _) => service,
-                (true, 0) => service.with_up(false),
-                (true, _) => service.with_score(0),
+    /// A random service.
+    #[derive(Debug, Clone, Copy)]
+    struct DrawnService {
+        /// One bit each for its site, rack, host and volume.
+        location: u8,
+        is_unavailable: bool,
+    }
+
+    /// The services `a0`, `a1` and so on. The first has an ID.
+    fn topology(drawn: &[DrawnService]) -> Topology {
+        let mut services = Vec::new();
+        for (number, drawn) in drawn.iter().enumerate() {
+            let bit = |position: u8| drawn.location >> position & 1;
+            let location = format!("s{}.r{}.h{}.v{}", bit(0), bit(1), bit(2), bit(3));
+            let mut service = Service::new(format!("a{number}"), location.parse().unwrap());
+            if number == 0 {
+                service = service.with_id("id");
             }
-        };
-        Topology::new(places.iter().enumerate().map(service)).unwrap()
+            // Both reasons for being unavailable occur.
+            if drawn.is_unavailable {
+                service =
+                    if number % 2 == 0 { service.with_up(false) } else { service.with_score(0) };
+            }
+            services.push(service);
+        }
+        Topology::new(services).unwrap()
     }
 
     /// A service at each location: `a00`, `a01` and so on.
@@ -114,58 +129,68 @@ pub(crate) mod tests {
 
     /// Rules with caps for sites, racks and hosts.
     pub(crate) fn capped(replicas: u16, caps: [u16; 3]) -> Rules {
-        let caps = Level::ALL.into_iter().zip(caps);
-        caps.fold(Rules::new(replicas).unwrap(), |rules, (level, cap)| {
-            rules.at_most(level, cap).unwrap()
-        })
+        let mut rules = Rules::new(replicas).unwrap();
+        for (level, cap) in Level::ALL.into_iter().zip(caps) {
+            rules = rules.at_most(level, cap).unwrap();
+        }
+        rules
     }
 
-    pub(super) fn rules() -> impl Strategy<Value = Rules> {
-        let cap = || prop::option::of(1..4_u16);
-        (1..5_u16, 1..4_u8, 0..4_usize, prop::bool::weighted(0.2), [cap(), cap(), cap()]).prop_map(
-            |(replicas, min_dist, level, degradation, caps)| {
-                let rules = Rules::new(replicas).unwrap().min_dist(min_dist.try_into().unwrap());
-                let rules = rules.level(Level::ALL[level]);
-                let rules = rules.degradation(degradation.into()).unwrap_or(rules);
-                Level::ALL.into_iter().zip(caps).fold(rules, |rules, (level, cap)| match cap {
-                    Some(cap) => rules.at_most(level, cap).unwrap(),
-                    None => rules,
-                })
-            },
-        )
+    prop_compose! {
+        pub(super) fn rules()(
+            replicas in 1..5_u16,
+            min_dist in 1..4_u8,
+            level in 0..4_usize,
+            has_degradation in prop::bool::weighted(0.2),
+            caps in prop::array::uniform3(prop::option::of(1..4_u16)),
+        ) -> Rules {
+            let mut rules = Rules::new(replicas).unwrap();
+            rules = rules.min_dist(min_dist.try_into().unwrap()).level(Level::ALL[level]);
+            // Too few replicas allow no degradation.
+            rules = rules.degradation(has_degradation.into()).unwrap_or(rules);
+            for (level, cap) in Level::ALL.into_iter().zip(caps) {
+                if let Some(cap) = cap {
+                    rules = rules.at_most(level, cap).unwrap();
+                }
+            }
+            rules
+        }
     }
 
     /// A mapping that names one service by its ID, and has two names that no service has.
-    fn mapping(rows: Vec<std::collections::BTreeSet<usize>>, services: usize) -> PrefixMapping {
+    fn mapping(rows: Vec<BTreeSet<usize>>, num_services: usize) -> PrefixMapping {
+        let name = |number: usize| match number {
+            0 => "id".to_owned(),
+            _ if number <= num_services => format!("a{}", number - 1),
+            _ => format!("x{number}"),
+        };
         let mut mapping = PrefixMapping::new(Digits::try_from(1).unwrap());
-        for (base, row) in rows.into_iter().enumerate() {
-            let name = |name: usize| match name {
-                0 => "id".to_owned(),
-                name if name <= services => format!("a{}", name - 1),
-                name => format!("x{name}"),
-            };
+        for (index, row) in rows.into_iter().enumerate() {
+            let base = mapping.digits().base(index).unwrap();
             let names: Vec<_> = row.into_iter().map(name).collect();
-            let base = mapping.digits().base(u16::try_from(base).unwrap().into()).unwrap();
             mapping.assign_services(base, names.iter().map(String::as_str)).unwrap();
         }
         mapping
     }
 
     pub(crate) fn instance() -> impl Strategy<Value = Instance> {
-        let places = vec((0..16_u8, prop::bool::weighted(0.15)), 2..9);
-        (places, rules(), 0..3_usize).prop_flat_map(|(places, rules, beyond)| {
-            let (count, most) = (places.len(), usize::from(rules.replicas()) + beyond);
-            let row = btree_set(0..count + 3, 0..most + 1);
-            let held = prop_oneof![2 => Just(Vec::new()), 1 => vec(0..count, 1..3)];
+        let service = (0..16_u8, prop::bool::weighted(0.15))
+            .prop_map(|(location, is_unavailable)| DrawnService { location, is_unavailable });
+        let parts = (vec(service, 2..9), rules(), 0..3_usize);
+        parts.prop_flat_map(|(services, rules, extra_replicas)| {
+            let num_services = services.len();
+            let max_replicas = usize::from(rules.replicas()) + extra_replicas;
+            let row = btree_set(0..num_services + 3, 0..max_replicas + 1);
+            let held = prop_oneof![2 => Just(Vec::new()), 1 => vec(0..num_services, 1..3)];
             let held_bases = prop_oneof![2 => Just(Vec::new()), 1 => vec(0..16_usize, 1..4)];
-            (vec(row, 16), held, held_bases).prop_map(move |(rows, held, bases)| {
-                let mapping = mapping(rows, count);
-                let held_bases = bases.iter().map(|&at| mapping.digits().base(at).unwrap());
+            (vec(row, 16), held, held_bases).prop_map(move |(rows, held, held_bases)| {
+                let mapping = mapping(rows, num_services);
+                let base = |&index: &usize| mapping.digits().base(index).unwrap();
                 Instance {
-                    topology: topology(&places),
+                    topology: topology(&services),
                     rules,
-                    held: held.iter().map(|at| format!("a{at}")).collect(),
-                    held_bases: held_bases.collect(),
+                    held: held.iter().map(|number| format!("a{number}")).collect(),
+                    held_bases: held_bases.iter().map(base).collect(),
                     mapping,
                 }
             })

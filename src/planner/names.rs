@@ -32,14 +32,15 @@ impl TaskIndices {
     pub(crate) fn new(places: &[Place], services: usize) -> Result<Self, usize> {
         let mut ids = Self { by_name: Vec::with_capacity(places.len()), services, unknown: vec![] };
         for (name, &place) in MappingIndex::all(places.len()).zip(places) {
-            if place.is_none() {
-                if ids.len() >= LIMIT {
-                    return Err(places.len() + services);
-                }
-                ids.unknown.push(name);
+            if place.is_some() {
+                ids.by_name.push(place.into());
+                continue;
             }
-            let is_known = place.is_some();
-            ids.by_name.push(if is_known { place.into() } else { TaskIndex::new(ids.len() - 1) });
+            if ids.len() >= LIMIT {
+                return Err(places.len() + services);
+            }
+            ids.by_name.push(TaskIndex::new(ids.len()));
+            ids.unknown.push(name);
         }
         Ok(ids)
     }
@@ -57,7 +58,8 @@ impl TaskIndices {
 
     /// The mapping index of an unknown service; `None` for a known service.
     pub(crate) fn unknown_name(&self, id: TaskIndex) -> Option<MappingIndex> {
-        Some(self.unknown[id.index().checked_sub(self.services)?])
+        let index = id.index().checked_sub(self.services)?;
+        Some(self.unknown[index])
     }
 
     /// The place of a service; none for a name that only the mapping has.
@@ -71,7 +73,8 @@ impl TaskIndices {
     pub(crate) fn in_name_order(&self, topology: &Topology) -> impl Iterator<Item = TaskIndex> {
         let services = (0..self.services).map(ServiceIndex::new);
         let places = services.map(|service| topology.place(service).into());
-        places.chain((self.services..self.len()).map(TaskIndex::new))
+        let unknown = (self.services..self.len()).map(TaskIndex::new);
+        places.chain(unknown)
     }
 }
 
@@ -112,21 +115,28 @@ impl Selection {
         let service = topology.find(name);
         let unknown = if service.is_some() { None } else { mapping.name_of(name) };
         let located = topology.in_location(name);
+        let is_service = service.is_some() || unknown.is_some();
+
         // A name may be both a service and its location, as long as no other service is there.
-        let is_other = |located: &ServiceIndex| service != Some(*located);
-        if (service.is_some() || unknown.is_some()) && located.iter().any(is_other) {
+        let locates_others = located.iter().any(|&other| service != Some(other));
+        if is_service && locates_others {
             return Err(RebalanceError::AmbiguousService {
                 service: name.to_owned(),
                 address: service.map(|service| topology.at(service).address().into()),
                 located: located.len(),
             });
         }
-        if service.is_none() && unknown.is_none() && located.is_empty() {
+        if !is_service && located.is_empty() {
             return Err(RebalanceError::UnknownService { service: name.to_owned() });
         }
-        self.services.extend(service);
+
+        if let Some(service) = service {
+            self.services.push(service);
+        }
+        if let Some(unknown) = unknown {
+            self.unknown.push(unknown);
+        }
         self.services.extend(located);
-        self.unknown.extend(unknown);
         Ok(())
     }
 
@@ -158,7 +168,8 @@ impl Selection {
     /// The task indices of the selected services and names.
     pub(crate) fn ids(&self, topology: &Topology, ids: &TaskIndices) -> Vec<TaskIndex> {
         let services = self.services.iter().map(|&service| topology.place(service).into());
-        services.chain(self.unknown.iter().map(|name| ids.by_name[name.index()])).collect()
+        let unknown = self.unknown.iter().map(|name| ids.by_name[name.index()]);
+        services.chain(unknown).collect()
     }
 
     /// The first name, in ascending order, that is in both selections.
@@ -168,8 +179,9 @@ impl Selection {
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
     ) -> Option<&'a str> {
-        let others = others.names(mapping, topology);
-        self.names(mapping, topology).into_iter().find(|name| others.binary_search(name).is_ok())
+        let other_names = others.names(mapping, topology);
+        let names = self.names(mapping, topology);
+        names.into_iter().find(|name| other_names.binary_search(name).is_ok())
     }
 
     /// The topology with these services drained; borrowed if there are none.
@@ -187,7 +199,7 @@ impl Selection {
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
     ) -> Vec<&'a str> {
-        let addresses = self.services.iter().map(|&it| topology.at(it).address());
+        let addresses = self.services.iter().map(|&service| topology.at(service).address());
         let unknown = self.unknown.iter().map(|&name| mapping.name(name));
         let mut names: Vec<_> = addresses.chain(unknown).collect();
         names.sort_unstable();

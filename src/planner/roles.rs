@@ -48,12 +48,12 @@ impl Roles {
 }
 
 /// The place of each name with this role; none for other names. Empty if no service has the role.
-fn places(ids: &TaskIndices, by_id: &[Role], role: Role) -> Vec<Place> {
-    if !by_id.contains(&role) {
+fn places_with_role(ids: &TaskIndices, roles_by_id: &[Role], role: Role) -> Vec<Place> {
+    if !roles_by_id.contains(&role) {
         return Vec::new();
     }
     let place =
-        |&id: &TaskIndex| if by_id[id.index()] == role { ids.place(id) } else { Place::NONE };
+        |&id: &TaskIndex| if roles_by_id[id.index()] == role { ids.place(id) } else { Place::NONE };
     ids.by_name.iter().map(place).collect()
 }
 
@@ -76,22 +76,25 @@ impl NamedServices {
         goal: &Goal,
     ) -> Result<Self, RebalanceError> {
         let select = |names: &[String]| Selection::new(mapping, topology, names);
-        let (drain, services, hold) = match goal {
-            Goal::Rebalance(options) => (&options.drain, &[][..], &options.hold),
+        let mut named = match goal {
+            Goal::Rebalance(options) => Self {
+                drained: select(&options.drain)?,
+                leaving: Selection::default(),
+                held: select(&options.hold)?,
+            },
             Goal::Decommission { services, options } => {
-                (&options.drain, &services[..], &options.hold)
+                let mut drained = select(&options.drain)?;
+                let leaving = select(services)?;
+                let mut held = select(&options.hold)?;
+                // A service that loses only some bases keeps its share.
+                if options.bases.is_none() {
+                    drained.add_all(&leaving);
+                }
+                held.remove_all(&drained);
+                held.remove_all(&leaving);
+                Self { drained, held, leaving }
             }
         };
-        let mut named =
-            Self { drained: select(drain)?, leaving: select(services)?, held: select(hold)? };
-        if let Goal::Decommission { options, .. } = goal {
-            // A service that loses only some bases keeps its share.
-            if options.bases.is_none() {
-                named.drained.add_all(&named.leaving);
-            }
-            named.held.remove_all(&named.drained);
-            named.held.remove_all(&named.leaving);
-        }
         if let Some(service) = named.held.common_name(&named.drained, mapping, topology) {
             return Err(RebalanceError::HeldAndDrained { service: service.to_owned() });
         }
@@ -113,64 +116,86 @@ impl NamedServices {
         let names = |selection: &Selection| {
             selection.names(mapping, topology).into_iter().map(str::to_owned).collect()
         };
-        let drained = names(&self.drained);
-        let held = names(&self.held);
-        let bases = match &mut goal {
+        match &mut goal {
             Goal::Rebalance(options) => {
-                (options.drain, options.hold) = (drained, held);
-                Some(&mut options.hold_bases)
+                options.drain = names(&self.drained);
+                options.hold = names(&self.held);
+                sort_distinct(&mut options.hold_bases);
             }
             Goal::Decommission { services, options } => {
-                (options.drain, options.hold, *services) = (drained, held, names(&self.leaving));
-                options.bases.as_mut()
+                options.drain = names(&self.drained);
+                options.hold = names(&self.held);
+                *services = names(&self.leaving);
+                if let Some(bases) = &mut options.bases {
+                    sort_distinct(bases);
+                }
             }
-        };
-        if let Some(bases) = bases {
-            bases.sort_unstable();
-            bases.dedup();
         }
         goal
     }
 
-    /// The role of each replica, and whether each place may receive replicas.
+    /// The role of each replica and base.
     pub(super) fn roles(
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
         ids: &TaskIndices,
         goal: &Goal,
-    ) -> Result<(Roles, Vec<bool>), RebalanceError> {
-        let digits = mapping.digits();
-        let (if_available, otherwise, frozen) = match goal {
-            Goal::Rebalance(options) => {
-                (Role::Own, Role::Leaving, flags(digits, &options.hold_bases)?)
-            }
-            Goal::Decommission { options, .. } => {
-                let mut frozen = Vec::new();
-                if let Some(bases) = options.get_bases() {
-                    let named = flags(digits, bases)?;
-                    let is_named = |base| named.get(base) == Some(&true);
-                    frozen = (0..mapping.num_bases()).map(|base| !is_named(base)).collect();
-                }
-                // A decommission moves only the named replicas, even if others are unavailable.
-                (Role::Fixed, Role::Fixed, frozen)
-            }
-        };
-        let role = |it: &Service| if it.is_available() { if_available } else { otherwise };
-        let mut by_id: Vec<Role> = topology.by_place().map(role).collect();
-        // Unknown services count as unavailable.
-        by_id.resize(ids.len(), otherwise);
-        let is_open = |it: &Service| it.is_available() && !it.is_put_locked();
-        let mut open: Vec<bool> = topology.by_place().map(is_open).collect();
-        for (selection, role) in [(&self.held, Role::Fixed), (&self.leaving, Role::Leaving)] {
-            for at in selection.ids(topology, ids).into_iter().map(TaskIndex::index) {
-                by_id[at] = role;
-                open.get_mut(at).into_iter().for_each(|open| *open = false);
-            }
-        }
+    ) -> Result<Roles, RebalanceError> {
+        let frozen = frozen_flags(mapping, goal)?;
+
+        // A decommission moves only the named replicas, even if others are unavailable.
         let is_decommission = matches!(goal, Goal::Decommission { .. });
-        let [own_place, fixed_place] = [Role::Own, Role::Fixed].map(|it| places(ids, &by_id, it));
-        Ok((Roles { by_id, own_place, fixed_place, frozen, is_decommission }, open))
+        let if_available = if is_decommission { Role::Fixed } else { Role::Own };
+        let if_unavailable = if is_decommission { Role::Fixed } else { Role::Leaving };
+        let default_role =
+            |service: &Service| if service.is_available() { if_available } else { if_unavailable };
+        let mut by_id: Vec<Role> = topology.by_place().map(default_role).collect();
+        // Unknown services count as unavailable.
+        by_id.resize(ids.len(), if_unavailable);
+
+        for id in self.held.ids(topology, ids) {
+            by_id[id.index()] = Role::Fixed;
+        }
+        for id in self.leaving.ids(topology, ids) {
+            by_id[id.index()] = Role::Leaving;
+        }
+        Ok(Roles {
+            own_place: places_with_role(ids, &by_id, Role::Own),
+            fixed_place: places_with_role(ids, &by_id, Role::Fixed),
+            by_id,
+            frozen,
+            is_decommission,
+        })
+    }
+
+    /// Whether each place may receive replicas. Drained services must be unavailable in `topology`.
+    pub(super) fn open_flags(&self, topology: &Topology) -> Vec<bool> {
+        let is_open = |service: &Service| service.is_available() && !service.is_put_locked();
+        let mut flags: Vec<bool> = topology.by_place().map(is_open).collect();
+        for &service in self.held.services.iter().chain(&self.leaving.services) {
+            flags[topology.place(service).index()] = false;
+        }
+        flags
+    }
+}
+
+fn sort_distinct(bases: &mut Vec<Base>) {
+    bases.sort_unstable();
+    bases.dedup();
+}
+
+/// Whether each base is frozen. Empty if the goal doesn't restrict the bases.
+fn frozen_flags(mapping: &PrefixMapping, goal: &Goal) -> Result<Vec<bool>, RebalanceError> {
+    match goal {
+        Goal::Rebalance(options) => flags(mapping.digits(), &options.hold_bases),
+        Goal::Decommission { options, .. } => {
+            let Some(bases) = options.get_bases() else { return Ok(Vec::new()) };
+            // A decommission names the bases that may change, so all others are frozen.
+            let named = flags(mapping.digits(), bases)?;
+            let is_named = |base: usize| named.get(base) == Some(&true);
+            Ok((0..mapping.num_bases()).map(|base| !is_named(base)).collect())
+        }
     }
 }
 

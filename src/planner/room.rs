@@ -1,19 +1,47 @@
 //! Where a base has room for another replica, and for how many.
 //!
-//! If held services leave a base too little room, it may *waive* some rules that it broke before the
-//! plan. In each domain of a waived rule, it may have as many replicas as before, even if that is more
-//! than the cap. The sets of services that it can have are still the independent sets of a laminar
-//! matroid. So the flow places its replicas like those of other bases. The [`survey`](super::survey)
-//! chooses the rules.
+//! If held services leave a base too little room, it may *waive* some rules that it broke before
+//! the plan. In each domain of a waived rule, it may have as many replicas as before, even if that
+//! is more than the cap. The sets of services that it can have are still the independent sets of a
+//! laminar matroid. So the flow places its replicas like those of other bases. The
+//! [`survey`](super::survey) chooses the rules.
 
 use std::cmp::Reverse;
 
-use super::caps::{CappedDomain, Caps, Tier};
-use crate::cluster::{CapRule, RuleSet};
+use super::caps::{CappedDomain, Caps, RuleTier, Tier};
+use crate::cluster::RuleSet;
 use crate::util::Place;
 
 /// Up to this number of intervals, a linear search is as fast as a binary one.
 const FEW: usize = 8;
+
+/// Adjacent places.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Interval {
+    first: Place,
+    /// The place after the last.
+    end: u16,
+}
+
+impl Interval {
+    #[inline]
+    const fn of(domain: CappedDomain) -> Self {
+        let (first, end) = domain.interval();
+        Self { first, end }
+    }
+
+    /// The domain of a tier around a place.
+    #[inline]
+    fn around(place: Place, tier: &Tier) -> Self {
+        let (first, end) = tier.interval(place);
+        Self { first, end }
+    }
+
+    #[inline]
+    fn has(self, place: Place) -> bool {
+        self.first <= place && place.index() < usize::from(self.end)
+    }
+}
 
 /// The domains that can't get another replica of a base, as intervals of places.
 ///
@@ -22,9 +50,9 @@ const FEW: usize = 8;
 /// listed twice. Up to [`FEW`] intervals may also be within those of [`FullDomains::confine`].
 #[derive(Debug, Default)]
 pub(crate) struct FullDomains {
-    /// The first place of each interval, and the one after its last.
-    intervals: Vec<(Place, u16)>,
-    /// A buffer for the services of the base.
+    /// Ascending, if there are more than [`FEW`].
+    intervals: Vec<Interval>,
+    /// A buffer for the services of the base, ascending.
     held: Vec<Place>,
 }
 
@@ -41,12 +69,13 @@ impl FullDomains {
         // If all caps are 1, each replica fills its domain, and nothing has to be counted.
         if waiver.is_none() && caps.wider().is_empty() {
             let exclusive = caps.exclusive();
-            self.intervals.extend(held.map(|place| exclusive.interval(place)));
+            self.intervals.extend(held.map(|place| Interval::around(place, exclusive)));
         } else {
-            self.held.clear();
-            self.held.extend(held);
-            self.held.sort_unstable();
-            self.fill_by_tiers(caps, waiver);
+            self.set_held(held);
+            match waiver {
+                None => self.fill_by_tiers(caps),
+                Some(waiver) => self.fill_by_rules(caps, waiver),
+            }
         }
         // `around` needs this order for its binary search.
         if self.intervals.len() > FEW {
@@ -62,14 +91,13 @@ impl FullDomains {
         had: &(impl Iterator<Item = Place> + Clone),
         caps: &Caps,
     ) {
-        self.held.clear();
-        self.held.extend(held);
-        self.held.sort_unstable();
-        for (_, tier) in &caps.by_rule {
-            for together in self.held.chunk_by(|a, b| tier.domain(*a) == tier.domain(*b)) {
-                if together.len() >= tier.cap(together[0]).max(tier.count(had.clone(), together[0]))
-                {
-                    self.intervals.push(tier.interval(together[0]));
+        self.set_held(held);
+        for RuleTier { tier, .. } in &caps.by_rule {
+            for in_domain in by_domain(&self.held, tier) {
+                let place = in_domain[0];
+                let former_cap = tier.cap(place).max(tier.count(had.clone(), place));
+                if in_domain.len() >= former_cap {
+                    self.intervals.push(Interval::around(place, tier));
                 }
             }
         }
@@ -79,7 +107,7 @@ impl FullDomains {
     /// Sets the full domains.
     pub(crate) fn set(&mut self, domains: impl Iterator<Item = CappedDomain>) {
         self.intervals.clear();
-        self.intervals.extend(domains.map(CappedDomain::interval));
+        self.intervals.extend(domains.map(Interval::of));
         self.remove_inner();
     }
 
@@ -88,47 +116,64 @@ impl FullDomains {
         if domain == CappedDomain::ALL {
             return;
         }
-        let (first, end) = domain.interval();
-        self.intervals.extend((first.bits() > 0).then_some((Place::new(0), first.bits())));
-        self.intervals.extend((end < u16::MAX).then(|| (Place::new(end.into()), u16::MAX)));
+        let inside = Interval::of(domain);
+        if inside.first.bits() > 0 {
+            self.intervals.push(Interval { first: Place::new(0), end: inside.first.bits() });
+        }
+        if inside.end < u16::MAX {
+            self.intervals.push(Interval { first: Place::new(inside.end.into()), end: u16::MAX });
+        }
         // Only the binary search of `around` needs an order.
         if self.intervals.len() > FEW {
             self.remove_inner();
         }
     }
 
-    /// Sorts the intervals, and removes those within others.
-    fn remove_inner(&mut self) {
-        self.intervals.sort_unstable_by_key(|&(first, end)| (first, Reverse(end)));
-        self.intervals.dedup_by(|inner, outer| inner.1 <= outer.1);
+    #[inline]
+    fn set_held(&mut self, held: impl Iterator<Item = Place>) {
+        self.held.clear();
+        self.held.extend(held);
+        self.held.sort_unstable();
     }
 
-    fn fill_by_tiers(&mut self, caps: &Caps, waiver: Option<&Waiver>) {
-        let Some(waiver) = waiver else {
-            // Coarsest first, so that `add_full` can skip the domains within a full one.
-            for tier in caps.tiers.iter().rev() {
-                self.add_full(tier, |place| tier.cap(place));
-            }
-            return;
-        };
+    /// Sorts the intervals, and removes those within others.
+    fn remove_inner(&mut self) {
+        // Of the intervals with one start, the longest comes first. So each interval follows those
+        // that contain it.
+        self.intervals.sort_unstable_by_key(|interval| (interval.first, Reverse(interval.end)));
+        self.intervals.dedup_by(|inner, outer| inner.end <= outer.end);
+    }
+
+    /// Adds the full domains of a base that has to keep all rules.
+    fn fill_by_tiers(&mut self, caps: &Caps) {
+        // Coarsest first, so that `add_full` can skip the domains within a full one.
+        for tier in caps.tiers.iter().rev() {
+            self.add_full(tier, |place| tier.cap(place));
+        }
+    }
+
+    /// Adds the full domains of a base that waives some rules. A waived cap implies no finer cap,
+    /// so each rule counts separately.
+    fn fill_by_rules(&mut self, caps: &Caps, waiver: &Waiver) {
         for rule in caps.by_rule.iter().rev() {
-            self.add_full(&rule.1, |place| waiver.cap(rule, place));
+            self.add_full(&rule.tier, |place| waiver.cap(rule, place));
         }
         // Even if no rule keeps services apart, each can have only one replica of a base.
         for &place in &self.held {
             if self.find(place).is_none() {
                 let end = u16::try_from(place.index() + 1).expect("at most 65,535 places");
-                self.intervals.push((place, end));
+                self.intervals.push(Interval { first: place, end });
             }
         }
     }
 
-    /// Adds the full domains of a tier, unless they are within one that is listed. `cap` returns the
-    /// cap of the domain around a place.
+    /// Adds the full domains of a tier, unless they are within one that is listed. `cap` returns
+    /// the cap of the domain around a place.
     fn add_full(&mut self, tier: &Tier, cap: impl Fn(Place) -> usize) {
-        for together in self.held.chunk_by(|a, b| tier.domain(*a) == tier.domain(*b)) {
-            if together.len() >= cap(together[0]) && self.find(together[0]).is_none() {
-                self.intervals.push(tier.interval(together[0]));
+        for in_domain in by_domain(&self.held, tier) {
+            let place = in_domain[0];
+            if in_domain.len() >= cap(place) && self.find(place).is_none() {
+                self.intervals.push(Interval::around(place, tier));
             }
         }
     }
@@ -141,23 +186,28 @@ impl FullDomains {
         }
         // The intervals ascend, and none is within another. So only the last one that begins at or
         // before the place can contain it.
-        let before = self.intervals.partition_point(|(first, _)| *first <= place);
-        let (_, end) = self.intervals[before.checked_sub(1)?];
+        let begun = self.intervals.partition_point(|interval| interval.first <= place);
+        let end = self.intervals[begun.checked_sub(1)?].end;
         (place.index() < usize::from(end)).then_some(end)
     }
 
     /// Like `around`, by a linear search.
     #[inline]
     fn find(&self, place: Place) -> Option<u16> {
-        let is_in =
-            |(first, end): &&(Place, u16)| *first <= place && place.index() < usize::from(*end);
-        self.intervals.iter().find(is_in).map(|(_, end)| *end)
+        self.intervals.iter().find(|interval| interval.has(place)).map(|interval| interval.end)
     }
 
+    /// Whether no domain around a place is full.
     #[inline]
     pub(crate) fn allows(&self, place: Place) -> bool {
         self.around(place).is_none()
     }
+}
+
+/// Splits ascending places into those of each domain of a tier.
+#[inline]
+fn by_domain<'p>(places: &'p [Place], tier: &Tier) -> impl Iterator<Item = &'p [Place]> {
+    places.chunk_by(|a, b| tier.domain(*a) == tier.domain(*b))
 }
 
 /// Finds the number of replicas that the rules let a base add, by adding them. The possible sets of
@@ -174,42 +224,46 @@ impl<'a> Capacity<'a> {
         Self { caps, open: caps.open().collect() }
     }
 
-    /// Adds services to those of a base, as many as the rules allow, but at most `most`. Returns
+    /// Adds services to those of a base, as many as the rules allow, but at most `wanted`. Returns
     /// their number.
     pub(super) fn fill(
         &self,
         held: &mut Vec<Place>,
-        most: usize,
+        wanted: usize,
         waiver: Option<&Waiver>,
     ) -> usize {
-        let (full, mut at, mut full_domains) = (held.len() + most, 0, FullDomains::default());
-        while held.len() < full {
+        let mut full_domains = FullDomains::default();
+        // A full domain stays full, so the scan never has to go back.
+        let mut candidates = &self.open[..];
+        for added in 0..wanted {
             full_domains.fill(held.iter().copied(), self.caps, waiver);
-            // A full domain stays full, so the scan never has to go back.
-            while let Some(&place) = self.open.get(at)
+            while let Some(&place) = candidates.first()
                 && let Some(end) = full_domains.around(place)
             {
-                at += self.open[at..].partition_point(|next| next.index() < usize::from(end));
+                let in_domain = candidates.partition_point(|next| next.index() < usize::from(end));
+                candidates = &candidates[in_domain..];
             }
-            let Some(&place) = self.open.get(at) else { break };
+            let Some(&place) = candidates.first() else { return added };
             held.push(place);
         }
-        held.len() + most - full
+        wanted
     }
 }
 
 /// The rules that these places break: some domain has more replicas than its cap.
 pub(crate) fn broken_by(places: &[Place], caps: &Caps) -> RuleSet {
-    let is_over = |(_, tier): &&(CapRule, Tier)| {
+    let exceeds_cap = |tier: &Tier| {
         places.iter().any(|&place| tier.count(places.iter().copied(), place) > tier.cap(place))
     };
-    caps.by_rule.iter().filter(is_over).map(|&(rule, _)| rule).collect()
+    let broken = caps.by_rule.iter().filter(|rule| exceeds_cap(&rule.tier));
+    broken.map(|broken| broken.rule).collect()
 }
 
 /// The rules that a base waives, and its replicas before the plan.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Waiver {
     pub(crate) rules: RuleSet,
+    /// In each domain of a waived rule, the base may have as many replicas as are listed here.
     pub(crate) had: Vec<Place>,
     /// Leaving replicas that a limited plan keeps. They take room, but aren't in the table of the
     /// flow.
@@ -218,7 +272,7 @@ pub(crate) struct Waiver {
 
 impl Waiver {
     /// The maximum number of replicas of the base in the domain around a place.
-    pub(crate) fn cap(&self, (rule, tier): &(CapRule, Tier), around: Place) -> usize {
+    pub(crate) fn cap(&self, RuleTier { rule, tier }: &RuleTier, around: Place) -> usize {
         if self.rules.has(*rule) {
             tier.cap(around).max(tier.count(self.had.iter().copied(), around))
         } else {
@@ -233,9 +287,12 @@ impl Waiver {
         place: Place,
         caps: &Caps,
     ) -> bool {
-        let fits =
-            |rule: &(CapRule, Tier)| rule.1.count(others.clone(), place) < self.cap(rule, place);
-        others.clone().all(|other| other != place) && caps.by_rule.iter().all(fits)
+        if others.clone().any(|other| other == place) {
+            return false;
+        }
+        caps.by_rule
+            .iter()
+            .all(|rule| rule.tier.count(others.clone(), place) < self.cap(rule, place))
     }
 }
 
@@ -286,16 +343,26 @@ mod tests {
     }
 
     /// The maximum number of replicas that can be added, found by trying every set.
-    fn most(open: &[Place], kept: &[Place], allows: impl Fn(&[Place], Place) -> bool) -> usize {
-        let sets = (0..1_u32 << open.len()).filter(|set| {
-            let added = open.iter().enumerate().filter(|(at, _)| set >> at & 1 == 1);
+    fn max_added(
+        open: &[Place],
+        kept: &[Place],
+        allows: impl Fn(&[Place], Place) -> bool,
+    ) -> usize {
+        // A set has a bit for each open place.
+        let can_add = |set: &u32| {
             let mut held = kept.to_vec();
-            added.map(|(_, &place)| place).all(|place| {
-                let fits = allows(&held, place);
+            for (bit, &place) in open.iter().enumerate() {
+                if set >> bit & 1 == 0 {
+                    continue;
+                }
+                if !allows(&held, place) {
+                    return false;
+                }
                 held.push(place);
-                fits
-            })
-        });
+            }
+            true
+        };
+        let sets = (0..1_u32 << open.len()).filter(can_add);
         sets.map(|set| set.count_ones() as usize).max().unwrap_or(0)
     }
 
@@ -312,9 +379,9 @@ mod tests {
             let open: Vec<_> = caps.open().collect();
             let allows = |held: &[Place], place| caps.allows(&held.iter().copied(), place);
             for kept in [vec![], kept] {
-                let most = most(&open, &kept, allows);
-                prop_assert_eq!(capacity.fill(&mut kept.clone(), PLACES, None), most);
-                prop_assert_eq!(capacity.fill(&mut kept.clone(), 2, None), most.min(2));
+                let expected = max_added(&open, &kept, allows);
+                prop_assert_eq!(capacity.fill(&mut kept.clone(), PLACES, None), expected);
+                prop_assert_eq!(capacity.fill(&mut kept.clone(), 2, None), expected.min(2));
             }
         }
 
@@ -326,16 +393,17 @@ mod tests {
         ) {
             let caps = caps_with(caps, open);
             // A replica on a service that may not receive any is kept, or has left.
-            let all: Vec<_> = had.keys().map(|&at| Place::new(at)).collect();
+            let all: Vec<_> = had.keys().map(|&place| Place::new(place)).collect();
             let is_kept = |place: &Place| had[&place.index()] && !caps.is_open(*place);
             let kept: Vec<_> = all.iter().copied().filter(is_kept).collect();
             let open: Vec<_> = caps.open().collect();
             let capacity = Capacity::new(&caps);
             for rules in RuleSet::ALL {
                 let waiver = Waiver { rules, had: all.clone(), stays: Vec::new() };
-                let allows = |held: &[Place], place| waiver.allows(&held.iter().copied(), place, &caps);
-                let most = most(&open, &kept, allows);
-                prop_assert_eq!(capacity.fill(&mut kept.clone(), PLACES, Some(&waiver)), most);
+                let allows =
+                    |held: &[Place], place| waiver.allows(&held.iter().copied(), place, &caps);
+                let expected = max_added(&open, &kept, allows);
+                prop_assert_eq!(capacity.fill(&mut kept.clone(), PLACES, Some(&waiver)), expected);
             }
         }
     }

@@ -1,10 +1,12 @@
 //! Solves a task: starts the flow, and turns its result into changes and a proof.
 
+use std::ops::RangeInclusive;
+
 use super::caps::Caps;
 use super::flow::{Bases, Changed, LoadTree, Mixing, NodeSpec, Random, Solver, TieBreakers};
 use super::load_nodes::LoadNodes;
 use super::sequence::Sequencer;
-use super::survey::Survey;
+use super::survey::{Kept, Survey};
 use super::task::Task;
 use crate::cluster::Tolerance;
 use crate::mapping::{PrefixMapping, RawChange};
@@ -36,29 +38,37 @@ impl Task<'_> {
     /// The start of a flow, in which each base keeps as many own services as the rules allow, and
     /// the nodes that carry its loads.
     pub(super) fn start<'s>(&'s self, mut survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {
-        let (caps, fixed) = (&self.caps, std::mem::take(&mut survey.fixed_loads));
-        let random = self.random(&survey.loads, &fixed);
-        let is_tolerant = self.goal.tolerance() != Tolerance::ZERO;
-        let places = self.topology.by_location().iter().zip(&fixed).take_while(|_| is_tolerant);
-        let fair = places.map(|(service, fixed)| {
-            let (share, fixed) = (self.shares.services()[service.index()], fixed.cast_signed());
-            share.floor().cast_signed() - fixed..=share.ceil().cast_signed() - fixed
-        });
+        let fixed_loads = std::mem::take(&mut survey.fixed_loads);
         let ties = TieBreakers {
             even: self.even.as_ref(),
             floors: &self.floors,
             hosts: &self.hosts,
-            fair: fair.collect(),
-            random,
+            fair: self.fair_loads(&fixed_loads),
+            random: self.random(&survey.loads, &fixed_loads),
         };
+        let caps = &self.caps;
         let load_nodes =
-            LoadNodes::new(&self.topology, &self.shares, caps, fixed, self.may_miss_bands);
-        let lacking = survey.short.iter().map(|&(_, lacking)| i64::from(lacking)).sum::<i64>();
-        let (kept, short) =
-            survey.keep(caps, ties.even, |place| load_nodes.nodes[place.index()].high);
-        let needs = survey.broken.iter().map(|broken| i64::from(broken.need)).sum::<i64>();
-        let total = survey.loads.iter().sum::<i64>() + lacking + needs;
-        (InitialFlow { caps, ties, bases: survey.bases, short, kept, total }, load_nodes)
+            LoadNodes::new(&self.topology, &self.shares, caps, fixed_loads, self.may_miss_bands);
+
+        let total = survey.replicas_to_place();
+        let kept = survey.keep(caps, ties.even, |place| load_nodes.nodes[place.index()].high);
+        (InitialFlow { caps, ties, bases: survey.bases, kept, total }, load_nodes)
+    }
+
+    /// The share of each place without its fixed replicas, rounded down and up. Empty without a
+    /// tolerance, since the bands then say the same.
+    fn fair_loads(&self, fixed_loads: &[u64]) -> Vec<RangeInclusive<i64>> {
+        if self.goal.tolerance() == Tolerance::ZERO {
+            return Vec::new();
+        }
+        let services = self.topology.by_location().iter().zip(fixed_loads);
+        let fair_loads = services.map(|(service, fixed)| {
+            let share = self.shares.services()[service.index()];
+            let low = share.floor().cast_signed() - fixed.cast_signed();
+            let high = share.ceil().cast_signed() - fixed.cast_signed();
+            low..=high
+        });
+        fair_loads.collect()
     }
 
     /// The random numbers that break ties. Successive plans need different numbers to keep a
@@ -67,10 +77,12 @@ impl Task<'_> {
     fn random(&self, movable: &[i64], fixed: &[u64]) -> Random {
         let loads =
             movable.iter().zip(fixed).map(|(movable, fixed)| movable.unsigned_abs() + fixed);
-        let count = self.mapping.num_bases();
-        let sample = (0..count).step_by(count.div_ceil(SAMPLE));
+
+        let num_bases = self.mapping.num_bases();
+        let sample = (0..num_bases).step_by(num_bases.div_ceil(SAMPLE));
         let names = sample.flat_map(|base| self.mapping.row(base));
-        Random::new(loads.chain(names.map(|&name| self.ids.id(name).index() as u64)))
+        let ids = names.map(|&name| self.ids.id(name).index() as u64);
+        Random::new(loads.chain(ids))
     }
 
     /// The changes and the proof of a complete flow.
@@ -103,11 +115,11 @@ impl Task<'_> {
         let Some(CompletePlan { moves, loads, numbers }) = &solution.complete else {
             return Proof { certificate: Certificate::default(), lower_bound: 0 };
         };
-        let (terms, moves) = (self.terms(), *moves as i128);
+        let terms = self.terms();
         let penalty = if loads.is_empty() { 0 } else { terms.penalty(loads) };
         // The bound covers moves and penalties together, and can't exceed their sum in this
         // solution. Without the penalty, it is a bound on the moves.
-        let bound = terms.bound(numbers, Some(moves + penalty)) - penalty;
+        let bound = terms.bound(numbers, Some(*moves as i128 + penalty)) - penalty;
         let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
         let certificate = numbers.by_name(&self.topology);
         Proof { certificate, lower_bound }
@@ -118,13 +130,17 @@ impl Task<'_> {
     pub(crate) fn changes_to(&self, after: &PrefixMapping) -> Vec<RawChange<TaskIndex>> {
         let after_ids: Vec<TaskIndex> = after.names().map(|name| self.id(name)).collect();
         let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
-        let (mut has, mut wants, mut changes) = (Vec::new(), Vec::new(), Vec::new());
-        for (base, (row, row_after)) in (0..=u16::MAX).zip(self.mapping.rows().zip(after.rows())) {
+        let mut changes = Vec::new();
+        let mut has = Vec::new();
+        let mut wants = Vec::new();
+        let rows = self.mapping.rows().zip(after.rows());
+        for (base, (row_before, row_after)) in (0..=u16::MAX).zip(rows) {
             has.clear();
-            has.extend(row.iter().map(|&name| self.ids.id(name)));
+            has.extend(row_before.iter().map(|&name| self.ids.id(name)));
             wants.clear();
             wants.extend(row_after.iter().map(|name| after_ids[name.index()]));
-            if has.len() != wants.len() || wants.iter().any(|id| !has.contains(id)) {
+            let differs = has.len() != wants.len() || wants.iter().any(|id| !has.contains(id));
+            if differs {
                 sequencer.add(base, &has, &wants, |id| self.roles.stays(id), &mut changes);
             }
         }
@@ -133,21 +149,19 @@ impl Task<'_> {
 
     /// The changes of all bases, in an order that breaks no rule that a base keeps.
     pub(crate) fn changes(&self, bases: &Bases<'_>) -> Vec<RawChange<TaskIndex>> {
-        let ids = &self.ids;
-        let mut changes = Vec::new();
         let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
-        // If nothing is held, every base has room for all its replicas.
-        let may_lack_room = !self.roles.fixed_place.is_empty() && !self.roles.is_decommission;
-        let (mut has, mut wants) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut has = Vec::new();
+        let mut wants = Vec::new();
         for (index, changed) in bases.all_changed() {
             let base = u16::try_from(index).expect("at most 65,536 bases");
             match changed {
                 Changed::Nowhere => {}
                 Changed::Cell(cell) => {
                     let cell = usize::from(cell);
-                    let name =
-                        self.mapping.cells(index).get(cell).copied().unwrap_or(MappingIndex::NONE);
-                    let (from, to) = (ids.id(name), bases.row(index)[cell].into());
+                    let old_name = self.mapping.cells(index).get(cell).copied();
+                    let from = self.ids.id(old_name.unwrap_or(MappingIndex::NONE));
+                    let to = TaskIndex::from(bases.row(index)[cell]);
                     // A path may have returned the cell to its old service.
                     if from != to {
                         changes.push(RawChange { base, from, to });
@@ -155,50 +169,95 @@ impl Task<'_> {
                 }
                 Changed::Anywhere => {
                     has.clear();
-                    has.extend(self.mapping.row(index).iter().map(|&name| ids.id(name)));
-                    wants.clear();
-                    let placed = bases.row(index).iter().filter(|place| place.is_some());
-                    wants.extend(placed.map(|&place| TaskIndex::from(place)));
-                    // Fixed replicas on unknown services have no place, so the row lacks them.
-                    wants.extend(has.iter().filter(|&&id| self.roles.role(id) == Role::Fixed));
-                    if may_lack_room || bases.waivers.contains_key(&index) {
-                        self.keep_leaving(bases, index, &mut wants);
-                    }
-                    let stays = |id| self.roles.stays(id);
-                    sequencer.add(base, &has, &wants, stays, &mut changes);
+                    has.extend(self.mapping.row(index).iter().map(|&name| self.ids.id(name)));
+                    self.find_wanted(bases, index, &has, &mut wants);
+                    sequencer.add(base, &has, &wants, |id| self.roles.stays(id), &mut changes);
                 }
             }
         }
         changes
     }
 
+    /// Sets `wants` to the services of a base after the plan, possibly with repeats. `has` lists
+    /// its services before the plan.
+    #[inline]
+    fn find_wanted(
+        &self,
+        bases: &Bases<'_>,
+        base: usize,
+        has: &[TaskIndex],
+        wants: &mut Vec<TaskIndex>,
+    ) {
+        wants.clear();
+        let placed = bases.row(base).iter().filter(|place| place.is_some());
+        wants.extend(placed.map(|&place| TaskIndex::from(place)));
+        // Fixed replicas on unknown services have no place, so the row lacks them.
+        wants.extend(has.iter().filter(|&&id| self.roles.role(id) == Role::Fixed));
+
+        // If nothing is held, every base has room for all its replicas.
+        let may_lack_room = !self.roles.fixed_place.is_empty() && !self.roles.is_decommission;
+        if may_lack_room || bases.waivers.contains_key(&base) {
+            self.keep_leaving(bases, base, wants);
+        }
+    }
+
     /// Adds leaving replicas to the wanted services of a base that would otherwise have fewer than
     /// before. This happens if it has no room for new ones, or if moves are limited.
     ///
     /// Any copy is better than none: a service with score 0 still works, and one that is down may
-    /// return. Services that are up come first, then those that are down, then unknown names. The
-    /// possible sets of services form a matroid, so this greedy choice keeps as many as any other.
+    /// return. The possible sets of services form a matroid, so this greedy choice keeps as many as
+    /// any other.
     fn keep_leaving(&self, bases: &Bases<'_>, base: usize, wants: &mut Vec<TaskIndex>) {
-        let (counts, full) = (self.counts(base), usize::from(self.replicas));
-        let (least, least_up) = (counts.all.min(full), counts.least_up(full));
+        let counts = self.counts(base);
+        let least = counts.all.min(self.replicas.into());
+        let least_up = counts.least_up(self.replicas.into());
         wants.sort_unstable();
         wants.dedup();
+
         let is_chosen = |id: TaskIndex| bases.stays(base).contains(&self.ids.place(id));
         let mut leaving: Vec<_> = self.ids_with(base, Role::Leaving).collect();
-        leaving.sort_by_key(|&id| (!is_chosen(id), !self.caps.is_up(id), id));
+        leaving.sort_by_key(|&id| KeepOrder {
+            is_unchosen: !is_chosen(id),
+            is_down: !self.caps.is_up(id),
+            id,
+        });
         for id in leaving {
-            let up = wants.iter().filter(|&&id| self.caps.is_up(id)).count();
-            let is_lacking_up = up < least_up && self.caps.is_up(id);
-            let place = self.ids.place(id);
-            let others = wants.iter().map(|&other| self.ids.place(other));
-            let others = others.filter(|place| place.is_some());
-            if (is_chosen(id) || wants.len() < least || is_lacking_up)
-                && (place.is_none() || bases.allows_beside(base, &others, place, &self.caps))
-            {
+            let up = wants.iter().filter(|&&other| self.caps.is_up(other)).count();
+            let is_needed_up = up < least_up && self.caps.is_up(id);
+            let is_needed = is_chosen(id) || wants.len() < least || is_needed_up;
+            if is_needed && self.fits_beside(bases, base, wants, id) {
                 wants.push(id);
             }
         }
     }
+
+    /// Whether a base with replicas on `others` may also have one on the service `id`.
+    fn fits_beside(
+        &self,
+        bases: &Bases<'_>,
+        base: usize,
+        others: &[TaskIndex],
+        id: TaskIndex,
+    ) -> bool {
+        let place = self.ids.place(id);
+        // An unknown service is in no domain.
+        if place.is_none() {
+            return true;
+        }
+        let places = others.iter().map(|&other| self.ids.place(other));
+        bases.allows_beside(base, &places.filter(|place| place.is_some()), place, &self.caps)
+    }
+}
+
+/// The order in which a base keeps its leaving replicas, the lowest first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct KeepOrder {
+    /// A limited plan has left room for the replicas that it has chosen to keep.
+    is_unchosen: bool,
+    /// Only a replica that is up counts for the quorum.
+    is_down: bool,
+    /// Known services come before unknown names.
+    id: TaskIndex,
 }
 
 /// The bases at the start of a flow.
@@ -207,24 +266,21 @@ pub(super) struct InitialFlow<'a> {
     caps: &'a Caps,
     ties: TieBreakers<'a>,
     bases: Bases<'a>,
-    /// The bases that lack replicas, each with the number that it lacks.
-    short: Vec<(u32, u16)>,
-    /// The number of replicas that stay on each service, by place. Fixed ones don't count.
-    kept: Vec<i64>,
+    kept: Kept,
     /// The number of replicas to place: those that stay, and those that bases lack.
     pub(super) total: i64,
 }
 
 impl<'a> InitialFlow<'a> {
     /// The number of replicas that each base lacks, if it lacks any.
-    pub(super) fn lacking(&self) -> impl ExactSizeIterator<Item = usize> + Clone {
-        self.short.iter().map(|&(_, lacking)| lacking.into())
+    pub(super) fn lacking(&self) -> impl Iterator<Item = usize> {
+        self.kept.short.iter().map(|&(_, lacking)| lacking.into())
     }
 
     /// A solver that takes the loads to these bands.
     pub(super) fn solver(self, bands: &[NodeSpec]) -> Solver<'a> {
-        let tree = LoadTree::new(bands.to_vec(), &self.kept, self.total);
-        Solver::new(self.caps, self.ties, self.bases, tree, self.short)
+        let tree = LoadTree::new(bands.to_vec(), &self.kept.loads, self.total);
+        Solver::new(self.caps, self.ties, self.bases, tree, self.kept.short)
     }
 }
 

@@ -7,7 +7,7 @@
 use super::room::FullDomains;
 use super::survey::{Broken, Survey};
 use super::task::Task;
-use crate::cluster::{Base, Service};
+use crate::cluster::{Base, Service, ServiceIndex};
 use crate::mapping::RawChange;
 use crate::placement::Band;
 use crate::proof::Role;
@@ -117,10 +117,21 @@ impl<'a> Freed<'a> {
 #[derive(Debug)]
 pub(crate) struct Replacement<'a> {
     task: &'a Task<'a>,
+    /// All replicas that stay count as fixed, and so does each freed replica once it is placed. So
+    /// the fixed loads are the current loads.
     survey: Survey<'a>,
+    /// The band of each service, by service index.
     bands: Vec<Band>,
     /// All places that may receive replicas, ascending by address.
     places: Vec<Place>,
+}
+
+/// The position of a service in the ranking of a built-in strategy. The lowest rank wins.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    key: i64,
+    /// The index of the service in [`Replacement::places`], so that ties go to the first address.
+    index: usize,
 }
 
 impl<'a> Replacement<'a> {
@@ -133,43 +144,49 @@ impl<'a> Replacement<'a> {
 
     /// Gives each freed replica to the service with the lowest key. Ties go to the first by
     /// address. `key` gets the current load of a service and its band. The key must not fall when
-    /// the load rises. Fails with a base whose allowed services have all reached their maximum loads.
+    /// the load rises. Fails with a base whose allowed services have all reached their maximum
+    /// loads.
     pub(crate) fn run_least(
-        self,
+        mut self,
         key: impl Fn(u64, Band) -> i64,
     ) -> Result<Vec<RawChange<TaskIndex>>, Base> {
-        let Self { task, mut survey, bands, places } = self;
-        let ranked = |at: usize, loads: &[u64]| {
-            let place = places[at].index();
-            (key(loads[place], bands[task.topology.by_location()[place].index()]), at)
-        };
-        let mut ranking: Vec<_> =
-            (0..places.len()).map(|at| ranked(at, &survey.fixed_loads)).collect();
-        ranking.retain(|&(_, at)| has_room(task, &survey, places[at]));
+        let mut ranking: Vec<Rank> =
+            (0..self.places.len()).map(|index| self.rank(index, &key)).collect();
+        ranking.retain(|rank| self.has_room(self.places[rank.index]));
         ranking.sort_unstable();
+
+        let caps = &self.task.caps;
         let mut full_domains = FullDomains::default();
-        for Broken { base, need, .. } in std::mem::take(&mut survey.broken) {
-            let index = base as usize;
+        for Broken { base, need, .. } in std::mem::take(&mut self.survey.broken) {
+            let base = base as usize;
             for _ in 0..need {
-                survey.bases.find_full_domains(index, Place::NONE, &task.caps, &mut full_domains);
-                let fits = |&(_, at): &(i64, usize)| full_domains.allows(places[at]);
-                let stranded = || task.mapping.digits().base(index).expect("a base of the mapping");
-                let first = ranking.iter().position(fits).ok_or_else(stranded)?;
-                let (_, at) = ranking[first];
-                survey.bases.replace(index, Place::NONE, places[at]);
-                survey.fixed_loads[places[at].index()] += 1;
-                if !has_room(task, &survey, places[at]) {
-                    ranking.remove(first);
-                    continue;
+                self.survey.bases.find_full_domains(base, Place::NONE, caps, &mut full_domains);
+                let is_allowed = |rank: &Rank| full_domains.allows(self.places[rank.index]);
+                let Some(position) = ranking.iter().position(is_allowed) else {
+                    return Err(self.base_at(base));
+                };
+                let index = ranking[position].index;
+                let place = self.places[index];
+                self.add_replica(base, place);
+
+                if self.has_room(place) {
+                    // Only this key changes, and it can't fall.
+                    ranking[position] = self.rank(index, &key);
+                    sort_first(&mut ranking[position..]);
+                } else {
+                    ranking.remove(position);
                 }
-                ranking[first] = ranked(at, &survey.fixed_loads);
-                // Only this key has changed, and it can't have fallen. So one rotation restores the
-                // order.
-                let lower = ranking[first + 1..].partition_point(|other| *other < ranking[first]);
-                ranking[first..=first + lower].rotate_left(1);
             }
         }
-        Ok(task.changes(&survey.bases))
+        Ok(self.task.changes(&self.survey.bases))
+    }
+
+    /// The current rank of the service with this index in `places`.
+    #[inline]
+    fn rank(&self, index: usize, key: impl Fn(u64, Band) -> i64) -> Rank {
+        let place = self.places[index];
+        let band = self.bands[self.service_at(place).index()];
+        Rank { key: key(self.load(place), band), index }
     }
 
     /// Lets `choose` place each freed replica. If it places none, fails with the base and the
@@ -181,44 +198,77 @@ impl<'a> Replacement<'a> {
         let task = self.task;
         for Broken { base, need, .. } in std::mem::take(&mut self.survey.broken) {
             let index = base as usize;
-            let base = task.mapping.digits().base(index).expect("a base of the mapping");
+            let base = self.base_at(index);
             let leaving = task.names_of(index, Role::Leaving);
             let mut staying = task.names_of(index, Role::Fixed);
             for _ in 0..need {
                 let (places, candidates) = self.candidates(index);
-                let (leaving, candidates) = (&leaving[..], &candidates[..]);
-                let freed = Freed { base, leaving, staying: &staying, candidates };
-                let choice = if places.is_empty() { None } else { choose(freed) };
-                let chosen = choice.and_then(|choice| places.get(choice).copied());
-                let chosen = chosen.ok_or((base, places.len()))?;
-                self.survey.bases.replace(index, Place::NONE, chosen);
-                self.survey.fixed_loads[chosen.index()] += 1;
+                // The closure can rely on at least one candidate.
+                if candidates.is_empty() {
+                    return Err((base, 0));
+                }
+                let freed =
+                    Freed { base, leaving: &leaving, staying: &staying, candidates: &candidates };
+                let Some(&chosen) = choose(freed).and_then(|choice| places.get(choice)) else {
+                    return Err((base, candidates.len()));
+                };
+                self.add_replica(index, chosen);
                 staying.push(task.name(chosen.into()));
             }
         }
         Ok(task.changes(&self.survey.bases))
     }
 
+    /// The services that can take a replica of a base: their places, and what a closure sees of
+    /// them.
     fn candidates(&self, base: usize) -> (Vec<Place>, Vec<Candidate<'a>>) {
-        let caps = &self.task.caps;
-        let topology = &self.task.topology;
-        let allows = |place: &Place| self.survey.bases.allows(base, Place::NONE, *place, caps);
-        let fit = self.places.iter().copied().filter(allows);
-        let fit = fit.filter(|&place| has_room(self.task, &self.survey, place));
-        let candidate = |place: Place| {
-            let service = topology.by_location()[place.index()];
-            Candidate {
-                service: topology.at(service),
-                bases: self.survey.fixed_loads[place.index()],
-                band: self.bands[service.index()],
+        let task = self.task;
+        let mut places = Vec::new();
+        let mut candidates = Vec::new();
+        for &place in &self.places {
+            let is_allowed = self.survey.bases.allows(base, Place::NONE, place, &task.caps);
+            if is_allowed && self.has_room(place) {
+                let service = self.service_at(place);
+                places.push(place);
+                candidates.push(Candidate {
+                    service: task.topology.at(service),
+                    bases: self.load(place),
+                    band: self.bands[service.index()],
+                });
             }
-        };
-        fit.map(|place| (place, candidate(place))).unzip()
+        }
+        (places, candidates)
+    }
+
+    #[inline]
+    fn add_replica(&mut self, base: usize, place: Place) {
+        self.survey.bases.replace(base, Place::NONE, place);
+        self.survey.fixed_loads[place.index()] += 1;
+    }
+
+    /// Whether a service is below its maximum load.
+    fn has_room(&self, place: Place) -> bool {
+        let service = self.task.topology.at(self.service_at(place));
+        self.load(place) < service.limit(u64::MAX)
+    }
+
+    fn load(&self, place: Place) -> u64 {
+        self.survey.fixed_loads[place.index()]
+    }
+
+    fn service_at(&self, place: Place) -> ServiceIndex {
+        self.task.topology.by_location()[place.index()]
+    }
+
+    fn base_at(&self, index: usize) -> Base {
+        self.task.mapping.digits().base(index).expect("a base of the mapping")
     }
 }
 
-/// Whether a service is below its maximum load.
-fn has_room(task: &Task<'_>, survey: &Survey<'_>, place: Place) -> bool {
-    let service = task.topology.at(task.topology.by_location()[place.index()]);
-    survey.fixed_loads[place.index()] < service.limit(u64::MAX)
+/// Moves the first rank to its position among the others, which ascend.
+#[inline]
+fn sort_first(ranking: &mut [Rank]) {
+    let first = ranking[0];
+    let lower = ranking[1..].partition_point(|&other| other < first);
+    ranking[..=lower].rotate_left(1);
 }

@@ -74,7 +74,7 @@ impl<'a> Task<'a> {
             Err(error) => return Err(error),
         };
         let fits = |raised: &Topology| {
-            Task::prepare(mapping, raised, goal.clone()).is_ok_and(|it| it.fits_max_loads())
+            Task::prepare(mapping, raised, goal.clone()).is_ok_and(|task| task.fits_max_loads())
         };
         proof.max_load = Some(topology.smallest_max_load(mapping.num_bases(), fits));
         Err(RebalanceError::Unsatisfiable(proof))
@@ -93,25 +93,30 @@ impl<'a> Task<'a> {
         if let Goal::Rebalance(_) = goal {
             named.held.add_services(topology.put_locked());
         }
-        let (digits, replicas) = (mapping.digits(), goal.rules().replicas());
         let goal = named.resolve(goal, &mapping, &topology);
         let shares = goal.shares(&mapping, &topology).map_err(RebalanceError::Unsatisfiable)?;
+
+        let digits = mapping.digits();
+        let replicas = goal.rules().replicas();
         if usize::from(replicas) > TABLE_LIMIT / digits.count() {
             return Err(RebalanceError::TooManyReplicas { replicas: replicas.into(), digits });
         }
-        let ids = TaskIndices::new(&places, topology.services().len());
-        let ids = ids.map_err(|count| RebalanceError::TooManyNames { count })?;
-        let (roles, open) = named.roles(&mapping, &topology, &ids, &goal)?;
+        let ids = TaskIndices::new(&places, topology.services().len())
+            .map_err(|count| RebalanceError::TooManyNames { count })?;
+        let roles = named.roles(&mapping, &topology, &ids, &goal)?;
+
+        let open_flags = named.open_flags(&topology);
         let caps_for = |rules| {
-            Caps::new(&topology, &DomainCaps::new(&topology, rules, Some(&shares)), open.clone())
+            let domain_caps = DomainCaps::new(&topology, rules, Some(&shares));
+            Caps::new(&topology, &domain_caps, open_flags.clone())
         };
         let caps = caps_for(goal.rules());
-        let even =
-            Some(caps_for(goal.rules().spread(true))).filter(|even| even.tiers != caps.tiers);
+        let spread_caps = caps_for(goal.rules().spread(true));
+        let even = if spread_caps.tiers == caps.tiers { None } else { Some(spread_caps) };
         let floors = Floors::all(&topology, &shares, digits.count(), replicas);
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),
-            hosts: if floors.is_empty() { Vec::new() } else { hosts(&topology) },
+            hosts: if floors.is_empty() { Vec::new() } else { host_numbers(&topology) },
             floors,
             goal,
             mapping,
@@ -193,7 +198,9 @@ impl<'a> Task<'a> {
     /// Counts the replicas of a base before the plan.
     pub(super) fn counts(&self, base: usize) -> Counts {
         let mut counts = Counts::default();
-        self.ids_of(base).for_each(|id| counts.add(self.roles.role(id), self.caps.is_up(id)));
+        for id in self.ids_of(base) {
+            counts.add(self.roles.role(id), self.caps.is_up(id));
+        }
         counts
     }
 
@@ -204,10 +211,10 @@ impl<'a> Task<'a> {
 
     /// The task index of a name; none if neither the topology nor the mapping has the name.
     pub(crate) fn id(&self, name: &str) -> TaskIndex {
-        match self.topology.find(name) {
-            Some(service) => self.topology.place(service).into(),
-            None => self.mapping.name_of(name).map_or(TaskIndex::NONE, |name| self.ids.id(name)),
+        if let Some(service) = self.topology.find(name) {
+            return self.topology.place(service).into();
         }
+        self.mapping.name_of(name).map_or(TaskIndex::NONE, |unknown| self.ids.id(unknown))
     }
 
     /// The address of a known service, or the name of an unknown service in the mapping.
@@ -215,14 +222,14 @@ impl<'a> Task<'a> {
         if let Some(name) = self.ids.unknown_name(id) {
             return self.mapping.name(name);
         }
-        self.topology.at(self.topology.by_location()[id.index()]).address()
+        let service = self.topology.by_location()[id.index()];
+        self.topology.at(service).address()
     }
 
     /// The names of a base's services with this role, ascending, without repeats.
     pub(crate) fn names_of(&self, base: usize, role: Role) -> Vec<&str> {
         let mut names: Vec<_> = self.ids_with(base, role).map(|id| self.name(id)).collect();
         names.sort_unstable();
-
         names
     }
 
@@ -240,14 +247,16 @@ impl<'a> Task<'a> {
         proof: Option<Proof>,
     ) -> Plan {
         let (names, changes) = self.number_names(changes);
-        let plan = match self.baseline {
+        let mut plan = match self.baseline {
             Some(baseline) => {
                 let digests = self.mapping.digests_by_sums(&baseline.sums, &names, &changes);
                 Plan::between(digests, self.mapping.digits(), names, changes, origin)
             }
             None => Plan::new(&self.mapping, names, changes, origin),
         };
-        let plan = proof.into_iter().fold(plan, Plan::with_proof);
+        if let Some(proof) = proof {
+            plan = plan.with_proof(proof);
+        }
         plan.with_aliases(self.aliases.clone()).starting_on(&self.mapping, &self.topology)
     }
 
@@ -257,31 +266,38 @@ impl<'a> Task<'a> {
         changes: Vec<RawChange<TaskIndex>>,
     ) -> (Vec<Box<str>>, Vec<RawChange<PlanIndex>>) {
         // `TaskIndex::NONE` counts as the index after all others, which saves a branch.
-        let none = self.ids.len();
-        let at = |id: TaskIndex| id.index().min(none);
-        let mut used = vec![false; none + 1];
+        let none_slot = self.ids.len();
+        let slot = |id: TaskIndex| id.index().min(none_slot);
+        let mut is_used = vec![false; none_slot + 1];
         for change in &changes {
-            used[at(change.from)] = true;
-            used[at(change.to)] = true;
+            is_used[slot(change.from)] = true;
+            is_used[slot(change.to)] = true;
         }
-        let mut order: Vec<TaskIndex> =
-            self.ids.in_name_order(&self.topology).filter(|id| used[id.index()]).collect();
+
+        let mut used_ids: Vec<TaskIndex> =
+            self.ids.in_name_order(&self.topology).filter(|id| is_used[id.index()]).collect();
         // Known services ascend by name, and so do unknown ones. So the sort only merges two runs.
-        order.sort_by_key(|&id| self.name(id));
-        let mut place = vec![PlanIndex::NONE; used.len()];
-        for (at, id) in order.iter().enumerate() {
-            place[id.index()] = PlanIndex::new(at);
+        used_ids.sort_by_key(|&id| self.name(id));
+        let names = used_ids.iter().map(|&id| self.name(id).into()).collect();
+
+        let mut plan_indices = vec![PlanIndex::NONE; is_used.len()];
+        for (index, id) in used_ids.iter().enumerate() {
+            plan_indices[id.index()] = PlanIndex::new(index);
         }
-        let name = |id: TaskIndex| place[at(id)];
-        let renumber =
-            |RawChange { base, from, to }| RawChange { base, from: name(from), to: name(to) };
-        let names = order.iter().map(|&id| self.name(id).into()).collect();
+        let renumber = |change: RawChange<TaskIndex>| RawChange {
+            base: change.base,
+            from: plan_indices[slot(change.from)],
+            to: plan_indices[slot(change.to)],
+        };
         (names, changes.into_iter().map(renumber).collect())
     }
 }
 
 /// The number of the host of each place.
-fn hosts(topology: &Topology) -> Vec<u16> {
-    let hosts = topology.domains(Level::Host).iter().zip(0..=u16::MAX);
-    hosts.flat_map(|(host, number)| host.members().map(move |_| number)).collect()
+fn host_numbers(topology: &Topology) -> Vec<u16> {
+    let mut numbers = Vec::with_capacity(topology.services().len());
+    for (number, host) in (0..=u16::MAX).zip(topology.domains(Level::Host)) {
+        numbers.resize(host.members().end, number);
+    }
+    numbers
 }

@@ -1,4 +1,5 @@
-//! Surveys the broken bases: finds their fixed replicas, and the number of replicas that they place.
+//! Surveys the broken bases: finds their fixed replicas, and the number of replicas that they
+//! place.
 //!
 //! # Bases without room
 //!
@@ -65,8 +66,8 @@ pub(super) struct BrokenBases<'a> {
     pub(super) room: usize,
     /// The role, place and state of each name. Empty if no replica is fixed.
     names: Vec<NameState>,
-    /// The results of [`BrokenBases::choose_waiver`], by row. The choice is slow, and small clusters
-    /// have few different rows.
+    /// The results of [`WaiverChoice::best`], by row. The choice is slow, and small clusters have
+    /// few different rows.
     waived: HashMap<&'a [MappingIndex], Waived>,
 }
 
@@ -77,6 +78,8 @@ struct Waived {
     placed: usize,
     /// The rules that it waives.
     rules: RuleSet,
+    /// The number of rules that it breaks afterwards.
+    num_broken: usize,
 }
 
 /// The role, place and state of the replicas of a name.
@@ -102,6 +105,7 @@ impl<'a> BrokenBases<'a> {
         };
         let is_any_fixed = !roles.fixed_place.is_empty() || roles.is_decommission;
         let names = if is_any_fixed { ids.by_name.iter().map(state).collect() } else { vec![] };
+
         let capacity = Capacity::new(caps);
         let room = capacity.fill(&mut Vec::new(), replicas + mapping.width(), None);
         Self { mapping, roles, capacity, replicas, room, names, waived: HashMap::new() }
@@ -114,7 +118,9 @@ impl<'a> BrokenBases<'a> {
         let Tally { mut loads, marked } = self.mapping.tally(self.names.iter().map(is_leaving));
         // A leaving service keeps only its frozen bases, which the next loop counts.
         for (load, state) in loads.iter_mut().zip(&self.names) {
-            *load *= u32::from(!is_leaving(state));
+            if is_leaving(state) {
+                *load = 0;
+            }
         }
         for base in marked {
             if !self.roles.is_frozen(base) {
@@ -122,12 +128,16 @@ impl<'a> BrokenBases<'a> {
                 continue;
             }
             for name in distinct(self.mapping.row(base)) {
-                loads[name.index()] += u32::from(is_leaving(&self.names[name.index()]));
+                if is_leaving(&self.names[name.index()]) {
+                    loads[name.index()] += 1;
+                }
             }
         }
-        for (state, held) in self.names.iter().zip(loads) {
-            if let Some(load) = survey.fixed_loads.get_mut(state.place.index()) {
-                *load += u64::from(held);
+
+        for (state, load) in self.names.iter().zip(loads) {
+            // An unknown name has no place, and so no load.
+            if let Some(fixed_load) = survey.fixed_loads.get_mut(state.place.index()) {
+                *fixed_load += u64::from(load);
             }
         }
     }
@@ -135,65 +145,55 @@ impl<'a> BrokenBases<'a> {
     /// Finds how many replicas a base should place and how many fit, and adds it to the survey.
     pub(super) fn add(&mut self, survey: &mut Survey<'_>, base: usize) {
         let counts = self.place_fixed(survey, base);
-        // If fixed replicas are down, the quorum may need more replicas than the rules want.
-        let lacking_up = counts.least_up(self.replicas).saturating_sub(counts.fixed_up);
-        let mut wanted = self.replicas.saturating_sub(counts.fixed).max(lacking_up);
-        if self.roles.is_decommission {
-            wanted = wanted.min(counts.leaving);
-        }
+        let wanted = self.count_wanted(counts);
+
         // A fixed replica takes the room of at most one other, even if it breaks a cap. So `room`
         // often proves that all replicas fit, without a count.
         let mut need = wanted;
         if wanted > 0 && wanted + counts.fixed > self.room {
-            let mut located = survey.bases.without(base, Place::NONE).collect();
-            need = self.capacity.fill(&mut located, wanted, None);
+            let mut fixed = survey.bases.without(base, Place::NONE).collect();
+            need = self.capacity.fill(&mut fixed, wanted, None);
         }
+        // A decommission waives no rule. It fails if a base has no room.
         if need < wanted && !self.roles.is_decommission {
-            let row = self.mapping.row(base);
-            let known = self.waived.get(row).copied();
-            let choice = known.unwrap_or_else(|| self.choose_waiver(row, counts, wanted));
-            if known.is_none() {
-                self.waived.insert(row, choice);
-            }
-            need = choice.placed;
-            if !choice.rules.is_empty() {
-                let places = distinct(row).map(|name| self.names[name.index()].place);
-                let had = places.filter(|place| place.is_some()).collect();
-                let waiver = Waiver { rules: choice.rules, had, stays: Vec::new() };
-                survey.bases.waivers.insert(base, waiver);
-            }
+            need = self.waive_rules(survey, base, counts, wanted);
         }
+
+        // In other cases, `Survey::keep` records the changes.
         if survey.bases.are_all_fixed() {
-            let is_repeated = counts.all < self.mapping.row(base).len();
-            survey.bases.record_fixed_changes(base, need, is_repeated);
+            let has_repeats = counts.all < self.mapping.row(base).len();
+            survey.bases.record_fixed_changes(base, need, has_repeats);
         }
-        let base = u32::try_from(base).expect("at most 65,536 bases");
-        let [need, stuck] = [need, wanted - need]
-            .map(|count| u16::try_from(count).expect("a base has at most 65,535 replicas"));
-        survey.broken.push(Broken { base, need, stuck });
+        let narrow = |count| u16::try_from(count).expect("a base has at most 65,535 replicas");
+        survey.broken.push(Broken {
+            base: u32::try_from(base).expect("at most 65,536 bases"),
+            need: narrow(need),
+            stuck: narrow(wanted - need),
+        });
     }
 
     /// Puts the fixed replicas of a base into its cells, and counts them as loads. In a
     /// decommission, loads are counted by name instead. A fixed replica with an unknown name
     /// counts, but has no place.
     fn place_fixed(&self, survey: &mut Survey<'_>, base: usize) -> Counts {
-        let (mut counts, mut last) = (Counts::default(), MappingIndex::NONE);
+        let mut counts = Counts::default();
         if self.names.is_empty() {
             return counts;
         }
-        let is_counted = !self.roles.is_decommission;
-        let row = survey.bases.row_mut(base);
-        for (cell, &name) in row.iter_mut().zip(self.mapping.row(base)) {
-            if std::mem::replace(&mut last, name) == name {
+        let adds_loads = !self.roles.is_decommission;
+        let mut previous = MappingIndex::NONE;
+        for (cell, &name) in survey.bases.row_mut(base).iter_mut().zip(self.mapping.row(base)) {
+            // Repeated names are adjacent, and count once.
+            if name == previous {
                 continue;
             }
+            previous = name;
+
             let NameState { role, place, is_up } = self.names[name.index()];
             counts.add(role, is_up);
             if role == Role::Fixed {
                 *cell = place;
-                if let Some(load) = survey.fixed_loads.get_mut(place.index())
-                    && is_counted
-                {
+                if adds_loads && let Some(load) = survey.fixed_loads.get_mut(place.index()) {
                     *load += 1;
                 }
             }
@@ -201,48 +201,136 @@ impl<'a> BrokenBases<'a> {
         counts
     }
 
-    /// The result for a base without room. `row` has its services before the plan, and `wanted` is the
-    /// number that it lacks.
-    fn choose_waiver(&self, row: &[MappingIndex], counts: Counts, wanted: usize) -> Waived {
-        let caps = self.capacity.caps;
-        let had: Vec<NameState> = distinct(row).map(|name| self.names[name.index()]).collect();
-        let least = counts.all.min(self.replicas).saturating_sub(counts.fixed);
-        let least_up = counts.least_up(self.replicas).saturating_sub(counts.fixed_up);
-        let located = |has: &dyn Fn(&NameState) -> bool| -> Vec<Place> {
-            let places = had.iter().filter(|state| has(state)).map(|state| state.place);
-            places.filter(|place| place.is_some()).collect()
+    /// The number of replicas that a base places if it has room for them.
+    #[inline]
+    fn count_wanted(&self, counts: Counts) -> usize {
+        let lacking = self.replicas.saturating_sub(counts.fixed);
+        // If fixed replicas are down, the quorum may need more replicas than the rules want.
+        let lacking_up = counts.least_up(self.replicas).saturating_sub(counts.fixed_up);
+        let wanted = lacking.max(lacking_up);
+        if self.roles.is_decommission { wanted.min(counts.leaving) } else { wanted }
+    }
+
+    /// Gives the best waiver to a base that has no room for the `wanted` replicas. Returns the
+    /// number of replicas that it then places.
+    fn waive_rules(
+        &mut self,
+        survey: &mut Survey<'_>,
+        base: usize,
+        counts: Counts,
+        wanted: usize,
+    ) -> usize {
+        let row = self.mapping.row(base);
+        let choice = if let Some(&known) = self.waived.get(row) {
+            known
+        } else {
+            let best = WaiverChoice::new(self, row, counts, wanted).best();
+            self.waived.insert(row, best);
+            best
         };
-        let is_fixed = |state: &NameState| state.role == Role::Fixed;
-        let leaving_up = located(&|state| state.role == Role::Leaving && state.is_up);
-        let leaving_down = located(&|state| state.role == Role::Leaving && !state.is_up);
-        let unlocated = counts.leaving - leaving_up.len() - leaving_down.len();
-        let broken = broken_by(&located(&|_| true), caps);
-        let broken_anyway = broken_by(&located(&is_fixed), caps);
+        if !choice.rules.is_empty() {
+            let had = self.places_of(row, |_| true);
+            let waiver = Waiver { rules: choice.rules, had, stays: Vec::new() };
+            survey.bases.waivers.insert(base, waiver);
+        }
+        choice.placed
+    }
+
+    /// The places of the services of a row that pass a test. Unknown names are left out.
+    fn places_of(&self, row: &[MappingIndex], is_listed: impl Fn(NameState) -> bool) -> Vec<Place> {
+        let states = distinct(row).map(|name| self.names[name.index()]);
+        let listed = states.filter(|&state| state.place.is_some() && is_listed(state));
+        listed.map(|state| state.place).collect()
+    }
+}
+
+/// A base without room, which has to choose the rules to waive.
+#[derive(Debug)]
+struct WaiverChoice<'a> {
+    capacity: &'a Capacity<'a>,
+    replicas: usize,
+    counts: Counts,
+    /// The number of replicas that the base lacks.
+    wanted: usize,
+    /// Its services before the plan. This list and the next three have only known services.
+    had: Vec<Place>,
+    fixed: Vec<Place>,
+    leaving_up: Vec<Place>,
+    leaving_down: Vec<Place>,
+    /// The rules that the fixed replicas break by themselves.
+    broken_anyway: RuleSet,
+}
+
+impl<'a> WaiverChoice<'a> {
+    fn new(
+        bases: &'a BrokenBases<'a>,
+        row: &[MappingIndex],
+        counts: Counts,
+        wanted: usize,
+    ) -> Self {
+        let fixed = bases.places_of(row, |state| state.role == Role::Fixed);
+        Self {
+            capacity: &bases.capacity,
+            replicas: bases.replicas,
+            counts,
+            wanted,
+            had: bases.places_of(row, |_| true),
+            leaving_up: bases.places_of(row, |state| state.role == Role::Leaving && state.is_up),
+            leaving_down: bases.places_of(row, |state| state.role == Role::Leaving && !state.is_up),
+            broken_anyway: broken_by(&fixed, bases.capacity.caps),
+            fixed,
+        }
+    }
+
+    /// The result that breaks the fewest rules. Ties go to the first set in [`RuleSet::ALL`].
+    fn best(&self) -> Waived {
         // Waiving a rule that the base kept gives it no more room.
-        let outcomes = RuleSet::ALL.into_iter().filter(|rules| rules.is_within(broken));
-        let outcomes = outcomes.filter_map(|rules| {
-            let waiver = Waiver { rules, had: located(&|_| true), stays: Vec::new() };
-            let mut held = located(&is_fixed);
-            let placed = self.capacity.fill(&mut held, wanted, Some(&waiver));
-            // Leaving replicas have to stay for those that found no room.
-            let stay_up = least_up.saturating_sub(placed);
-            let stay = stay_up.max(least.saturating_sub(placed));
-            let mut add = |leaving: &[Place]| {
-                let before = held.len();
-                for &place in leaving {
-                    let fits = waiver.allows(&held.iter().copied(), place, caps);
-                    held.extend(fits.then_some(place));
-                }
-                held.len() - before
-            };
-            let room_up = add(&leaving_up);
-            let fits = room_up >= stay_up && room_up + add(&leaving_down) + unlocated >= stay;
-            let is_miscounted = counts.fixed + placed + stay != self.replicas;
-            let wrong = rules.or(broken_anyway).len() as usize + stay + usize::from(is_miscounted);
-            fits.then_some((wrong, Waived { placed, rules }))
-        });
-        let best = outcomes.min_by_key(|(wrong, _)| *wrong);
-        let (_, waived) = best.expect("the base may stay as it is");
-        waived
+        let broken = broken_by(&self.had, self.capacity.caps);
+        let candidates = RuleSet::ALL.into_iter().filter(|rules| rules.is_within(broken));
+        let results = candidates.filter_map(|rules| self.try_waiving(rules));
+        results.min_by_key(|waived| waived.num_broken).expect("the base may stay as it is")
+    }
+
+    /// The result of waiving some rules. `None` if the base would have too few replicas, or too few
+    /// that are up.
+    fn try_waiving(&self, rules: RuleSet) -> Option<Waived> {
+        let Self { counts, replicas, .. } = *self;
+        let waiver = Waiver { rules, had: self.had.clone(), stays: Vec::new() };
+        let mut held = self.fixed.clone();
+        let placed = self.capacity.fill(&mut held, self.wanted, Some(&waiver));
+
+        // Leaving replicas have to stay for those that found no room.
+        let staying_up = counts.least_up(replicas).saturating_sub(counts.fixed_up + placed);
+        let lacking = counts.all.min(replicas).saturating_sub(counts.fixed + placed);
+        let staying = staying_up.max(lacking);
+
+        let room_up = self.add_allowed(&mut held, &self.leaving_up, &waiver);
+        if room_up < staying_up {
+            return None;
+        }
+        let room_down = self.add_allowed(&mut held, &self.leaving_down, &waiver);
+        // Unknown services are in no domain, so they always have room.
+        let unknown = counts.leaving - self.leaving_up.len() - self.leaving_down.len();
+        if room_up + room_down + unknown < staying {
+            return None;
+        }
+
+        // Each leaving replica that stays is a broken rule, and so is a wrong number of replicas.
+        let mut num_broken = rules.or(self.broken_anyway).len() as usize + staying;
+        if counts.fixed + placed + staying != replicas {
+            num_broken += 1;
+        }
+        Some(Waived { placed, rules, num_broken })
+    }
+
+    /// Adds the candidates that a waiver allows to the services `held`. Returns their number.
+    fn add_allowed(&self, held: &mut Vec<Place>, candidates: &[Place], waiver: &Waiver) -> usize {
+        let len_before = held.len();
+        for &place in candidates {
+            if waiver.allows(&held.iter().copied(), place, self.capacity.caps) {
+                held.push(place);
+            }
+        }
+        held.len() - len_before
     }
 }

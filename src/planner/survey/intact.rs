@@ -6,24 +6,24 @@ use crate::mapping::{PrefixMapping, by_width, map_row};
 use crate::planner::caps::{Caps, Tier};
 use crate::util::{Lists, MappingIndex, Place};
 
-/// Lets each base keep all its own services, if it has at least `least` of them and they keep the
-/// rules.
+/// Lets each base keep all its own services, if it has at least `min_kept` of them and they keep
+/// the rules.
 ///
-/// `place` has the place of each name whose replicas may stay, and none for other names. Bases with
-/// fewer than `replicas` become short. Returns the bases that can't keep their services.
+/// `own_place` has the place of each name whose replicas may stay, and none for other names. Bases
+/// with fewer than `replicas` become short. Returns the bases that can't keep their services.
 pub(super) fn keep_intact(
     survey: &mut Survey<'_>,
     mapping: &PrefixMapping,
-    place: &[Place],
+    own_place: &[Place],
     caps: &Caps,
     replicas: usize,
-    least: usize,
+    min_kept: usize,
 ) -> Vec<u32> {
-    let names: Vec<_> = place.iter().map(|&place| OwnName::new(place, caps)).collect();
-    let widths = [mapping.width(), survey.bases.width];
-    let mut keeper = Keeper::new(survey, caps, replicas, least);
+    let names = OwnName::all(own_place, caps);
+    let is_usual_table = mapping.width() == replicas && survey.bases.width == replicas;
+    let mut keeper = Keeper::new(survey, caps, replicas, min_kept);
     // The usual table gets a loop whose width is a constant, which the compiler unrolls.
-    if widths == [replicas; 2] {
+    if is_usual_table {
         by_width!(replicas, WIDTH => {
             let rows = mapping.table().as_chunks::<WIDTH>().0;
             if caps.wider().is_empty() {
@@ -31,16 +31,17 @@ pub(super) fn keep_intact(
             } else {
                 keeper.keep_rows::<WIDTH, true>(rows, &names);
             }
-            return keeper.others;
+            return keeper.rejected;
         }, else {});
     }
+
     let mut own = Vec::with_capacity(mapping.width());
     for (base, row) in mapping.rows().enumerate() {
         own.clear();
         own.extend(row.iter().map(|&name| OwnName::look_up(name, &names)));
         keeper.keep(base, &own);
     }
-    keeper.others
+    keeper.rejected
 }
 
 /// The results of [`keep_intact`] for bases that may lack replicas. Other surveys of the mapping
@@ -51,9 +52,10 @@ pub(crate) struct Intact {
     rows: Vec<Place>,
     loads: Vec<i64>,
     short: Vec<(u32, u16)>,
-    others: Vec<u32>,
+    /// The bases that can't keep their services.
+    rejected: Vec<u32>,
     /// The bases of each name, ascending, without repeats.
-    bases: Lists<u16>,
+    bases_by_name: Lists<u16>,
 }
 
 impl Intact {
@@ -61,22 +63,22 @@ impl Intact {
     pub(crate) fn new(
         survey: Survey<'_>,
         mapping: &PrefixMapping,
-        place: &[Place],
+        own_place: &[Place],
         caps: &Caps,
     ) -> Self {
         Self {
-            bases: bases_by_name(mapping),
-            names: place.iter().map(|&place| OwnName::new(place, caps)).collect(),
+            bases_by_name: bases_by_name(mapping),
+            names: OwnName::all(own_place, caps),
             rows: survey.bases.rows,
             loads: survey.loads,
             short: survey.short,
-            others: survey.broken.iter().map(|broken| broken.base).collect(),
+            rejected: survey.broken.iter().map(|broken| broken.base).collect(),
         }
     }
 
-    /// Whether the stored survey has as many names. `place` is empty if no replica may stay.
-    pub(super) const fn is_for(&self, place: &[Place]) -> bool {
-        self.names.len() == place.len()
+    /// Whether the stored survey has as many names. `own_place` is empty if no replica may stay.
+    pub(super) const fn is_for(&self, own_place: &[Place]) -> bool {
+        self.names.len() == own_place.len()
     }
 
     /// Like [`keep_intact`], but reuses the stored results. It looks only at bases with a name
@@ -86,49 +88,59 @@ impl Intact {
         &self,
         survey: &mut Survey<'_>,
         mapping: &PrefixMapping,
-        place: &[Place],
+        own_place: &[Place],
         caps: &Caps,
         replicas: usize,
     ) -> Vec<u32> {
-        let names: Vec<_> = place.iter().map(|&place| OwnName::new(place, caps)).collect();
-        let others = self.names.iter().zip(&names).enumerate();
-        let others = others.filter(|(_, (then, now))| then != now);
-        let mut again: Vec<u16> =
-            others.flat_map(|(name, _)| self.bases.get(name)).copied().collect();
-        again.sort_unstable();
-        again.dedup();
-        let is_known =
-            |base: u32| u16::try_from(base).is_ok_and(|base| again.binary_search(&base).is_err());
+        let names = OwnName::all(own_place, caps);
+        let outdated = self.outdated_bases(&names);
+        let is_current = |base: u32| {
+            u16::try_from(base).is_ok_and(|base| outdated.binary_search(&base).is_err())
+        };
 
         survey.bases.rows.copy_from_slice(&self.rows);
         survey.loads.clone_from(&self.loads);
-        survey.short = self.short.iter().copied().filter(|&(base, _)| is_known(base)).collect();
-        let others = self.others.iter().copied().filter(|&base| is_known(base)).collect();
-        let mut keeper = Keeper { others, ..Keeper::new(survey, caps, replicas, 0) };
+        survey.short = self.short.iter().copied().filter(|&(base, _)| is_current(base)).collect();
+        let mut keeper = Keeper::new(survey, caps, replicas, 0);
+        keeper.rejected = self.rejected.iter().copied().filter(|&base| is_current(base)).collect();
+
         let mut own = Vec::with_capacity(mapping.width());
-        for base in again.into_iter().map(usize::from) {
-            keeper.forget(base);
+        for base in outdated.into_iter().map(usize::from) {
+            keeper.survey.clear_row(base);
             own.clear();
             own.extend(mapping.row(base).iter().map(|&name| OwnName::look_up(name, &names)));
             keeper.keep(base, &own);
         }
-        let Keeper { survey, mut others, .. } = keeper;
+
         // The plan depends on this order, and has to equal the plan of a new survey.
-        survey.short.sort_unstable();
-        others.sort_unstable();
-        others
+        keeper.survey.short.sort_unstable();
+        keeper.rejected.sort_unstable();
+        keeper.rejected
+    }
+
+    /// The bases with a name that differs from the stored one, ascending, without repeats.
+    fn outdated_bases(&self, names: &[OwnName]) -> Vec<u16> {
+        let mut bases = Vec::new();
+        for (name, (stored, current)) in self.names.iter().zip(names).enumerate() {
+            if stored != current {
+                bases.extend_from_slice(self.bases_by_name.get(name));
+            }
+        }
+        bases.sort_unstable();
+        bases.dedup();
+        bases
     }
 }
 
 fn bases_by_name(mapping: &PrefixMapping) -> Lists<u16> {
-    let held = (0..=u16::MAX).zip(mapping.rows()).flat_map(|(base, row)| {
-        row.chunk_by(|a, b| a == b).map(move |same| (same[0].index(), base))
+    let replicas = (0..=u16::MAX).zip(mapping.rows()).flat_map(|(base, row)| {
+        row.chunk_by(|a, b| a == b).map(move |repeats| (repeats[0].index(), base))
     });
-    Lists::sorted(mapping.boxed_names().len(), held, 0)
+    Lists::sorted(mapping.boxed_names().len(), replicas, 0)
 }
 
 /// The place and the exclusive domain of a name whose replicas may stay. Both are in one word, so
-/// that one comparison recognises [`Self::NONE`].
+/// that one comparison recognises [`Self::NONE`]. The domain has the upper 16 bits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct OwnName(u32);
 
@@ -138,8 +150,13 @@ impl OwnName {
 
     fn new(place: Place, caps: &Caps) -> Self {
         let bits = |place: Place| u32::try_from(place.index()).expect("a place has 16 bits");
-        let domain = caps.exclusive().domain(place);
-        domain.map_or(Self::NONE, |domain| Self(bits(domain) << 16 | bits(place)))
+        let Some(domain) = caps.exclusive().domain(place) else { return Self::NONE };
+        Self(bits(domain) << 16 | bits(place))
+    }
+
+    /// One for each name of the mapping.
+    fn all(own_place: &[Place], caps: &Caps) -> Vec<Self> {
+        own_place.iter().map(|&place| Self::new(place, caps)).collect()
     }
 
     #[inline]
@@ -170,17 +187,18 @@ struct Keeper<'a, 'b> {
     survey: &'b mut Survey<'a>,
     caps: &'b Caps,
     replicas: usize,
-    least: usize,
+    /// A base with fewer own services is not intact.
+    min_kept: usize,
     /// The bases that can't keep their services.
-    others: Vec<u32>,
+    rejected: Vec<u32>,
     /// For each exclusive domain, the last base that had a replica there.
     last_base: Vec<usize>,
 }
 
 impl<'a, 'b> Keeper<'a, 'b> {
-    fn new(survey: &'b mut Survey<'a>, caps: &'b Caps, replicas: usize, least: usize) -> Self {
+    fn new(survey: &'b mut Survey<'a>, caps: &'b Caps, replicas: usize, min_kept: usize) -> Self {
         let last_base = vec![usize::MAX; caps.places()];
-        Self { survey, caps, replicas, least, others: Vec::new(), last_base }
+        Self { survey, caps, replicas, min_kept, rejected: Vec::new(), last_base }
     }
 
     /// Does the same as `keep` for a whole table, in which each row has as many cells as the wanted
@@ -192,19 +210,25 @@ impl<'a, 'b> Keeper<'a, 'b> {
         names: &[OwnName],
     ) {
         let Survey { bases, short, loads, .. } = &mut *self.survey;
-        let (most, wider) = (WIDTH - self.least, self.caps.wider());
+        let max_lacking = WIDTH - self.min_kept;
+        let wider = self.caps.wider();
         let loads = &mut loads[..];
         let rows = bases.rows.as_chunks_mut::<WIDTH>().0;
-        for (base, (names_here, row)) in table.iter().zip(rows).enumerate() {
-            let own = map_row(names_here, OwnName::NONE, |name| OwnName::look_up(name, names));
+        for (base, (row_before, row)) in table.iter().zip(rows).enumerate() {
+            let own = map_row(row_before, OwnName::NONE, |name| OwnName::look_up(name, names));
             let places = map_row(&own, Place::NONE, OwnName::place);
-            let lacking = own.iter().filter(|own| **own == OwnName::NONE).count();
-            if lacking > most || !are_apart(&own) || HAS_WIDER && !keep_caps(&places, wider) {
-                self.others.push(number_of(base));
+            let lacking = own.iter().filter(|name| **name == OwnName::NONE).count();
+            let is_intact = lacking <= max_lacking
+                && are_apart(&own)
+                && (!HAS_WIDER || keep_caps(&places, wider));
+            if !is_intact {
+                self.rejected.push(number_of(base));
                 continue;
             }
+
             *row = places;
             for place in *row {
+                // An empty cell is beyond the end of the loads.
                 if let Some(load) = loads.get_mut(place.index()) {
                     *load += 1;
                 }
@@ -216,40 +240,30 @@ impl<'a, 'b> Keeper<'a, 'b> {
         }
     }
 
-    /// Removes all services of a base.
-    fn forget(&mut self, base: usize) {
-        let Survey { bases, loads, .. } = &mut *self.survey;
-        for place in bases.row_mut(base) {
-            if let Some(load) = loads.get_mut(place.index()) {
-                *load -= 1;
-            }
-            *place = Place::NONE;
-        }
-    }
-
-    /// Lets a base keep its services, if possible.
+    /// Lets a base keep its services, if possible. `own` has an entry for each name in its row.
     fn keep(&mut self, base: usize, own: &[OwnName]) {
         let Survey { bases, short, loads, .. } = &mut *self.survey;
-        let kept = own.iter().filter(|own| **own != OwnName::NONE).count();
+        let kept = own.iter().filter(|name| **name != OwnName::NONE).count();
         let row = bases.row_mut(base);
-        for (cell, own) in row.iter_mut().zip(own) {
-            *cell = own.place();
+        for (cell, name) in row.iter_mut().zip(own) {
+            *cell = name.place();
         }
-        let fits = kept >= self.least && self.replicas >= own.len();
-        // Unlike `are_apart`, this isn't quadratic in the replicas.
-        let is_first = |own: &OwnName| {
-            let last = self.last_base.get_mut(own.domain());
-            last.is_none_or(|last| std::mem::replace(last, base) != base)
-        };
-        if !fits || !own.iter().all(is_first) || !keep_caps(row, self.caps.wider()) {
+
+        let is_intact = kept >= self.min_kept
+            && own.len() <= self.replicas
+            && claim_domains(&mut self.last_base, base, own)
+            && keep_caps(row, self.caps.wider());
+        if !is_intact {
             row.fill(Place::NONE);
-            return self.others.push(number_of(base));
+            self.rejected.push(number_of(base));
+            return;
         }
+
         for place in row.iter().filter(|place| place.is_some()) {
             loads[place.index()] += 1;
         }
-        if let Some(lacking) = self.replicas.checked_sub(kept).filter(|&lacking| lacking > 0) {
-            let lacking = u16::try_from(lacking).expect("at most the replicas");
+        if kept < self.replicas {
+            let lacking = u16::try_from(self.replicas - kept).expect("at most the replicas");
             short.push((number_of(base), lacking));
         }
     }
@@ -259,35 +273,51 @@ fn number_of(base: usize) -> u32 {
     u32::try_from(base).expect("at most 65,536 bases")
 }
 
+/// Marks the exclusive domain of each service with its base. Returns false if two services are in
+/// the same domain. Unlike [`are_apart`], this isn't quadratic in the replicas.
+#[inline]
+fn claim_domains(last_base: &mut [usize], base: usize, own: &[OwnName]) -> bool {
+    for name in own {
+        let Some(last) = last_base.get_mut(name.domain()) else { continue };
+        if *last == base {
+            return false;
+        }
+        *last = base;
+    }
+    true
+}
+
 /// Whether no two services are in the same exclusive domain.
 #[inline]
 fn are_apart(own: &[OwnName]) -> bool {
     // The first test is faster, but also fails for two names that are `NONE`. The second one is
     // exact.
-    all_pairs(own, |one, other| !one.has_domain_of(other))
-        || all_pairs(own, |one, other| !one.has_domain_of(other) || one == OwnName::NONE)
+    all_pairs(own, |name, other| !name.has_domain_of(other))
+        || all_pairs(own, |name, other| !name.has_domain_of(other) || name == OwnName::NONE)
 }
 
 /// Whether a test holds for all pairs. It nearly always does, so the loop has no branch.
 #[inline]
 fn all_pairs(own: &[OwnName], holds: impl Fn(OwnName, OwnName) -> bool) -> bool {
-    let mut all = true;
-    for (at, one) in own.iter().enumerate() {
-        for other in &own[..at] {
-            all &= holds(*one, *other);
+    let mut holds_for_all = true;
+    for (cell, name) in own.iter().enumerate() {
+        for earlier in &own[..cell] {
+            holds_for_all &= holds(*name, *earlier);
         }
     }
-    all
+    holds_for_all
 }
 
 /// Whether these places keep the caps of all wider tiers.
 #[inline]
 fn keep_caps(places: &[Place], tiers: &[Tier]) -> bool {
-    let alike = |tier: &Tier, at: usize| {
-        let domain = tier.domain(places[at]);
-        let others = places[..at].iter().filter(|&&other| tier.domain(other) == domain);
-        if domain.is_some() { others.count() } else { 0 }
+    let has_room = |tier: &Tier, cell: usize| {
+        let domain = tier.domain(places[cell]);
+        let earlier = places[..cell].iter().filter(|&&other| tier.domain(other) == domain);
+        // Empty cells are in no domain, so they don't count as neighbours of each other.
+        let neighbours = if domain.is_some() { earlier.count() } else { 0 };
+        neighbours < tier.cap(places[cell])
     };
     // Wider caps are at least 2, so the first two replicas can't exceed one.
-    tiers.iter().all(|tier| (2..places.len()).all(|at| alike(tier, at) < tier.cap(places[at])))
+    tiers.iter().all(|tier| (2..places.len()).all(|cell| has_room(tier, cell)))
 }

@@ -1,8 +1,8 @@
 //! The state of each base before a plan: the replicas that it keeps, and the number that it lacks.
 //!
 //! Nearly all bases are [`intact`]: nothing is wrong with them, except that they may lack replicas.
-//! They keep their services. For the [`broken`] ones, the survey finds how many replicas the rules let
-//! them place. Frozen bases don't take part in the plan: their replicas are fixed loads.
+//! They keep their services. For the [`broken`] ones, the survey finds how many replicas the rules
+//! let them place. Frozen bases don't take part in the plan: their replicas are fixed loads.
 
 mod broken;
 mod intact;
@@ -42,7 +42,17 @@ pub(crate) struct Broken {
     pub(crate) stuck: u16,
 }
 
+/// The state of the bases after each has kept as many own services as possible.
+#[derive(Debug, Clone)]
+pub(crate) struct Kept {
+    /// The number of replicas that stay on each service, by place. Fixed ones don't count.
+    pub(crate) loads: Vec<i64>,
+    /// All bases that lack replicas, each with the number that it lacks.
+    pub(crate) short: Vec<(u32, u16)>,
+}
+
 impl<'a> Survey<'a> {
+    /// Surveys all bases. `known` has the results of an earlier survey of the same mapping.
     pub(crate) fn new(
         mapping: &'a PrefixMapping,
         ids: &'a TaskIndices,
@@ -51,7 +61,46 @@ impl<'a> Survey<'a> {
         replicas: u16,
         known: Option<&Intact>,
     ) -> Self {
-        let places = caps.places();
+        let replicas = usize::from(replicas);
+        let mut survey = Self::empty(mapping, ids, roles, caps.places(), replicas);
+        let mut broken = BrokenBases::new(mapping, ids, roles, caps, replicas);
+        if roles.is_decommission {
+            broken.add_decommissioned(&mut survey);
+            return survey;
+        }
+
+        // If nothing is fixed and the cluster has room for all replicas of a base, it also has room
+        // for those that a base lacks. Otherwise, a base that lacks replicas counts as broken.
+        let always_has_room = roles.fixed_place.is_empty() && broken.room >= replicas;
+        let own_place = &roles.own_place;
+        let rejected = match known {
+            Some(known) if always_has_room && known.is_for(own_place) => {
+                known.keep(&mut survey, mapping, own_place, caps, replicas)
+            }
+            _ => {
+                let min_kept = if always_has_room { 0 } else { replicas };
+                keep_intact(&mut survey, mapping, own_place, caps, replicas, min_kept)
+            }
+        };
+
+        survey.exclude_frozen(mapping, ids, roles);
+        for base in rejected {
+            let base = base as usize;
+            if !roles.is_frozen(base) {
+                broken.add(&mut survey, base);
+            }
+        }
+        survey
+    }
+
+    /// A survey in which all rows are empty, and all loads are 0.
+    fn empty(
+        mapping: &'a PrefixMapping,
+        ids: &'a TaskIndices,
+        roles: &'a Roles,
+        num_places: usize,
+        replicas: usize,
+    ) -> Self {
         let before = Before {
             table: mapping.table(),
             width: mapping.width(),
@@ -59,47 +108,31 @@ impl<'a> Survey<'a> {
             own: &roles.own_place,
             fixed: &roles.fixed_place,
         };
-        let bases = Bases::new(usize::from(replicas), before, mapping.num_bases());
-        let mut survey = Self {
-            bases,
+        Self {
+            bases: Bases::new(replicas, before, mapping.num_bases()),
             short: Vec::new(),
             broken: Vec::new(),
-            loads: vec![0; places],
-            fixed_loads: vec![0; places],
-        };
-        let mut broken = BrokenBases::new(mapping, ids, roles, caps, replicas.into());
-        // If nothing is fixed and the cluster has room for all replicas of a base, it also has room
-        // for those that a base lacks.
-        let may_lack = roles.fixed_place.is_empty() && broken.room >= usize::from(replicas);
-        if roles.is_decommission {
-            broken.add_decommissioned(&mut survey);
-        } else {
-            let most = usize::from(replicas);
-            let least = if may_lack { 0 } else { most };
-            let place = &roles.own_place;
-            let others = match known.filter(|known| may_lack && known.is_for(place)) {
-                Some(known) => known.keep(&mut survey, mapping, place, caps, most),
-                None => keep_intact(&mut survey, mapping, place, caps, most, least),
-            };
-            survey.exclude_frozen(mapping, ids, roles);
-            for base in others.into_iter().map(|base| base as usize) {
-                if !roles.is_frozen(base) {
-                    broken.add(&mut survey, base);
-                }
-            }
+            loads: vec![0; num_places],
+            fixed_loads: vec![0; num_places],
         }
-        survey
+    }
+
+    /// Removes all services of a base, and their loads.
+    #[inline]
+    fn clear_row(&mut self, base: usize) {
+        for place in self.bases.row_mut(base) {
+            // An empty cell is beyond the end of the loads.
+            if let Some(load) = self.loads.get_mut(place.index()) {
+                *load -= 1;
+            }
+            *place = Place::NONE;
+        }
     }
 
     /// Excludes the frozen bases from the plan. Their replicas become fixed loads.
     fn exclude_frozen(&mut self, mapping: &PrefixMapping, ids: &TaskIndices, roles: &Roles) {
         for base in roles.frozen() {
-            for place in self.bases.row_mut(base) {
-                if let Some(load) = self.loads.get_mut(place.index()) {
-                    *load -= 1;
-                }
-                *place = Place::NONE;
-            }
+            self.clear_row(base);
             for name in distinct(mapping.row(base)) {
                 let place = ids.place(ids.id(name));
                 if let Some(load) = self.fixed_loads.get_mut(place.index()) {
@@ -116,57 +149,85 @@ impl<'a> Survey<'a> {
     pub(crate) fn movable_loads(&self) -> Vec<i64> {
         let mut loads = self.loads.clone();
         for broken in &self.broken {
-            self.bases.distinct_own(broken.base as usize).for_each(|own| loads[own.index()] += 1);
+            for place in self.bases.distinct_own(broken.base as usize) {
+                loads[place.index()] += 1;
+            }
         }
         loads
     }
 
+    /// The number of movable replicas after the complete plan. Call this before [`Survey::keep`].
+    pub(crate) fn replicas_to_place(&self) -> i64 {
+        let intact: i64 = self.loads.iter().sum();
+        let lacking: i64 = self.short.iter().map(|&(_, lacking)| i64::from(lacking)).sum();
+        let broken: i64 = self.broken.iter().map(|broken| i64::from(broken.need)).sum();
+        intact + lacking + broken
+    }
+
     /// Lets the broken bases keep as many own services as possible. Services that keep the `even`
     /// caps come first, and among them those furthest below `high`, the upper end of their band.
-    /// Returns the resulting loads, and all bases that lack replicas, each with the number that it
-    /// lacks.
     pub(crate) fn keep(
         &mut self,
         caps: &Caps,
         even: Option<&Caps>,
         high: impl Fn(Place) -> i64,
-    ) -> (Vec<i64>, Vec<(u32, u16)>) {
+    ) -> Kept {
         let mut loads = self.loads.clone();
         let mut short = std::mem::take(&mut self.short);
+        // Without own services, each broken base lacks all replicas that it places.
         if self.bases.are_all_fixed() {
             let lacking = self.broken.iter().filter(|broken| broken.need > 0);
             short.extend(lacking.map(|broken| (broken.base, broken.need)));
-            return (loads, short);
+            return Kept { loads, short };
         }
-        let (mut order, mut taken) = (Vec::<(i64, Place)>::new(), Vec::new());
-        for &Broken { base, need, .. } in &self.broken {
-            let (index, need) = (base as usize, usize::from(need));
-            order.clear();
-            let own = self.bases.own(index);
-            order.extend(own.map(|place| (loads[place.index()] - high(place), place)));
-            order.sort_unstable();
-            order.dedup();
-            // Services that fit the even caps move to the front, so crowding replicas are dropped
-            // first.
+
+        let mut ranking = Vec::new();
+        let mut uncrowded = Vec::new();
+        for broken in &self.broken {
+            let base = broken.base as usize;
+            let rank = |place: Place| OwnRank { excess: loads[place.index()] - high(place), place };
+            ranking.clear();
+            ranking.extend(self.bases.own(base).map(rank));
+            ranking.sort_unstable();
+            ranking.dedup();
             if let Some(even) = even {
-                taken.clear();
-                taken.extend(self.bases.without(index, Place::NONE));
-                let fixed = taken.len();
-                for at in 0..order.len() {
-                    if even.allows_replacing(&taken, Place::NONE, order[at].1) {
-                        taken.push(order[at].1);
-                        order.swap(taken.len() - fixed - 1, at);
-                    }
-                }
+                uncrowded.clear();
+                uncrowded.extend(self.bases.without(base, Place::NONE));
+                prefer_uncrowded(&mut ranking, &mut uncrowded, even);
             }
-            let order = order.iter().map(|&(_, place)| place);
-            let take = |place: Place| loads[place.index()] += 1;
-            let lacking = need - self.bases.keep(index, need, caps, order, take);
-            if lacking > 0 {
-                short.push((base, u16::try_from(lacking).expect("at most the need")));
+
+            let need = usize::from(broken.need);
+            let order = ranking.iter().map(|rank| rank.place);
+            let kept = self.bases.keep(base, need, caps, order, |place| loads[place.index()] += 1);
+            if kept < need {
+                let lacking = u16::try_from(need - kept).expect("at most the need");
+                short.push((broken.base, lacking));
             }
         }
-        (loads, short)
+        Kept { loads, short }
+    }
+}
+
+/// The order in which a broken base keeps its own services, the lowest first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct OwnRank {
+    /// The load above the upper end of the band; negative if the service has room.
+    excess: i64,
+    place: Place,
+}
+
+/// Moves the services that keep the even caps to the front, so that a base drops crowding replicas
+/// first. `row` has the fixed services of the base, and gets the services that move to the front.
+#[inline]
+fn prefer_uncrowded(ranking: &mut [OwnRank], row: &mut Vec<Place>, even: &Caps) {
+    let mut front = 0;
+    for index in 0..ranking.len() {
+        let place = ranking[index].place;
+        if even.allows_replacing(row, Place::NONE, place) {
+            row.push(place);
+            ranking.swap(front, index);
+            front += 1;
+        }
     }
 }
 
@@ -183,6 +244,23 @@ mod tests {
     use crate::util::TaskIndex;
     use crate::util::depth;
 
+    /// The result of a naive survey.
+    #[derive(Default)]
+    struct Expected {
+        short: Vec<(u32, u16)>,
+        broken: Vec<ExpectedBroken>,
+        loads: Vec<i64>,
+        fixed_loads: Vec<u64>,
+    }
+
+    struct ExpectedBroken {
+        base: u32,
+        /// The number of replicas that the base lacks.
+        wanted: u16,
+        /// How many of these replicas the rules allow.
+        allowed: u16,
+    }
+
     /// The number of services that may receive a replica of a base beside `held`.
     fn room(caps: &Caps, held: &[Place]) -> usize {
         let mut all = held.to_vec();
@@ -198,64 +276,71 @@ mod tests {
         ids.into_iter().map(|id| task.ids.place(id)).filter(|place| place.is_some()).collect()
     }
 
+    fn with_role(task: &Task<'_>, row: &[TaskIndex], role: Role) -> Vec<TaskIndex> {
+        row.iter().copied().filter(|&id| task.roles.role(id) == role).collect()
+    }
+
     /// Whether nothing is wrong with a base, except that it may lack replicas. If anything is held,
     /// it may not lack any either.
     fn is_intact(task: &Task<'_>, row: &[TaskIndex]) -> bool {
-        let own: Vec<TaskIndex> =
-            row.iter().copied().filter(|&id| task.roles.role(id) == Role::Own).collect();
-        let (places, most) = (places(task, own), usize::from(task.replicas));
-        let fits = |at: usize| task.caps.allows(&places[..at].iter().copied(), places[at]);
-        let has_enough = places.len() == most || task.roles.fixed_place.is_empty();
-        row.len() <= most && has_enough && (0..places.len()).all(fits)
+        let own = places(task, with_role(task, row, Role::Own));
+        let replicas = usize::from(task.replicas);
+        let fits = |cell: usize| task.caps.allows(&own[..cell].iter().copied(), own[cell]);
+        let has_enough = own.len() == replicas || task.roles.fixed_place.is_empty();
+        row.len() <= replicas && has_enough && (0..own.len()).all(fits)
     }
 
-    /// The expected survey: short bases with the number that they lack; broken bases with the
-    /// number that they lack, and how many of these the rules allow; movable loads; fixed loads.
-    type Judged = (Vec<(u32, u16)>, Vec<(u32, u16, u16)>, Vec<i64>, Vec<u64>);
+    fn expected_broken(
+        task: &Task<'_>,
+        base: u32,
+        all: &BTreeSet<TaskIndex>,
+        fixed: &BTreeSet<TaskIndex>,
+    ) -> ExpectedBroken {
+        let up = |ids: &BTreeSet<TaskIndex>| ids.iter().filter(|id| task.caps.is_up(**id)).count();
+        let replicas = usize::from(task.replicas);
+        let fixed_down = fixed.len() - up(fixed);
+        let for_quorum = if 2 * up(all) > all.len() { fixed_down + 1 } else { 0 };
+        let least_up = up(all).min(replicas).max(for_quorum);
+        let lacking_up = least_up.saturating_sub(up(fixed));
 
-    fn judge(task: &Task<'_>) -> Judged {
-        let mut judged = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        let (short, broken, loads, fixed_loads) = &mut judged;
-        loads.resize(task.caps.places(), 0);
-        fixed_loads.resize(task.caps.places(), 0);
+        let wanted = replicas.saturating_sub(fixed.len()).max(lacking_up);
+        let allowed = wanted.min(room(&task.caps, &places(task, fixed.iter().copied())));
+        ExpectedBroken {
+            base,
+            wanted: wanted.try_into().unwrap(),
+            allowed: allowed.try_into().unwrap(),
+        }
+    }
+
+    fn naive_survey(task: &Task<'_>) -> Expected {
+        let mut expected = Expected::default();
+        expected.loads.resize(task.caps.places(), 0);
+        expected.fixed_loads.resize(task.caps.places(), 0);
         for (base, names) in (0..).zip(task.mapping.rows()) {
             let row: Vec<TaskIndex> = names.iter().map(|&name| task.ids.id(name)).collect();
-            let each = |role| row.iter().copied().filter(move |&id| task.roles.role(id) == role);
-            let fixed: BTreeSet<TaskIndex> = each(Role::Fixed).collect();
-            let stays = if task.roles.is_frozen(base as usize) {
-                row.iter().copied().collect()
+            let all: BTreeSet<TaskIndex> = row.iter().copied().collect();
+            if task.roles.is_frozen(base as usize) {
+                for place in places(task, all) {
+                    expected.fixed_loads[place.index()] += 1;
+                }
             } else if is_intact(task, &row) {
-                let own = places(task, each(Role::Own));
+                let own = places(task, with_role(task, &row, Role::Own));
                 for place in &own {
-                    loads[place.index()] += 1;
+                    expected.loads[place.index()] += 1;
                 }
                 let lacking = task.replicas - u16::try_from(own.len()).unwrap();
-                short.extend((lacking > 0).then_some((base, lacking)));
-                continue;
+                if lacking > 0 {
+                    expected.short.push((base, lacking));
+                }
             } else {
-                let all: BTreeSet<TaskIndex> = row.iter().copied().collect();
-                let up = |ids: &BTreeSet<TaskIndex>| {
-                    ids.iter().filter(|id| task.caps.is_up(**id)).count()
-                };
-                let most = usize::from(task.replicas);
-                let down = fixed.len() - up(&fixed);
-                let for_quorum = if 2 * up(&all) > all.len() { down + 1 } else { 0 };
-                let least_up = up(&all).min(most).max(for_quorum);
-                let lacking_up = least_up.saturating_sub(up(&fixed));
-                let wanted = most.saturating_sub(fixed.len()).max(lacking_up);
-                let room = room(&task.caps, &places(task, fixed.iter().copied()));
-                broken.push((
-                    base,
-                    wanted.try_into().unwrap(),
-                    wanted.min(room).try_into().unwrap(),
-                ));
-                fixed
-            };
-            for place in places(task, stays) {
-                fixed_loads[place.index()] += 1;
+                let fixed = with_role(task, &row, Role::Fixed).into_iter().collect();
+                expected.broken.push(expected_broken(task, base, &all, &fixed));
+                for place in places(task, fixed) {
+                    expected.fixed_loads[place.index()] += 1;
+                }
             }
         }
-        judged
+        expected
     }
 
     proptest! {
@@ -267,14 +352,20 @@ mod tests {
             let Ok(task) = Task::new(mapping, topology, goal) else { return Ok(()) };
             let survey =
                 Survey::new(&task.mapping, &task.ids, &task.roles, &task.caps, task.replicas, None);
-            let (short, broken, loads, fixed_loads) = judge(&task);
-            prop_assert_eq!((survey.short, survey.loads, survey.fixed_loads), (short, loads, fixed_loads));
-            prop_assert_eq!(survey.broken.len(), broken.len());
-            for (found, (base, wanted, fits)) in survey.broken.iter().zip(broken) {
-                prop_assert_eq!((found.base, found.need + found.stuck), (base, wanted));
+
+            let expected = naive_survey(&task);
+            prop_assert_eq!(survey.short, expected.short);
+            prop_assert_eq!(survey.loads, expected.loads);
+            prop_assert_eq!(survey.fixed_loads, expected.fixed_loads);
+            prop_assert_eq!(survey.broken.len(), expected.broken.len());
+            for (found, expected) in survey.broken.iter().zip(expected.broken) {
+                let ExpectedBroken { base, wanted, allowed } = expected;
+                prop_assert_eq!(found.base, base);
+                prop_assert_eq!(found.need + found.stuck, wanted);
                 // A base without room for all its replicas may waive a rule, and then place more.
                 let waives = survey.bases.waivers.contains_key(&(base as usize));
-                prop_assert!(found.need == fits || waives && found.need > fits && fits < wanted);
+                let places_more = waives && found.need > allowed && allowed < wanted;
+                prop_assert!(found.need == allowed || places_more);
             }
         }
     }
