@@ -30,17 +30,20 @@ impl InputError {
 
     /// The message of another error, followed by those of its sources.
     pub(crate) fn of(error: &dyn Error) -> Self {
-        let causes = iter::successors(error.source(), |&error| error.source());
-        Self::new(causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}")))
+        let mut message = error.to_string();
+        for cause in iter::successors(error.source(), |&cause| cause.source()) {
+            message = format!("{message}: {cause}");
+        }
+        Self::new(message)
     }
 
     pub(crate) fn with_hint(self, hint: impl Into<String>) -> Self {
         Self { hint: Some(hint.into()), ..self }
     }
 
-    /// The same error for a value under another key.
-    pub(crate) fn under(self, key: &str) -> Self {
-        let keys: Vec<_> = [key, &self.key].into_iter().filter(|key| !key.is_empty()).collect();
-        Self { key: keys.join(": "), ..self }
+    /// The same error, with the key of the enclosing object before its own. Both can be empty.
+    pub(crate) fn under(self, outer_key: &str) -> Self {
+        let separator = if outer_key.is_empty() || self.key.is_empty() { "" } else { ": " };
+        Self { key: format!("{outer_key}{separator}{}", self.key), ..self }
     }
 }

@@ -40,7 +40,12 @@ impl Level {
 
 impl fmt::Display for Level {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(["site", "rack", "host", "volume"][self.index()])
+        f.pad(match self {
+            Self::Site => "site",
+            Self::Rack => "rack",
+            Self::Host => "host",
+            Self::Volume => "volume",
+        })
     }
 }
 
@@ -130,8 +135,7 @@ impl TryFrom<u8> for MinDist {
     type Error = LocationError;
 
     fn try_from(min_dist: u8) -> Result<Self, LocationError> {
-        let refused = || LocationError::NotAMinDist { text: min_dist.to_string() };
-        Self::new(min_dist).ok_or_else(refused)
+        Self::new(min_dist).ok_or_else(|| LocationError::NotAMinDist { text: min_dist.to_string() })
     }
 }
 
@@ -139,8 +143,8 @@ impl FromStr for MinDist {
     type Err = LocationError;
 
     fn from_str(text: &str) -> Result<Self, LocationError> {
-        let number: u8 = text.parse().unwrap_or(0);
-        Self::try_from(number).map_err(|_| LocationError::NotAMinDist { text: text.to_owned() })
+        let min_dist = text.parse().ok().and_then(Self::new);
+        min_dist.ok_or_else(|| LocationError::NotAMinDist { text: text.to_owned() })
     }
 }
 
@@ -183,27 +187,31 @@ impl Location {
     /// [`LocationError`] if there is no token or more than four, or if a token is empty or contains
     /// a dot.
     pub fn new(tokens: impl IntoIterator<Item: AsRef<str>>) -> Result<Self, LocationError> {
-        let tokens: Vec<_> = tokens.into_iter().collect();
-        let tokens: Vec<&str> = tokens.iter().map(AsRef::as_ref).collect();
-        match tokens.iter().find(|token| token.contains('.')) {
-            Some(token) => Err(LocationError::DotInToken { token: (*token).to_owned() }),
-            None => Self::from_tokens(&tokens, || tokens.join(".")),
+        let items: Vec<_> = tokens.into_iter().collect();
+        let tokens: Vec<&str> = items.iter().map(AsRef::as_ref).collect();
+        if let Some(&token) = tokens.iter().find(|token| token.contains('.')) {
+            return Err(LocationError::DotInToken { token: token.to_owned() });
         }
+        Self::from_tokens(&tokens, || tokens.join("."))
     }
 
-    /// Creates a location from tokens without dots. `text` is the input, for errors.
+    /// Creates a location from tokens without dots. `text` makes the input, which only errors need.
     fn from_tokens(tokens: &[&str], text: impl Fn() -> String) -> Result<Self, LocationError> {
         let count = tokens.len();
-        let mut places = [const { None }; 4];
-        let lacking = places.len().checked_sub(count).filter(|_| count > 0);
-        let lacking = lacking.ok_or_else(|| LocationError::TokenCount { text: text(), count })?;
-        for (place, &token) in places[lacking..].iter_mut().zip(tokens) {
+        if count == 0 || count > Level::ALL.len() {
+            return Err(LocationError::TokenCount { text: text(), count });
+        }
+
+        // A short location lacks the coarse levels.
+        let first_level = Level::ALL.len() - count;
+        let mut by_level = [const { None }; 4];
+        for (slot, &token) in by_level[first_level..].iter_mut().zip(tokens) {
             if token.is_empty() {
                 return Err(LocationError::EmptyToken { text: text() });
             }
-            *place = Some(token.into());
+            *slot = Some(token.into());
         }
-        Ok(Self { tokens: Arc::new(places) })
+        Ok(Self { tokens: Arc::new(by_level) })
     }
 
     /// Makes a location from an address: its host part is the host, and its port is the volume.
@@ -212,11 +220,7 @@ impl Location {
     #[must_use]
     pub fn of_host(address: &str) -> Self {
         let (host, port) = address.rsplit_once(':').unwrap_or((address, "0"));
-        let token = |text: &str| match text {
-            "" => Some("-".into()),
-            _ => Some(text.replace('.', "-").into_boxed_str()),
-        };
-        Self { tokens: Arc::new([None, None, token(host), token(port)]) }
+        Self { tokens: Arc::new([None, None, Some(to_token(host)), Some(to_token(port))]) }
     }
 
     /// The token at a level; `None` if the location is too short.
@@ -242,7 +246,9 @@ impl Location {
     #[must_use]
     pub fn distance(&self, other: &Self) -> u8 {
         let pairs = self.tokens.iter().zip(&*other.tokens);
-        pairs.skip_while(|(a, b)| a == b).map(|_| 1).sum()
+        let unshared_levels = pairs.skip_while(|(token, other_token)| token == other_token);
+        // Unlike `count`, a sum can be a `u8`.
+        unshared_levels.map(|_| 1).sum()
     }
 
     /// Whether both locations are in the same domain of a level.
@@ -250,6 +256,11 @@ impl Location {
     pub fn shares(&self, other: &Self, level: Level) -> bool {
         self.tokens[..=level.index()] == other.tokens[..=level.index()]
     }
+}
+
+/// Makes a valid token from any text: it is not empty, and has no dot.
+fn to_token(text: &str) -> Box<str> {
+    if text.is_empty() { "-".into() } else { text.replace('.', "-").into_boxed_str() }
 }
 
 impl fmt::Display for Location {

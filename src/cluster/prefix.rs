@@ -46,9 +46,10 @@ impl FromStr for Prefix {
     type Err = PrefixError;
 
     fn from_str(text: &str) -> Result<Self, PrefixError> {
-        let four_digits = text.len() == 4 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        // `from_str_radix` alone would accept a sign, and other lengths.
+        let is_four_digits = text.len() == 4 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
         match u16::from_str_radix(text, 16) {
-            Ok(value) if four_digits => Ok(Self(value)),
+            Ok(value) if is_four_digits => Ok(Self(value)),
             _ => Err(PrefixError::NotAPrefix { text: text.to_owned() }),
         }
     }
@@ -147,8 +148,9 @@ impl FromStr for Digits {
     type Err = PrefixError;
 
     fn from_str(text: &str) -> Result<Self, PrefixError> {
-        let digits = text.parse().map_err(|_| PrefixError::NotDigits { text: text.to_owned() })?;
-        Self::try_from(u8::min(digits, 5)).map_err(|_| PrefixError::DigitsOutOfRange { digits })
+        let digits: u8 =
+            text.parse().map_err(|_| PrefixError::NotDigits { text: text.to_owned() })?;
+        Self::try_from(digits)
     }
 }
 
@@ -190,8 +192,10 @@ impl Base {
     /// The base of a prefix. [`prefix_to_base`] is the same as a function.
     #[must_use]
     pub const fn of(prefix: Prefix, digits: Digits) -> Self {
+        // With 0 digits, all 16 bits are dropped. This shift would overflow a `u16`.
+        let dropped_bits = 16 - 4 * digits.0;
         #[expect(clippy::cast_possible_truncation, reason = "a u16 shifted right")]
-        Self { digits, index: (prefix.0 as u32 >> (16 - 4 * digits.0)) as u16 }
+        Self { digits, index: (prefix.0 as u32 >> dropped_bits) as u16 }
     }
 
     /// Reads a base from its short name, with as many hex digits as `digits`, or from its file
@@ -205,9 +209,11 @@ impl Base {
         if text.len() != usize::from(digits.0) && text.len() != 4 {
             return Err(refused());
         }
-        let padded = format!("{text:0<4}");
-        let prefix = padded.parse().map_err(|_| refused())?;
+
+        let file_name = format!("{text:0<4}");
+        let prefix = file_name.parse().map_err(|_| refused())?;
         let base = Self::of(prefix, digits);
+        // The other prefixes of a base don't name it: with 2 digits, `BEEF` is not `BE`.
         if base.first_prefix() == prefix { Ok(base) } else { Err(refused()) }
     }
 
@@ -223,6 +229,7 @@ impl Base {
         self.index as usize
     }
 
+    /// The same as [`Base::index`], in 16 bits.
     pub(crate) const fn number(self) -> u16 {
         self.index
     }
@@ -329,8 +336,9 @@ pub fn prefix_siblings(
 impl Serialize for Prefix {
     /// Makes the four digits without formatting, since plans and mappings have many prefixes.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let digit = |shift: u16| b"0123456789ABCDEF"[usize::from(self.0 >> shift & 0xF)];
-        let digits = [12, 8, 4, 0].map(digit);
+        const HEX_DIGITS: &[u8; 16] = b"0123456789ABCDEF";
+        let digit_at = |shift: u16| HEX_DIGITS[usize::from((self.0 >> shift) & 0xF)];
+        let digits = [digit_at(12), digit_at(8), digit_at(4), digit_at(0)];
         serializer.serialize_str(str::from_utf8(&digits).expect("digits are ASCII"))
     }
 }
@@ -407,10 +415,13 @@ pub enum PrefixError {
     },
 }
 
+/// The end of the message of [`PrefixError::NotABase`].
 fn expected_base(digits: Digits) -> String {
-    match plural(digits.get().into(), "digit") {
-        four if digits == Digits::MAX => format!("{four}: expected 4 hex digits"),
-        some => format!("{some}: expected {some} in hex, or 4 that end with zeros"),
+    let length = plural(digits.get().into(), "digit");
+    if digits == Digits::MAX {
+        format!("{length}: expected 4 hex digits")
+    } else {
+        format!("{length}: expected {length} in hex, or 4 that end with zeros")
     }
 }
 

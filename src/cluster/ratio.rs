@@ -30,6 +30,8 @@ use crate::util::padded;
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Ratio {
+    // The terms are not always the lowest, since reducing them takes divisions. So `Eq` and `Hash`
+    // can't be derived.
     numerator: u128,
     denominator: u128,
 }
@@ -93,7 +95,8 @@ impl Ratio {
     /// Rounds down, and returns the remainder too.
     pub(crate) fn split(self) -> (u64, Self) {
         let whole = self.floor();
-        (whole, Self { numerator: self.numerator - u128::from(whole) * self.denominator, ..self })
+        let remainder = self.numerator - u128::from(whole) * self.denominator;
+        (whole, Self { numerator: remainder, ..self })
     }
 
     /// Whether the denominator has more than `bits` bits, without reducing the fraction.
@@ -116,39 +119,64 @@ impl Ratio {
     /// The sum of fractions with different denominators. If the result in lowest terms has more
     /// than 128 bits, it is rounded to a multiple of 1 / 2^32.
     fn plus_unlike(self, other: Self) -> Self {
-        let (a, b) = (self.reduced(), other.reduced());
-        let sum = |divisor: u128| {
-            let [of_a, of_b] = [b.denominator / divisor, a.denominator / divisor];
-            let terms = (a.numerator.checked_mul(of_a)?, b.numerator.checked_mul(of_b)?);
-            let numerator = terms.0.checked_add(terms.1)?;
-            Some(Self { numerator, denominator: a.denominator.checked_mul(of_a)? }.reduced())
-        };
-        let exact = sum(1).or_else(|| sum(common_divisor(a.denominator, b.denominator)));
-        exact.unwrap_or_else(|| a.rounded().plus(b.rounded()))
+        let left = self.reduced();
+        let right = other.reduced();
+        if let Some(sum) = left.checked_plus(right, 1) {
+            return sum;
+        }
+
+        // The product of the denominators is too large, but their least common multiple may fit.
+        let divisor = common_divisor(left.denominator, right.denominator);
+        if let Some(sum) = left.checked_plus(right, divisor) {
+            return sum;
+        }
+        left.rounded().plus(right.rounded())
+    }
+
+    /// The exact sum in lowest terms; `None` on overflow. `divisor` must divide both denominators.
+    #[inline]
+    fn checked_plus(self, other: Self, divisor: u128) -> Option<Self> {
+        let self_factor = other.denominator / divisor;
+        let other_factor = self.denominator / divisor;
+        let self_term = self.numerator.checked_mul(self_factor)?;
+        let other_term = other.numerator.checked_mul(other_factor)?;
+        let numerator = self_term.checked_add(other_term)?;
+        let denominator = self.denominator.checked_mul(self_factor)?;
+        Some(Self { numerator, denominator }.reduced())
     }
 
     /// Rounds down to a multiple of 1 / 2^32.
     fn rounded(self) -> Self {
         let (whole, rest) = self.split();
-        let spare = (128 - rest.denominator.leading_zeros()).saturating_sub(96);
-        let part = ((rest.numerator >> spare) << 32) / (rest.denominator >> spare);
-        Self { numerator: (u128::from(whole) << 32) + part, denominator: 1 << 32 }
+        // Both terms of the rest are cut to 96 bits, which leaves room for the shift by 32.
+        let denominator_bits = u128::BITS - rest.denominator.leading_zeros();
+        let excess_bits = denominator_bits.saturating_sub(96);
+        let numerator = rest.numerator >> excess_bits;
+        let denominator = rest.denominator >> excess_bits;
+        let fraction = (numerator << 32) / denominator;
+        Self { numerator: (u128::from(whole) << 32) + fraction, denominator: 1 << 32 }
     }
 
     /// Compares two fractions whose products have more than 128 bits: first the whole parts, then
     /// the inverses of the remainders.
     fn cmp_by_parts(self, other: Self) -> Ordering {
-        let split = |it: Self| (it.numerator / it.denominator, it.numerator % it.denominator);
-        let [(whole, rest), (other_whole, other_rest)] = [self, other].map(split);
-        match whole.cmp(&other_whole) {
-            Ordering::Equal if rest == 0 || other_rest == 0 => rest.cmp(&other_rest),
-            Ordering::Equal => {
-                let inverse = Self { numerator: self.denominator, denominator: rest };
-                let other = Self { numerator: other.denominator, denominator: other_rest };
-                other.cmp_by_parts(inverse)
-            }
-            unequal => unequal,
+        let whole = self.numerator / self.denominator;
+        let other_whole = other.numerator / other.denominator;
+        if whole != other_whole {
+            return whole.cmp(&other_whole);
         }
+
+        let rest = self.numerator % self.denominator;
+        let other_rest = other.numerator % other.denominator;
+        if rest == 0 || other_rest == 0 {
+            return rest.cmp(&other_rest);
+        }
+
+        // The larger remainder has the smaller inverse, so the sides change. The denominators
+        // shrink as in Euclid's algorithm, so the recursion ends.
+        let inverse = Self { numerator: self.denominator, denominator: rest };
+        let other_inverse = Self { numerator: other.denominator, denominator: other_rest };
+        other_inverse.cmp_by_parts(inverse)
     }
 
     /// The product with a whole number.
@@ -156,11 +184,20 @@ impl Ratio {
         Self { numerator: self.numerator * u128::from(factor), ..self }.reduced()
     }
 
-    /// `self * (1 - part)` and `self * (1 + part)`, for a part of at most 1.
-    pub(crate) fn around(self, part: Self) -> [Self; 2] {
-        let denominator = self.denominator * part.denominator;
-        [part.denominator - part.numerator, part.denominator + part.numerator]
-            .map(|factor| Self { numerator: self.numerator * factor, denominator })
+    /// `self * (1 - part)`, for a part of at most 1.
+    pub(crate) const fn times_one_minus(self, part: Self) -> Self {
+        Self {
+            numerator: self.numerator * (part.denominator - part.numerator),
+            denominator: self.denominator * part.denominator,
+        }
+    }
+
+    /// `self * (1 + part)`.
+    pub(crate) const fn times_one_plus(self, part: Self) -> Self {
+        Self {
+            numerator: self.numerator * (part.denominator + part.numerator),
+            denominator: self.denominator * part.denominator,
+        }
     }
 
     /// The quotient. A `divisor` of 0 counts as 1.
@@ -169,10 +206,14 @@ impl Ratio {
     }
 }
 
+/// The greatest common divisor, by Euclid's algorithm. That of 0 and a number is this number.
 pub(crate) const fn common_divisor(a: u128, b: u128) -> u128 {
-    let (mut divisor, mut rest) = (a, b);
+    let mut divisor = a;
+    let mut rest = b;
     while rest != 0 {
-        (divisor, rest) = (rest, divisor % rest);
+        let next_rest = divisor % rest;
+        divisor = rest;
+        rest = next_rest;
     }
     divisor
 }
@@ -202,11 +243,15 @@ impl Ord for Ratio {
         if self.denominator == other.denominator {
             return self.numerator.cmp(&other.numerator);
         }
-        let (a, b) = (self.reduced(), other.reduced());
-        let products = [(a.numerator, b.denominator), (b.numerator, a.denominator)];
-        match products.map(|(a, b)| a.checked_mul(b)) {
-            [Some(a), Some(b)] => a.cmp(&b),
-            _ => a.cmp_by_parts(b),
+
+        // a/b < c/d if and only if a * d < c * b.
+        let left = self.reduced();
+        let right = other.reduced();
+        let left_product = left.numerator.checked_mul(right.denominator);
+        let right_product = right.numerator.checked_mul(left.denominator);
+        match (left_product, right_product) {
+            (Some(left_product), Some(right_product)) => left_product.cmp(&right_product),
+            _ => left.cmp_by_parts(right),
         }
     }
 }
@@ -250,7 +295,11 @@ impl FromStr for Ratio {
 
 /// Reads a number that has only digits.
 pub(crate) fn whole<T: FromStr>(text: &str) -> Option<T> {
-    text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?
+    // `parse` alone would accept a sign.
+    if !text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    text.parse().ok()
 }
 
 /// The text is not a fraction.
@@ -294,8 +343,8 @@ mod tests {
     #[test]
     fn what_128_bits_do_not_hold_is_ordered_and_rounded() {
         let long = |numerator, denominator| Ratio { numerator, denominator };
-        let [low, high] =
-            [long(u128::MAX / 3, u128::MAX / 2), long(u128::MAX / 3 + 1, u128::MAX / 2)];
+        let low = long(u128::MAX / 3, u128::MAX / 2);
+        let high = long(u128::MAX / 3 + 1, u128::MAX / 2);
         assert_eq!((low.cmp(&high), high.cmp(&low)), (Ordering::Less, Ordering::Greater));
         assert_eq!(low, low.plus(Ratio::ZERO));
         assert!(Ratio::new(2, 3) < low && low > Ratio::new(u64::MAX / 2, u64::MAX));

@@ -51,14 +51,14 @@ use crate::util::{Shown, Uncompared, padded};
 #[doc(alias = "node")]
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Service {
-    #[serde(deserialize_with = "not_empty")]
+    #[serde(deserialize_with = "read_address")]
     address: Arc<str>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     id: Option<Arc<str>>,
     location: Location,
     #[serde(default = "default_score")]
     score: i64,
-    #[serde(default = "default_up", skip_serializing_if = "Clone::clone")]
+    #[serde(default = "default_up", skip_serializing_if = "is_true")]
     up: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     put_locked: bool,
@@ -83,8 +83,9 @@ enum WeightSource {
     /// The list of services, in which 1 means that the service has no weight.
     #[default]
     List,
+    /// The rules file, in which 1 is a weight like any other.
     Rules,
-    /// Nobody has named a weight for the service.
+    /// Neither the list nor the rules have a weight for the service.
     Default,
 }
 
@@ -98,6 +99,11 @@ const fn default_up() -> bool {
 
 const fn default_weight() -> NonZeroU16 {
     NonZeroU16::MIN
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde hands out references")]
+const fn is_true(value: &bool) -> bool {
+    *value
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde hands out references")]
@@ -125,12 +131,12 @@ impl Visitor<'_> for WeightVisitor {
     }
 }
 
-fn not_empty<'de, D: Deserializer<'de>>(reader: D) -> Result<Arc<str>, D::Error> {
+fn read_address<'de, D: Deserializer<'de>>(reader: D) -> Result<Arc<str>, D::Error> {
     let address = Arc::<str>::deserialize(reader)?;
-    match &*address {
-        "" => Err(D::Error::invalid_value(Unexpected::Str(""), &"the address of a service")),
-        _ => Ok(address),
+    if address.is_empty() {
+        return Err(D::Error::invalid_value(Unexpected::Str(""), &"the address of a service"));
     }
+    Ok(address)
 }
 
 impl Service {
@@ -146,19 +152,16 @@ impl Service {
     /// [`Topology::new`]: crate::Topology::new
     #[must_use]
     pub fn new(address: impl Into<String>, location: Location) -> Self {
-        let address = address.into().into();
-        let (score, up, put_locked) = (Self::DEFAULT_SCORE, true, false);
-        let (weight, listed_score) = (default_weight(), Uncompared::default());
         Self {
-            address,
+            address: Arc::from(address.into()),
             id: None,
             location,
-            score,
-            up,
-            put_locked,
-            weight,
+            score: Self::DEFAULT_SCORE,
+            up: true,
+            put_locked: false,
+            weight: default_weight(),
             max_load: None,
-            listed_score,
+            listed_score: Uncompared(None),
             slots: Uncompared(None),
             weight_source: Uncompared::default(),
         }
@@ -167,21 +170,24 @@ impl Service {
     /// Sets the service ID.
     #[must_use]
     pub fn with_id(mut self, id: impl Into<String>) -> Self {
-        self.id = Some(id.into().into());
+        self.id = Some(Arc::from(id.into()));
         self
     }
 
     /// Sets the score. A service with a score of 0 or less is unavailable.
     #[must_use]
     pub fn with_score(mut self, score: i64) -> Self {
-        (self.score, self.listed_score) = (score, Uncompared::default());
+        self.score = score;
+        self.listed_score = Uncompared(None);
         self
     }
 
     /// The same service with score 0. It remembers a score above 0 for reports.
     pub(crate) fn drained(self) -> Self {
-        let score = u32::try_from(self.score).ok().and_then(NonZeroU32::new);
-        Self { score: 0, listed_score: Uncompared(self.listed_score.0.or(score)), ..self }
+        let current_score = u32::try_from(self.score).ok().and_then(NonZeroU32::new);
+        // A second drain must not forget the score from before the first.
+        let listed_score = self.listed_score.0.or(current_score);
+        Self { score: 0, listed_score: Uncompared(listed_score), ..self }
     }
 
     pub(crate) fn with_location(self, location: Location) -> Self {
@@ -194,7 +200,8 @@ impl Service {
 
     /// Whether the list of services has it in this slot.
     pub(crate) fn is_in_slot(&self, slot: &str) -> bool {
-        self.slots.0.as_ref().is_some_and(|slots| slots.split(',').any(|it| it.trim() == slot))
+        let Some(slots) = &self.slots.0 else { return false };
+        slots.split(',').any(|listed_slot| listed_slot.trim() == slot)
     }
 
     /// The score of a drained service before it was drained.
@@ -234,12 +241,13 @@ impl Service {
         Self { weight, weight_source: Uncompared(WeightSource::Rules), ..self }
     }
 
-    /// Sets the weight of a service for which nobody has named one.
+    /// Sets the weight of a service that has none in the list or in the rules.
     pub(crate) fn with_default_weight(self, weight: NonZeroU16) -> Self {
         Self { weight, weight_source: Uncompared(WeightSource::Default), ..self }
     }
 
-    /// Whether somebody has named the weight. Otherwise, a replacement inherits its weight.
+    /// Whether the list or the rules state the weight. If not, the service inherits the weight of a
+    /// service that it replaces.
     pub(crate) const fn has_own_weight(&self) -> bool {
         match self.weight_source.0 {
             WeightSource::List => self.weight.get() > 1,
@@ -323,7 +331,7 @@ impl Service {
 
     /// The smaller of a load and the maximum load.
     pub(crate) fn limit(&self, load: u64) -> u64 {
-        self.max_load.map_or(load, |most| load.min(most.get().into()))
+        self.max_load.map_or(load, |max_load| load.min(max_load.get().into()))
     }
 
     /// Whether the service is up. Bases can be copied only from services that are up.

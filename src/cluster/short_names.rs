@@ -15,12 +15,14 @@ impl Serialize for ShortName {
 
 impl<'de> Deserialize<'de> for ShortName {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        parse(&String::deserialize(deserializer)?).map(Self).map_err(de::Error::custom)
+        let text = String::deserialize(deserializer)?;
+        parse(&text).map(Self).map_err(de::Error::custom)
     }
 }
 
 fn parse(text: &str) -> Result<Base, PrefixError> {
     let digits = u8::try_from(text.len()).ok().and_then(Digits::new);
+    // A text that is too long fails with any digits. The error then asks for four.
     Base::parse(text, digits.unwrap_or(Digits::MAX))
 }
 

@@ -54,7 +54,8 @@ impl Tolerance {
         if self == Self::ZERO {
             return (share.floor(), share.ceil());
         }
-        let [low, high] = share.around(self.0);
+        let low = share.times_one_minus(self.0);
+        let high = share.times_one_plus(self.0);
         (low.floor(), high.ceil())
     }
 }
@@ -90,26 +91,33 @@ impl FromStr for Tolerance {
     type Err = ToleranceError;
 
     fn from_str(text: &str) -> Result<Self, ToleranceError> {
-        let refused = || ToleranceError { text: text.to_owned() };
-        let read = || {
-            if let Some((numerator, denominator)) = text.split_once('/') {
-                return Some((whole(numerator)?, whole(denominator)?));
-            }
-            let (number, scale) = match text.strip_suffix('%') {
-                Some(percent) => (percent, 100),
-                None => (text, 1),
-            };
-            let (ones, decimals) = number.split_once('.').unwrap_or((number, ""));
-            let places = u32::try_from(decimals.len()).ok()?;
-            let denominator = 10_u32.checked_pow(places)?;
-            let decimals = if decimals.is_empty() { 0 } else { whole(decimals)? };
-            let ones: u32 = whole(ones)?;
-            let numerator = ones.checked_mul(denominator)?.checked_add(decimals)?;
-            Some((numerator, denominator.checked_mul(scale)?))
-        };
-        let (numerator, denominator) = read().ok_or_else(refused)?;
-        Self::new(numerator, denominator).map_err(|_| refused())
+        // The error has the text as it was written, not the fraction that it stands for.
+        read_tolerance(text).ok_or_else(|| ToleranceError { text: text.to_owned() })
     }
+}
+
+/// Reads `1/20`, `5%` or `0.05`.
+fn read_tolerance(text: &str) -> Option<Tolerance> {
+    if let Some((numerator, denominator)) = text.split_once('/') {
+        return Tolerance::new(whole(numerator)?, whole(denominator)?).ok();
+    }
+    match text.strip_suffix('%') {
+        Some(percent) => read_decimal(percent, 100),
+        None => read_decimal(text, 1),
+    }
+}
+
+/// Reads a decimal number, and divides it by `divisor`.
+fn read_decimal(text: &str, divisor: u32) -> Option<Tolerance> {
+    let (before_point, after_point) = text.split_once('.').unwrap_or((text, ""));
+    let ones: u32 = whole(before_point)?;
+    let decimals = if after_point.is_empty() { 0 } else { whole(after_point)? };
+
+    let decimal_places = u32::try_from(after_point.len()).ok()?;
+    let scale = 10_u32.checked_pow(decimal_places)?;
+    let numerator = ones.checked_mul(scale)?.checked_add(decimals)?;
+    let denominator = scale.checked_mul(divisor)?;
+    Tolerance::new(numerator, denominator).ok()
 }
 
 /// The text is not a tolerance, or the tolerance is above 1.
@@ -128,7 +136,9 @@ impl ToleranceError {
 
     fn reason(&self) -> String {
         match self.text.parse::<u32>() {
-            Ok(n @ 2..=100) => format!("is {n} times the fair share: did you mean {}%?", self.text),
+            Ok(factor @ 2..=100) => {
+                format!("is {factor} times the fair share: did you mean {}%?", self.text)
+            }
             _ => "is not a tolerance: expected 0 to 1, like 0.05, 5% or 1/20".to_owned(),
         }
     }
@@ -161,8 +171,10 @@ mod tests {
 
     #[test]
     fn what_is_no_tolerance_is_refused() {
-        let none = ["", "x", "-1", "+1", "1/0", "1e3", "%", ".5%%", "9999999999", "0.00000000001"];
-        for text in none.into_iter().chain(["3/2", "101%", "1.01", "101"]) {
+        let malformed =
+            ["", "x", "-1", "+1", "1/0", "1e3", "%", ".5%%", "9999999999", "0.00000000001"];
+        let above_one = ["3/2", "101%", "1.01", "101"];
+        for text in malformed.into_iter().chain(above_one) {
             let error = text.parse::<Tolerance>().unwrap_err();
             let wanted = "is not a tolerance: expected 0 to 1, like 0.05, 5% or 1/20";
             assert_eq!(error.to_string(), format!("{text:?} {wanted}"));

@@ -13,26 +13,30 @@ impl CapRule {
     pub(crate) const ALL: [Self; 3] = [Self::MinDist, Self::Degradation, Self::AtMost];
 }
 
-/// A set of rules that set caps.
+/// A set of rules that set caps, with one bit for each rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct RuleSet(u8);
 
 impl RuleSet {
+    /// The number of different sets.
     const COUNT: usize = 1 << CapRule::ALL.len();
 
     /// All sets: those with fewer rules first, then those with earlier rules.
     pub(crate) const ALL: [Self; Self::COUNT] = {
         let mut all = [Self(0); Self::COUNT];
-        let (mut at, mut rules, mut set) = (0, 0, 0);
-        while at < Self::COUNT {
-            if Self(set).len() == rules {
-                all[at] = Self(set);
-                at += 1;
+        let mut filled = 0;
+        let mut rule_count = 0;
+        // A constant can't sort. So each pass picks the sets with one number of rules.
+        while filled < Self::COUNT {
+            let mut bits = 0;
+            while (bits as usize) < Self::COUNT {
+                if Self(bits).len() == rule_count {
+                    all[filled] = Self(bits);
+                    filled += 1;
+                }
+                bits += 1;
             }
-            set += 1;
-            if set as usize == Self::COUNT {
-                (rules, set) = (rules + 1, 0);
-            }
+            rule_count += 1;
         }
         all
     };
@@ -52,6 +56,7 @@ impl RuleSet {
         self.0 == 0
     }
 
+    /// Whether `other` has all rules of this set.
     pub(crate) const fn is_within(self, other: Self) -> bool {
         self.0 & !other.0 == 0
     }
@@ -69,6 +74,6 @@ impl RuleSet {
 
 impl FromIterator<CapRule> for RuleSet {
     fn from_iter<T: IntoIterator<Item = CapRule>>(rules: T) -> Self {
-        Self(rules.into_iter().fold(0, |set, rule| set | Self::bit(rule)))
+        Self(rules.into_iter().fold(0, |bits, rule| bits | Self::bit(rule)))
     }
 }

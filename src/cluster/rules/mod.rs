@@ -192,10 +192,8 @@ impl Rules {
     /// # Ok::<(), meta0::parts::RulesError>(())
     /// ```
     pub const fn degradation(mut self, degradation: u16) -> Result<Self, RulesError> {
-        let replicas = self.replicas();
-        let most = replicas - self.quorum();
-        if degradation > most {
-            return Err(RulesError::TooMuchDegradation { degradation, replicas, most });
+        if degradation > self.spare_replicas() {
+            return Err(self.too_much_degradation(degradation));
         }
         self.degradation = degradation;
         Ok(self)
@@ -225,18 +223,21 @@ impl Rules {
     /// [`RulesError`] if the number is 0, or if it is too small for a quorum with the same
     /// degradation.
     pub const fn with_replicas(self, replicas: u16) -> Result<Self, RulesError> {
-        let Self { degradation, mut at_most, .. } = self;
         let Some(replicas) = NonZeroU16::new(replicas) else { return Err(RulesError::NoReplicas) };
-        let mut at = 0;
-        while at < at_most.len() {
-            if let Some(cap) = at_most[at]
+
+        let mut at_most = self.at_most;
+        let mut level_index = 0;
+        while level_index < at_most.len() {
+            if let Some(cap) = at_most[level_index]
                 && cap >= replicas.get()
             {
-                at_most[at] = None;
+                at_most[level_index] = None;
             }
-            at += 1;
+            level_index += 1;
         }
-        Self { replicas, at_most, ..self }.degradation(degradation)
+
+        // The setter checks the degradation against the new number of replicas.
+        Self { replicas, at_most, ..self }.degradation(self.degradation)
     }
 
     /// Adds a cap with which every base keeps its quorum if any `losses` domains of a level fail.
@@ -268,11 +269,10 @@ impl Rules {
         if self.tolerated(level) >= losses {
             return Ok(self);
         }
-        let (replicas, most) = (self.replicas(), self.replicas() - self.quorum());
-        if losses > most {
-            return Err(RulesError::TooMuchDegradation { degradation: losses, replicas, most });
+        if losses > self.spare_replicas() {
+            return Err(self.too_much_degradation(losses));
         }
-        self.at_most(level, most / losses)
+        self.at_most(level, self.spare_replicas() / losses)
     }
 
     /// The number of domains of a level that can fail, whichever they are, while every base keeps
@@ -294,14 +294,16 @@ impl Rules {
     #[must_use]
     pub const fn tolerated(self, level: Level) -> u16 {
         // A domain has no more replicas than the coarser domain around it.
-        let (mut at, mut cap) = (0, self.replicas());
-        while at <= level.index() {
-            if self.cap(Level::ALL[at]) < cap {
-                cap = self.cap(Level::ALL[at]);
+        let mut smallest_cap = self.replicas();
+        let mut level_index = 0;
+        while level_index <= level.index() {
+            let cap = self.cap(Level::ALL[level_index]);
+            if cap < smallest_cap {
+                smallest_cap = cap;
             }
-            at += 1;
+            level_index += 1;
         }
-        (self.replicas() - self.quorum()) / cap
+        self.spare_replicas() / smallest_cap
     }
 
     /// The wanted number of replicas, at least 1.
@@ -338,7 +340,7 @@ impl Rules {
         self.spread
     }
 
-    /// Where loads are equal.
+    /// The domains that get equal loads, with the default filled in.
     const fn load_level(self) -> LoadLevel {
         if self.is_cluster_level() {
             LoadLevel::Cluster
@@ -368,13 +370,23 @@ impl Rules {
         self.replicas() / 2 + 1
     }
 
+    /// The number of replicas that a base can lose while it keeps its quorum.
+    const fn spare_replicas(self) -> u16 {
+        self.replicas() - self.quorum()
+    }
+
+    const fn too_much_degradation(self, degradation: u16) -> RulesError {
+        let most = self.spare_replicas();
+        RulesError::TooMuchDegradation { degradation, replicas: self.replicas(), most }
+    }
+
     /// The cap that the degradation sets at [`Rules::level`]: `(replicas - quorum) / degradation`,
     /// at least 1. `None` without degradation.
     #[must_use]
     pub const fn degradation_cap(self) -> Option<u16> {
         match self.degradation {
             0 => None,
-            degradation => Some((self.replicas() - self.quorum()) / degradation),
+            degradation => Some(self.spare_replicas() / degradation),
         }
     }
 
@@ -383,20 +395,22 @@ impl Rules {
     /// domains.
     #[must_use]
     pub const fn cap(self, level: Level) -> u16 {
-        let (mut at, mut cap) = (0, self.replicas());
-        while at < CapRule::ALL.len() {
-            if let Some(most) = self.cap_of(CapRule::ALL[at], level)
-                && most < cap
+        let mut smallest_cap = self.replicas();
+        let mut rule_index = 0;
+        while rule_index < CapRule::ALL.len() {
+            if let Some(cap) = self.cap_of(CapRule::ALL[rule_index], level)
+                && cap < smallest_cap
             {
-                cap = most;
+                smallest_cap = cap;
             }
-            at += 1;
+            rule_index += 1;
         }
-        cap
+        smallest_cap
     }
 
     /// The cap that a rule sets at a level.
     pub(crate) const fn cap_of(self, rule: CapRule, level: Level) -> Option<u16> {
+        // Levels are compared by index, since their own comparisons are not `const`.
         match rule {
             CapRule::MinDist if level.index() >= self.min_dist.level().index() => Some(1),
             CapRule::Degradation if level.index() == self.get_level().index() => {
@@ -407,11 +421,25 @@ impl Rules {
         }
     }
 
-    /// The values that decide whether two rules are equal.
-    fn meaning(self) -> impl Eq + Hash {
-        let caps = |rule| Level::ALL.map(|level| self.cap_of(rule, level));
-        (self.replicas(), self.load_level(), CapRule::ALL.map(caps), self.spread)
+    fn effect(self) -> Effect {
+        let caps_by_level = |rule| Level::ALL.map(|level| self.cap_of(rule, level));
+        Effect {
+            replicas: self.replicas(),
+            load_level: self.load_level(),
+            caps: CapRule::ALL.map(caps_by_level),
+            spread: self.spread,
+        }
     }
+}
+
+/// The values that decide whether two rules are equal.
+#[derive(PartialEq, Eq, Hash)]
+struct Effect {
+    replicas: u16,
+    load_level: LoadLevel,
+    /// By rule, then by level.
+    caps: [[Option<u16>; 4]; CapRule::ALL.len()],
+    spread: bool,
 }
 
 /// Three replicas on different volumes, and no other cap.
@@ -423,7 +451,7 @@ impl Default for Rules {
 
 impl PartialEq for Rules {
     fn eq(&self, other: &Self) -> bool {
-        self.meaning() == other.meaning()
+        self.effect() == other.effect()
     }
 }
 
@@ -431,29 +459,35 @@ impl Eq for Rules {}
 
 impl Hash for Rules {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.meaning().hash(state);
+        self.effect().hash(state);
     }
 }
 
 impl fmt::Display for Rules {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { replicas, min_dist, degradation, spread, .. } = *self;
-        let plural = if replicas.get() == 1 { "" } else { "s" };
-        let degradation = match degradation {
-            0 => String::new(),
-            losses => format!(", degradation {losses}"),
-        };
-        let cap = |level| Some(format!("{level}={}", self.get_at_most(level)?));
-        let caps: Vec<_> = Level::ALL.into_iter().filter_map(cap).collect();
-        let at_most = if caps.is_empty() { "" } else { ", at_most " };
-        let spread = if spread { ", spread" } else { "" };
-        padded(
-            f,
-            format_args!(
-                "{replicas} replica{plural}, min_dist {min_dist}, level {}{degradation}{at_most}{}{spread}",
-                self.load_level(),
-                caps.join(",")
-            ),
-        )
+        let plural = if self.replicas() == 1 { "" } else { "s" };
+        let mut parts = vec![
+            format!("{} replica{plural}", self.replicas),
+            format!("min_dist {}", self.min_dist),
+            format!("level {}", self.load_level()),
+        ];
+        if self.degradation > 0 {
+            parts.push(format!("degradation {}", self.degradation));
+        }
+
+        let mut caps = Vec::new();
+        for level in Level::ALL {
+            if let Some(cap) = self.get_at_most(level) {
+                caps.push(format!("{level}={cap}"));
+            }
+        }
+        if !caps.is_empty() {
+            parts.push(format!("at_most {}", caps.join(",")));
+        }
+
+        if self.spread {
+            parts.push("spread".to_owned());
+        }
+        padded(f, format_args!("{}", parts.join(", ")))
     }
 }

@@ -26,7 +26,7 @@ pub(crate) struct RulesObject {
 /// The value of the key `level`: the domains that get equal loads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum LoadLevel {
-    /// None: the weights of services count in the whole cluster.
+    /// No domains get equal loads: the weights of services count in the whole cluster.
     Cluster,
     Domains(Level),
 }
@@ -87,6 +87,7 @@ impl From<[Option<u16>; 4]> for AtMost {
 impl RulesObject {
     /// The defaults of absent keys.
     fn absent_keys() -> Self {
+        // Without the key, the level follows `min_dist`, which may differ from its default.
         Self { level: None, ..Rules::DEFAULT.into() }
     }
 }
@@ -110,11 +111,16 @@ impl TryFrom<RulesObject> for Rules {
 
     fn try_from(object: RulesObject) -> Result<Self, RulesError> {
         let RulesObject { replicas, min_dist, level, degradation, at_most, spread } = object;
-        let AtMost { site, rack, host, volume } = at_most;
-        let rules =
-            Self { min_dist, level, spread, ..Self::new(replicas)? }.degradation(degradation)?;
-        let caps = Level::ALL.into_iter().zip([site, rack, host, volume]);
-        let mut caps = caps.filter_map(|(level, cap)| Some((level, cap?)));
-        caps.try_fold(rules, |rules, (level, cap)| rules.at_most(level, cap))
+        // The setters reject the values that no base could satisfy.
+        let mut rules = Self { min_dist, level, spread, ..Self::new(replicas)? };
+        rules = rules.degradation(degradation)?;
+
+        let caps = [at_most.site, at_most.rack, at_most.host, at_most.volume];
+        for (capped_level, cap) in Level::ALL.into_iter().zip(caps) {
+            if let Some(cap) = cap {
+                rules = rules.at_most(capped_level, cap)?;
+            }
+        }
+        Ok(rules)
     }
 }

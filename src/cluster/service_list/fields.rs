@@ -9,15 +9,20 @@ use crate::util::read_whole;
 pub(super) struct Fields<'a>(pub(super) &'a Map<String, Value>);
 
 impl<'a> Fields<'a> {
-    /// The field with the first of these keys that the service has. Those that begin with `tag.`
-    /// are in its object `tags`, and those with `score.` in `scores`.
+    /// The field with the first of these keys that the service has.
     pub(super) fn first(self, keys: &[&str]) -> Option<Field<'a>> {
-        let value = |&key: &&str| match key {
-            _ if key.starts_with("tag.") => self.0.get("tags")?.get(key),
-            _ if key.starts_with("score.") => self.0.get("scores")?.get(key),
-            _ => self.0.get(key),
-        };
-        keys.iter().find_map(value).map(Field::new)
+        keys.iter().find_map(|key| self.value(key)).map(Field::new)
+    }
+
+    /// The conscience has tags and scores in objects of their own, under their full keys.
+    fn value(self, key: &str) -> Option<&'a Value> {
+        if key.starts_with("tag.") {
+            self.0.get("tags")?.get(key)
+        } else if key.starts_with("score.") {
+            self.0.get("scores")?.get(key)
+        } else {
+            self.0.get(key)
+        }
     }
 
     /// Like [`Self::first`], but a service without any of these keys has no value.
@@ -25,14 +30,14 @@ impl<'a> Fields<'a> {
         self.first(keys).unwrap_or(Field::Absent)
     }
 
-    /// A value that the conscience has under a key of its own, and the command line in a part of a
-    /// text, such as `put=20 get=20`.
-    pub(super) fn get_or_part(self, key: &str, (listed, part): (&str, &str)) -> Field<'a> {
-        let in_text = || self.get(&[listed]).part(part);
-        self.first(&[key]).unwrap_or_else(in_text)
+    /// A value that the conscience has under `key`. The command line has it as a part of a column:
+    /// the column `Scores` with the text `put=20 get=20` has the parts `put` and `get`.
+    pub(super) fn get_or_part(self, key: &str, column: &str, part: &str) -> Field<'a> {
+        self.first(&[key]).unwrap_or_else(|| self.get(&[column]).part(part))
     }
 }
 
+/// The value of one key of a service.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Field<'a> {
     /// `null`, `"n/a"` or an empty text.
@@ -62,11 +67,17 @@ impl<'a> Field<'a> {
         if let Self::Text(text) = self { Some(text) } else { None }
     }
 
+    /// The value of `name` in a text of `name=value` pairs.
     fn part(self, name: &str) -> Self {
-        let parts = self.text().unwrap_or_default().split_ascii_whitespace();
-        let mut parts = parts.filter_map(|part| part.split_once('='));
-        let found = parts.find(|(part, _)| *part == name);
-        found.map_or(Self::Absent, |(_, value)| Self::from_text(value))
+        let Self::Text(text) = self else { return Self::Absent };
+        for pair in text.split_ascii_whitespace() {
+            if let Some((key, value)) = pair.split_once('=')
+                && key == name
+            {
+                return Self::from_text(value);
+            }
+        }
+        Self::Absent
     }
 
     /// The whole number in the field, if it has a value. The error is the value as JSON.
@@ -74,6 +85,7 @@ impl<'a> Field<'a> {
         let number = match self {
             Self::Absent => return Ok(None),
             Self::Text(text) => read_whole(text),
+            // A number such as `80.0` is no integer in JSON, but its text is a whole number.
             Self::Other(value) => value.as_i64().or_else(|| read_whole(&value.to_string())),
         };
         number.map(Some).ok_or_else(|| self.to_json())
@@ -101,7 +113,7 @@ impl<'a> Field<'a> {
 const META1: &str = "meta1";
 
 /// The other types that a conscience can list.
-const OTHERS: [&str; 14] = [
+const OTHER_TYPES: [&str; 14] = [
     "account",
     "beanstalkd",
     "foundationdb",
@@ -124,14 +136,17 @@ const OTHERS: [&str; 14] = [
 /// other name may have meta1 services.
 pub(super) fn other_type(fields: Fields<'_>) -> Option<&str> {
     if let Some(service_type) = fields.get(&["type", "Type"]).text() {
-        return (service_type != META1).then_some(service_type);
+        return if service_type == META1 { None } else { Some(service_type) };
     }
-    let slots = fields.get(&["tag.slots", "Slots"]).text();
-    // Nearly all services have only this slot.
-    let slots = slots.filter(|&slots| slots != META1)?;
+
+    let slots = fields.get(&["tag.slots", "Slots"]).text()?;
+    // A shortcut: nearly all services have only this slot.
+    if slots == META1 {
+        return None;
+    }
     let mut types = slots.split(',').filter_map(|slot| slot.trim().split('-').next());
     if types.clone().any(|slot_type| slot_type == META1) {
         return None;
     }
-    types.find(|slot_type| OTHERS.contains(slot_type))
+    types.find(|slot_type| OTHER_TYPES.contains(slot_type))
 }

@@ -3,20 +3,22 @@
 //! Each has its own form, which is recognized by the fields of each service. [`read_services`]
 //! describes the forms.
 
+mod error;
 mod fields;
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
-use std::str::Utf8Error;
 
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde_json::Value;
 
-use self::fields::{Fields, other_type};
-use super::location::{Location, LocationError};
+use self::fields::{Field, Fields, other_type};
+use super::location::Location;
 use super::service::Service;
-use crate::util::{Shown, byte_offset};
+use crate::util::byte_offset;
+
+pub use error::ServiceListError;
 
 /// What to do with a service that has no location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -74,45 +76,56 @@ pub fn read_services(
     let text = std::str::from_utf8(json.as_ref())
         .map_err(|source| ServiceListError::NotUtf8 { offset: source.valid_up_to(), source })?;
     let json = text.strip_prefix('\u{FEFF}').unwrap_or(text);
-    let (mut place, mut services) = (0, Ok(ServiceList::default()));
-    let entries = Entries(|entry: &Value| {
-        // After an error, the rest is still read: invalid JSON in it is reported instead.
-        if let Ok(list) = &mut services
-            && let Err(error) = list.add(place, entry, without_location)
-        {
-            services = Err(error);
-        }
-        place += 1;
-    });
-    let mut reader = serde_json::Deserializer::from_str(json);
-    let refused = match reader.deserialize_any(entries).and_then(|()| reader.end()) {
-        Ok(()) => return services.and_then(ServiceList::with_scores),
-        // The text is valid so far, but not an array. If the rest is not valid JSON, that is the
-        // error.
-        Err(error) if error.is_data() => serde_json::from_str::<IgnoredAny>(json).err(),
-        Err(error) => Some(error),
+
+    let source = match read_array(json, without_location) {
+        Ok(list) => return list.and_then(ServiceList::require_scores),
+        // The text is valid so far, but not an array. Invalid JSON in the rest is reported first.
+        Err(error) if error.is_data() => match serde_json::from_str::<IgnoredAny>(json) {
+            Ok(_) => return Err(ServiceListError::NotAnArray),
+            Err(syntax_error) => syntax_error,
+        },
+        Err(syntax_error) => syntax_error,
     };
-    Err(refused.map_or(ServiceListError::NotAnArray, |source| ServiceListError::Syntax {
-        offset: text.len() - json.len() + byte_offset(json, &source),
-        source,
-    }))
+    let byte_order_mark_len = text.len() - json.len();
+    let offset = byte_order_mark_len + byte_offset(json, &source);
+    Err(ServiceListError::Syntax { offset, source })
 }
 
-/// Passes the entries of an array to a function, so that only one of them is in memory.
-struct Entries<F>(F);
+/// A list, or the error of its first invalid entry.
+type ListResult = Result<ServiceList, ServiceListError>;
 
-impl<'de, F: FnMut(&Value)> Visitor<'de> for Entries<F> {
-    type Value = ();
+/// Reads the entries. The outer error means that the text is not one JSON array.
+fn read_array(json: &str, without_location: MissingLocation) -> serde_json::Result<ListResult> {
+    let mut reader = serde_json::Deserializer::from_str(json);
+    let list = reader.deserialize_any(ListVisitor { without_location })?;
+    reader.end()?;
+    Ok(list)
+}
+
+/// Reads an array entry by entry, so that only one of them is in memory.
+struct ListVisitor {
+    without_location: MissingLocation,
+}
+
+impl<'de> Visitor<'de> for ListVisitor {
+    type Value = ListResult;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a list of services")
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(mut self, mut entries: A) -> Result<(), A::Error> {
-        while let Some(entry) = entries.next_element()? {
-            (self.0)(&entry);
+    fn visit_seq<A: SeqAccess<'de>>(self, mut entries: A) -> Result<ListResult, A::Error> {
+        let mut list = ServiceList::default();
+        let mut place = 0;
+        while let Some(entry) = entries.next_element::<Value>()? {
+            if let Err(error) = list.add(place, &entry, self.without_location) {
+                // The rest is still read: invalid JSON in it is reported instead.
+                while entries.next_element::<Value>()?.is_some() {}
+                return Ok(Err(error));
+            }
+            place += 1;
         }
-        Ok(())
+        Ok(Ok(list))
     }
 }
 
@@ -130,23 +143,12 @@ pub struct ServiceList {
 }
 
 impl ServiceList {
-    /// Reads the services of any type from the entries of the conscience. No plan depends on them, so
-    /// a location or a score that can't be read gets its default.
+    /// Reads the services of any type from the entries of the conscience.
     pub(crate) fn of_any_type(entries: &[Value]) -> Result<Self, ServiceListError> {
-        let read = |(place, entry): (usize, &Value)| {
-            let fields = Fields(entry.as_object().ok_or(ServiceListError::NotAnObject { place })?);
-            let address =
-                fields.get(&["addr"]).text().ok_or(ServiceListError::NoAddress { place })?;
-            let location = read_location(address, fields, MissingLocation::Refuse);
-            let (score, is_put_locked) = read_score(address, fields).unwrap_or_default();
-            let service =
-                Service::new(address, location.unwrap_or_else(|_| Location::of_host(address)))
-                    .with_score(score.unwrap_or(Service::DEFAULT_SCORE))
-                    .with_put_locked(is_put_locked)
-                    .with_slots(fields.get(&["tag.slots"]).text());
-            Ok(fields.get(&["tag.service_id"]).text().into_iter().fold(service, Service::with_id))
-        };
-        let services = entries.iter().enumerate().map(read).collect::<Result<_, _>>()?;
+        let mut services = Vec::new();
+        for (place, entry) in entries.iter().enumerate() {
+            services.push(read_service_of_any_type(place, entry)?);
+        }
         Ok(Self { services, ..Self::default() })
     }
 
@@ -157,30 +159,41 @@ impl ServiceList {
         entry: &Value,
         without_location: MissingLocation,
     ) -> Result<(), ServiceListError> {
-        let fields = Fields(entry.as_object().ok_or(ServiceListError::NotAnObject { place })?);
-        if let Some(other) = other_type(fields) {
+        let fields = fields_of(place, entry)?;
+        if let Some(service_type) = other_type(fields) {
             self.passed_over += 1;
-            *self.other_types.entry(other.to_owned()).or_default() += 1;
+            *self.other_types.entry(service_type.to_owned()).or_default() += 1;
             return Ok(());
         }
-        let listed = fields.first(&["addr", "Addr", "Id"]);
-        let address = listed.unwrap_or_else(|| fields.get(&["address"])).text();
-        let address = address.ok_or(ServiceListError::NoAddress { place })?;
+
+        // The key of the address tells the forms of OpenIO from the serde form of `Service`.
+        let openio_address = fields.first(&["addr", "Addr", "Id"]);
+        let is_from_openio = openio_address.is_some();
+        let address_field = openio_address.unwrap_or_else(|| fields.get(&["address"]));
+        let address = address_field.text().ok_or(ServiceListError::NoAddress { place })?;
         let location = read_location(address, fields, without_location)?;
-        let (score, is_put_locked) = read_score(address, fields)?;
-        self.without_score += usize::from(listed.is_some() && score.is_none());
-        let absent = if listed.is_some() { 0 } else { Service::DEFAULT_SCORE };
-        let service = Service::new(address, location)
-            .with_score(score.unwrap_or(absent))
-            .with_put_locked(is_put_locked)
+
+        let state = read_score_state(address, fields)?;
+        let score = match state.score {
+            Some(score) => score,
+            None if is_from_openio => {
+                self.without_score += 1;
+                0
+            }
+            None => Service::DEFAULT_SCORE,
+        };
+
+        let mut service = Service::new(address, location)
+            .with_score(score)
+            .with_put_locked(state.is_put_locked)
             .with_slots(fields.get(&["tag.slots", "Slots"]).text())
             .with_up(read_up(address, fields)?)
             .with_weight(read_weight(address, fields)?)
             .with_max_load(read_max_load(address, fields)?);
-        self.services.push(match fields.get(&["tag.service_id", "Service Id", "id"]).text() {
-            Some(id) => service.with_id(id),
-            None => service,
-        });
+        if let Some(id) = fields.get(&["tag.service_id", "Service Id", "id"]).text() {
+            service = service.with_id(id);
+        }
+        self.services.push(service);
         Ok(())
     }
 
@@ -210,7 +223,7 @@ impl ServiceList {
     }
 
     /// Rejects a list without any score, since every service would be unavailable.
-    fn with_scores(self) -> Result<Self, ServiceListError> {
+    fn require_scores(self) -> Result<Self, ServiceListError> {
         if !self.services.is_empty() && self.without_score == self.services.len() {
             return Err(ServiceListError::NoScores);
         }
@@ -218,38 +231,61 @@ impl ServiceList {
     }
 }
 
+fn fields_of(place: usize, entry: &Value) -> Result<Fields<'_>, ServiceListError> {
+    entry.as_object().map(Fields).ok_or(ServiceListError::NotAnObject { place })
+}
+
+/// Reads an entry of the conscience. No plan depends on the result, so a location or a score that
+/// can't be read gets its default.
+fn read_service_of_any_type(place: usize, entry: &Value) -> Result<Service, ServiceListError> {
+    let fields = fields_of(place, entry)?;
+    let address = fields.get(&["addr"]).text().ok_or(ServiceListError::NoAddress { place })?;
+    let location = read_location(address, fields, MissingLocation::Refuse)
+        .unwrap_or_else(|_| Location::of_host(address));
+    let state = read_score_state(address, fields).unwrap_or_default();
+
+    let mut service = Service::new(address, location)
+        .with_score(state.score.unwrap_or(Service::DEFAULT_SCORE))
+        .with_put_locked(state.is_put_locked)
+        .with_slots(fields.get(&["tag.slots"]).text());
+    if let Some(id) = fields.get(&["tag.service_id"]).text() {
+        service = service.with_id(id);
+    }
+    Ok(service)
+}
+
 fn read_location(
     address: &str,
     fields: Fields<'_>,
     without_location: MissingLocation,
 ) -> Result<Location, ServiceListError> {
-    let owned = || address.to_owned();
-    match (fields.get(&["tag.loc", "Location", "location"]).text(), without_location) {
-        (Some(text), _) => {
-            text.parse().map_err(|source| ServiceListError::Location { address: owned(), source })
-        }
-        (None, MissingLocation::UseHost) => Ok(Location::of_host(address)),
-        (None, MissingLocation::Refuse) => Err(ServiceListError::NoLocation { address: owned() }),
-    }
+    let Some(text) = fields.get(&["tag.loc", "Location", "location"]).text() else {
+        return match without_location {
+            MissingLocation::UseHost => Ok(Location::of_host(address)),
+            MissingLocation::Refuse => {
+                Err(ServiceListError::NoLocation { address: address.to_owned() })
+            }
+        };
+    };
+    text.parse()
+        .map_err(|source| ServiceListError::Location { address: address.to_owned(), source })
 }
 
 fn read_up(address: &str, fields: Fields<'_>) -> Result<bool, ServiceListError> {
-    let is_up = fields.get(&["tag.up", "Up", "up"]).boolean();
-    is_up
-        .map(|is_up| is_up.unwrap_or(true))
-        .map_err(|text| ServiceListError::Up { address: address.to_owned(), text })
+    match fields.get(&["tag.up", "Up", "up"]).boolean() {
+        Ok(is_up) => Ok(is_up.unwrap_or(true)),
+        Err(text) => Err(ServiceListError::Up { address: address.to_owned(), text }),
+    }
 }
 
 fn read_weight(address: &str, fields: Fields<'_>) -> Result<NonZeroU16, ServiceListError> {
     let field = fields.get(&["weight", "Weight"]);
-    let weight = match field.integer() {
-        Ok(None) => Some(NonZeroU16::MIN),
-        Ok(Some(number)) => u16::try_from(number).ok().and_then(NonZeroU16::new),
-        Err(_) => None,
-    };
     let refused =
         || ServiceListError::Weight { address: address.to_owned(), text: field.to_json() };
-    weight.ok_or_else(refused)
+    let Some(number) = field.integer().map_err(|_| refused())? else {
+        return Ok(NonZeroU16::MIN);
+    };
+    u16::try_from(number).ok().and_then(NonZeroU16::new).ok_or_else(refused)
 }
 
 fn read_max_load(
@@ -259,41 +295,48 @@ fn read_max_load(
     let field = fields.get(&["max_load"]);
     let refused =
         || ServiceListError::MaxLoad { address: address.to_owned(), text: field.to_json() };
-    let bases = |number| u32::try_from(number).ok().and_then(NonZeroU32::new).ok_or_else(refused);
-    field.integer().map_err(|_| refused())?.map(bases).transpose()
+    let Some(number) = field.integer().map_err(|_| refused())? else { return Ok(None) };
+    let max_load = u32::try_from(number).ok().and_then(NonZeroU32::new).ok_or_else(refused)?;
+    Ok(Some(max_load))
 }
 
-/// The score of a service, if it has one, and whether it is put-locked.
+/// What follows from the scores and locks of a service.
+#[derive(Default)]
+struct ScoreState {
+    /// `None` if the list has no score for the service.
+    score: Option<i64>,
+    is_put_locked: bool,
+}
+
 /// `docs/formats.md` describes the rule.
-fn read_score(address: &str, fields: Fields<'_>) -> Result<(Option<i64>, bool), ServiceListError> {
-    let owned = || address.to_owned();
-    let [score, put, get] =
-        scores(fields).map_err(|text| ServiceListError::Score { address: owned(), text })?;
-    if put == Some(0) && get > Some(0) {
-        return Ok((get, true));
-    }
-    let score = score.or(put);
-    if score == Some(0) && get.is_none() && is_locked_for_put_alone(fields) {
-        return Ok((Some(Service::DEFAULT_SCORE), true));
-    }
-    let is_put_locked = fields.get(&["put_locked"]).boolean();
-    let is_put_locked = is_put_locked
-        .map_err(|text| ServiceListError::PutLocked { address: owned(), text })?
-        .unwrap_or(false);
-    Ok((score, is_put_locked))
-}
+fn read_score_state(address: &str, fields: Fields<'_>) -> Result<ScoreState, ServiceListError> {
+    let read_score = |field: Field<'_>| {
+        field
+            .integer()
+            .map_err(|text| ServiceListError::Score { address: address.to_owned(), text })
+    };
+    let single_score = read_score(fields.get(&["score", "Score"]))?;
+    let put_score = read_score(fields.get_or_part("score.put", "Scores", "put"))?;
+    let get_score = read_score(fields.get_or_part("score.get", "Scores", "get"))?;
 
-/// The score, `score.put` and `score.get`.
-fn scores(fields: Fields<'_>) -> Result<[Option<i64>; 3], String> {
-    Ok([
-        fields.get(&["score", "Score"]).integer()?,
-        fields.get_or_part("score.put", ("Scores", "put")).integer()?,
-        fields.get_or_part("score.get", ("Scores", "get")).integer()?,
-    ])
+    // A put-locked service keeps its bases. The score 0 would drain it, so it gets another.
+    if put_score == Some(0) && get_score.is_some_and(|score| score > 0) {
+        return Ok(ScoreState { score: get_score, is_put_locked: true });
+    }
+    // Without a score for reads, only the locks tell a put-locked service from a drained one.
+    let score = single_score.or(put_score);
+    if score == Some(0) && get_score.is_none() && is_locked_for_put_alone(fields) {
+        return Ok(ScoreState { score: Some(Service::DEFAULT_SCORE), is_put_locked: true });
+    }
+
+    match fields.get(&["put_locked"]).boolean() {
+        Ok(flag) => Ok(ScoreState { score, is_put_locked: flag.unwrap_or(false) }),
+        Err(text) => Err(ServiceListError::PutLocked { address: address.to_owned(), text }),
+    }
 }
 
 fn is_locked_for_put_alone(fields: Fields<'_>) -> bool {
-    let lock = |key, part| fields.get_or_part(key, ("Locks", part)).boolean();
+    let lock = |key, part| fields.get_or_part(key, "Locks", part).boolean();
     // The scores decide, so a lock that can't be read is not an error.
     lock("tag.putlock", "put") == Ok(Some(true)) && lock("tag.getlock", "get") == Ok(Some(false))
 }
@@ -305,117 +348,4 @@ impl IntoIterator for ServiceList {
     fn into_iter(self) -> Self::IntoIter {
         self.services.into_iter()
     }
-}
-
-/// Why a list of services can't be read.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum ServiceListError {
-    /// The text is not UTF-8.
-    #[error("the list of services is not UTF-8 at byte {offset}")]
-    NotUtf8 {
-        /// The offset of the first invalid byte.
-        offset: usize,
-        /// The error of the decoder.
-        source: Utf8Error,
-    },
-    /// The text is not JSON.
-    #[error("the list of services is not JSON at byte {offset}")]
-    Syntax {
-        /// The offset of the error, in bytes from the start of the text.
-        offset: usize,
-        /// The error of the JSON reader.
-        source: serde_json::Error,
-    },
-    /// The text is JSON, but not an array.
-    #[error("the list of services is not an array: expected the output of the conscience")]
-    NotAnArray,
-    /// An entry is not an object.
-    #[error("entry {place} of the list is not an object")]
-    NotAnObject {
-        /// The place of the entry in the list, from 0.
-        place: usize,
-    },
-    /// An entry has no address.
-    #[error(
-        "entry {place} of the list has no address: expected \"addr\", \"Addr\", \"Id\" or \
-         \"address\""
-    )]
-    NoAddress {
-        /// The place of the entry in the list, from 0.
-        place: usize,
-    },
-    /// A service has no location.
-    #[error("service {} has no location", Shown(.address))]
-    NoLocation {
-        /// The address of the service.
-        address: String,
-    },
-    /// The location of a service is invalid.
-    #[error("service {} has an invalid location", Shown(.address))]
-    Location {
-        /// The address of the service.
-        address: String,
-        /// The error of the location.
-        source: LocationError,
-    },
-    /// The score of a service is not a whole number.
-    #[error("service {} has the score {}: expected a whole number", Shown(.address), Shown(.text))]
-    Score {
-        /// The address of the service.
-        address: String,
-        /// The score in the list.
-        text: String,
-    },
-    /// No service in the list has a score.
-    #[error("no service in the list has a score: expected \"score\", \"Score\" or \"Scores\"")]
-    NoScores,
-    /// The value of `up` is neither true nor false.
-    #[error(
-        "the state \"up\" of service {} is {}: expected true or false",
-        Shown(.address),
-        Shown(.text)
-    )]
-    Up {
-        /// The address of the service.
-        address: String,
-        /// The value in the list.
-        text: String,
-    },
-    /// The value of `put_locked` is neither true nor false.
-    #[error(
-        "\"put_locked\" of service {} is {}: expected true or false",
-        Shown(.address),
-        Shown(.text)
-    )]
-    PutLocked {
-        /// The address of the service.
-        address: String,
-        /// The value in the list.
-        text: String,
-    },
-    /// The weight of a service is not a whole number from 1 to 65,535.
-    #[error(
-        "service {} has the weight {}: expected a whole number, 1 to 65535",
-        Shown(.address),
-        Shown(.text)
-    )]
-    Weight {
-        /// The address of the service.
-        address: String,
-        /// The weight in the list.
-        text: String,
-    },
-    /// The maximum load of a service is not a whole number above 0.
-    #[error(
-        "service {} has the max_load {}: expected a number of bases, 1 or more",
-        Shown(.address),
-        Shown(.text)
-    )]
-    MaxLoad {
-        /// The address of the service.
-        address: String,
-        /// The value in the list.
-        text: String,
-    },
 }

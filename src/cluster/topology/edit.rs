@@ -83,19 +83,22 @@ impl Topology {
         Ok(self.without(&self.select_all(names)?))
     }
 
-    /// The topology with some services replaced, at the same locations and with the same names.
+    /// The topology with some services edited. `edit` must keep their names and locations, since
+    /// the order of the services and their domains are not computed again.
     pub(crate) fn with_each(
         &self,
         services: &[ServiceIndex],
         edit: impl Fn(Service) -> Service,
     ) -> Self {
         let mut edited = self.clone();
+        // `make_mut` would copy all services.
         if services.is_empty() {
             return edited;
         }
-        let all = Arc::make_mut(&mut edited.services);
+
+        let all_services = Arc::make_mut(&mut edited.services);
         for index in services {
-            if let Some(service) = all.get_mut(index.index()) {
+            if let Some(service) = all_services.get_mut(index.index()) {
                 *service = edit(service.clone());
             }
         }
@@ -162,13 +165,15 @@ impl Topology {
     pub fn without(&self, services: &[ServiceIndex]) -> Self {
         let mut is_gone = vec![false; self.services.len()];
         for index in services {
-            if let Some(is_gone) = is_gone.get_mut(index.index()) {
-                *is_gone = true;
+            // An index of another topology can be out of range.
+            if let Some(flag) = is_gone.get_mut(index.index()) {
+                *flag = true;
             }
         }
-        let rest = self.services.iter().zip(is_gone).filter(|(_, is_gone)| !is_gone);
-        Self::from_distinct(rest.map(|(service, _)| service.clone()).collect())
-            .with_named_caps(self.named_caps().clone())
+
+        let kept = self.services.iter().zip(is_gone).filter(|(_, is_gone)| !is_gone);
+        let kept_services = kept.map(|(service, _)| service.clone()).collect();
+        Self::from_distinct(kept_services).with_named_caps(self.named_caps().clone())
     }
 
     /// The same topology with another score for one service, given by address or ID.
@@ -200,7 +205,7 @@ impl Topology {
         self.edited(name, |service| service.with_put_locked(put_locked))
     }
 
-    /// The topology with one service replaced, at the same location and with the same names.
+    /// Like [`Topology::with_each`], for one service that is given by address or ID.
     fn edited(&self, name: &str, edit: impl Fn(Service) -> Service) -> Result<Self, TopologyError> {
         let unknown = || TopologyError::UnknownService { name: name.to_owned() };
         let index = self.find(name).ok_or_else(unknown)?;
@@ -229,7 +234,9 @@ impl Topology {
         for service in self.services() {
             *counts.entry(value(service)).or_default() += 1;
         }
-        counts.into_iter().max_by_key(|(_, count)| *count).map(|(value, _)| value)
+        // The values ascend, and `max_by_key` takes the last of equal counts.
+        let (usual_value, _) = counts.into_iter().max_by_key(|(_, count)| *count)?;
+        Some(usual_value)
     }
 
     /// The same topology with another [weight](crate::Service::with_weight) for some services,
@@ -259,7 +266,8 @@ impl Topology {
         names: impl IntoIterator<Item: AsRef<str>>,
         weight: NonZeroU16,
     ) -> Result<Self, TopologyError> {
-        Ok(self.with_each(&self.select_all(names)?, |service| service.with_weight(weight)))
+        let services = self.select_all(names)?;
+        Ok(self.with_each(&services, |service| service.with_weight(weight)))
     }
 
     /// The same topology with another [weight](crate::Service::with_weight) for one service, given
@@ -281,22 +289,28 @@ impl Topology {
         old: &[ServiceIndex],
         new: &[ServiceIndex],
     ) -> Self {
-        let in_order = |services: &[ServiceIndex]| {
-            let mut services = services.to_vec();
-            services.sort_by_key(|&service| self.place(service));
-            services
-        };
-        let weights: Vec<_> = in_order(old).into_iter().map(|old| self.at(old).weight()).collect();
-        let are_equal = weights.windows(2).all(|pair| pair[0] == pair[1]);
-        if !are_equal && old.len() != new.len() {
+        let old = self.sorted_by_location(old);
+        let new = self.sorted_by_location(new);
+        let old_weights: Vec<_> = old.iter().map(|&service| self.at(service).weight()).collect();
+        let are_weights_equal = old_weights.windows(2).all(|pair| pair[0] == pair[1]);
+        // Without pairs, it is unknown which weight belongs to which replacement.
+        if !are_weights_equal && old.len() != new.len() {
             return self;
         }
-        for (heir, weight) in in_order(new).into_iter().zip(weights.into_iter().cycle()) {
-            let service = &mut Arc::make_mut(&mut self.services)[heir.index()];
+
+        // Equal weights repeat, so they serve any number of replacements.
+        for (replacement, weight) in new.into_iter().zip(old_weights.into_iter().cycle()) {
+            let service = &mut Arc::make_mut(&mut self.services)[replacement.index()];
             if !service.has_own_weight() {
                 *service = service.clone().with_default_weight(weight);
             }
         }
         self
+    }
+
+    fn sorted_by_location(&self, services: &[ServiceIndex]) -> Vec<ServiceIndex> {
+        let mut sorted = services.to_vec();
+        sorted.sort_by_key(|&service| self.place(service));
+        sorted
     }
 }

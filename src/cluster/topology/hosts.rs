@@ -26,21 +26,11 @@ impl Topology {
     /// ```
     #[must_use]
     pub fn with_host_locations(&self) -> Option<Self> {
-        let mut machines = BTreeMap::new();
-        let mut names = BTreeMap::new();
-        let mut services = Vec::new();
         let (planned, listed): (Vec<_>, Vec<_>) =
             self.services().iter().partition(|service| service.is_imagined());
-        for service in listed {
-            let name = bare_name(service.location())?;
-            let (machine, port) = service.address().rsplit_once(':')?;
-            let is_machine = *machines.entry(name).or_insert(machine) == machine
-                && *names.entry(machine).or_insert(name) == name;
-            if !is_machine {
-                return None;
-            }
-            services.push(service.clone().with_location(Location::new([name, port]).ok()?));
-        }
+        let mut services = with_ports_as_volumes(&listed)?;
+
+        // Planned services get the ports that the listed ones leave free.
         let hosts = self.with_services(services.iter().cloned()).ok()?;
         let locations = hosts.planned_on_hosts(planned.iter().map(|service| service.location()));
         for (service, location) in planned.into_iter().zip(locations) {
@@ -72,20 +62,57 @@ impl Topology {
         let volumes: Option<BTreeSet<_>> = listed.map(host_and_port).collect();
         let Some(mut taken) = volumes else { return locations.into_iter().cloned().collect() };
         let first_port = taken.iter().map(|&(_, port)| port).min().unwrap_or_default();
-        let mut on_host = |location: &'a Location| {
-            let host = bare_name(location)?;
-            let port = (first_port..=u16::MAX).find(|&port| taken.insert((host, port)))?;
-            Location::new([host, &port.to_string()]).ok()
-        };
-        let locations = locations.into_iter();
-        locations.map(|location| on_host(location).unwrap_or_else(|| location.clone())).collect()
+
+        let mut placed = Vec::new();
+        for location in locations {
+            let on_host = take_free_port(location, first_port, &mut taken);
+            placed.push(on_host.unwrap_or_else(|| location.clone()));
+        }
+        placed
     }
+}
+
+/// The services, each at `NAME.PORT` in place of its bare name. `None` unless all locations are
+/// bare names of hosts.
+fn with_ports_as_volumes(services: &[&Service]) -> Option<Vec<Service>> {
+    let mut machine_by_name = BTreeMap::new();
+    let mut name_by_machine = BTreeMap::new();
+    let mut relocated = Vec::new();
+    for &service in services {
+        let name = bare_name(service.location())?;
+        let (machine, port) = service.address().rsplit_once(':')?;
+
+        // A name with two machines, or a machine with two names, shows that names aren't hosts.
+        let first_machine = *machine_by_name.entry(name).or_insert(machine);
+        let first_name = *name_by_machine.entry(machine).or_insert(name);
+        if first_machine != machine || first_name != name {
+            return None;
+        }
+
+        let location = Location::new([name, port]).ok()?;
+        relocated.push(service.clone().with_location(location));
+    }
+    Some(relocated)
+}
+
+/// Adds the first free port of a host to `taken`, and returns `HOST.PORT`. `None` if the location
+/// is no bare name, or if no port is free.
+fn take_free_port<'a>(
+    location: &'a Location,
+    first_port: u16,
+    taken: &mut BTreeSet<(&'a str, u16)>,
+) -> Option<Location> {
+    let host = bare_name(location)?;
+    let port = (first_port..=u16::MAX).find(|&port| !taken.contains(&(host, port)))?;
+    taken.insert((host, port));
+    Location::new([host, &port.to_string()]).ok()
 }
 
 /// The parts of a location `HOST.PORT`. `None` if the service has another kind of location.
 fn host_and_port(service: &Service) -> Option<(&str, u16)> {
     let (_, port) = service.address().rsplit_once(':')?;
-    match service.location().tokens().collect::<Vec<_>>()[..] {
+    let tokens: Vec<_> = service.location().tokens().collect();
+    match tokens[..] {
         [host, volume] if volume == port => Some((host, port.parse().ok()?)),
         _ => None,
     }
@@ -93,5 +120,8 @@ fn host_and_port(service: &Service) -> Option<(&str, u16)> {
 
 /// The only part of a location. `None` if it has several.
 fn bare_name(location: &Location) -> Option<&str> {
-    location.token(Level::Volume).filter(|_| location.token(Level::Host).is_none())
+    if location.token(Level::Host).is_some() {
+        return None;
+    }
+    location.token(Level::Volume)
 }

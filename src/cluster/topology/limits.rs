@@ -53,32 +53,36 @@ impl Topology {
     ) -> Result<Self, TopologyError> {
         let caps = caps.into_iter().map(|(name, cap)| (name.as_ref().into(), cap));
         let capped = self.clone().with_named_caps(caps.collect());
+
+        // `at_most` has only the caps whose domain exists.
         let mut unknown = capped.caps.by_name.clone();
         for (name, _) in capped.at_most() {
             unknown.remove(name);
         }
-        if unknown.is_empty() {
-            return Ok(capped);
+        if !unknown.is_empty() {
+            let names = unknown.into_keys().map(String::from).collect();
+            return Err(TopologyError::NotFound { names });
         }
-        Err(TopologyError::NotFound { names: unknown.into_keys().map(Into::into).collect() })
+        Ok(capped)
     }
 
     /// The caps of [`Topology::with_at_most`]. They ascend by level, then by location.
     pub fn at_most(&self) -> impl Iterator<Item = (&str, NonZeroU16)> + Clone {
         Level::ALL.into_iter().flat_map(move |level| {
             let domains = self.domains(level).iter().zip(&self.caps.by_domain[level.index()]);
-            domains.filter_map(|(domain, cap)| Some((domain.name(), (*cap)?)))
+            domains.filter_map(|(domain, cap)| cap.map(|cap| (domain.name(), cap)))
         })
     }
 
     /// Replaces the caps of single domains. Unknown names have no effect.
     pub(crate) fn with_named_caps(mut self, by_name: BTreeMap<Box<str>, NonZeroU16>) -> Self {
+        // Without a change, the caps stay shared, which `has_places_of` looks at.
         if by_name.is_empty() && self.caps.by_name.is_empty() {
             return self;
         }
         let by_domain = Level::ALL.map(|level| {
-            let cap = |domain: &Domain| by_name.get(domain.name()).copied();
-            let caps: Vec<_> = self.domains(level).iter().map(cap).collect();
+            let cap_of = |domain: &Domain| by_name.get(domain.name()).copied();
+            let caps: Vec<_> = self.domains(level).iter().map(cap_of).collect();
             if caps.iter().any(Option::is_some) { caps } else { Vec::new() }
         });
         self.caps = Arc::new(NamedCaps { by_name, by_domain });
@@ -95,7 +99,7 @@ impl Topology {
         !self.caps.by_domain[level.index()].is_empty()
     }
 
-    /// The cap that a domain has of its own. One of `replicas` or more is no rule, as in
+    /// The cap of a single domain, if it has one. A cap of `replicas` or more is no rule, as in
     /// [`Rules::at_most`].
     #[inline]
     pub(crate) fn named_cap(&self, rules: Rules, level: Level, domain: usize) -> Option<u16> {
@@ -105,8 +109,11 @@ impl Topology {
 
     /// The cap of each domain of a level: its own or that of the rules, whichever is smaller.
     pub(crate) fn caps(&self, rules: Rules, level: Level) -> impl Fn(usize) -> u16 {
-        let common = rules.cap(level);
-        move |domain| self.named_cap(rules, level, domain).map_or(common, |own| own.min(common))
+        let level_cap = rules.cap(level);
+        move |domain| match self.named_cap(rules, level, domain) {
+            Some(named_cap) => named_cap.min(level_cap),
+            None => level_cap,
+        }
     }
 
     /// Whether a service has a [maximum load](crate::Service::with_max_load).
@@ -116,17 +123,20 @@ impl Topology {
 
     /// The same topology, in which all maximum loads below `least` rise to it.
     pub(crate) fn with_max_loads_raised(&self, least: u64) -> Self {
-        let least = NonZeroU32::new(u32::try_from(least).unwrap_or(u32::MAX));
+        let least = u32::try_from(least).unwrap_or(u32::MAX);
+        let least = NonZeroU32::new(least).unwrap_or(NonZeroU32::MIN);
         self.with_each(self.by_location(), |service| {
-            let most = service.max_load().and_then(|most| Some(most).max(least));
-            service.with_max_load(most)
+            let raised = service.max_load().map(|max_load| max_load.max(least));
+            service.with_max_load(raised)
         })
     }
 
     /// The smallest number to which all lower maximum loads have to rise, so that `fits` accepts
-    /// the topology. It must reject this one, and accept a maximum of `bases`.
+    /// the topology. `fits` must reject `self`, and accept a maximum of `bases`.
     pub(crate) fn smallest_max_load(&self, bases: usize, fits: impl Fn(&Self) -> bool) -> u64 {
-        let (mut too_small, mut enough) = (1, u32::try_from(bases).unwrap_or(u32::MAX));
+        // A binary search. No maximum load is below 1, so a rise to 1 leaves the rejected topology.
+        let mut too_small = 1;
+        let mut enough = u32::try_from(bases).unwrap_or(u32::MAX);
         while too_small + 1 < enough {
             let middle = u32::midpoint(too_small, enough);
             if fits(&self.with_max_loads_raised(middle.into())) {

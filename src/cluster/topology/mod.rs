@@ -1,5 +1,6 @@
 //! The topology: the services of a cluster, and the domains that they form.
 
+mod domain;
 mod edit;
 mod error;
 mod hosts;
@@ -8,17 +9,17 @@ mod planned;
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
-use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
 use self::limits::NamedCaps;
-use super::location::Level;
+use super::location::{Level, Location};
 use super::service::{Service, ServiceIndex};
-use crate::util::{Place, Shown, distinct_sorted};
+use crate::util::{Place, distinct_sorted};
 
+pub use domain::Domain;
 pub use error::TopologyError;
 
 /// The services of a cluster, by address and by location.
@@ -71,32 +72,63 @@ struct Places {
     place_of: Vec<Place>,
     /// The services that have an ID, ascending by it.
     by_id: Vec<ServiceIndex>,
+    /// The domains of each level.
     domains: [Vec<Domain>; 4],
+    /// For each level and service, the index of its domain in `domains`.
     domain_of: [Vec<u16>; 4],
 }
 
 impl Places {
-    fn find_domains(&mut self, services: &[Service], level: Level) {
+    fn new(services: &[Service]) -> Self {
+        let mut by_location: Vec<_> = (0..services.len()).map(ServiceIndex::new).collect();
+        // The order of indices is that of addresses.
+        by_location.sort_by_key(|index| (services[index.index()].location(), *index));
+
+        let mut by_id = by_location.clone();
+        by_id.retain(|index| services[index.index()].id().is_some());
+        by_id.sort_by_key(|index| services[index.index()].id());
+
+        let mut place_of = vec![Place::NONE; services.len()];
+        for (place, service) in Place::all(services.len()).zip(&by_location) {
+            place_of[service.index()] = place;
+        }
+
+        let mut places = Self {
+            by_location,
+            place_of,
+            by_id,
+            domains: [const { Vec::new() }; 4],
+            domain_of: [const { Vec::new() }; 4],
+        };
+        for level in Level::ALL {
+            places.fill_domains(services, level);
+        }
+        places
+    }
+
+    /// Fills `domains` and `domain_of` for one level.
+    fn fill_domains(&mut self, services: &[Service], level: Level) {
         let location = |index: &ServiceIndex| services[index.index()].location();
+        let share_domain = |service: &ServiceIndex, next: &ServiceIndex| {
+            location(service).shares(location(next), level)
+        };
+
         let mut domain_of = vec![0; services.len()];
         let mut domains = Vec::new();
         let mut start = 0;
-        let alike = |a: &ServiceIndex, b: &ServiceIndex| location(a).shares(location(b), level);
-        for members in self.by_location.chunk_by(alike) {
+        // Locations are ordered by their coarsest token first, so the members of a domain are
+        // neighbors.
+        for members in self.by_location.chunk_by(share_domain) {
             let domain =
                 u16::try_from(domains.len()).expect("each domain has a service of its own");
             for member in members {
                 domain_of[member.index()] = domain;
             }
-            let tokens: Vec<_> = Level::ALL[..=level.index()]
-                .iter()
-                .filter_map(|&l| location(&members[0]).token(l))
-                .collect();
-            let name = if tokens.is_empty() { "-".to_owned() } else { tokens.join(".") };
-            let name = name.into();
-            domains.push(Domain { level, name, members: start..start + members.len() });
-            start += members.len();
+            let end = start + members.len();
+            domains.push(Domain::new(level, location(&members[0]), start..end));
+            start = end;
         }
+
         self.domains[level.index()] = domains;
         self.domain_of[level.index()] = domain_of;
     }
@@ -126,6 +158,8 @@ impl Topology {
         if services.len() > ServiceIndex::LIMIT {
             return Err(TopologyError::TooManyServices { count: services.len() });
         }
+        // IDs and locations only order services with the same address, which are rejected. So the
+        // error doesn't depend on the order of the input.
         services.sort_by(|a, b| {
             (a.address(), a.id(), a.location()).cmp(&(b.address(), b.id(), b.location()))
         });
@@ -135,25 +169,7 @@ impl Topology {
 
     /// Creates a topology from services with distinct names, ascending by address.
     fn from_distinct(services: Vec<Service>) -> Self {
-        let mut by_location: Vec<_> = (0..services.len()).map(ServiceIndex::new).collect();
-        by_location.sort_by_key(|index| (services[index.index()].location(), *index));
-        let mut by_id: Vec<_> = by_location.clone();
-        by_id.retain(|index| services[index.index()].id().is_some());
-        by_id.sort_by_key(|index| services[index.index()].id());
-        let mut place_of = vec![Place::NONE; services.len()];
-        for (place, service) in Place::all(services.len()).zip(&by_location) {
-            place_of[service.index()] = place;
-        }
-        let mut places = Places {
-            by_location,
-            place_of,
-            by_id,
-            domains: [const { Vec::new() }; 4],
-            domain_of: [const { Vec::new() }; 4],
-        };
-        for level in Level::ALL {
-            places.find_domains(&services, level);
-        }
+        let places = Places::new(&services);
         Self { services: Arc::new(services), places: Arc::new(places), caps: Arc::default() }
     }
 
@@ -226,7 +242,8 @@ impl Topology {
     pub(crate) fn parts(&self, domain: &Domain) -> Range<usize> {
         let Some(finer) = domain.level().finer() else { return 0..0 };
         let members = self.members(domain);
-        let [Some(&first), Some(&last)] = [members.first(), members.last()] else { return 0..0 };
+        let Some(&first) = members.first() else { return 0..0 };
+        let last = members[members.len() - 1];
         self.domain_at(finer, first)..self.domain_at(finer, last) + 1
     }
 
@@ -240,19 +257,24 @@ impl Topology {
     #[must_use]
     pub fn find(&self, name: &str) -> Option<ServiceIndex> {
         let by_address = self.services.binary_search_by(|service| service.address().cmp(name));
-        by_address.ok().map(ServiceIndex::new).or_else(|| self.find_id(name))
+        match by_address {
+            Ok(index) => Some(ServiceIndex::new(index)),
+            Err(_) => self.find_id(name),
+        }
     }
 
     fn find_id(&self, id: &str) -> Option<ServiceIndex> {
-        let at = self.places.by_id.binary_search_by(|index| {
-            self.services[index.index()].id().expect("by_id has those with an id").cmp(id)
-        });
-        at.ok().map(|at| self.places.by_id[at])
+        let id_of = |index: &ServiceIndex| {
+            self.services[index.index()].id().expect("by_id has those with an id")
+        };
+        let position = self.places.by_id.binary_search_by(|index| id_of(index).cmp(id)).ok()?;
+        Some(self.places.by_id[position])
     }
 
     /// For each name, the place of the service with this address, or else with this service ID.
     /// [`Place::NONE`] if there is none. The names must be ascending.
     pub(crate) fn locate(&self, names: &[Box<str>]) -> Vec<Place> {
+        // Names and addresses both ascend, so each search goes on where the last one ended.
         let mut next = 0;
         let mut find = |name: &str| loop {
             match self.services.get(next).map(|service| service.address().cmp(name)) {
@@ -261,12 +283,14 @@ impl Topology {
                 Some(Ordering::Greater) | None => return self.find_id(name),
             }
         };
-        names.iter().map(|name| find(name).map_or(Place::NONE, |it| self.place(it))).collect()
+        let services = names.iter().map(|name| find(name));
+        services.map(|found| found.map_or(Place::NONE, |service| self.place(service))).collect()
     }
 
     /// For each place, whether it has a service that is up.
     pub(crate) fn are_up(&self, places: &[Place]) -> Vec<bool> {
-        let is_up = |&place: &Place| self.index_at(place).is_some_and(|it| self.at(it).is_up());
+        let is_up =
+            |&place: &Place| self.index_at(place).is_some_and(|service| self.at(service).is_up());
         places.iter().map(is_up).collect()
     }
 
@@ -277,21 +301,17 @@ impl Topology {
     #[must_use]
     pub fn in_location(&self, tokens: &str) -> Vec<ServiceIndex> {
         let wanted: Vec<_> = tokens.split('.').collect();
-        let places = &self.places.by_location;
         let mut found = Vec::new();
-        // Shorter locations come first. Those of the same length are ascending by token.
+        // Shorter locations come first, and those of the same length are ascending by token. So the
+        // matches of each length are one range.
         for length in wanted.len()..=Level::ALL.len() {
-            let order = |place: &ServiceIndex| {
-                let location = self.services[place.index()].location();
-                let start = location.tokens().take(wanted.len());
-                location
-                    .tokens()
-                    .count()
-                    .cmp(&length)
-                    .then_with(|| start.cmp(wanted.iter().copied()))
+            let order = |service: &ServiceIndex| {
+                compare_to_range(self.services[service.index()].location(), length, &wanted)
             };
-            let rest = &places[places.partition_point(|place| order(place).is_lt())..];
-            found.extend_from_slice(&rest[..rest.partition_point(|place| order(place).is_eq())]);
+            let start = self.by_location().partition_point(|service| order(service).is_lt());
+            let from_start = &self.by_location()[start..];
+            let count = from_start.partition_point(|service| order(service).is_eq());
+            found.extend_from_slice(&from_start[..count]);
         }
         found
     }
@@ -308,7 +328,10 @@ impl Topology {
     /// [`Plan::held`]: crate::Plan::held
     #[must_use]
     pub fn select(&self, name: &str) -> Vec<ServiceIndex> {
-        self.find(name).map_or_else(|| self.in_location(name), |service| vec![service])
+        match self.find(name) {
+            Some(service) => vec![service],
+            None => self.in_location(name),
+        }
     }
 
     /// The services that some names stand for, ascending by address, each once.
@@ -322,7 +345,8 @@ impl Topology {
         &self,
         names: impl IntoIterator<Item: AsRef<str>>,
     ) -> Result<Vec<ServiceIndex>, TopologyError> {
-        let (mut found, mut unknown) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut unknown = Vec::new();
         for name in names {
             let services = self.select(name.as_ref());
             if services.is_empty() {
@@ -356,6 +380,14 @@ impl Topology {
     }
 }
 
+/// Whether a location is before, among or after the locations that have `length` tokens and start
+/// with the tokens `wanted`.
+fn compare_to_range(location: &Location, length: usize, wanted: &[&str]) -> Ordering {
+    let by_length = location.tokens().count().cmp(&length);
+    let first_tokens = location.tokens().take(wanted.len());
+    by_length.then_with(|| first_tokens.cmp(wanted.iter().copied()))
+}
+
 /// Rejects services without an address, and names that stand for two services.
 ///
 /// Addresses and IDs are compared as one set. A mapping can name a service by either, so an ID that
@@ -370,61 +402,20 @@ fn check_names(services: &[Service]) -> Result<(), TopologyError> {
             return Err(TopologyError::RepeatedAddress { address: service.address().to_owned() });
         }
     }
+
     for (index, service) in services.iter().enumerate() {
         let Some(id) = service.id() else { continue };
-        if let Some(other) = owner.insert(id, index).filter(|other| *other != index) {
-            let addresses = [other.min(index), other.max(index)]
-                .map(|index| services[index].address().to_owned());
+        // The ID of a service may be its own address.
+        if let Some(other) = owner.insert(id, index)
+            && other != index
+        {
+            let first = services[other.min(index)].address();
+            let second = services[other.max(index)].address();
+            let addresses = [first.to_owned(), second.to_owned()];
             return Err(TopologyError::RepeatedId { id: id.to_owned(), addresses });
         }
     }
     Ok(())
-}
-
-/// A site, a rack, a host or a volume: all services with the same location down to a level.
-///
-/// Prints as the tokens that its services share, without the missing ones, or as `-` if all are
-/// missing.
-#[doc(alias = "failure domain")]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Domain {
-    level: Level,
-    /// Shared with the reports about the domain.
-    name: Arc<str>,
-    members: Range<usize>,
-}
-
-impl Domain {
-    /// The level of the domain.
-    #[must_use]
-    pub const fn level(&self) -> Level {
-        self.level
-    }
-
-    /// The tokens that its services share, separated by dots.
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    pub(crate) fn shared_name(&self) -> Arc<str> {
-        Arc::clone(&self.name)
-    }
-
-    /// The range of its services in [`Topology::by_location`](crate::Topology::by_location), which
-    /// is never empty.
-    ///
-    /// [`Topology::members`](crate::Topology::members) returns the services.
-    #[must_use]
-    pub fn members(&self) -> Range<usize> {
-        self.members.clone()
-    }
-}
-
-impl fmt::Display for Domain {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&Shown(&self.name).to_string())
-    }
 }
 
 #[cfg(test)]
@@ -433,18 +424,20 @@ mod tests {
 
     #[test]
     fn a_location_is_found_whatever_the_length_of_those_in_it() {
-        let tokens =
+        let locations =
             ["a", "ab", "b", "a.a", "a.ab", "ab.a", "b.a.a", "a.a.a", "a.a.a.a", "a.b.a.a"];
-        let service = |at: usize, text: &&str| Service::new(at.to_string(), text.parse().unwrap());
-        let services = tokens.iter().enumerate().map(|(at, text)| service(at, text));
+        let services = locations
+            .iter()
+            .enumerate()
+            .map(|(index, text)| Service::new(index.to_string(), text.parse().unwrap()));
         let topology = Topology::new(services).unwrap();
         for wanted in ["a", "a.a", "a.a.a", "ab", "b", "c", "a.", "", ".", "a.a.a.a.a"] {
-            let is_in = |place: &&ServiceIndex| {
-                let location = topology.services()[place.index()].location().to_string();
+            let is_in = |service: &&ServiceIndex| {
+                let location = topology.services()[service.index()].location().to_string();
                 location == *wanted || location.starts_with(&format!("{wanted}."))
             };
-            let slow: Vec<_> = topology.by_location().iter().filter(is_in).copied().collect();
-            assert_eq!(topology.in_location(wanted), slow, "{wanted:?}");
+            let scanned: Vec<_> = topology.by_location().iter().filter(is_in).copied().collect();
+            assert_eq!(topology.in_location(wanted), scanned, "{wanted:?}");
         }
     }
 
@@ -453,16 +446,16 @@ mod tests {
         let service =
             |n: u8| Service::new(format!("s{n}"), format!("h{}.d{n}", n / 2).parse().unwrap());
         let topology = Topology::new((0..6).map(service)).unwrap();
-        let places = |names: &[&str]| {
+        let indices = |names: &[&str]| {
             let found = topology.select_all(names)?;
             Ok(found.into_iter().map(ServiceIndex::index).collect::<Vec<_>>())
         };
-        assert_eq!(places(&["h2", "s1", "h0", "s4"]), Ok(vec![0, 1, 4, 5]));
-        assert_eq!(places(&[]), Ok(vec![]));
-        let names = ["h9".to_owned(), String::new()].to_vec();
+        assert_eq!(indices(&["h2", "s1", "h0", "s4"]), Ok(vec![0, 1, 4, 5]));
+        assert_eq!(indices(&[]), Ok(vec![]));
+        let names = vec!["h9".to_owned(), String::new()];
         let error = TopologyError::NotFound { names };
         assert_eq!(error.to_string(), "no service or location is named \"h9\" or \"\"");
-        assert_eq!(places(&["h9", "h0", ""]), Err(error.clone()));
+        assert_eq!(indices(&["h9", "h0", ""]), Err(error.clone()));
         assert_eq!(topology.drained_named(["h9", ""]), Err(error.clone()));
         assert_eq!(topology.with_down_named(["h9", ""]), Err(error.clone()));
         assert_eq!(topology.without_named(["h9", ""]), Err(error));

@@ -44,20 +44,23 @@ impl Topology {
         &self,
         locations: impl IntoIterator<Item = Location>,
     ) -> Result<Self, TopologyError> {
+        // Earlier planned services count too, so that new addresses go on from their numbers.
         let mut counts: BTreeMap<Location, usize> = BTreeMap::new();
         for service in self.services().iter().filter(|service| service.is_imagined()) {
             *counts.entry(service.location().clone()).or_default() += 1;
         }
-        let (weight, max_load) = (self.usual_weight(), self.usual(Service::max_load).flatten());
-        let imagined = locations.into_iter().map(|location| {
+
+        let weight = self.usual_weight();
+        let max_load = self.usual(Service::max_load).flatten();
+        let mut services = self.services().to_vec();
+        for location in locations {
             let count = counts.entry(location.clone()).or_default();
             *count += 1;
-            let number = if *count == 1 { String::new() } else { format!("/{count}") };
-            Service::new(format!("{PLANNED_PREFIX}{location}{number}"), location)
-                .with_default_weight(weight)
-                .with_max_load(max_load)
-        });
-        self.with_services(self.services().iter().cloned().chain(imagined))
+            let suffix = if *count == 1 { String::new() } else { format!("/{count}") };
+            let service = Service::new(format!("{PLANNED_PREFIX}{location}{suffix}"), location);
+            services.push(service.with_default_weight(weight).with_max_load(max_load));
+        }
+        self.with_services(services)
     }
 }
 
