@@ -17,8 +17,11 @@ const DECIMALS: usize = 18;
 /// The number of units in 1.
 const ONE: u128 = 1_000_000_000_000_000_000;
 
+/// The largest weight of a service.
+const MAX_WEIGHT: u128 = u16::MAX as u128;
+
 /// The largest weight if whole numbers have to be rounded.
-const ROUNDED: u128 = 1000;
+const MAX_ROUNDED_WEIGHT: u128 = 1000;
 
 /// A weight as a decimal number above 0, such as the capacity `3.63869`.
 ///
@@ -43,8 +46,10 @@ impl DecimalWeight {
     /// The weight, if it is a whole number.
     #[must_use]
     pub fn whole(self) -> Option<NonZeroU64> {
-        let whole = u64::try_from(self.0 / ONE).ok().filter(|_| self.0.is_multiple_of(ONE));
-        whole.and_then(NonZeroU64::new)
+        if !self.0.is_multiple_of(ONE) {
+            return None;
+        }
+        u64::try_from(self.0 / ONE).ok().and_then(NonZeroU64::new)
     }
 
     /// Whether another weight is more than a thousand times this one, which suggests another unit.
@@ -60,25 +65,37 @@ impl DecimalWeight {
     /// the largest becomes 1000, and decimals so that it becomes 65,535.
     #[must_use]
     pub fn scale(weights: &[Self]) -> Vec<NonZeroU16> {
-        const MAX: u128 = u16::MAX as u128;
-        let units = || weights.iter().map(|weight| weight.0);
-        let largest = units().max().unwrap_or(ONE);
-        let are_whole = units().all(|units| units.is_multiple_of(ONE));
-        let divisor =
-            if are_whole && largest <= MAX * ONE { ONE } else { units().fold(0, common_divisor) };
-        let scaled = |units: u128| {
-            let (number, largest) = (units / divisor, largest / divisor);
-            if largest <= MAX {
-                return number;
-            }
-            // The shift keeps the product within 128 bits, and more digits than the result has.
-            let shift = largest.ilog2().saturating_sub(100);
-            let (number, largest) = (number >> shift, largest >> shift);
-            (number * if are_whole { ROUNDED } else { MAX } + largest / 2) / largest
+        let largest = weights.iter().max().map_or(ONE, |weight| weight.0);
+        let are_whole = weights.iter().all(|weight| weight.0.is_multiple_of(ONE));
+        let divisor = if are_whole && largest <= MAX_WEIGHT * ONE {
+            ONE
+        } else {
+            weights.iter().map(|weight| weight.0).fold(0, common_divisor)
         };
-        let weight = |units| u16::try_from(scaled(units)).ok().and_then(NonZeroU16::new);
-        units().map(|units| weight(units).unwrap_or(NonZeroU16::MIN)).collect()
+        let largest_quotient = largest / divisor;
+        let largest_rounded = if are_whole { MAX_ROUNDED_WEIGHT } else { MAX_WEIGHT };
+
+        let mut scaled = Vec::with_capacity(weights.len());
+        for weight in weights {
+            let mut number = weight.0 / divisor;
+            if largest_quotient > MAX_WEIGHT {
+                number = rescale(number, largest_quotient, largest_rounded);
+            }
+            // A number that is rounded to 0 gets the smallest weight.
+            let nonzero = u16::try_from(number).ok().and_then(NonZeroU16::new);
+            scaled.push(nonzero.unwrap_or(NonZeroU16::MIN));
+        }
+        scaled
     }
+}
+
+/// `number * new_largest / largest`, rounded to the nearest whole number.
+fn rescale(number: u128, largest: u128, new_largest: u128) -> u128 {
+    // The shift keeps the product within 128 bits, and more digits than the result has.
+    let shift = largest.ilog2().saturating_sub(100);
+    let numerator = (number >> shift) * new_largest;
+    let denominator = largest >> shift;
+    (numerator + denominator / 2) / denominator
 }
 
 impl From<NonZeroU64> for DecimalWeight {
@@ -91,33 +108,46 @@ impl FromStr for DecimalWeight {
     type Err = DecimalWeightError;
 
     fn from_str(text: &str) -> Result<Self, DecimalWeightError> {
-        let number = text.strip_prefix('+').unwrap_or(text);
-        let (before, after) = number.split_once('.').unwrap_or((number, ""));
-        let after = after.trim_end_matches('0');
-        let units = || {
-            let before: u64 = if before.is_empty() { 0 } else { whole(before)? };
-            let after: u128 =
-                whole(&format!("{after:0<DECIMALS$}")).filter(|_| after.len() <= DECIMALS)?;
-            Some(u128::from(before) * ONE + after).filter(|&units| units > 0)
-        };
-        units().map(Self).ok_or_else(|| DecimalWeightError { text: text.to_owned() })
+        match read_units(text) {
+            Some(units) if units > 0 => Ok(Self(units)),
+            _ => Err(DecimalWeightError { text: text.to_owned() }),
+        }
     }
+}
+
+/// Reads a decimal number such as `4`, `+3.64` or `.5`, in units of `1 / ONE`.
+fn read_units(text: &str) -> Option<u128> {
+    let number = text.strip_prefix('+').unwrap_or(text);
+    let (before_point, after_point) = number.split_once('.').unwrap_or((number, ""));
+    let decimals = after_point.trim_end_matches('0');
+    if decimals.len() > DECIMALS {
+        return None;
+    }
+
+    let ones: u64 = if before_point.is_empty() { 0 } else { whole(before_point)? };
+    let fraction: u128 = whole(&format!("{decimals:0<DECIMALS$}"))?;
+    Some(u128::from(ones) * ONE + fraction)
 }
 
 impl fmt::Display for DecimalWeight {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = format!("{}.{:0DECIMALS$}", self.0 / ONE, self.0 % ONE);
-        padded(f, format_args!("{}", text.trim_end_matches('0').trim_end_matches('.')))
+        let trimmed = text.trim_end_matches('0').trim_end_matches('.');
+        padded(f, format_args!("{trimmed}"))
     }
 }
 
 impl Serialize for DecimalWeight {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if let Some(whole) = self.whole() {
+            return serializer.serialize_u64(whole.get());
+        }
+
         let text = self.to_string();
-        match (self.whole(), text.parse::<f64>()) {
-            (Some(whole), _) => serializer.serialize_u64(whole.get()),
-            // A float holds 15 digits.
-            (None, Ok(float)) if text.len() <= 16 => serializer.serialize_f64(float),
+        // A float holds 15 digits. With the point, these are 16 characters.
+        let fits_float = text.len() <= 16;
+        match text.parse() {
+            Ok(float) if fits_float => serializer.serialize_f64(float),
             _ => serializer.serialize_str(&text),
         }
     }
@@ -126,14 +156,22 @@ impl Serialize for DecimalWeight {
 impl<'de> Deserialize<'de> for DecimalWeight {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(deserializer)?;
-        let text = match (&value, value.as_f64().filter(|_| value.is_f64())) {
-            (Value::String(text), _) => text.trim().to_owned(),
-            // This is the shortest decimal that stands for the float, and has no exponent.
-            (_, Some(float)) => float.to_string(),
-            _ => value.to_string(),
-        };
-        text.parse().map_err(D::Error::custom)
+        decimal_text(&value).parse().map_err(D::Error::custom)
     }
+}
+
+/// A JSON value as the text that a weight is read from.
+fn decimal_text(value: &Value) -> String {
+    if let Some(text) = value.as_str() {
+        return text.trim().to_owned();
+    }
+    if value.is_f64()
+        && let Some(float) = value.as_f64()
+    {
+        // This is the shortest decimal that stands for the float, and has no exponent.
+        return float.to_string();
+    }
+    value.to_string()
 }
 
 /// Text that is no [`DecimalWeight`].

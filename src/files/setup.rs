@@ -58,6 +58,7 @@ pub struct Setup {
     /// Whether the digits were chosen. If they are only the default, a mapping that fits any digits
     /// is a [`Mistake`](crate::Mistake).
     pub states_digits: bool,
+    /// See [`Setup::recreate_dead_bases`].
     recreates_dead: bool,
     pub(crate) run: Option<SeenRun>,
 }
@@ -100,7 +101,8 @@ impl RulesFile {
         self.setup(&cluster, services, mapping)
     }
 
-    /// `list` is the JSON of the cluster.
+    /// Applies the file to inputs that are already read. `list` is the JSON that `cluster` was read
+    /// from, which has the numbers for `weight_from`.
     pub(crate) fn setup(
         &self,
         cluster: &Topology,
@@ -108,11 +110,14 @@ impl RulesFile {
         mapping: PrefixMapping,
     ) -> Result<Setup, InputError> {
         let naming = Naming { cluster, mapping: Some(&mapping) };
+
+        // Names that have left the cluster are removed first, since unknown names are errors below.
         let gone = self.gone(naming);
         let mut file = self.clone();
         file.remove_names(&gone);
         file.drained = naming.all("drained", &file.drained)?;
         file.held = naming.all("held", &file.held)?;
+
         let topology = naming.weigh(&file, list, None)?;
         let options = file.options().map_err(|error| InputError::of(&error))?;
         Ok(Setup {

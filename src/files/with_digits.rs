@@ -43,8 +43,13 @@ use crate::util::distinct;
 ///
 /// The errors of the serializer.
 pub fn serialize<S: Serializer>(mapping: &PrefixMapping, serializer: S) -> Result<S::Ok, S::Error> {
-    let (digits, mut bases) = (mapping.digits(), BTreeMap::new());
-    for base in digits.bases().filter(|&base| mapping.services_of(base).len() > 0) {
+    let digits = mapping.digits();
+    let mut bases = BTreeMap::new();
+    for base in digits.bases() {
+        let is_missing = mapping.services_of(base).len() == 0;
+        if is_missing {
+            continue;
+        }
         let services = mapping.distinct_services_of(base).into_iter().map(Cow::Borrowed);
         bases.insert(base.first_prefix(), services.collect());
     }
@@ -59,16 +64,17 @@ pub fn serialize<S: Serializer>(mapping: &PrefixMapping, serializer: S) -> Resul
 /// if a base has two keys, or if it names a service twice.
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<PrefixMapping, D::Error> {
     let WithDigits { digits, bases } = WithDigits::deserialize(deserializer)?;
-    let base_of = |(prefix, services)| {
+    let mut rows = Vec::with_capacity(bases.len());
+    for (prefix, services) in bases {
         let base = Base::of(prefix, digits);
-        match base.first_prefix() {
-            first if first == prefix => Ok((base, services)),
-            first => Err(D::Error::custom(format_args!(
+        let first = base.first_prefix();
+        if prefix != first {
+            return Err(D::Error::custom(format_args!(
                 "{prefix} is not the first prefix of a base of {digits} digits: expected {first}"
-            ))),
+            )));
         }
-    };
-    let rows: Vec<_> = bases.into_iter().map(base_of).collect::<Result<_, _>>()?;
+        rows.push((base, services));
+    }
     PrefixMapping::from_rows(digits, rows).map_err(D::Error::custom)
 }
 

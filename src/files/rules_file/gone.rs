@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::limits::ALL;
+use super::limits::ALL_SERVICES;
 use super::{Naming, RulesFile};
 
 impl RulesFile {
@@ -31,16 +31,25 @@ impl RulesFile {
     /// ```
     #[must_use]
     pub fn gone(&self, naming: Naming<'_>) -> Vec<String> {
-        let is_unknown = |name: &&String| naming.find(name).is_ok_and(|found| found.is_empty());
-        let retired: Vec<_> = self.drained.iter().filter(is_unknown).collect();
-        let is_retired = |name: &&String| retired.iter().any(|other| overlap(name, other));
-        let is_gone = |name: &&String| is_retired(name) || naming.is_gone(name);
-        let others = self.held.iter().chain(self.weight.keys()).chain(self.decimal_weight.keys());
+        let is_unknown = |name: &str| naming.find(name).is_ok_and(|found| found.is_empty());
+        let retired: Vec<_> = self.drained.iter().filter(|name| is_unknown(name)).collect();
+        let overlaps_retired = |name: &str| retired.iter().any(|other| overlap(name, other));
+        let mut gone: BTreeSet<_> = retired.iter().copied().collect();
+
+        let weighted = self.weight.keys().chain(self.decimal_weight.keys());
+        let limited = self.max_load.keys().filter(|name| *name != ALL_SERVICES);
+        for name in self.held.iter().chain(weighted).chain(limited) {
+            if is_unknown(name) && (overlaps_retired(name) || naming.is_gone(name)) {
+                gone.insert(name);
+            }
+        }
+
         // Any other name in `at_most` may be a misspelled level, whose cap must not be dropped.
-        let capped = self.at_most_in.keys().filter(is_retired);
-        let limited = capped.chain(self.max_load.keys().filter(|it| *it != ALL));
-        let others = others.chain(limited).filter(is_unknown).filter(is_gone);
-        let gone: BTreeSet<_> = retired.iter().copied().chain(others).collect();
+        for name in self.at_most_in.keys() {
+            if overlaps_retired(name) && is_unknown(name) {
+                gone.insert(name);
+            }
+        }
         gone.into_iter().cloned().collect()
     }
 
@@ -57,7 +66,9 @@ impl RulesFile {
 }
 
 /// Whether one name has all parts of the other, as `r1.h1.d1` has those of `h1`.
-fn overlap(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(|name| format!(".{name}."));
-    one.contains(&other) || other.contains(&one)
+fn overlap(name: &str, other_name: &str) -> bool {
+    // With dots around them, only whole parts match: `h1` is not in `r1.h10`.
+    let parts = format!(".{name}.");
+    let other_parts = format!(".{other_name}.");
+    parts.contains(&other_parts) || other_parts.contains(&parts)
 }

@@ -4,20 +4,25 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
 use std::slice;
+use std::str::FromStr;
 
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
-use super::naming::set_by_name;
-use super::values::{by_name, level_named, unquoted};
+use super::values::{level_named, read_by_name, unquoted};
+use super::weights::set_by_name;
 use super::{Naming, RulesFile};
 use crate::cluster::{InputError, Level, ServiceIndex, Topology, TopologyError};
 use crate::util::{Shown, read_whole};
 
 /// The name in `max_load` that stands for all services.
-pub(super) const ALL: &str = "*";
+pub(super) const ALL_SERVICES: &str = "*";
+
+// The valid values, as errors word them.
+const CAP_RANGE: &str = "1 to 65535";
+const MAX_LOAD_RANGE: &str = "1 or more";
 
 /// The value of `at_most`: one object with the caps of levels, and then those of domains.
 #[derive(Default)]
@@ -37,14 +42,18 @@ impl Serialize for Caps {
 impl<'de> Deserialize<'de> for Caps {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut caps = Self::default();
-        for (name, value) in &by_name(deserializer)? {
-            if let Some(level) = level_named(name) {
-                if caps.levels.insert(level, number(name, value, "1 to 65535")?).is_some() {
-                    let text = format_args!("{level} stands twice: expected it once");
-                    return Err(D::Error::custom(text));
-                }
-            } else {
-                caps.domains.insert(name.to_owned(), number(name, value, "1 to 65535")?);
+        for (name, value) in &read_by_name(deserializer)? {
+            let Some(level) = level_named(name) else {
+                let cap = read_maximum(name, value, CAP_RANGE)?;
+                caps.domains.insert(name.to_owned(), cap);
+                continue;
+            };
+
+            let cap = read_maximum(name, value, CAP_RANGE)?;
+            // Different names can stand for one level, such as `rack` and `Racks`.
+            if caps.levels.insert(level, cap).is_some() {
+                let message = format_args!("{level} stands twice: expected it once");
+                return Err(D::Error::custom(message));
             }
         }
         Ok(caps)
@@ -52,15 +61,14 @@ impl<'de> Deserialize<'de> for Caps {
 }
 
 /// Reads a whole number, which may be in quotes. `name` and `range` are for the error.
-fn number<T: std::str::FromStr, E: Error>(
-    name: &str,
-    value: &Value,
-    range: impl fmt::Display,
-) -> Result<T, E> {
+fn read_maximum<T: FromStr, E: Error>(name: &str, value: &Value, range: &str) -> Result<T, E> {
     let text = unquoted(value);
     read_whole(&text).ok_or_else(|| {
-        let (name, text) = (Shown(name), Shown(&text));
-        E::custom(format_args!("{name} has the maximum {text}: expected a whole number, {range}"))
+        E::custom(format_args!(
+            "{} has the maximum {}: expected a whole number, {range}",
+            Shown(name),
+            Shown(&text)
+        ))
     })
 }
 
@@ -68,13 +76,13 @@ fn number<T: std::str::FromStr, E: Error>(
 pub(super) fn read_max_loads<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, NonZeroU32>, D::Error> {
-    deserializer.deserialize_any(MaxLoads)
+    deserializer.deserialize_any(MaxLoadsVisitor)
 }
 
 /// Reads `max_load` directly, since a [`Value`] would hide a name that stands twice.
-struct MaxLoads;
+struct MaxLoadsVisitor;
 
-impl<'de> Visitor<'de> for MaxLoads {
+impl<'de> Visitor<'de> for MaxLoadsVisitor {
     type Value = BTreeMap<String, NonZeroU32>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -82,24 +90,30 @@ impl<'de> Visitor<'de> for MaxLoads {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
-        let named = by_name(MapAccessDeserializer::new(map))?.into_iter();
-        named.map(|(name, it)| number(&name, &it, "1 or more").map(|most| (name, most))).collect()
+        let mut max_loads = BTreeMap::new();
+        for (name, value) in read_by_name(MapAccessDeserializer::new(map))? {
+            let max_load = read_maximum(&name, &value, MAX_LOAD_RANGE)?;
+            max_loads.insert(name, max_load);
+        }
+        Ok(max_loads)
     }
 
-    fn visit_str<E: Error>(self, all: &str) -> Result<Self::Value, E> {
-        Ok([(ALL.to_owned(), number("max_load", &all.into(), "1 or more")?)].into())
+    fn visit_str<E: Error>(self, text: &str) -> Result<Self::Value, E> {
+        let max_load = read_maximum("max_load", &Value::from(text), MAX_LOAD_RANGE)?;
+        Ok(BTreeMap::from([(ALL_SERVICES.to_owned(), max_load)]))
     }
 
-    fn visit_u64<E: Error>(self, all: u64) -> Result<Self::Value, E> {
-        self.visit_str(&all.to_string())
+    // Numbers are read as text, so that all invalid values get the same message.
+    fn visit_u64<E: Error>(self, number: u64) -> Result<Self::Value, E> {
+        self.visit_str(&number.to_string())
     }
 
-    fn visit_i64<E: Error>(self, all: i64) -> Result<Self::Value, E> {
-        self.visit_str(&all.to_string())
+    fn visit_i64<E: Error>(self, number: i64) -> Result<Self::Value, E> {
+        self.visit_str(&number.to_string())
     }
 
-    fn visit_f64<E: Error>(self, all: f64) -> Result<Self::Value, E> {
-        self.visit_str(&all.to_string())
+    fn visit_f64<E: Error>(self, number: f64) -> Result<Self::Value, E> {
+        self.visit_str(&number.to_string())
     }
 
     fn visit_unit<E: Error>(self) -> Result<Self::Value, E> {
@@ -107,13 +121,14 @@ impl<'de> Visitor<'de> for MaxLoads {
     }
 }
 
+/// Writes `max_load`. A single maximum for all services is a plain number.
 pub(super) fn write_max_loads<S: Serializer>(
-    named: &BTreeMap<String, NonZeroU32>,
+    max_loads: &BTreeMap<String, NonZeroU32>,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
-    match named.get(ALL) {
-        Some(all) if named.len() == 1 => all.serialize(serializer),
-        _ => named.serialize(serializer),
+    match max_loads.get(ALL_SERVICES) {
+        Some(common_max) if max_loads.len() == 1 => common_max.serialize(serializer),
+        _ => max_loads.serialize(serializer),
     }
 }
 
@@ -127,20 +142,25 @@ impl RulesFile {
         if self.max_load.is_empty() {
             return Ok(topology);
         }
-        let all = self.max_load.get(ALL).copied();
-        let mut loads: Vec<_> =
-            topology.services().iter().map(|it| all.or(it.max_load())).collect();
-        let named = self.max_load.iter().filter(|(name, _)| *name != ALL);
-        let named = named.map(|(name, &most)| (name.clone(), most));
-        set_by_name(&topology, named, &mut loads, |name, _| select(name))?;
-        Ok(topology.with_values(&loads, |service, &most| service.with_max_load(most)))
+
+        // A name overrides `*`, which overrides the list of services.
+        let common_max = self.max_load.get(ALL_SERVICES).copied();
+        let mut max_loads: Vec<_> =
+            topology.services().iter().map(|service| common_max.or(service.max_load())).collect();
+        let mut by_name = self.max_load.clone();
+        by_name.remove(ALL_SERVICES);
+        set_by_name(&topology, by_name, &mut max_loads, |name, _| select(name))?;
+
+        Ok(topology.with_values(&max_loads, |service, &max_load| service.with_max_load(max_load)))
     }
 
     /// The topology with the maximum loads and the caps of the file, whose names must be exact.
     pub(super) fn limit(&self, topology: &Topology) -> Result<Topology, TopologyError> {
-        let capped = match self.at_most_in.len() {
-            0 => topology.clone(),
-            _ => topology.with_at_most(self.at_most_in.iter().map(|(name, &cap)| (name, cap)))?,
+        // Without caps in the file, the topology keeps those that it has.
+        let capped = if self.at_most_in.is_empty() {
+            topology.clone()
+        } else {
+            topology.with_at_most(self.at_most_in.iter().map(|(name, &cap)| (name, cap)))?
         };
         self.with_max_loads(capped, |name| topology.select_all([name]))
     }
@@ -153,11 +173,12 @@ impl Naming<'_> {
         file: &RulesFile,
         topology: Topology,
     ) -> Result<Topology, InputError> {
-        let topology = match file.at_most_in.len() {
-            0 => topology,
-            _ => topology.with_named_caps(self.caps(file)?),
+        let capped = if file.at_most_in.is_empty() {
+            topology
+        } else {
+            topology.with_named_caps(self.caps(file)?)
         };
-        file.with_max_loads(topology, |name| self.services("max_load", slice::from_ref(name)))
+        file.with_max_loads(capped, |name| self.services("max_load", slice::from_ref(name)))
     }
 
     /// The caps of a file, by the exact names of their domains.
@@ -167,12 +188,14 @@ impl Naming<'_> {
     ) -> Result<BTreeMap<Box<str>, NonZeroU16>, InputError> {
         let mut caps = BTreeMap::<_, NonZeroU16>::new();
         for (name, &cap) in &file.at_most_in {
-            for found in self.all("at_most", slice::from_ref(name))? {
-                if self.cluster.in_location(&found).is_empty() {
+            for exact_name in self.all("at_most", slice::from_ref(name))? {
+                if self.cluster.in_location(&exact_name).is_empty() {
                     let error = InputError::new(format!("{name:?} is not a location"));
                     return Err(error.with_hint("name a site, a rack or a host").under("at_most"));
                 }
-                caps.entry(found.into()).and_modify(|it| *it = cap.min(*it)).or_insert(cap);
+                // If several names stand for a domain, the smallest cap counts.
+                let smallest_cap = caps.entry(exact_name.into()).or_insert(cap);
+                *smallest_cap = cap.min(*smallest_cap);
             }
         }
         Ok(caps)

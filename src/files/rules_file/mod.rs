@@ -2,8 +2,9 @@
 
 mod gone;
 mod limits;
-mod naming;
+mod tags;
 mod values;
+mod weights;
 
 pub(crate) use values::{level_named, names, texts, truth, unquoted, whole};
 
@@ -18,7 +19,10 @@ use serde::{Deserialize, Serialize, Serializer};
 use thiserror::Error;
 
 use self::limits::{Caps, read_max_loads, write_max_loads};
-use self::values::{digits, load_level, min_dist, parsed, proxies, replicas, some_parsed, weights};
+use self::values::{
+    read_digits, read_load_level, read_min_dist, read_parsed, read_proxies, read_replicas,
+    read_some_parsed, read_weights,
+};
 use crate::cluster::{
     Base, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation, PrefixError, Rules,
     RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
@@ -108,9 +112,9 @@ pub struct RulesFile {
 struct Keys {
     #[serde(skip_serializing_if = "Option::is_none")]
     at_most: Option<Caps>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some_parsed")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_some_parsed")]
     degradation: Option<Degradation>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "digits")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_digits")]
     digits: Option<Digits>,
     #[serde(alias = "drain", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
     drained: Vec<String>,
@@ -122,71 +126,107 @@ struct Keys {
         deserialize_with = "names"
     )]
     held_bases: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "load_level")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_load_level")]
     level: Option<LoadLevel>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
     location_from_address: Option<bool>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[serde(deserialize_with = "read_max_loads", serialize_with = "write_max_loads")]
     max_load: BTreeMap<String, NonZeroU32>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "min_dist")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_min_dist")]
     min_dist: Option<MinDist>,
     #[serde(skip_serializing_if = "Option::is_none")]
     namespace: Option<String>,
-    #[serde(alias = "proxy", skip_serializing_if = "Vec::is_empty", deserialize_with = "proxies")]
+    #[serde(alias = "proxy", skip_serializing_if = "Vec::is_empty")]
+    #[serde(deserialize_with = "read_proxies")]
     proxies: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "replicas")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_replicas")]
     replicas: Option<u16>,
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
     spread: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "some_parsed")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_some_parsed")]
     tolerance: Option<Tolerance>,
-    #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "weights")]
+    #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "read_weights")]
     weight: BTreeMap<String, DecimalWeight>,
     #[serde(skip_serializing_if = "Option::is_none")]
     weight_from: Option<String>,
 }
 
 impl From<Keys> for RulesFile {
-    #[rustfmt::skip]
     fn from(keys: Keys) -> Self {
-        let Keys {
-            at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
-            tolerance, weight_from, namespace, proxies, level, weight: mut decimal_weight, max_load,
-            location_from_address,
-        } = keys;
-        let location_from_address = location_from_address.unwrap_or_default();
-        let (at_most, at_most_in) = at_most.map(|caps| (caps.levels, caps.domains)).unzip();
-        let at_most_in = at_most_in.unwrap_or_default();
-        let whole = decimal_weight.iter().filter_map(|(name, it)| Some((name.clone(), it.whole()?)));
-        let weight = whole.collect();
-        decimal_weight.retain(|_, weight| weight.whole().is_none());
-        let (level, cluster_level) = match level {
-            Some(LoadLevel::Domains(level)) => (Some(level), false),
-            level => (None, level.is_some()),
+        let (at_most, at_most_in) = match keys.at_most {
+            Some(caps) => (Some(caps.levels), caps.domains),
+            None => (None, BTreeMap::new()),
         };
+        let level = match keys.level {
+            Some(LoadLevel::Domains(level)) => Some(level),
+            Some(LoadLevel::Cluster) | None => None,
+        };
+
+        let mut whole_weights = BTreeMap::new();
+        let mut decimal_weights = BTreeMap::new();
+        for (name, weight) in keys.weight {
+            if let Some(whole_weight) = weight.whole() {
+                whole_weights.insert(name, whole_weight);
+            } else {
+                decimal_weights.insert(name, weight);
+            }
+        }
+
         Self {
-            at_most, at_most_in, cluster_level, decimal_weight, degradation, digits, drained, held,
-            held_bases, level, location_from_address, max_load, min_dist, namespace, proxies,
-            replicas, spread, tolerance, weight, weight_from,
+            at_most,
+            at_most_in,
+            cluster_level: keys.level == Some(LoadLevel::Cluster),
+            decimal_weight: decimal_weights,
+            degradation: keys.degradation,
+            digits: keys.digits,
+            drained: keys.drained,
+            held: keys.held,
+            held_bases: keys.held_bases,
+            level,
+            location_from_address: keys.location_from_address.unwrap_or(false),
+            max_load: keys.max_load,
+            min_dist: keys.min_dist,
+            namespace: keys.namespace,
+            proxies: keys.proxies,
+            replicas: keys.replicas,
+            spread: keys.spread,
+            tolerance: keys.tolerance,
+            weight: whole_weights,
+            weight_from: keys.weight_from,
         }
     }
 }
 
 impl From<RulesFile> for Keys {
-    #[rustfmt::skip]
     fn from(file: RulesFile) -> Self {
-        let (level, weight) = (file.load_level(), file.weights());
-        let location_from_address = file.location_from_address.then_some(true);
-        let RulesFile {
-            at_most, degradation, digits, drained, held, held_bases, min_dist, replicas, spread,
-            tolerance, weight_from, namespace, proxies, max_load, at_most_in: domains, ..
-        } = file;
-        let levels = at_most.or_else(|| (!domains.is_empty()).then(BTreeMap::new));
-        let at_most = levels.map(|levels| Caps { levels, domains });
+        let level = file.load_level();
+        let weight = file.weights();
+        let at_most = if file.has_at_most() {
+            Some(Caps { levels: file.at_most.unwrap_or_default(), domains: file.at_most_in })
+        } else {
+            None
+        };
+
         Self {
-            at_most, degradation, digits, drained, held, held_bases, level, location_from_address,
-            max_load, min_dist, namespace, proxies, replicas, spread, tolerance, weight, weight_from,
+            at_most,
+            degradation: file.degradation,
+            digits: file.digits,
+            drained: file.drained,
+            held: file.held,
+            held_bases: file.held_bases,
+            level,
+            // The key is written only if it is true.
+            location_from_address: file.location_from_address.then_some(true),
+            max_load: file.max_load,
+            min_dist: file.min_dist,
+            namespace: file.namespace,
+            proxies: file.proxies,
+            replicas: file.replicas,
+            spread: file.spread,
+            tolerance: file.tolerance,
+            weight,
+            weight_from: file.weight_from,
         }
     }
 }
@@ -198,14 +238,27 @@ impl RulesFile {
         self.digits.unwrap_or_default()
     }
 
-    fn load_level(&self) -> Option<LoadLevel> {
-        self.level.map(LoadLevel::Domains).or(self.cluster_level.then_some(LoadLevel::Cluster))
+    /// Whether the file has the key `at_most`, even if it is empty.
+    fn has_at_most(&self) -> bool {
+        self.at_most.is_some() || !self.at_most_in.is_empty()
     }
 
-    /// The whole and the decimal weights.
+    /// The value of the key `level`.
+    fn load_level(&self) -> Option<LoadLevel> {
+        match self.level {
+            Some(level) => Some(LoadLevel::Domains(level)),
+            None if self.cluster_level => Some(LoadLevel::Cluster),
+            None => None,
+        }
+    }
+
+    /// The whole and the decimal weights. If a name has both, the whole weight counts.
     fn weights(&self) -> BTreeMap<String, DecimalWeight> {
-        let whole = self.weight.iter().map(|(name, &weight)| (name.clone(), weight.into()));
-        self.decimal_weight.clone().into_iter().chain(whole).collect()
+        let mut weights = self.decimal_weight.clone();
+        for (name, &whole_weight) in &self.weight {
+            weights.insert(name.clone(), whole_weight.into());
+        }
+        weights
     }
 
     /// The rules.
@@ -215,20 +268,22 @@ impl RulesFile {
     /// [`RulesError`] if no base could ever satisfy them.
     pub fn rules(&self) -> Result<Rules, RulesError> {
         let replicas = self.replicas.unwrap_or(Rules::default().replicas());
-        let at_most = Level::ALL.map(|level| self.at_most.as_ref()?.get(&level).copied());
-        let rules = RulesObject {
+        let degradation = match self.degradation {
+            None => 0,
+            // This is `replicas - quorum`. With 0 replicas, the conversion below fails.
+            Some(Degradation::Auto) => replicas.saturating_sub(1) / 2,
+            Some(Degradation::Domains(domains)) => domains,
+        };
+        let caps = Level::ALL.map(|level| self.at_most.as_ref()?.get(&level).copied());
+
+        Rules::try_from(RulesObject {
             replicas,
             min_dist: self.min_dist.unwrap_or_default(),
             level: self.load_level(),
-            degradation: match self.degradation {
-                None => 0,
-                Some(Degradation::Auto) => replicas.saturating_sub(1) / 2,
-                Some(Degradation::Domains(domains)) => domains,
-            },
-            at_most: at_most.into(),
-            spread: self.spread.unwrap_or_default(),
-        };
-        rules.try_into()
+            degradation,
+            at_most: caps.into(),
+            spread: self.spread.unwrap_or(false),
+        })
     }
 
     /// The options for a rebalance: the rules, the tolerance, and what is drained and held. They
@@ -239,21 +294,37 @@ impl RulesFile {
     ///
     /// [`RulesFileError`] if the rules or the names of bases are wrong.
     pub fn options(&self) -> Result<RebalanceOptions, RulesFileError> {
-        let bases = self.held_bases.iter().map(|base| Base::parse(base, self.digits()));
-        let bases: Vec<_> = bases.collect::<Result<_, _>>().map_err(RulesFileError::HeldBase)?;
-        let options = RebalanceOptions::new(self.rules().map_err(RulesFileError::Rules)?);
-        let options = options.tolerance(self.tolerance.unwrap_or_default());
-        Ok(options.drain(&self.drained).hold(&self.held).hold_bases(bases))
+        let mut held_bases = Vec::new();
+        for name in &self.held_bases {
+            held_bases.push(Base::parse(name, self.digits()).map_err(RulesFileError::HeldBase)?);
+        }
+        let rules = self.rules().map_err(RulesFileError::Rules)?;
+
+        Ok(RebalanceOptions::new(rules)
+            .tolerance(self.tolerance.unwrap_or_default())
+            .drain(&self.drained)
+            .hold(&self.held)
+            .hold_bases(held_bases))
     }
 
+    /// Reads a list of services. Of the keys of the file, only `location_from_address` applies.
     pub(crate) fn read_cluster(&self, json: &str) -> Result<Topology, InputError> {
-        let uses_hosts = self.location_from_address;
-        let missing = if uses_hosts { MissingLocation::UseHost } else { MissingLocation::Refuse };
-        let services = read_services(json, missing).map_err(|error| InputError::of(&error));
-        let cluster = services.and_then(|list| Topology::new(list).map_err(InputError::new));
-        let cluster = cluster.map_err(|error| error.under("services"))?;
-        let hosts = uses_hosts.then(|| cluster.with_host_locations()).flatten();
-        Ok(hosts.unwrap_or(cluster))
+        let without_location = if self.location_from_address {
+            MissingLocation::UseHost
+        } else {
+            MissingLocation::Refuse
+        };
+        let list = read_services(json, without_location)
+            .map_err(|error| InputError::of(&error).under("services"))?;
+        let cluster =
+            Topology::new(list).map_err(|error| InputError::new(error).under("services"))?;
+
+        if self.location_from_address
+            && let Some(on_hosts) = cluster.with_host_locations()
+        {
+            return Ok(on_hosts);
+        }
+        Ok(cluster)
     }
 
     pub(crate) fn read_mapping(
@@ -268,6 +339,7 @@ impl RulesFile {
     /// Takes over the rules that another file has: `replicas`, `min_dist`, `level`, `degradation`,
     /// `at_most`, `spread`.
     pub fn change_rules(&mut self, other: &Self) {
+        // The pattern names every field, so a new key can't be forgotten here.
         #[rustfmt::skip]
         let Self {
             replicas, min_dist, level, cluster_level, degradation, at_most, at_most_in, spread,
@@ -275,14 +347,18 @@ impl RulesFile {
             weight: _, decimal_weight: _, weight_from: _, namespace: _, proxies: _,
             location_from_address: _,
         } = other;
+
         self.replicas = replicas.or(self.replicas);
         self.min_dist = min_dist.or(self.min_dist);
-        if other.load_level().is_some() {
-            (self.level, self.cluster_level) = (*level, *cluster_level);
-        }
         self.spread = spread.or(self.spread);
         self.degradation = degradation.or(self.degradation);
-        if at_most.is_some() || !at_most_in.is_empty() {
+
+        // `level` and `at_most` are one key each, so their two fields change together.
+        if other.load_level().is_some() {
+            self.level = *level;
+            self.cluster_level = *cluster_level;
+        }
+        if other.has_at_most() {
             self.at_most.clone_from(at_most);
             self.at_most_in.clone_from(at_most_in);
         }
@@ -333,7 +409,7 @@ impl Serialize for Degradation {
 
 impl<'de> Deserialize<'de> for Degradation {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        parsed(deserializer)
+        read_parsed(deserializer)
     }
 }
 

@@ -14,15 +14,19 @@ use crate::util::{Shown, distinct, read_whole};
 
 /// A value as text, without quotes and without white space around it.
 pub(crate) fn unquoted(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_owned())
+    match value {
+        Value::String(text) => text.trim().to_owned(),
+        _ => value.to_string(),
+    }
 }
 
 /// Reads an object with values by name, and trims the names. A name that stands twice is an error.
-pub(super) fn by_name<'de, D: Deserializer<'de>>(
+pub(super) fn read_by_name<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, Value>, D::Error> {
     let mut values = BTreeMap::new();
     for (name, value) in distinct::<_, String, Value>(deserializer)? {
+        // Names that differ only in white space have passed `distinct`.
         let name = name.trim();
         if values.insert(name.to_owned(), value).is_some() {
             return Err(D::Error::custom(format_args!("{name} stands twice: expected it once")));
@@ -32,16 +36,18 @@ pub(super) fn by_name<'de, D: Deserializer<'de>>(
 }
 
 /// Reads a value that people write as a number or as text.
-pub(super) fn parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+pub(super) fn read_parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<T, D::Error> {
-    unquoted(&Value::deserialize(deserializer)?).parse().map_err(D::Error::custom)
+    let value = Value::deserialize(deserializer)?;
+    unquoted(&value).parse().map_err(D::Error::custom)
 }
 
-pub(super) fn some_parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+/// Like [`read_parsed`], for a key that may be absent.
+pub(super) fn read_some_parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<Option<T>, D::Error> {
-    parsed(deserializer).map(Some)
+    read_parsed(deserializer).map(Some)
 }
 
 /// Reads a whole number, which may be in quotes. `key` and `range` are for the error message.
@@ -59,19 +65,19 @@ pub(crate) fn whole<'de, D: Deserializer<'de>, T: FromStr>(
     })
 }
 
-pub(super) fn digits<'de, D: Deserializer<'de>>(
+pub(super) fn read_digits<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<Digits>, D::Error> {
     whole(deserializer, "digits", ", 0 to 4")
 }
 
-pub(super) fn min_dist<'de, D: Deserializer<'de>>(
+pub(super) fn read_min_dist<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<MinDist>, D::Error> {
     whole(deserializer, "min_dist", ", 1 to 4")
 }
 
-pub(super) fn replicas<'de, D: Deserializer<'de>>(
+pub(super) fn read_replicas<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<u16>, D::Error> {
     whole(deserializer, "replicas", ", 1 to 65535")
@@ -81,25 +87,31 @@ pub(super) fn replicas<'de, D: Deserializer<'de>>(
 pub(crate) fn truth<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
     let Some(value) = Option::<Value>::deserialize(deserializer)? else { return Ok(None) };
     let text = unquoted(&value);
-    text.to_ascii_lowercase()
-        .parse()
-        .map(Some)
-        .map_err(|_| D::Error::custom(format_args!("expected true or false, not {}", Shown(&text))))
+    match text.to_ascii_lowercase().as_str() {
+        "true" => Ok(Some(true)),
+        "false" => Ok(Some(false)),
+        _ => Err(D::Error::custom(format_args!("expected true or false, not {}", Shown(&text)))),
+    }
 }
 
 /// Parses a level in singular or plural, in any letter case.
 pub(crate) fn level_named(name: &str) -> Option<Level> {
-    name.trim().to_lowercase().trim_end_matches('s').parse().ok()
+    let lower_case = name.trim().to_lowercase();
+    let singular = lower_case.trim_end_matches('s');
+    singular.parse().ok()
 }
 
 /// Reads a level or `cluster`.
-pub(super) fn load_level<'de, D: Deserializer<'de>>(
+pub(super) fn read_load_level<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<LoadLevel>, D::Error> {
     let Some(name) = Option::<String>::deserialize(deserializer)? else { return Ok(None) };
-    let other = || LoadLevel::deserialize(Value::from(name.trim().to_lowercase()));
-    let level = level_named(&name).map(LoadLevel::Domains).map_or_else(other, Ok);
-    level.map(Some).map_err(D::Error::custom)
+    if let Some(level) = level_named(&name) {
+        return Ok(Some(LoadLevel::Domains(level)));
+    }
+    // This accepts `cluster`. For any other name, its error lists the valid ones.
+    let lower_case = Value::from(name.trim().to_lowercase());
+    LoadLevel::deserialize(lower_case).map(Some).map_err(D::Error::custom)
 }
 
 /// Reads a list of texts, or a single one.
@@ -117,29 +129,32 @@ pub(crate) fn names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<St
 }
 
 /// Reads a list of proxies, or one string with commas as on the command line.
-pub(super) fn proxies<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+pub(super) fn read_proxies<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<String>, D::Error> {
     match Value::deserialize(deserializer)? {
         Value::String(text) => Ok(text.split(',').map(|proxy| proxy.trim().to_owned()).collect()),
         list => names(list).map_err(|_| D::Error::custom("proxies: expected a list of HOST:PORT")),
     }
 }
 
-pub(super) fn weights<'de, D: Deserializer<'de>>(
+pub(super) fn read_weights<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, DecimalWeight>, D::Error> {
-    let weights = by_name(deserializer)?;
-    let weight = |(name, value): (String, Value)| {
-        let weight = DecimalWeight::deserialize(&value).map_err(|_| {
-            // In Ceph, Swift and Redis, the weight 0 empties a node.
-            let is_zero = unquoted(&value).parse() == Ok(0.0_f64);
-            let advice = if is_zero { " (to empty it, list it under `drained`)" } else { "" };
-            let (name, value) = (Shown(&name), value.to_string());
-            D::Error::custom(format_args!(
-                "{name} has weight {}: expected a number above 0{advice}",
-                Shown(&value)
-            ))
-        });
-        Ok((name, weight?))
-    };
-    weights.into_iter().map(weight).collect()
+    let mut weights = BTreeMap::new();
+    for (name, value) in read_by_name(deserializer)? {
+        let Ok(weight) = DecimalWeight::deserialize(&value) else {
+            return Err(D::Error::custom(invalid_weight_message(&name, &value)));
+        };
+        weights.insert(name, weight);
+    }
+    Ok(weights)
+}
+
+fn invalid_weight_message(name: &str, value: &Value) -> String {
+    // In Ceph, Swift and Redis, the weight 0 empties a node.
+    let is_zero = unquoted(value).parse() == Ok(0.0_f64);
+    let advice = if is_zero { " (to empty it, list it under `drained`)" } else { "" };
+    let json = value.to_string();
+    format!("{} has weight {}: expected a number above 0{advice}", Shown(name), Shown(&json))
 }

@@ -1,0 +1,335 @@
+//! Sets the weights of the services that a rules file names.
+//!
+//! Each service first gets a *number*, from the list of services or from the file. Numbers can be
+//! decimals, and a service can lack one. They are then scaled to whole weights, all together.
+
+use std::cmp::Reverse;
+use std::num::{NonZeroU16, NonZeroU64};
+use std::slice;
+
+use super::tags::{ListedNumbers, read_numbers, unlisted_tag_hint};
+use super::{RulesFile, RulesFileError};
+use crate::cluster::{InputError, Service, ServiceIndex, Topology};
+use crate::files::decimal_weight::DecimalWeight;
+use crate::mapping::Naming;
+use crate::util::{first_few, grouped, plural};
+
+/// The hint for services without a number in the list.
+const OWN_WEIGHTS_HINT: &str = "give these services a weight of their own, in the unit of the list";
+
+impl Naming<'_> {
+    /// The cluster with the weights, the maximum loads and the caps of domains that a rules file
+    /// has. `list` is the JSON of its list of services, which has the numbers for `weight_from`.
+    ///
+    /// Names count as in [`RulesFile::weigh`]. A planned service without a weight gets the most
+    /// common one. If `replaced` names an old and a new service, a new one without a weight gets
+    /// that of the old one.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if a name is unknown, a weight is out of range, or the list lacks a number.
+    pub fn weigh(
+        self,
+        file: &RulesFile,
+        list: &str,
+        replaced: Option<&[String; 2]>,
+    ) -> Result<Topology, InputError> {
+        match replaced {
+            Some(pair) => self.weigh_with_pairs(file, list, slice::from_ref(pair)),
+            None => self.weigh_with_pairs(file, list, &[]),
+        }
+    }
+
+    /// Like [`Naming::weigh`], for several pairs of an old and a new service.
+    ///
+    /// # Errors
+    ///
+    /// Those of `weigh`.
+    pub fn weigh_with_pairs(
+        self,
+        file: &RulesFile,
+        list: &str,
+        replaced: &[[String; 2]],
+    ) -> Result<Topology, InputError> {
+        let weighted = self.with_weights(file, list, replaced)?;
+        self.limit(file, weighted)
+    }
+
+    fn with_weights(
+        self,
+        file: &RulesFile,
+        list: &str,
+        replaced: &[[String; 2]],
+    ) -> Result<Topology, InputError> {
+        let cluster = self.cluster;
+        if file.weights().is_empty() && file.weight_from.is_none() && !cluster.has_weights() {
+            return Ok(cluster.clone());
+        }
+
+        let numbers = match &file.weight_from {
+            Some(tag) => self.numbers_from_tag(file, list, tag)?,
+            None => self.numbers_from_weights(file)?,
+        };
+        let mut weighted = with_usual_weight_for_planned(with_numbers(cluster, &numbers));
+
+        for [old_name, new_name] in replaced {
+            // With an unknown name, nothing is inherited.
+            let old = self.services("", slice::from_ref(old_name)).unwrap_or_default();
+            let new = self.services("", slice::from_ref(new_name)).unwrap_or_default();
+            weighted = weighted.with_inherited_weights(&old, &new);
+        }
+        Ok(weighted)
+    }
+
+    /// The number of each service: its weight in the file, or else its value for a tag in the list.
+    /// Only planned services may have neither.
+    fn numbers_from_tag(
+        self,
+        file: &RulesFile,
+        list: &str,
+        tag: &str,
+    ) -> Result<Vec<Option<DecimalWeight>>, InputError> {
+        let listed = read_numbers(list, tag);
+        let valid_number = |service: &Service| match listed.get(service.address()) {
+            Some(Ok(number)) => Some(*number),
+            Some(Err(_)) | None => None,
+        };
+        let mut numbers: Vec<_> = self.cluster.services().iter().map(valid_number).collect();
+
+        let smallest_listed = numbers.iter().flatten().min().copied();
+        let select = |name: &String, number: DecimalWeight| {
+            if let Some(smallest_listed) = smallest_listed {
+                check_unit(name, number, smallest_listed)?;
+            }
+            self.services("", slice::from_ref(name))
+        };
+        set_by_name(self.cluster, file.weights(), &mut numbers, select)
+            .map_err(|error| error.under("weight"))?;
+
+        if let Err(error) = check_complete(tag, self.cluster, &numbers, &listed) {
+            let tag_hint = if listed.is_empty() { unlisted_tag_hint(list, tag) } else { None };
+            return Err(error.with_hint(tag_hint.unwrap_or_else(|| OWN_WEIGHTS_HINT.to_owned())));
+        }
+        Ok(numbers)
+    }
+
+    /// The number of each service: its weight in the file, or else its weight in the list.
+    fn numbers_from_weights(
+        self,
+        file: &RulesFile,
+    ) -> Result<Vec<Option<DecimalWeight>>, InputError> {
+        let listed_number = |service: &Service| {
+            // In a list, the weight 1 means that the service has none.
+            let has_number = !service.is_imagined() && service.weight() > NonZeroU16::MIN;
+            has_number.then(|| weight_as_number(service))
+        };
+        let mut numbers: Vec<_> = self.cluster.services().iter().map(listed_number).collect();
+
+        let select = |name: &String, _| self.services("", slice::from_ref(name));
+        set_by_name(self.cluster, file.weights(), &mut numbers, select)
+            .map_err(|error| error.under("weight"))?;
+        check_range(&numbers)?;
+        Ok(numbers)
+    }
+}
+
+impl RulesFile {
+    /// The topology with the [weights](crate::Service::with_weight) of the file. If several names
+    /// stand for a service, the one for the fewest services counts. If several stand for equally
+    /// few, an address or ID counts before a location, and a longer location before a shorter one.
+    /// If there are decimals, all weights are [scaled](DecimalWeight::scale).
+    ///
+    /// The result also has the maximum loads of the file, whose names count in the same way, and
+    /// its caps of domains.
+    ///
+    /// # Errors
+    ///
+    /// [`RulesFileError`] if a name is unknown, a weight is above 65,535, or the file takes its
+    /// weights from the list of services, which a topology doesn't contain.
+    pub fn weigh(&self, topology: &Topology) -> Result<Topology, RulesFileError> {
+        if let Some(key) = &self.weight_from {
+            return Err(RulesFileError::WeightFrom { key: key.clone() });
+        }
+
+        let current_number = |service: &Service| {
+            let has_number = service.has_own_weight()
+                || service.weight() > NonZeroU16::MIN
+                || service.is_imagined();
+            has_number.then(|| weight_as_number(service))
+        };
+        let mut numbers: Vec<_> = topology.services().iter().map(current_number).collect();
+
+        let select = |name: &String, weight: DecimalWeight| {
+            let services = topology.select_all([name]).map_err(RulesFileError::Weight)?;
+            if let Some(whole) = weight.whole()
+                && whole > NonZeroU64::from(NonZeroU16::MAX)
+            {
+                return Err(RulesFileError::LargeWeight {
+                    name: name.clone(),
+                    weight: whole.get(),
+                });
+            }
+            Ok(services)
+        };
+        set_by_name(topology, self.weights(), &mut numbers, select)?;
+
+        let weighted = with_numbers(topology, &numbers);
+        self.limit(&weighted).map_err(RulesFileError::Limit)
+    }
+}
+
+fn weight_as_number(service: &Service) -> DecimalWeight {
+    NonZeroU64::from(service.weight()).into()
+}
+
+/// How specific a name is. The more specific name is the greater one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Specificity {
+    /// The name for fewer services is more specific.
+    service_count: Reverse<usize>,
+    /// This decides between names for equally many services.
+    kind: NameKind,
+}
+
+/// A long location is more specific than a short one, and an address or ID more than any location.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum NameKind {
+    Location { length: usize },
+    Service,
+}
+
+/// A number for the services that one name stands for.
+struct Assignment<T> {
+    specificity: Specificity,
+    services: Vec<ServiceIndex>,
+    number: T,
+}
+
+/// Sets the numbers of named services. `select` finds the services of a name, and can reject its
+/// number. If several names match a service, the most specific one counts.
+pub(super) fn set_by_name<T: Copy, E>(
+    cluster: &Topology,
+    by_name: impl IntoIterator<Item = (String, T)>,
+    numbers: &mut [Option<T>],
+    select: impl Fn(&String, T) -> Result<Vec<ServiceIndex>, E>,
+) -> Result<(), E> {
+    let mut assignments = Vec::new();
+    for (name, number) in by_name {
+        let services = select(&name, number)?;
+        let kind = match cluster.find(&name) {
+            Some(_) => NameKind::Service,
+            None => NameKind::Location { length: name.len() },
+        };
+        let specificity = Specificity { service_count: Reverse(services.len()), kind };
+        assignments.push(Assignment { specificity, services, number });
+    }
+
+    // The most specific name comes last, and overwrites the others.
+    assignments.sort_by_key(|assignment| assignment.specificity);
+    for assignment in assignments {
+        for service in assignment.services {
+            numbers[service.index()] = Some(assignment.number);
+        }
+    }
+    Ok(())
+}
+
+/// Rejects a weight of the file that seems to have another unit than the numbers of the list.
+fn check_unit(
+    name: &str,
+    number: DecimalWeight,
+    smallest_listed: DecimalWeight,
+) -> Result<(), InputError> {
+    if number.is_negligible_beside(smallest_listed) {
+        let reason =
+            format!("{name}={number} is less than a thousandth of every value in the list");
+        return Err(InputError::new(reason).with_hint("give weights in the unit of the list"));
+    }
+    Ok(())
+}
+
+/// Rejects numbers above the largest weight of a service.
+fn check_range(numbers: &[Option<DecimalWeight>]) -> Result<(), InputError> {
+    let max_weight = NonZeroU64::from(NonZeroU16::MAX);
+    if let Some(&largest) = numbers.iter().flatten().max()
+        && largest > max_weight.into()
+    {
+        return Err(InputError::new(format!("{largest} is too large: expected 1 to {max_weight}"))
+            .with_hint("only proportions count: divide all weights by the same number")
+            .under("weight"));
+    }
+    Ok(())
+}
+
+/// Turns numbers into weights. A listed service without a number has the number 1.
+fn scale(services: &[Service], numbers: &[Option<DecimalWeight>]) -> Vec<NonZeroU16> {
+    let listed_default = DecimalWeight::from(NonZeroU64::MIN);
+    // A planned service gets its weight later. Until then it copies an existing number, which
+    // doesn't affect the scale.
+    let planned_default = numbers.iter().flatten().next().copied().unwrap_or(listed_default);
+
+    let mut complete_numbers = Vec::with_capacity(numbers.len());
+    for (service, number) in services.iter().zip(numbers) {
+        let default = if service.is_imagined() { planned_default } else { listed_default };
+        complete_numbers.push(number.unwrap_or(default));
+    }
+    DecimalWeight::scale(&complete_numbers)
+}
+
+/// The same services with the weights that follow from their numbers.
+fn with_numbers(topology: &Topology, numbers: &[Option<DecimalWeight>]) -> Topology {
+    let weights: Vec<_> = scale(topology.services(), numbers).into_iter().zip(numbers).collect();
+    topology.clone().with_values(&weights, |service, &(weight, number)| match number {
+        Some(_) => service.with_stated_weight(weight),
+        None => service.with_default_weight(weight),
+    })
+}
+
+/// Gives the most common weight to the planned services that have none of their own.
+fn with_usual_weight_for_planned(topology: Topology) -> Topology {
+    let mut planned = topology.by_location().to_vec();
+    planned.retain(|&service| topology.at(service).is_imagined());
+    if planned.is_empty() {
+        return topology;
+    }
+
+    // Only listed services count, since the weights of planned ones can be placeholders.
+    let usual_weight = topology.without(&planned).usual_weight();
+    planned.retain(|&service| !topology.at(service).has_own_weight());
+    topology.with_each(&planned, |service| service.with_default_weight(usual_weight))
+}
+
+/// Fails if the list has no valid number for a service.
+fn check_complete(
+    tag: &str,
+    cluster: &Topology,
+    numbers: &[Option<DecimalWeight>],
+    listed: &ListedNumbers,
+) -> Result<(), InputError> {
+    let mut missing = Vec::new();
+    for (service, number) in cluster.services().iter().zip(numbers) {
+        if number.is_none() && !service.is_imagined() {
+            missing.push(service.address());
+        }
+    }
+    if missing.is_empty() {
+        return Ok(());
+    }
+
+    let key = format!("weight_from {tag}");
+    // An invalid value is reported before absent ones.
+    for &address in &missing {
+        if let Some(Err(json)) = listed.get(address) {
+            let reason =
+                format!("service {address} has the value {json}: expected a number above 0");
+            return Err(InputError::new(reason).under(&key));
+        }
+    }
+    let reason = format!(
+        "{} of {} have no such value: {}",
+        grouped(missing.len() as u64),
+        plural(numbers.len() as u64, "service"),
+        first_few(missing.iter(), 4)
+    );
+    Err(InputError::new(reason).under(&key))
+}
