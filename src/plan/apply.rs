@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 
 use thiserror::Error;
 
-use super::{Change, Origin, Plan};
+use super::schedule::Schedule;
+use super::{Change, Digests, Origin, Plan};
 use crate::cluster::{Base, Digits};
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{PlanIndex, distinct_sorted, renumbered};
@@ -48,15 +49,13 @@ impl Plan {
         mapping: &'a PrefixMapping,
     ) -> Result<Cow<'a, PrefixMapping>, ApplyError> {
         let mapping = mapping.renamed(&self.aliases);
-        let (wanted, found) = (self.before, mapping.digest());
-        if wanted != found {
-            return Err(ApplyError(Mismatch::OtherMapping { wanted, found }));
+        let found = mapping.digest();
+        if found != self.before {
+            return Err(ApplyError(Mismatch::OtherMapping { wanted: self.before, found }));
         }
         if self.digits != mapping.digits() {
-            return Err(ApplyError(Mismatch::Digits {
-                plan: self.digits,
-                mapping: mapping.digits(),
-            }));
+            let mismatch = Mismatch::Digits { plan: self.digits, mapping: mapping.digits() };
+            return Err(ApplyError(mismatch));
         }
         Ok(mapping)
     }
@@ -66,13 +65,17 @@ impl Plan {
         let mut rows = BTreeMap::<_, Vec<_>>::new();
         for Change { base, from, to } in self.changes() {
             let row = rows.entry(base).or_insert_with(|| mapping.services_of(base).collect());
-            match row.iter().position(|&name| Some(name) == from) {
-                Some(at) => _ = row.swap_remove(at),
-                None if from.is_some() => return ApplyError(Mismatch::AbsentReplica { base }),
-                None => {}
+            if let Some(leaver) = from {
+                let Some(cell) = row.iter().position(|&name| name == leaver) else {
+                    return ApplyError(Mismatch::AbsentReplica { base });
+                };
+                row.swap_remove(cell);
             }
-            row.extend(to);
+            if let Some(receiver) = to {
+                row.push(receiver);
+            }
         }
+        // Each change fits its row, so the mapping has no room for the result.
         ApplyError(Mismatch::TooLarge)
     }
 
@@ -83,23 +86,24 @@ impl Plan {
     /// The inverse has no [goal](Plan::goal) and no proof. Takes `O(changes + names)`. Besides the
     /// new plan, allocates at most 8 bytes per change, 64 per service, and 4 KiB.
     pub fn inverse(&self) -> Self {
+        let reversed = |change: &RawChange<PlanIndex>| RawChange {
+            base: change.base,
+            from: change.to,
+            to: change.from,
+        };
         let mut changes = Vec::with_capacity(self.changes.len());
         let mut ends = Vec::with_capacity(self.ends.len());
-        for (wave, &end) in self.ends.iter().enumerate().rev() {
-            let start = self.end_of(wave);
-            let back = |change: &RawChange<PlanIndex>| RawChange {
-                from: change.to,
-                to: change.from,
-                ..*change
-            };
-            changes.extend(self.changes[start..end].iter().map(back));
+        for wave in (0..self.ends.len()).rev() {
+            changes.extend(self.changes[self.wave_range(wave)].iter().map(reversed));
             ends.push(changes.len());
         }
-        let (names, digests) = (self.names.clone(), (self.after, self.before));
+
+        let schedule = Schedule { changes, ends };
+        let digests = Digests { before: self.after, after: self.before };
         Self {
             aliases: self.aliases.clone(),
             has_copies: self.has_copies,
-            ..Self::from_waves(self.digits, names, changes, ends, digests, Origin::Undo)
+            ..Self::from_waves(self.digits, self.names.clone(), schedule, digests, Origin::Undo)
         }
     }
 
@@ -117,7 +121,11 @@ impl Plan {
     ) -> Result<Self, ApplyError> {
         let mapping = self.accept(mapping)?;
         let subset = self.without(bases, &mapping);
-        Ok(if subset.changes.len() < self.changes.len() { subset } else { self.clone() })
+        if subset.changes.len() == self.changes.len() {
+            // Unlike the subset, the plan itself has its goal and its proof.
+            return Ok(self.clone());
+        }
+        Ok(subset)
     }
 
     /// Like [`Plan::without_bases`], for a mapping that already has the names of the plan.
@@ -126,46 +134,53 @@ impl Plan {
         for base in bases.iter().filter(|base| base.digits() == self.digits) {
             is_kept[base.index()] = false;
         }
-        let kept = |at: usize| Some(self.changes[at]).filter(|it| is_kept[usize::from(it.base)]);
+        let kept = |index: usize| {
+            let change = self.changes[index];
+            is_kept[usize::from(change.base)].then_some(change)
+        };
         let origin = if self.origin == Origin::Undo { Origin::Undo } else { Origin::Part };
-        self.subset(kept, (self.before, self.before), origin).rebased_on(mapping)
+        self.subset(kept, Digests::UNKNOWN, origin).rebased_on(mapping)
     }
 
-    /// Recomputes both digests, so that the plan applies to `now`. This mapping must already have
-    /// the names of the plan.
-    pub(super) fn rebased_on(mut self, now: &PrefixMapping) -> Self {
-        self.before = now.digest();
-        let after = now.edit(&self.names, &self.changes);
-        self.after = after.map_or(self.before, |after| after.digest());
+    /// Recomputes both digests, so that the plan applies to `mapping`. This mapping must already
+    /// have the names of the plan.
+    pub(super) fn rebased_on(mut self, mapping: &PrefixMapping) -> Self {
+        self.before = mapping.digest();
+        self.after = match mapping.edit(&self.names, &self.changes) {
+            Some(after) => after.digest(),
+            // The changes don't fit, so the plan can't be applied and leads to no other mapping.
+            None => self.before,
+        };
         self
     }
 
     /// A plan with some changes of this one, in the same waves. `kept` gets the index of each
-    /// change, and returns the part of it to keep, if any. `digests` are those of the mappings
-    /// before and after the new plan.
+    /// change, and returns the part of the change to keep, if any.
     pub(super) fn subset(
         &self,
         kept: impl Fn(usize) -> Option<RawChange<PlanIndex>>,
-        digests: (u64, u64),
+        digests: Digests,
         origin: Origin,
     ) -> Self {
-        let (mut changes, mut ends) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut ends = Vec::new();
         for wave in 0..self.ends.len() {
             let start = changes.len();
-            let wave = self.end_of(wave)..self.end_of(wave + 1);
-            changes.extend(wave.filter_map(&kept));
+            changes.extend(self.wave_range(wave).filter_map(&kept));
+            // A plan has no empty waves.
             if changes.len() > start {
                 ends.push(changes.len());
             }
         }
+
         let names = used_names(&self.names, &mut changes);
         let bases = changes.iter().map(|change| change.base);
-        let starting_empty = bases.filter(|&base| self.starts_empty(base));
+        let starting_empty = distinct_sorted(bases.filter(|&base| self.starts_empty(base)));
         Self {
-            starting_empty: distinct_sorted(starting_empty),
+            starting_empty,
             aliases: self.aliases.clone(),
             has_copies: self.has_copies,
-            ..Self::from_waves(self.digits, names, changes, ends, digests, origin)
+            ..Self::from_waves(self.digits, names, Schedule { changes, ends }, digests, origin)
         }
     }
 }
@@ -174,17 +189,24 @@ impl Plan {
 fn used_names(names: &[Box<str>], changes: &mut [RawChange<PlanIndex>]) -> Vec<Box<str>> {
     let mut is_used = vec![false; names.len()];
     for name in changes.iter().flat_map(|change| [change.from, change.to]) {
-        if let Some(is_used) = is_used.get_mut(name.index()) {
-            *is_used = true;
+        // `PlanIndex::NONE` is out of range.
+        if let Some(flag) = is_used.get_mut(name.index()) {
+            *flag = true;
         }
     }
-    let (mut used, mut numbers) = (Vec::new(), vec![PlanIndex::NONE; names.len()]);
-    for (at, name) in names.iter().enumerate().filter(|(at, _)| is_used[*at]) {
-        numbers[at] = PlanIndex::new(used.len());
-        used.push(name.clone());
+
+    let mut used = Vec::new();
+    let mut new_indices = vec![PlanIndex::NONE; names.len()];
+    for (old_index, name) in names.iter().enumerate() {
+        if is_used[old_index] {
+            new_indices[old_index] = PlanIndex::new(used.len());
+            used.push(name.clone());
+        }
     }
-    for name in changes.iter_mut().flat_map(|change| [&mut change.from, &mut change.to]) {
-        *name = renumbered(name.index(), &numbers, PlanIndex::NONE);
+
+    for change in changes {
+        change.from = renumbered(change.from.index(), &new_indices, PlanIndex::NONE);
+        change.to = renumbered(change.to.index(), &new_indices, PlanIndex::NONE);
     }
     used
 }

@@ -4,12 +4,12 @@
 //! one pass. Rows still ascend in the merged names, so one pass also compares them.
 
 use std::borrow::Cow;
-use std::cmp::Ordering;
+use std::cmp::{Ordering, Reverse};
 use std::ops::Range;
 
 use thiserror::Error;
 
-use super::Plan;
+use super::{Origin, Plan};
 use crate::cluster::{Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
@@ -38,8 +38,9 @@ impl PrefixMapping {
 
     /// Like [`diff`](Self::diff), for a cluster in which services may be down.
     ///
-    /// The services that are down leave each base first, since a run can't replace another service of
-    /// the base while they stay. The plan also knows which bases [start empty](Plan::starting_on).
+    /// The services that are down leave each base first, since a run can't replace another service
+    /// of the base while they stay. The plan also knows which bases [start
+    /// empty](Plan::starting_on).
     ///
     /// # Errors
     ///
@@ -48,19 +49,20 @@ impl PrefixMapping {
         let plan = self.diff_in_order(other, |names, changes| {
             let is_up = topology.are_up(&topology.locate(names));
             if is_up.contains(&false) {
-                changes
-                    .chunk_by_mut(|a, b| a.base == b.base)
-                    .for_each(|base| down_first(base, &is_up));
+                for changes_of_base in changes.chunk_by_mut(|a, b| a.base == b.base) {
+                    down_first(changes_of_base, &is_up);
+                }
             }
         })?;
         Ok(plan.starting_on(self, topology))
     }
 
-    /// `order` gets the names of the plan, and may reorder the changes of each base.
+    /// Makes the diff. `reorder` gets the names of the plan, and may reorder the changes of each
+    /// base.
     fn diff_in_order(
         &self,
         other: &Self,
-        order: impl FnOnce(&[Box<str>], &mut [RawChange<PlanIndex>]),
+        reorder: impl FnOnce(&[Box<str>], &mut [RawChange<PlanIndex>]),
     ) -> Result<Plan, DiffError> {
         if self.digits() != other.digits() {
             return Err(DiffError::OtherDigits { old: self.digits(), new: other.digits() });
@@ -69,15 +71,15 @@ impl PrefixMapping {
         if names.len() > LIMIT {
             return Err(DiffError::TooManyNames { count: names.len() });
         }
+
         let width = self.width().max(other.width());
-        let [old, new] = [self, other].map(|mapping| Side {
-            cells: mapping.widened(width),
-            places: places(mapping.boxed_names(), &names),
-        });
+        let old = Side::new(self, width, &names);
+        let new = Side::new(other, width, &names);
         let mut changes = compare(&old, &new, width);
+
         let names: Vec<_> = names.into_iter().map(Box::from).collect();
-        order(&names, &mut changes);
-        let plan = Plan::new(self, names, changes, super::Origin::Diff);
+        reorder(&names, &mut changes);
+        let plan = Plan::new(self, names, changes, Origin::Diff);
         Ok(plan.with_aliases(self.replaced_in_either(other)))
     }
 }
@@ -88,7 +90,11 @@ struct Side<'a> {
     places: Vec<PlanIndex>,
 }
 
-impl Side<'_> {
+impl<'a> Side<'a> {
+    fn new(mapping: &'a PrefixMapping, width: usize, merged_names: &[&str]) -> Self {
+        Self { cells: mapping.widened(width), places: places(mapping.boxed_names(), merged_names) }
+    }
+
     /// The merged name of a cell. An empty cell has `PlanIndex::NONE`.
     #[inline]
     fn name(&self, cell: MappingIndex) -> PlanIndex {
@@ -109,22 +115,26 @@ fn merge_names<'a>(old: &'a [Box<str>], new: &'a [Box<str>]) -> Vec<&'a str> {
     names
 }
 
-/// The place of each name of `some` in `all`; both ascend.
-fn places(some: &[Box<str>], all: &[&str]) -> Vec<PlanIndex> {
-    let mut rest = all.iter().enumerate();
-    let mut place = |name: &str| {
-        let found = rest.find(|(_, other)| **other == name);
-        found.expect("all has the names of both, in their order").0
+/// The place of each of the `names` among the `merged_names`. Both ascend.
+fn places(names: &[Box<str>], merged_names: &[&str]) -> Vec<PlanIndex> {
+    // Each search continues where the last one has ended.
+    let mut remaining = merged_names.iter().enumerate();
+    let mut place_of = |name: &str| {
+        let found = remaining.find(|(_, other)| **other == name);
+        let (place, _) = found.expect("the merged names have those of both mappings, in order");
+        PlanIndex::new(place)
     };
-    some.iter().map(|name| PlanIndex::new(place(name))).collect()
+    names.iter().map(|name| place_of(name)).collect()
 }
 
-/// Reorders the services that leave one base. A change without such a service stays at the end.
+/// Reorders the services that leave one base: those that are down come first. The sort is stable,
+/// so a change in which no service leaves stays at the end.
 fn down_first(changes: &mut [RawChange<PlanIndex>], is_up: &[bool]) {
-    let mut leaving: Vec<_> = changes.iter().map(|change| change.from).collect();
-    leaving.sort_by_key(|name| is_up.get(name.index()) != Some(&false));
-    for (change, from) in changes.iter_mut().zip(leaving) {
-        change.from = from;
+    let is_down = |name: PlanIndex| is_up.get(name.index()) == Some(&false);
+    let mut leavers: Vec<_> = changes.iter().map(|change| change.from).collect();
+    leavers.sort_by_key(|&name| Reverse(is_down(name)));
+    for (change, leaver) in changes.iter_mut().zip(leavers) {
+        change.from = leaver;
     }
 }
 
@@ -132,8 +142,8 @@ fn down_first(changes: &mut [RawChange<PlanIndex>], is_up: &[bool]) {
 fn compare(old: &Side<'_>, new: &Side<'_>, width: usize) -> Vec<RawChange<PlanIndex>> {
     let mut changes = Vec::new();
     let mut start = 0;
-    while let Some(same) = first_difference(old, new, start) {
-        let index = (start + same) / width;
+    while let Some(offset) = first_difference(old, new, start) {
+        let index = (start + offset) / width;
         let row = index * width..(index + 1) * width;
         start = row.end;
         let base = u16::try_from(index).expect("a table has up to 65,536 rows");
@@ -154,25 +164,34 @@ fn first_difference(old: &Side<'_>, new: &Side<'_>, start: usize) -> Option<usiz
 /// second occurrence counts as a difference.
 fn compare_rows(
     base: u16,
-    mut from: impl Iterator<Item = PlanIndex>,
-    mut to: impl Iterator<Item = PlanIndex>,
+    mut old_row: impl Iterator<Item = PlanIndex>,
+    mut new_row: impl Iterator<Item = PlanIndex>,
     changes: &mut Vec<RawChange<PlanIndex>>,
 ) {
-    let (mut removed, mut added) = (changes.len(), changes.len());
-    // `PlanIndex::NONE` is greater than all names.
-    let mut next_old = || from.next().unwrap_or(PlanIndex::NONE);
-    let mut next_new = || to.next().unwrap_or(PlanIndex::NONE);
-    let (mut old, mut new) = (next_old(), next_new());
-    while (old, new) != (PlanIndex::NONE, PlanIndex::NONE) {
+    // The indices of the next changes that lack a leaver, and that lack a receiver.
+    let mut next_removal = changes.len();
+    let mut next_addition = changes.len();
+    // `PlanIndex::NONE` is greater than all names, so a row that has ended waits for the other.
+    let mut next_old = || old_row.next().unwrap_or(PlanIndex::NONE);
+    let mut next_new = || new_row.next().unwrap_or(PlanIndex::NONE);
+
+    let mut old = next_old();
+    let mut new = next_new();
+    while old.is_some() || new.is_some() {
         match old.cmp(&new) {
-            Ordering::Equal => (old, new) = (next_old(), next_new()),
+            Ordering::Equal => {
+                old = next_old();
+                new = next_new();
+            }
             Ordering::Less => {
-                change_at(removed, base, changes).from = old;
-                (removed, old) = (removed + 1, next_old());
+                change_at(next_removal, base, changes).from = old;
+                next_removal += 1;
+                old = next_old();
             }
             Ordering::Greater => {
-                change_at(added, base, changes).to = new;
-                (added, new) = (added + 1, next_new());
+                change_at(next_addition, base, changes).to = new;
+                next_addition += 1;
+                new = next_new();
             }
         }
     }
@@ -217,50 +236,58 @@ mod tests {
     /// All rows of up to 3 out of 4 names, ascending, with repeats.
     fn rows() -> Vec<Vec<usize>> {
         let mut rows = vec![Vec::new()];
-        for shorter in 0.. {
-            let Some(row) = rows.get(shorter).filter(|row: &&Vec<usize>| row.len() < 3) else {
-                return rows;
-            };
-            let longer = (row.last().copied().unwrap_or(0)..4)
-                .map(|name| row.iter().copied().chain([name]).collect());
-            rows.extend(longer.collect::<Vec<_>>());
+        for first in 0..4 {
+            rows.push(vec![first]);
+            for second in first..4 {
+                rows.push(vec![first, second]);
+                rows.extend((second..4).map(|third| vec![first, second, third]));
+            }
         }
         rows
     }
 
+    /// The names of `row` that remain when each name of `other` is removed once.
     fn unmatched(row: &[usize], other: &[usize]) -> Vec<usize> {
-        let mut other = other.to_vec();
-        let mut left = row.to_vec();
-        left.retain(|name| {
-            let kept = other.iter().position(|kept| kept == name);
-            kept.map(|place| other.swap_remove(place)).is_none()
-        });
-        left
+        let mut remaining = row.to_vec();
+        for name in other {
+            if let Some(cell) = remaining.iter().position(|candidate| candidate == name) {
+                remaining.remove(cell);
+            }
+        }
+        remaining
     }
 
     #[test]
     fn changes_pair_the_unmatched_names_of_both_rows() {
         let rows = rows();
         assert_eq!(rows.len(), 35);
-        for (from, to) in rows.iter().flat_map(|from| rows.iter().map(move |to| (from, to))) {
-            let mut changes = Vec::new();
-            let name = |&name: &usize| PlanIndex::new(name);
-            compare_rows(0, from.iter().map(name), to.iter().map(name), &mut changes);
-            let (removed, added) = (unmatched(from, to), unmatched(to, from));
-            let at = |left: &[usize], index: usize| left.get(index).map_or(PlanIndex::NONE, name);
-            let change =
-                |index| RawChange { base: 0, from: at(&removed, index), to: at(&added, index) };
-            let wanted: Vec<_> = (0..removed.len().max(added.len())).map(change).collect();
-            assert_eq!(changes, wanted, "{from:?} {to:?}");
+        let name = |&name: &usize| PlanIndex::new(name);
+        let nth = |names: &[usize], index: usize| names.get(index).map_or(PlanIndex::NONE, name);
+        for from in &rows {
+            for to in &rows {
+                let mut changes = Vec::new();
+                compare_rows(0, from.iter().map(name), to.iter().map(name), &mut changes);
+
+                let removed = unmatched(from, to);
+                let added = unmatched(to, from);
+                let change = |index| RawChange {
+                    base: 0,
+                    from: nth(&removed, index),
+                    to: nth(&added, index),
+                };
+                let wanted: Vec<_> = (0..removed.len().max(added.len())).map(change).collect();
+                assert_eq!(changes, wanted, "{from:?} {to:?}");
+            }
         }
     }
 
     #[test]
     fn names_merge_in_order() {
-        let [old, new] = [["a", "c"], ["b", "c"]].map(|names| names.map(Box::from));
+        let old = ["a", "c"].map(Box::from);
+        let new = ["b", "c"].map(Box::from);
         let names = merge_names(&old, &new);
         assert_eq!(names, ["a", "b", "c"]);
-        let places = [&old, &new].map(|some| places(some, &names));
-        assert_eq!(places, [[0, 2], [1, 2]].map(|places| places.map(PlanIndex::new)));
+        assert_eq!(places(&old, &names), [0, 2].map(PlanIndex::new));
+        assert_eq!(places(&new, &names), [1, 2].map(PlanIndex::new));
     }
 }

@@ -6,7 +6,9 @@
 mod apply;
 mod course;
 mod diff;
+mod display;
 mod file;
+mod obstacles;
 mod partial;
 mod position;
 mod progress;
@@ -15,16 +17,17 @@ mod schedule;
 mod senders;
 mod settings;
 mod shortfall;
+mod starting_empty;
 mod substitute;
 mod verify;
 mod wave;
 
-use std::fmt;
+use schedule::{Capacity, Schedule};
 
 use crate::cluster::{Base, Digits};
 use crate::mapping::{Alias, PrefixMapping, RawChange};
 use crate::proof::{Certificate, Goal};
-use crate::util::{PlanIndex, distinct_sorted, padded, plural};
+use crate::util::{PlanIndex, distinct_sorted};
 
 pub use apply::ApplyError;
 pub use course::WithoutSteps;
@@ -107,6 +110,18 @@ pub(crate) struct Proof {
     pub(crate) lower_bound: usize,
 }
 
+/// The digests of the mappings before and after a plan.
+#[derive(Debug, Clone, Copy)]
+struct Digests {
+    before: u64,
+    after: u64,
+}
+
+impl Digests {
+    /// For a plan whose digests are never read, or are computed later by [`Plan::rebased_on`].
+    const UNKNOWN: Self = Self { before: 0, after: 0 };
+}
+
 impl Plan {
     /// Creates a plan for `mapping`. The `names` ascend. The changes of a base are adjacent, in the
     /// order in which they have to happen.
@@ -122,24 +137,23 @@ impl Plan {
 
     /// Like `new`, with known digests of the mappings before and after the plan.
     pub(crate) fn between(
-        digests: (u64, u64),
+        (before, after): (u64, u64),
         digits: Digits,
         names: Vec<Box<str>>,
         changes: Vec<RawChange<PlanIndex>>,
         origin: Origin,
     ) -> Self {
-        let (changes, ends) = schedule::arrange(changes, 0, schedule::Capacity::unlimited());
-        Self::from_waves(digits, names, changes, ends, digests, origin)
+        let schedule = schedule::arrange(changes, 0, Capacity::unlimited());
+        Self::from_waves(digits, names, schedule, Digests { before, after }, origin)
     }
 
     /// Creates a plan from known waves, such as those of a file. They have to satisfy the
     /// invariants of [`Plan`].
-    pub(crate) const fn from_waves(
+    fn from_waves(
         digits: Digits,
         names: Vec<Box<str>>,
-        changes: Vec<RawChange<PlanIndex>>,
-        ends: Vec<usize>,
-        (before, after): (u64, u64),
+        schedule: Schedule,
+        digests: Digests,
         origin: Origin,
     ) -> Self {
         Self {
@@ -147,10 +161,10 @@ impl Plan {
             names,
             aliases: Vec::new(),
             settings: Settings::NONE,
-            changes,
-            ends,
-            before,
-            after,
+            changes: schedule.changes,
+            ends: schedule.ends,
+            before: digests.before,
+            after: digests.after,
             origin,
             has_copies: true,
             starting_empty: Vec::new(),
@@ -176,7 +190,7 @@ impl Plan {
     /// Returns the plan with the name of its namespace, which its file then has. Plans that are
     /// made from this one don't have the name.
     pub fn with_namespace(mut self, namespace: &str) -> Self {
-        self.namespace = Some(namespace.into()).filter(|_| !namespace.is_empty());
+        self.namespace = if namespace.is_empty() { None } else { Some(namespace.into()) };
         self
     }
 
@@ -243,6 +257,12 @@ impl Plan {
         self.digits.base(usize::from(index)).expect("a plan changes bases of its digits")
     }
 
+    /// The bases with these numbers.
+    fn bases(&self, numbers: &[u16]) -> Vec<Base> {
+        numbers.iter().map(|&number| self.base(number)).collect()
+    }
+
+    /// The change with the names of its services in place of their indices.
     fn named(&self, change: RawChange<PlanIndex>) -> Change<'_> {
         // `PlanIndex::NONE` is out of range, so it becomes `None`.
         let name = |name: PlanIndex| self.names.get(name.index()).map(AsRef::as_ref);
@@ -274,20 +294,30 @@ impl Plan {
         &'a self,
         class: impl FnMut(&'a str) -> C,
     ) -> Vec<(Option<C>, Option<C>, usize)> {
+        // The last entry stands for "no service".
         let mut class_of: Vec<_> =
             self.names.iter().map(AsRef::as_ref).map(class).map(Some).collect();
         class_of.push(None);
+
         let classes = distinct_sorted(class_of.iter().copied());
-        let rank = |class| classes.partition_point(|other| other < class);
-        let ranks: Vec<_> = class_of.iter().map(rank).collect();
+        let rank_of_class = |class| classes.partition_point(|other| other < class);
+        let ranks: Vec<_> = class_of.iter().map(rank_of_class).collect();
+        // `PlanIndex::NONE` is beyond all names, so it gets the last entry.
         let rank = |name: PlanIndex| ranks[name.index().min(self.names.len())];
-        let pair = |it: &RawChange<PlanIndex>| rank(it.from) * classes.len() + rank(it.to);
-        let mut pairs: Vec<_> = self.changes.iter().map(pair).collect();
+
+        // A pair of ranks becomes one number, which is faster to sort than two classes.
+        let pair_of =
+            |change: &RawChange<PlanIndex>| rank(change.from) * classes.len() + rank(change.to);
+        let mut pairs: Vec<_> = self.changes.iter().map(pair_of).collect();
         pairs.sort_unstable();
-        let count = |same: &[usize]| {
-            (classes[same[0] / classes.len()], classes[same[0] % classes.len()], same.len())
-        };
-        pairs.chunk_by(usize::eq).map(count).collect()
+
+        let mut counts = Vec::new();
+        for equal_pairs in pairs.chunk_by(usize::eq) {
+            let from = classes[equal_pairs[0] / classes.len()];
+            let to = classes[equal_pairs[0] % classes.len()];
+            counts.push((from, to, equal_pairs.len()));
+        }
+        counts
     }
 
     /// The number of moves: changes in which a service receives a replica. `O(changes)`.
@@ -348,6 +378,7 @@ impl Plan {
         order
     }
 
+    /// The numbers of the bases that the plan changes; ascending.
     fn changed_numbers(&self) -> Vec<u16> {
         distinct_sorted(self.changes.iter().map(|change| change.base))
     }
@@ -432,16 +463,9 @@ impl PartialEq for Plan {
     /// Whether both plans are equal as files. The shortfall is not compared, since files don't have
     /// it.
     fn eq(&self, other: &Self) -> bool {
-        let identity = |plan: &Self| (plan.digits, plan.before, plan.after);
-        let has_same_changes = || {
-            if self.names == other.names {
-                self.changes == other.changes
-            } else {
-                // A plan can have names that no change uses.
-                self.changes().eq(other.changes())
-            }
-        };
-        identity(self) == identity(other)
+        self.digits == other.digits
+            && self.before == other.before
+            && self.after == other.after
             && self.ends == other.ends
             && self.origin == other.origin
             && self.proof == other.proof
@@ -450,29 +474,14 @@ impl PartialEq for Plan {
             && self.has_copies == other.has_copies
             && self.starting_empty == other.starting_empty
             && self.namespace == other.namespace
-            && has_same_changes()
+            && have_same_changes(self, other)
     }
 }
 
-impl fmt::Display for Plan {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.is_empty() {
-            return f.pad("no changes");
-        }
-        let count = |number: usize, noun: &str| plural(number as u64, noun);
-        let noun = if self.has_copies { "move" } else { "address change" };
-        let moves =
-            || format!("{} of {}", count(self.moves(), noun), count(self.moved_bases(), "base"));
-        let removals = count(self.removals(), "removal");
-        let changes = match (self.moves(), self.removals()) {
-            (0, _) => format!("{removals} of {}", count(self.changed_bases().len(), "base")),
-            (_, 0) => moves(),
-            _ => format!("{}, {removals}", moves()),
-        };
-        let empty = match self.starting_empty.len() {
-            0 => String::new(),
-            bases => format!(", with {} starting empty", count(bases, "base")),
-        };
-        padded(f, format_args!("{changes} in {}{empty}", count(self.ends.len(), "wave")))
+fn have_same_changes(plan: &Plan, other: &Plan) -> bool {
+    if plan.names == other.names {
+        return plan.changes == other.changes;
     }
+    // A plan can have names that no change uses, so equal changes can have different indices.
+    plan.changes().eq(other.changes())
 }

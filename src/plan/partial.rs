@@ -47,19 +47,28 @@ impl Partial {
     /// JSON strings `names`. The object has only one line, since meta0 rejects newlines.
     fn push(&mut self, base: Base, row: &[usize], names: &[String]) {
         if row.is_empty() {
-            return self.unsaid.push(base);
+            self.unsaid.push(base);
+            return;
         }
         let json = self.json.get_or_insert_default();
         for prefix in base.prefixes() {
-            let separator = if json.is_empty() { '{' } else { ',' };
-            write!(json, "{separator}\"{prefix}\":").expect("writing to a string can't fail");
-            let mut separator = '[';
-            for same in row.chunk_by(|a, b| a == b) {
-                json.push(separator);
-                json.push_str(&names[same[0]]);
-                separator = ',';
+            let before_key = if json.is_empty() { '{' } else { ',' };
+            write!(json, "{before_key}\"{prefix}\":").expect("writing to a string can't fail");
+            let mut before_name = '[';
+            // A row can have a service twice, but the object names it once.
+            for repeats in row.chunk_by(|a, b| a == b) {
+                json.push(before_name);
+                json.push_str(&names[repeats[0]]);
+                before_name = ',';
             }
             json.push(']');
+        }
+    }
+
+    /// Ends the object after the last [`push`](Self::push).
+    fn close(&mut self) {
+        if let Some(json) = &mut self.json {
+            json.push('}');
         }
     }
 }
@@ -106,7 +115,8 @@ impl Plan {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn partial(&self, mapping: &PrefixMapping) -> Result<Partial, ApplyError> {
-        Ok(partial(&mapping.apply(self)?, self.changed_bases()))
+        let after = mapping.apply(self)?;
+        Ok(partial(&after, self.changed_bases()))
     }
 
     /// Returns the object that undoes [`Plan::partial`]: the same bases with their services before
@@ -116,7 +126,8 @@ impl Plan {
     ///
     /// [`ApplyError`] when the plan was made for another mapping.
     pub fn rollback(&self, mapping: &PrefixMapping) -> Result<Partial, ApplyError> {
-        Ok(partial(&*self.accept(mapping)?, self.changed_bases()))
+        let before = self.accept(mapping)?;
+        Ok(partial(&before, self.changed_bases()))
     }
 
     /// Returns the objects that write each wave to meta0 and undo it, in the order of the waves.
@@ -133,7 +144,8 @@ impl Plan {
     ) -> Result<impl ExactSizeIterator<Item = WavePartial> + use<'a>, ApplyError> {
         // Rejects a plan with contradictory changes before anything is written.
         drop(mapping.apply(self)?);
-        let mut writer = WaveWriter::new(self, &*self.accept(mapping)?);
+        let before = self.accept(mapping)?;
+        let mut writer = WaveWriter::new(self, &before);
         Ok((0..self.ends.len()).map(move |wave| writer.next_wave(self, wave)))
     }
 
@@ -192,16 +204,18 @@ impl Plan {
         Ok(partial(&before, self.bases_of_wave(wave)).json)
     }
 
-    fn bases_of_wave(&self, wave: usize) -> impl Iterator<Item = Base> {
-        let changes = self.wave(wave).into_iter().flat_map(|wave| wave.changes());
+    /// The bases of a wave, ascending. There are none if the plan has no such wave.
+    fn bases_of_wave(&self, number: usize) -> impl Iterator<Item = Base> {
+        let changes = self.wave(number).into_iter().flat_map(|wave| wave.changes());
         changes.map(|change| change.base)
     }
 }
 
 /// The object for some bases of a mapping. Bases without services are listed separately.
 fn partial(mapping: &PrefixMapping, bases: impl Iterator<Item = Base>) -> Partial {
-    let (held, unsaid): (Vec<_>, _) = bases.partition(|&base| mapping.services_of(base).len() > 0);
-    let json = (!held.is_empty()).then(|| mapping.to_json_of(held));
+    let has_services = |&base: &Base| mapping.services_of(base).len() > 0;
+    let (written, unsaid): (Vec<_>, _) = bases.partition(has_services);
+    let json = if written.is_empty() { None } else { Some(mapping.to_json_of(written)) };
     Partial { json, unsaid }
 }
 
@@ -212,19 +226,27 @@ struct WaveWriter {
     names: Vec<String>,
     /// The index in `names` of each name of the plan.
     plan_places: Vec<usize>,
-    /// The changed bases, ascending, each with its services as ascending indices into `names`. A
-    /// service is in a row twice if the mapping names it twice.
-    rows: Vec<(u16, Vec<usize>)>,
+    /// The rows of the changed bases, ascending by base.
+    rows: Vec<Row>,
+}
+
+/// The services of a base after the waves that are written so far.
+struct Row {
+    base: u16,
+    /// Ascending indices into [`WaveWriter::names`]. A service is here twice if the mapping names
+    /// it twice.
+    services: Vec<usize>,
 }
 
 impl WaveWriter {
     fn new(plan: &Plan, mapping: &PrefixMapping) -> Self {
-        let names = distinct_sorted(mapping.names().chain(plan.names.iter().map(|it| &**it)));
+        let names = distinct_sorted(mapping.names().chain(plan.names.iter().map(|name| &**name)));
         let place = |name: &str| names.partition_point(|other| *other < name);
         let mapping_places: Vec<_> = mapping.names().map(place).collect();
         let row = |base: Base| {
-            let names = mapping.row(base.index()).iter();
-            (base.number(), names.map(|name| mapping_places[name.index()]).collect())
+            let cells = mapping.row(base.index()).iter();
+            let services = cells.map(|name| mapping_places[name.index()]).collect();
+            Row { base: base.number(), services }
         };
         Self {
             plan_places: plan.names.iter().map(|name| place(name)).collect(),
@@ -237,21 +259,25 @@ impl WaveWriter {
     fn next_wave(&mut self, plan: &Plan, wave: usize) -> WavePartial {
         let mut partials = WavePartial::default();
         let place = |name: PlanIndex| self.plan_places.get(name.index());
-        for change in &plan.changes[plan.end_of(wave)..plan.end_of(wave + 1)] {
-            let at = self.rows.partition_point(|(base, _)| *base < change.base);
-            let (base, row) = (plan.base(change.base), &mut self.rows[at].1);
-            partials.rollback.push(base, row, &self.names);
-            if let Some(at) = place(change.from).and_then(|from| row.binary_search(from).ok()) {
-                row.remove(at);
+        for change in &plan.changes[plan.wave_range(wave)] {
+            let base = plan.base(change.base);
+            let row_index = self.rows.partition_point(|row| row.base < change.base);
+            let services = &mut self.rows[row_index].services;
+
+            partials.rollback.push(base, services, &self.names);
+            if let Some(leaver) = place(change.from)
+                && let Ok(cell) = services.binary_search(leaver)
+            {
+                services.remove(cell);
             }
-            if let Some(to) = place(change.to) {
-                row.insert(row.partition_point(|other| other < to), *to);
+            if let Some(receiver) = place(change.to) {
+                let cell = services.partition_point(|service| service < receiver);
+                services.insert(cell, *receiver);
             }
-            partials.forward.push(base, row, &self.names);
+            partials.forward.push(base, services, &self.names);
         }
-        for json in partials.forward.json.iter_mut().chain(&mut partials.rollback.json) {
-            json.push('}');
-        }
+        partials.forward.close();
+        partials.rollback.close();
         partials
     }
 }

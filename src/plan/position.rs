@@ -49,47 +49,55 @@ pub(super) struct Position<'a> {
 }
 
 impl<'a> Position<'a> {
-    /// Finds the progress from the mapping `now`, which must have the names of the plan. If it has
-    /// other digits, all bases of the plan are foreign.
-    pub(super) fn new(plan: &'a Plan, now: &PrefixMapping) -> Self {
-        let (changes, mut stages) = (&plan.changes, vec![None; plan.changes.len()]);
-        if plan.digits != now.digits() {
-            let is_elsewhere_changed = plan.is_empty().then_some(true);
+    /// Finds the progress from the `current` mapping, which must have the names of the plan. If it
+    /// has other digits, all bases of the plan are foreign.
+    pub(super) fn new(plan: &'a Plan, current: &PrefixMapping) -> Self {
+        let changes = &plan.changes;
+        let mut stages = vec![None; changes.len()];
+        if plan.digits != current.digits() {
+            // An empty plan has no base that could be foreign, so the difference is elsewhere.
+            let is_elsewhere_changed = if plan.is_empty() { Some(true) } else { None };
             return Self { changes, stages, foreign: plan.changed_numbers(), is_elsewhere_changed };
         }
-        let mut matcher = Matcher::new(plan, now);
+
+        let mut matcher = Matcher::new(plan, current);
+        // This can correct the states of ambiguous bases, so it comes before they are read.
         let is_elsewhere_changed = matcher.check_digest();
+
         let mut foreign = Vec::new();
         for changed in &matcher.bases {
-            let Some(done) = changed.done else {
+            let Some(done) = changed.state.done else {
                 foreign.push(changed.base);
                 continue;
             };
-            for (number, &change) in matcher.order[changed.changes.clone()].iter().enumerate() {
-                stages[change] = Some(match number {
-                    _ if number < done => Stage::Done,
-                    _ if number == done && changed.has_joined => Stage::Joined,
-                    _ => Stage::Open,
-                });
+            for (number, &change) in matcher.changes_of(changed).iter().enumerate() {
+                let stage = if number < done {
+                    Stage::Done
+                } else if number == done && changed.state.has_joined {
+                    Stage::Joined
+                } else {
+                    Stage::Open
+                };
+                stages[change] = Some(stage);
             }
         }
         Self { changes, stages, foreign, is_elsewhere_changed }
     }
 
-    /// The completed part of the change with the index `at`. `None` if its base is foreign.
-    pub(super) fn done(&self, at: usize) -> Option<RawChange<PlanIndex>> {
-        match self.stages[at]? {
+    /// The completed part of a change. `None` if there is none, or its base is foreign.
+    pub(super) fn done(&self, index: usize) -> Option<RawChange<PlanIndex>> {
+        match self.stages[index]? {
             Stage::Open => None,
-            Stage::Joined => Some(RawChange { from: PlanIndex::NONE, ..self.changes[at] }),
-            Stage::Done => Some(self.changes[at]),
+            Stage::Joined => Some(RawChange { from: PlanIndex::NONE, ..self.changes[index] }),
+            Stage::Done => Some(self.changes[index]),
         }
     }
 
-    /// The remaining part of the change with the index `at`. `None` if its base is foreign.
-    pub(super) fn left(&self, at: usize) -> Option<RawChange<PlanIndex>> {
-        match self.stages[at]? {
-            Stage::Open => Some(self.changes[at]),
-            Stage::Joined => Some(RawChange { to: PlanIndex::NONE, ..self.changes[at] }),
+    /// The remaining part of a change. `None` if there is none, or its base is foreign.
+    pub(super) fn left(&self, index: usize) -> Option<RawChange<PlanIndex>> {
+        match self.stages[index]? {
+            Stage::Open => Some(self.changes[index]),
+            Stage::Joined => Some(RawChange { to: PlanIndex::NONE, ..self.changes[index] }),
             Stage::Done => None,
         }
     }
@@ -100,7 +108,12 @@ struct ChangedBase {
     base: u16,
     /// Its changes in order: a range of [`Matcher::order`].
     changes: Range<usize>,
-    /// The number of completed changes, if known.
+    state: State,
+}
+
+/// The state of a base, as far as its current row tells.
+struct State {
+    /// The number of completed changes. `None` if the row matches no state.
     done: Option<usize>,
     /// Whether the next change is [`Stage::Joined`].
     has_joined: bool,
@@ -111,7 +124,7 @@ struct ChangedBase {
 /// Matches the current mapping against the states of a plan.
 struct Matcher<'a> {
     plan: &'a Plan,
-    /// [`Plan::order_by_base`].
+    /// The indices of the changes of the plan, [sorted by base](Plan::order_by_base).
     order: Vec<usize>,
     /// The changed bases, ascending.
     bases: Vec<ChangedBase>,
@@ -119,35 +132,49 @@ struct Matcher<'a> {
     sums: Vec<u64>,
     /// The hash of each name of the plan.
     hashes: Vec<u64>,
+    /// The digest of the current mapping.
     digest: u64,
 }
 
 impl<'a> Matcher<'a> {
-    fn new(plan: &'a Plan, now: &PrefixMapping) -> Self {
+    fn new(plan: &'a Plan, current: &PrefixMapping) -> Self {
         let order = plan.order_by_base();
-        let names = plan.names.iter();
-        let places: Vec<_> =
-            names.clone().map(|name| now.name_of(name).unwrap_or(MappingIndex::NONE)).collect();
-        let (mut tally, mut bases, mut start) = (Tally::default(), Vec::new(), 0);
-        for same in order.chunk_by(|&a, &b| plan.changes[a].base == plan.changes[b].base) {
-            let changes = same.iter().map(|&change| plan.changes[change]);
-            let base = plan.changes[same[0]].base;
-            let row = now.row(base.into());
-            bases.push(tally.find_state(base, start..start + same.len(), changes, row, &places));
-            start += same.len();
+        let in_mapping = |name: &str| current.name_of(name).unwrap_or(MappingIndex::NONE);
+        let mapping_names: Vec<_> = plan.names.iter().map(|name| in_mapping(name)).collect();
+
+        let mut tally = Tally::default();
+        let mut bases = Vec::new();
+        let mut start = 0;
+        for indices in order.chunk_by(|&a, &b| plan.changes[a].base == plan.changes[b].base) {
+            let base = plan.changes[indices[0]].base;
+            let changes = indices.iter().map(|&index| plan.changes[index]);
+            let state = tally.find_state(changes, current.row(base.into()), &mapping_names);
+            let end = start + indices.len();
+            bases.push(ChangedBase { base, changes: start..end, state });
+            start = end;
         }
-        let hashes = names.map(|name| hash_of_name(name)).collect();
-        Self { plan, order, bases, sums: now.sums(), hashes, digest: now.digest() }
+
+        let hashes = plan.names.iter().map(|name| hash_of_name(name)).collect();
+        Self { plan, order, bases, sums: current.sums(), hashes, digest: current.digest() }
+    }
+
+    /// The indices of the changes of a base, in order.
+    fn changes_of(&self, changed: &ChangedBase) -> &[usize] {
+        &self.order[changed.changes.clone()]
     }
 
     /// Checks the states against the digest, and resolves ambiguous ones. Returns whether anything
     /// has changed that the plan doesn't change; `None` if a base is foreign.
     fn check_digest(&mut self) -> Option<bool> {
-        let are_known = self.bases.iter().all(|changed| changed.done.is_some());
-        if are_known && self.digest_before() == self.plan.before || self.resolve_ambiguous() {
+        let are_all_known = self.bases.iter().all(|changed| changed.state.done.is_some());
+        if are_all_known && self.digest_before() == self.plan.before {
             return Some(false);
         }
-        are_known.then_some(true)
+        if let Some(waves) = self.waves_done_by_ambiguous() {
+            self.mark_waves_done(waves);
+            return Some(false);
+        }
+        if are_all_known { Some(true) } else { None }
     }
 
     /// The digest that the mapping would have without the completed changes.
@@ -158,13 +185,19 @@ impl<'a> Matcher<'a> {
 
     /// The difference in the digest if the completed changes of a base are undone.
     fn undo_delta(&self, changed: &ChangedBase) -> u64 {
-        let (done, next) = self.order[changed.changes.clone()].split_at(changed.done.unwrap_or(0));
+        let (done, open) = self.changes_of(changed).split_at(changed.state.done.unwrap_or(0));
         let sum = self.sums[usize::from(changed.base)];
-        let mut before = done.iter().map(|&it| self.sum_delta(it)).fold(sum, u64::wrapping_sub);
-        if let (true, Some(&joined)) = (changed.has_joined, next.first()) {
-            before = before.wrapping_sub(self.hash(self.plan.changes[joined].to));
+        let mut sum_before = sum;
+        for &change in done {
+            sum_before = sum_before.wrapping_sub(self.sum_delta(change));
         }
-        digest_delta(changed.base, sum, before)
+        // Of a joined change, only the addition has happened.
+        if changed.state.has_joined
+            && let Some(&joined) = open.first()
+        {
+            sum_before = sum_before.wrapping_sub(self.hash(self.plan.changes[joined].to));
+        }
+        digest_delta(changed.base, sum, sum_before)
     }
 
     /// The difference that a change makes to the sum of its base.
@@ -173,48 +206,52 @@ impl<'a> Matcher<'a> {
         self.hash(to).wrapping_sub(self.hash(from))
     }
 
+    /// The hash of a name. `PlanIndex::NONE` adds nothing to a sum.
     fn hash(&self, name: PlanIndex) -> u64 {
         renumbered(name.index(), &self.hashes, 0)
     }
 
-    /// Looks for a number of completed waves for the ambiguous bases with which the digest matches.
-    /// If there is one, updates these bases and returns true.
-    fn resolve_ambiguous(&mut self) -> bool {
-        let is_foreign = |changed: &ChangedBase| changed.done.is_none() && !changed.is_ambiguous;
-        if self.bases.iter().any(is_foreign) || !self.bases.iter().any(|it| it.is_ambiguous) {
-            return false;
+    /// The lowest number of completed waves of the ambiguous bases with which the digest matches.
+    fn waves_done_by_ambiguous(&self) -> Option<usize> {
+        let is_ambiguous = |changed: &ChangedBase| changed.state.is_ambiguous;
+        let is_foreign =
+            |changed: &ChangedBase| changed.state.done.is_none() && !is_ambiguous(changed);
+        if self.bases.iter().any(is_foreign) || !self.bases.iter().any(is_ambiguous) {
+            return None;
         }
-        let unambiguous = self.bases.iter().filter(|changed| !changed.is_ambiguous);
+
+        // The states of the other bases are certain, so their changes are undone only once.
+        let unambiguous = self.bases.iter().filter(|changed| !is_ambiguous(changed));
         let deltas = unambiguous.map(|changed| self.undo_delta(changed));
         let mut digest = deltas.fold(self.digest, u64::wrapping_add);
+
+        // A sum doesn't depend on the order of its terms, so waves can be undone from the first on.
         let mut sums = self.sums.clone();
-        let waves = self.plan.ends.len();
-        for done in 0..=waves {
+        for waves_done in 0..=self.plan.ends.len() {
             if digest == self.plan.before {
-                self.mark_waves_done(done);
-                return true;
+                return Some(waves_done);
             }
-            for change in self.plan.end_of(done)..self.plan.end_of(done + 1) {
+            for change in self.plan.wave_range(waves_done) {
                 let base = self.plan.changes[change].base;
-                let changed = self.bases.partition_point(|changed| changed.base < base);
-                if self.bases[changed].is_ambiguous {
-                    let old = sums[usize::from(base)];
-                    let new = old.wrapping_sub(self.sum_delta(change));
-                    digest = digest.wrapping_add(digest_delta(base, old, new));
-                    sums[usize::from(base)] = new;
+                let index = self.bases.partition_point(|changed| changed.base < base);
+                if is_ambiguous(&self.bases[index]) {
+                    let old_sum = sums[usize::from(base)];
+                    let new_sum = old_sum.wrapping_sub(self.sum_delta(change));
+                    digest = digest.wrapping_add(digest_delta(base, old_sum, new_sum));
+                    sums[usize::from(base)] = new_sum;
                 }
             }
         }
-        false
+        None
     }
 
     /// Marks the changes of ambiguous bases in the first `waves` waves as done.
     fn mark_waves_done(&mut self, waves: usize) {
         let end = self.plan.end_of(waves);
-        for changed in self.bases.iter_mut().filter(|changed| changed.is_ambiguous) {
+        for changed in self.bases.iter_mut().filter(|changed| changed.state.is_ambiguous) {
             let changes = &self.order[changed.changes.clone()];
-            changed.done = Some(changes.partition_point(|&change| change < end));
-            changed.has_joined = false;
+            changed.state.done = Some(changes.partition_point(|&change| change < end));
+            changed.state.has_joined = false;
         }
     }
 }
@@ -225,22 +262,36 @@ fn digest_delta(base: u16, old: u64, new: u64) -> u64 {
 }
 
 /// The number of names with an excess above 0, and of those with an excess below 0.
-#[derive(Debug, Default, PartialEq, Eq)]
+///
+/// The counts are updated for each change, so they add truth values and don't branch.
+#[derive(Debug, PartialEq, Eq)]
 struct Mismatches {
     above: i64,
     below: i64,
 }
 
 impl Mismatches {
-    fn count(&mut self, excess: i64, by: i64) {
-        self.above += if excess > 0 { by } else { 0 };
-        self.below += if excess < 0 { by } else { 0 };
+    const NONE: Self = Self { above: 0, below: 0 };
+    /// The row has one name more than the state requires, and lacks none.
+    const ONE_EXTRA: Self = Self { above: 1, below: 0 };
+
+    /// Counts a name with this excess.
+    fn add(&mut self, excess: i64) {
+        self.above += i64::from(excess > 0);
+        self.below += i64::from(excess < 0);
+    }
+
+    /// Undoes [`Mismatches::add`].
+    fn remove(&mut self, excess: i64) {
+        self.above -= i64::from(excess > 0);
+        self.below -= i64::from(excess < 0);
     }
 }
 
 /// Counts the names in the changes of one base. It is reused for all bases.
 #[derive(Debug, Default)]
 struct Tally {
+    /// Ascending by name.
     names: Vec<NameCount>,
 }
 
@@ -249,7 +300,8 @@ struct NameCount {
     name: PlanIndex,
     /// How often the changes add it, minus how often they remove it.
     net: i64,
-    /// The minimum of `net` after each change.
+    /// The lowest value of `net` on the way. The changes require the name `-min_net` times in the
+    /// row before the plan.
     min_net: i64,
     /// How often the base had the name before the plan, minus how often the changes require it, if
     /// the base is in the state that is being tried. In the true state this is 0, unless the base
@@ -258,83 +310,119 @@ struct NameCount {
 }
 
 impl Tally {
-    /// Finds the state of a base from its current row. `range` is the position of its `changes` in
-    /// [`Matcher::order`], and `places` has the mapping's number for each name of the plan.
+    /// Finds the state of a base from its current row. `mapping_names` has the index in the mapping
+    /// of each name of the plan.
     ///
     /// This assumes that all changes are done, and then undoes one after the other. A state matches
     /// if no name has an excess.
     fn find_state(
         &mut self,
-        base: u16,
-        range: Range<usize>,
         changes: impl DoubleEndedIterator<Item = RawChange<PlanIndex>> + ExactSizeIterator + Clone,
         row: &[MappingIndex],
-        places: &[MappingIndex],
-    ) -> ChangedBase {
+        mapping_names: &[MappingIndex],
+    ) -> State {
         self.count(changes.clone());
-        for count in &mut self.names {
-            let place = places[count.name.index()];
-            let end = row.partition_point(|&name| name <= place);
-            let has = end - row.partition_point(|&name| name < place);
-            let has = i64::try_from(has).expect("a row is no longer than a table");
-            count.excess = has - count.net + count.min_net;
-        }
-        let (mut done, mut joined, mut possible_states) = (None, None, 0);
-        let mut mismatches = Mismatches::default();
-        self.names.iter().for_each(|count| mismatches.count(count.excess, 1));
-        let mut last = changes.len();
-        let mut undone = changes.rev();
+        let mut mismatches = self.compare_with_last_state(row, mapping_names);
+
+        let mut matched = None;
+        let mut joined = None;
+        let mut possible_states = 0;
+        let mut done = changes.len();
+        let mut to_undo = changes.rev();
         loop {
-            possible_states += usize::from(mismatches.below == 0);
-            if mismatches == Mismatches::default() && done.is_none() {
-                done = Some(last);
+            // Extra names don't rule a state out, since the base may have named a service twice.
+            if mismatches.below == 0 {
+                possible_states += 1;
             }
-            let Some(change) = undone.next() else { break };
-            last -= 1;
-            let has_one_extra = mismatches == Mismatches { above: 1, below: 0 };
+            // Of several states that match, the latest counts, and it is tried first.
+            if mismatches == Mismatches::NONE && matched.is_none() {
+                matched = Some(done);
+            }
+
+            let Some(change) = to_undo.next() else { break };
+            done -= 1;
+            // The row is the one after this move, except that the old service is still there.
+            let has_one_extra = mismatches == Mismatches::ONE_EXTRA;
             if has_one_extra && change.to.is_some() && self.excess(change.from) == 1 {
-                joined = Some(last);
+                joined = Some(done);
             }
-            for (name, more) in [(change.to, 1), (change.from, -1)] {
-                self.update(name, |count| {
-                    mismatches.count(count.excess, -1);
-                    count.excess += more;
-                    mismatches.count(count.excess, 1);
-                });
-            }
+            self.shift_excess(change.to, 1, &mut mismatches);
+            self.shift_excess(change.from, -1, &mut mismatches);
         }
-        let is_ambiguous = possible_states > usize::from(done.is_some());
-        let has_joined = done.is_none() && joined.is_some();
-        ChangedBase { base, changes: range, done: done.or(joined), has_joined, is_ambiguous }
+
+        match matched {
+            // The state that matches is itself one of the possible states.
+            Some(_) => {
+                State { done: matched, has_joined: false, is_ambiguous: possible_states > 1 }
+            }
+            None => State {
+                done: joined,
+                has_joined: joined.is_some(),
+                is_ambiguous: possible_states > 0,
+            },
+        }
     }
 
     /// Counts how often the changes add and remove each name.
     fn count(&mut self, changes: impl Iterator<Item = RawChange<PlanIndex>> + Clone) {
-        self.names.clear();
         let names = changes.clone().flat_map(|change| [change.from, change.to]);
-        let count = |name| NameCount { name, net: 0, min_net: 0, excess: 0 };
-        self.names.extend(names.filter(|name| name.is_some()).map(count));
+        let zero = |name| NameCount { name, net: 0, min_net: 0, excess: 0 };
+        self.names.clear();
+        self.names.extend(names.filter(|name| name.is_some()).map(zero));
         self.names.sort_unstable_by_key(|count| count.name);
         self.names.dedup_by_key(|count| count.name);
+
         for change in changes {
-            self.update(change.from, |from| {
-                from.net -= 1;
-                from.min_net = from.min_net.min(from.net);
-            });
-            self.update(change.to, |to| to.net += 1);
+            if let Some(leaver) = self.get_mut(change.from) {
+                leaver.net -= 1;
+                leaver.min_net = leaver.min_net.min(leaver.net);
+            }
+            if let Some(receiver) = self.get_mut(change.to) {
+                receiver.net += 1;
+            }
+        }
+    }
+
+    /// Sets the excess of each name for the state in which all changes are done.
+    #[inline]
+    fn compare_with_last_state(
+        &mut self,
+        row: &[MappingIndex],
+        mapping_names: &[MappingIndex],
+    ) -> Mismatches {
+        let mut mismatches = Mismatches::NONE;
+        for count in &mut self.names {
+            let wanted = mapping_names[count.name.index()];
+            let start = row.partition_point(|&name| name < wanted);
+            let end = row.partition_point(|&name| name <= wanted);
+            let in_row = i64::try_from(end - start).expect("a row is no longer than a table");
+            count.excess = in_row - count.net + count.min_net;
+            mismatches.add(count.excess);
+        }
+        mismatches
+    }
+
+    /// Adds `amount` to the excess of a name, and keeps `mismatches` up to date.
+    #[inline]
+    fn shift_excess(&mut self, name: PlanIndex, amount: i64, mismatches: &mut Mismatches) {
+        if let Some(count) = self.get_mut(name) {
+            mismatches.remove(count.excess);
+            count.excess += amount;
+            mismatches.add(count.excess);
         }
     }
 
     fn excess(&self, name: PlanIndex) -> i64 {
-        let at = self.names.binary_search_by_key(&name, |count| count.name);
-        at.map_or(0, |at| self.names[at].excess)
+        let found = self.names.binary_search_by_key(&name, |count| count.name);
+        found.map_or(0, |index| self.names[index].excess)
     }
 
-    fn update(&mut self, name: PlanIndex, change: impl FnOnce(&mut NameCount)) {
-        if name.is_some()
-            && let Ok(at) = self.names.binary_search_by_key(&name, |count| count.name)
-        {
-            change(&mut self.names[at]);
+    #[inline]
+    fn get_mut(&mut self, name: PlanIndex) -> Option<&mut NameCount> {
+        if name.is_none() {
+            return None;
         }
+        let index = self.names.binary_search_by_key(&name, |count| count.name).ok()?;
+        Some(&mut self.names[index])
     }
 }

@@ -79,30 +79,29 @@ impl Plan {
     #[must_use]
     pub fn progress(&self, now: &PrefixMapping) -> Progress {
         let position = Position::new(self, &now.renamed(&self.aliases));
+        // If the mapping is still the one that the plan is for, the plan itself may be at fault.
         let may_be_edited = !position.foreign.is_empty() && self.accept(now).is_ok();
-        let misfit = may_be_edited.then(|| now.apply(self).err()).flatten();
+        let misfit = if may_be_edited { now.apply(self).err() } else { None };
         Progress::new(self, &position, misfit)
     }
 }
 
 impl Progress {
     fn new(plan: &Plan, position: &Position<'_>, misfit: Option<ApplyError>) -> Self {
-        let done = |some: &[Option<Stage>]| {
-            some.iter().filter(|stage| **stage == Some(Stage::Done)).count()
-        };
-        let open = |some: &[Option<Stage>]| some.iter().flatten().count() - done(some);
-        let changes = |wave| &position.stages[plan.end_of(wave)..plan.end_of(wave + 1)];
-        let is_complete = |wave: &usize| done(changes(*wave)) == changes(*wave).len();
+        let stages_of = |wave: usize| &position.stages[plan.wave_range(wave)];
+        let is_complete = |&wave: &usize| count_done(stages_of(wave)) == stages_of(wave).len();
         let waves_done = (0..plan.ends.len()).take_while(is_complete).count();
+        // The next wave is empty if all waves are done.
+        let next_wave = stages_of(waves_done);
         Self {
             waves: plan.ends.len(),
             waves_done,
-            next_done: done(changes(waves_done)),
-            next_open: open(changes(waves_done)),
+            next_done: count_done(next_wave),
+            next_open: count_open(next_wave),
             changes: position.stages.len(),
-            done: done(&position.stages),
-            open: open(&position.stages),
-            foreign: position.foreign.iter().map(|&base| plan.base(base)).collect(),
+            done: count_done(&position.stages),
+            open: count_open(&position.stages),
+            foreign: plan.bases(&position.foreign),
             elsewhere_changed: position.is_elsewhere_changed,
             misfit,
         }
@@ -186,23 +185,30 @@ impl Progress {
     }
 }
 
+fn count_done(stages: &[Option<Stage>]) -> usize {
+    stages.iter().filter(|stage| **stage == Some(Stage::Done)).count()
+}
+
+/// Counts the changes that are left. The changes of foreign bases have no stage, and don't count.
+fn count_open(stages: &[Option<Stage>]) -> usize {
+    stages.iter().flatten().count() - count_done(stages)
+}
+
 /// The message when the digest of the mapping doesn't match.
 pub(super) const CHANGED_ELSEWHERE: &str =
     "replicas outside the plan have changed, and the plan can't tell which";
 
 /// The maximum number of foreign bases that a message names.
-const NAMED: usize = 8;
+const MAX_NAMED_BASES: usize = 8;
 
 impl fmt::Display for Progress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let of = |some: usize, all: usize, noun| {
-            format!("{} of {}", grouped(some as u64), plural(all as u64, noun))
-        };
-        write!(f, "{} done", of(self.done, self.changes, "change"))?;
+        write!(f, "{} done", describe_share(self.done, self.changes))?;
         // With foreign bases, the number of completed waves would be misleading.
         if !self.is_done() && self.foreign.is_empty() {
-            let (wave, waves) = (grouped(self.waves_done as u64 + 1), grouped(self.waves as u64));
-            let next = of(self.next_done, self.next_done + self.next_open, "change");
+            let wave = grouped(self.waves_done as u64 + 1);
+            let waves = grouped(self.waves as u64);
+            let next = describe_share(self.next_done, self.next_done + self.next_open);
             write!(f, ": wave {wave} of {waves} has made {next}")?;
         }
         if let Some(misfit) = self.misfit {
@@ -217,10 +223,15 @@ impl fmt::Display for Progress {
     }
 }
 
+/// A part of some changes, such as `10 of 40 changes`.
+fn describe_share(done: usize, changes: usize) -> String {
+    format!("{} of {}", grouped(done as u64), plural(changes as u64, "change"))
+}
+
 /// The number of foreign bases, and the names of the first few.
 pub(super) fn describe_foreign(bases: &[Base]) -> String {
     let were = if bases.len() == 1 { "was" } else { "were" };
     let count = plural(bases.len() as u64, "base");
-    let names = first_few(bases.iter().map(|base| base.first_prefix()), NAMED);
+    let names = first_few(bases.iter().map(|base| base.first_prefix()), MAX_NAMED_BASES);
     format!("at least {count} {were} changed by somebody else: {names}")
 }

@@ -28,7 +28,7 @@ use thiserror::Error;
 
 use super::position::Position;
 use super::progress::{CHANGED_ELSEWHERE, describe_foreign};
-use super::{ApplyError, Change, Origin, Plan};
+use super::{ApplyError, Digests, Origin, Plan};
 use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::proof::Goal;
@@ -53,10 +53,11 @@ impl Plan {
     ) -> Result<(Self, Self), ApplyError> {
         let middle = mapping.apply_waves(self, waves)?.digest();
         let end = self.end_of(waves);
-        let first = |at: usize| (at < end).then_some(self.changes[at]);
-        let rest = |at: usize| (at >= end).then_some(self.changes[at]);
-        let first = self.subset(first, (self.before, middle), Origin::Part);
-        Ok((first, self.rest(rest, middle)))
+        let if_early = |index: usize| (index < end).then_some(self.changes[index]);
+        let if_late = |index: usize| (index >= end).then_some(self.changes[index]);
+        let digests = Digests { before: self.before, after: middle };
+        let first_part = self.subset(if_early, digests, Origin::Part);
+        Ok((first_part, self.rest(if_late, middle)))
     }
 
     /// Returns the plan for the changes that are left. `now` is the current mapping.
@@ -66,8 +67,9 @@ impl Plan {
     /// moves. If the goal is a decommission of some bases, it keeps only those that still change.
     /// After each wave, no base breaks a rule that it kept before the whole plan.
     ///
-    /// A limited plan can take replicas from a service above its maximum load, and give it others. If the
-    /// rest raises that load above the maximum, [`Plan::verify`] rejects it, although the whole plan is sound.
+    /// A limited plan can take replicas from a service above its maximum load, and give it others.
+    /// If the rest raises that load above the maximum, [`Plan::verify`] rejects it, although the
+    /// whole plan is sound.
     ///
     /// This method doesn't know the current state of the services. [`Plan::rest_on`] leaves out
     /// changes that they don't allow.
@@ -107,7 +109,7 @@ impl Plan {
     pub fn rest_from(&self, now: &PrefixMapping) -> Result<Self, RestError> {
         let (now, position) = self.position_in(now)?;
         self.check_no_other_changes(&position)?;
-        Ok(self.rest(|at| position.left(at), now.digest()))
+        Ok(self.rest(|index| position.left(index), now.digest()))
     }
 
     /// Returns the plan that undoes the completed changes, the last wave first. `now` is the
@@ -126,7 +128,11 @@ impl Plan {
         let (now, position) = self.position_in(now)?;
         self.check_no_other_changes(&position)?;
         let undo = self.undo(&position, now.digest());
-        Ok(if self.starting_empty.is_empty() { undo } else { undo.rebased_on(&now) })
+        if self.starting_empty.is_empty() {
+            return Ok(undo);
+        }
+        // The undo leaves bases out, so it may not lead back to the mapping before the plan.
+        Ok(undo.rebased_on(&now))
     }
 
     /// Like [`Plan::rest_from`], but also works if somebody else has changed the mapping.
@@ -142,12 +148,13 @@ impl Plan {
     /// [`RestError::OtherDigits`].
     pub fn rest_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
         let (now, position) = self.position_in(now)?;
-        let left = |at| position.left(at);
+        let left = |index| position.left(index);
         let rest = match position.is_elsewhere_changed {
             Some(false) => self.rest(left, now.digest()),
-            _ => self.subset(left, (self.before, self.after), Origin::Part).rebased_on(&now),
+            // The goal, the proof and the digests of the plan don't hold for this mapping.
+            Some(true) | None => self.subset(left, Digests::UNKNOWN, Origin::Part).rebased_on(&now),
         };
-        Ok((rest, position.foreign.iter().map(|&base| self.base(base)).collect()))
+        Ok((rest, self.bases(&position.foreign)))
     }
 
     /// Like [`Plan::undo_from`], but also works if somebody else has changed the mapping.
@@ -163,10 +170,11 @@ impl Plan {
         if self.starting_empty.is_empty() && position.is_elsewhere_changed == Some(false) {
             return Ok((undo, Vec::new()));
         }
-        let done = (0..self.changes.len()).filter_map(|at| position.done(at));
+
+        let done = (0..self.changes.len()).filter_map(|index| position.done(index));
         let started_empty = done.map(|change| change.base).filter(|&base| self.starts_empty(base));
         let left_out = distinct_sorted(started_empty.chain(position.foreign.iter().copied()));
-        Ok((undo.rebased_on(&now), left_out.into_iter().map(|base| self.base(base)).collect()))
+        Ok((undo.rebased_on(&now), self.bases(&left_out)))
     }
 
     /// Like [`Plan::rest_around`], but leaves out bases that the current services don't allow to
@@ -221,8 +229,11 @@ impl Plan {
         if rest.goal().is_none() || rest.verify(now, topology).is_ok() {
             return Ok((rest, left_out));
         }
-        let all = |at: usize| Some(rest.changes[at]);
-        Ok((rest.subset(all, (rest.before, rest.after), Origin::Part), left_out))
+
+        // With these services, the rest misses its goal. So it keeps only its changes.
+        let digests = Digests { before: rest.before, after: rest.after };
+        let without_goal = rest.subset(|index| Some(rest.changes[index]), digests, Origin::Part);
+        Ok((without_goal, left_out))
     }
 
     /// Like [`Plan::undo_around`], but leaves out bases that the current services don't allow to
@@ -241,47 +252,55 @@ impl Plan {
     }
 
     /// Removes the bases that the services of `topology` can't change, and adds them to `left_out`.
-    /// The plan must be for the mapping `now`.
+    /// The plan must be for the `current` mapping.
     fn without_impossible(
         self,
-        now: &PrefixMapping,
+        current: &PrefixMapping,
         topology: &Topology,
         left_out: Vec<Base>,
     ) -> (Self, Vec<Base>) {
-        let impossible = self.bases_without_steps(now, topology).unwrap_or_default();
-        let mut impossible: Vec<_> = impossible.into_iter().map(|(base, _)| base).collect();
+        let without_steps = self.bases_without_steps(current, topology).unwrap_or_default();
+        let mut impossible: Vec<_> = without_steps.into_iter().map(|(base, _)| base).collect();
+
         // A plan that only changes addresses accepts receivers that are down, but they must exist.
-        let is_gone = |change: &Change<'_>| change.to.is_some_and(|it| topology.find(it).is_none());
-        impossible.extend(self.changes().filter(is_gone).map(|change| change.base));
+        for change in self.changes() {
+            if change.to.is_some_and(|receiver| topology.find(receiver).is_none()) {
+                impossible.push(change.base);
+            }
+        }
+
+        // A base that has died since the plan was made must not start empty.
         let intended: Vec<_> = self.starting_empty().collect();
-        let plan = self.starting_on(now, topology);
+        let plan = self.starting_on(current, topology);
         let is_intended = |base: &Base| intended.binary_search(base).is_ok();
         impossible.extend(plan.starting_empty().filter(|base| !is_intended(base)));
+
         if impossible.is_empty() {
             return (plan, left_out);
         }
-        let possible = plan.without(&impossible, &now.renamed(&plan.aliases));
+        let possible = plan.without(&impossible, &current.renamed(&plan.aliases));
         (possible, distinct_sorted(left_out.into_iter().chain(impossible)))
     }
 
-    /// The inverse of the completed changes, for the mapping with the digest `now`. Bases that
+    /// The inverse of the completed changes, for the mapping with `current_digest`. Bases that
     /// started empty are left out.
-    fn undo(&self, position: &Position<'_>, now: u64) -> Self {
-        let done = |at| position.done(at).filter(|it| !self.starts_empty(it.base));
-        self.subset(done, (self.before, now), Origin::Part).inverse()
+    fn undo(&self, position: &Position<'_>, current_digest: u64) -> Self {
+        let done = |index| position.done(index).filter(|change| !self.starts_empty(change.base));
+        let digests = Digests { before: self.before, after: current_digest };
+        self.subset(done, digests, Origin::Part).inverse()
     }
 
     /// Returns the mapping with the names of the plan, and the progress of each base in it.
     fn position_in<'a>(
         &self,
-        now: &'a PrefixMapping,
+        mapping: &'a PrefixMapping,
     ) -> Result<(Cow<'a, PrefixMapping>, Position<'_>), RestError> {
-        if self.digits != now.digits() {
-            return Err(RestError::OtherDigits { plan: self.digits, mapping: now.digits() });
+        if self.digits != mapping.digits() {
+            return Err(RestError::OtherDigits { plan: self.digits, mapping: mapping.digits() });
         }
-        let now = now.renamed(&self.aliases);
-        let position = Position::new(self, &now);
-        Ok((now, position))
+        let renamed = mapping.renamed(&self.aliases);
+        let position = Position::new(self, &renamed);
+        Ok((renamed, position))
     }
 
     /// Fails if anything but the plan has changed the mapping.
@@ -289,37 +308,38 @@ impl Plan {
         match position.is_elsewhere_changed {
             Some(false) => Ok(()),
             Some(true) => Err(RestError::ChangedElsewhere),
-            None => {
-                let bases = position.foreign.iter().map(|&base| self.base(base)).collect();
-                Err(RestError::Foreign { bases })
-            }
+            None => Err(RestError::Foreign { bases: self.bases(&position.foreign) }),
         }
     }
 
     /// The plan of the changes that `left` keeps, with the goal and the proof of the whole plan.
     /// `before` is the digest of the mapping that it starts from.
     fn rest(&self, left: impl Fn(usize) -> Option<RawChange<PlanIndex>>, before: u64) -> Self {
-        let mut rest = self.subset(left, (before, self.after), self.origin.clone());
-        let done = self.moves() - rest.moves();
+        let mut rest =
+            self.subset(left, Digests { before, after: self.after }, self.origin.clone());
+        let moves_done = self.moves() - rest.moves();
         if let Origin::Goal(goal) = &self.origin {
-            rest.origin = Origin::Goal(Box::new(rest.remaining_goal(goal, done)));
+            rest.origin = Origin::Goal(Box::new(rest.remaining_goal(goal, moves_done)));
             rest.settings.clone_from(&self.settings);
         }
         rest.proof.clone_from(&self.proof);
         if let Some(proof) = &mut rest.proof {
-            proof.lower_bound = proof.lower_bound.saturating_sub(done);
+            // The top of this file shows why the certificate proves this bound.
+            proof.lower_bound = proof.lower_bound.saturating_sub(moves_done);
         }
         rest.shortfall.clone_from(&self.shortfall);
         rest
     }
 
-    /// The goal of the whole plan, reduced by `done` moves. `self` is the rest of that plan.
-    fn remaining_goal(&self, goal: &Goal, done: usize) -> Goal {
+    /// The goal of the whole plan, reduced by `moves_done`. `self` is the rest of that plan.
+    fn remaining_goal(&self, goal: &Goal, moves_done: usize) -> Goal {
         match goal.clone() {
-            Goal::Rebalance(options) => Goal::Rebalance(match options.get_max_moves() {
-                Some(most) => options.max_moves(most.saturating_sub(done)),
-                None => options,
-            }),
+            Goal::Rebalance(mut options) => {
+                if let Some(max_moves) = options.get_max_moves() {
+                    options = options.max_moves(max_moves.saturating_sub(moves_done));
+                }
+                Goal::Rebalance(options)
+            }
             Goal::Decommission { services, mut options } => {
                 if options.bases.is_some() {
                     options.bases = Some(self.changed_bases().collect());

@@ -1,9 +1,11 @@
 //! Chooses the service that sends the copy of each change.
 //!
 //! A service that leaves sends its own file, since any other file could replace a whole one by a
-//! damaged one. If no such service is up, the peers in the site of the receiver come first: traffic
-//! between sites is slow or paid. The copies are divided evenly among these peers. Waves, steps and
-//! runs use the same choice.
+//! damaged one. If no such service is up, the peers in the site of the receiver come first:
+//! traffic between sites is slow or paid. The copies are divided evenly among these peers. Waves,
+//! steps and runs use the same choice.
+
+use std::iter;
 
 use super::Plan;
 use crate::cluster::{Level, Topology};
@@ -25,21 +27,27 @@ pub(super) struct Senders {
 impl Senders {
     /// Each change is sent by the service that loses the replica.
     pub(super) fn leaving(plan: &Plan, changes: &[RawChange<PlanIndex>]) -> Self {
-        let from = |change: &RawChange<PlanIndex>| {
+        let leaver = |change: &RawChange<PlanIndex>| {
             change.from.is_some().then(|| to_u32(change.from.index()))
         };
-        Self { by_change: changes.iter().map(from).collect(), names: plan.names.clone() }
+        Self { by_change: changes.iter().map(leaver).collect(), names: plan.names.clone() }
     }
 
     /// Divides the changes evenly among their candidates.
-    pub(super) fn balanced(Candidates { by_change, names }: Candidates<'_>) -> Self {
-        let by_change = balance(&by_change, names.len());
-        Self { by_change, names: names.into_iter().map(Box::from).collect() }
+    pub(super) fn balanced(candidates: Candidates<'_>) -> Self {
+        let by_change = balance(&candidates.by_change, candidates.names.len());
+        Self { by_change, names: candidates.names.into_iter().map(Box::from).collect() }
+    }
+
+    /// The name of the sender of a change. `None` if it has none, or no senders were chosen.
+    pub(super) fn name(&self, change: usize) -> Option<&str> {
+        let sender = self.by_change.get(change).copied().flatten()?;
+        Some(&self.names[sender as usize])
     }
 }
 
-/// The services that may send each change: the service that leaves, if it is up. Otherwise the peers
-/// that are up, and of these only the ones in the site of the receiver, if there are any.
+/// The services that may send each change: the service that leaves, if it is up. Otherwise the
+/// peers that are up, and of these only the ones in the site of the receiver, if there are any.
 pub(super) struct Candidates<'a> {
     /// Indices into `names`.
     by_change: Lists<u32>,
@@ -56,39 +64,33 @@ impl<'a> Candidates<'a> {
         is_up: impl Fn(&str) -> bool,
         sites: Option<&Topology>,
     ) -> Self {
-        let names = distinct_sorted(mapping.names().chain(plan.names.iter().map(|it| &**it)));
-        let is_up: Vec<bool> = names.iter().map(|name| is_up(name)).collect();
-        let site_of = |name: &&str| sites?.domain_of(Level::Site, sites?.find(name)?);
-        let sites: Vec<_> = names.iter().map(site_of).collect();
-        let place = |name: &str| to_u32(names.partition_point(|other| *other < name));
-        let mapping_places: Vec<_> = mapping.names().map(place).collect();
-        let plan_places: Vec<_> = plan.names.iter().map(|name| place(name)).collect();
-        let (mut by_change, mut row) = (Lists::default(), Vec::new());
-        for same in changes.chunk_by(|a, b| a.base == b.base) {
+        let names = distinct_sorted(mapping.names().chain(plan.names.iter().map(|name| &**name)));
+        let services = Services::new(&names, is_up, sites);
+        let index_of = |name: &str| to_u32(names.partition_point(|other| *other < name));
+        let of_mapping: Vec<_> = mapping.names().map(index_of).collect();
+        let of_plan: Vec<_> = plan.names.iter().map(|name| index_of(name)).collect();
+
+        let mut by_change = Lists::default();
+        // The services that hold the current base, as its changes are applied one by one.
+        let mut row = Vec::new();
+        for changes_of_base in changes.chunk_by(|a, b| a.base == b.base) {
             row.clear();
             if mapping.digits() == plan.digits {
-                let names = mapping.row(same[0].base.into()).iter();
-                row.extend(names.map(|name| mapping_places[name.index()]));
+                let cells = mapping.row(changes_of_base[0].base.into());
+                row.extend(cells.iter().map(|name| of_mapping[name.index()]));
             }
-            for change in same {
-                let [from, to] = [change.from, change.to].map(|it| plan_places.get(it.index()));
-                // A mapping with service IDs can name a service twice, and lose one of the two names.
-                if let Some(at) = row.iter().position(|name| Some(name) == from) {
-                    row.remove(at);
+            for change in changes_of_base {
+                let leaver = of_plan.get(change.from.index()).copied();
+                let receiver = of_plan.get(change.to.index()).copied();
+                // A mapping with service IDs can name a service twice. Only one name leaves.
+                if let Some(cell) = row.iter().position(|&service| Some(service) == leaver) {
+                    row.remove(cell);
                 }
-                let receiver = to.filter(|_| plan.has_copies);
-                let is_leaver_up = from.is_some_and(|&it| is_up[it as usize]);
-                let others = if receiver.is_some() && !is_leaver_up { &row[..] } else { &[] };
-                let peers = from.into_iter().chain(others).copied();
-                let peers = peers.filter(|&peer| is_up[peer as usize]);
-                let site = receiver.and_then(|&receiver| sites[receiver as usize]);
-                let is_near = |&peer: &u32| site.is_none() || sites[peer as usize] == site;
-                if peers.clone().any(|peer| is_near(&peer)) {
-                    by_change.push(peers.filter(is_near));
-                } else {
-                    by_change.push(peers);
+                let copy_to = if plan.has_copies { receiver } else { None };
+                services.push_candidates(&mut by_change, leaver, copy_to, &row);
+                if let Some(receiver) = receiver {
+                    row.push(receiver);
                 }
-                row.extend(to);
             }
         }
         Self { by_change, names }
@@ -101,17 +103,71 @@ impl<'a> Candidates<'a> {
         mapping: &'a PrefixMapping,
         topology: &Topology,
     ) -> Self {
-        let is_up = |name: &str| topology.find(name).is_some_and(|it| topology.at(it).is_up());
-        Self::new(plan, changes, mapping, is_up, Some(topology))
+        Self::new(plan, changes, mapping, |name| is_up_in(topology, name), Some(topology))
+    }
+}
+
+/// Whether the topology has a service with this name, and the service is up.
+pub(super) fn is_up_in(topology: &Topology, name: &str) -> bool {
+    topology.find(name).is_some_and(|service| topology.at(service).is_up())
+}
+
+/// The state and the site of each name of [`Candidates`].
+struct Services {
+    is_up: Vec<bool>,
+    /// `None` if the location of the service is unknown.
+    sites: Vec<Option<usize>>,
+}
+
+impl Services {
+    fn new(names: &[&str], is_up: impl Fn(&str) -> bool, topology: Option<&Topology>) -> Self {
+        let site_of = |name: &&str| {
+            let topology = topology?;
+            topology.domain_of(Level::Site, topology.find(name)?)
+        };
+        Self {
+            is_up: names.iter().map(|name| is_up(name)).collect(),
+            sites: names.iter().map(site_of).collect(),
+        }
+    }
+
+    /// Appends the list of the candidates for one change. `copy_to` is the service that needs a
+    /// copy, and `peers` are the services that keep the base.
+    fn push_candidates(
+        &self,
+        lists: &mut Lists<u32>,
+        leaver: Option<u32>,
+        copy_to: Option<u32>,
+        peers: &[u32],
+    ) {
+        if let Some(leaver) = leaver
+            && self.is_up[leaver as usize]
+        {
+            lists.push(iter::once(leaver));
+            return;
+        }
+        let Some(receiver) = copy_to else {
+            lists.push(iter::empty());
+            return;
+        };
+
+        let live_peers = peers.iter().copied().filter(|&peer| self.is_up[peer as usize]);
+        let site = self.sites[receiver as usize];
+        let is_near = |&peer: &u32| site.is_none() || self.sites[peer as usize] == site;
+        if live_peers.clone().any(|peer| is_near(&peer)) {
+            lists.push(live_peers.filter(is_near));
+        } else {
+            lists.push(live_peers);
+        }
     }
 }
 
 impl Plan {
     /// The number of moves whose file comes from another site than that of the receiver.
     ///
-    /// The file comes from the service that leaves. If no such service is up, it comes from the site
-    /// of the receiver if a peer there is up. A run transfers each file twice from this service.
-    /// `mapping` is the one that the plan is for.
+    /// The file comes from the service that leaves. If no such service is up, it comes from the
+    /// site of the receiver if a peer there is up. A run transfers each file twice from this
+    /// service. `mapping` is the one that the plan is for.
     ///
     /// # Examples
     ///
@@ -130,77 +186,135 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn cross_site_copies(&self, mapping: &PrefixMapping, topology: &Topology) -> usize {
-        if topology.domains(Level::Site).len() < 2
-            || !self.has_copies
-            || mapping.digits() != self.digits
-        {
+        let has_several_sites = topology.domains(Level::Site).len() >= 2;
+        if !has_several_sites || !self.has_copies || mapping.digits() != self.digits {
             return 0;
         }
-        // The site of each known service, and whether the service is up.
-        let sites = |names: &[Box<str>]| -> Vec<_> {
-            let services = topology.locate(names).into_iter().map(|it| topology.index_at(it));
-            services
-                .map(|it| Some((topology.domain_at(Level::Site, it?), topology.at(it?).is_up())))
-                .collect()
-        };
         let mapping = mapping.renamed(&self.aliases);
-        let (old, new) = (sites(mapping.boxed_names()), sites(&self.names));
-        let if_up = |it: Option<&Option<(usize, bool)>>| (*it?).filter(|it| it.1).map(|it| it.0);
-        let (mut changes, mut senders, mut crossing) = (self.changes.clone(), Vec::new(), 0);
+        let mapping_sites = Sites::new(mapping.boxed_names(), topology);
+        let plan_sites = Sites::new(&self.names, topology);
+        // The sort is stable, so the changes of a base stay in order.
+        let mut changes = self.changes.clone();
         changes.sort_by_key(|change| change.base);
-        for same in changes.chunk_by(|a, b| a.base == b.base) {
-            senders.clear();
-            let row = mapping.cells(same[0].base.into()).iter();
-            senders.extend(row.filter_map(|name| if_up(old.get(name.index()))));
+
+        let mut copies = 0;
+        let mut live_sites = Vec::new();
+        for changes_of_base in changes.chunk_by(|a, b| a.base == b.base) {
+            let cells = mapping.cells(changes_of_base[0].base.into());
+            live_sites.clear();
+            live_sites.extend(cells.iter().filter_map(|name| mapping_sites.if_up(name.index())));
             // A missing or dead base starts empty, without any copy.
-            if senders.is_empty() {
-                continue;
-            }
-            for change in same {
-                let (from, to) = (if_up(new.get(change.from.index())), new.get(change.to.index()));
-                if let Some(Some((site, _))) = to {
-                    let is_far = !senders.is_empty() && !senders.contains(site);
-                    crossing += usize::from(from.map_or(is_far, |from| from != *site));
-                }
-                if let Some(at) = senders.iter().position(|&site| Some(site) == from) {
-                    senders.swap_remove(at);
-                }
-                senders.extend(if_up(to));
+            if !live_sites.is_empty() {
+                copies += cross_site_copies_of_base(changes_of_base, &plan_sites, &mut live_sites);
             }
         }
-        crossing
+        copies
     }
+}
+
+/// The sites of the services in a list of names. An entry is `None` if the topology lacks the name.
+struct Sites(Vec<Option<SitedService>>);
+
+#[derive(Clone, Copy)]
+struct SitedService {
+    site: usize,
+    is_up: bool,
+}
+
+impl Sites {
+    fn new(names: &[Box<str>], topology: &Topology) -> Self {
+        let service_at = |place| {
+            let service = topology.index_at(place)?;
+            let site = topology.domain_at(Level::Site, service);
+            Some(SitedService { site, is_up: topology.at(service).is_up() })
+        };
+        Self(topology.locate(names).into_iter().map(service_at).collect())
+    }
+
+    /// The service with the name at this index. `None` for an unknown service, and for no service.
+    fn get(&self, name: usize) -> Option<SitedService> {
+        self.0.get(name).copied().flatten()
+    }
+
+    /// The site of the service with the name at this index, if the service is up.
+    fn if_up(&self, name: usize) -> Option<usize> {
+        let service = self.get(name)?;
+        service.is_up.then_some(service.site)
+    }
+}
+
+/// Counts the changes of one base whose file comes from another site. `live_sites` has the site of
+/// each replica that is up, and follows the changes.
+fn cross_site_copies_of_base(
+    changes: &[RawChange<PlanIndex>],
+    sites: &Sites,
+    live_sites: &mut Vec<usize>,
+) -> usize {
+    let mut copies = 0;
+    for change in changes {
+        let leaver_site = sites.if_up(change.from.index());
+        if let Some(receiver) = sites.get(change.to.index()) {
+            let is_cross_site = match leaver_site {
+                Some(site) => site != receiver.site,
+                // A peer sends the copy, from the site of the receiver if possible.
+                None => !live_sites.is_empty() && !live_sites.contains(&receiver.site),
+            };
+            if is_cross_site {
+                copies += 1;
+            }
+        }
+
+        if let Some(replica) = live_sites.iter().position(|&site| Some(site) == leaver_site) {
+            live_sites.swap_remove(replica);
+        }
+        if let Some(site) = sites.if_up(change.to.index()) {
+            live_sites.push(site);
+        }
+    }
+    copies
 }
 
 /// Chooses one service from each list: the first of those that were chosen least often. The first
 /// pass is greedy, and later passes revise its choices.
-fn balance(choices: &Lists<u32>, services: usize) -> Vec<Option<u32>> {
-    let (mut chosen, mut loads) = (vec![None::<u32>; choices.len()], vec![0_usize; services]);
+fn balance(candidates: &Lists<u32>, services: usize) -> Vec<Option<u32>> {
+    let mut senders = vec![None::<u32>; candidates.len()];
+    let mut loads = vec![0_usize; services];
     for _ in 0..PASSES {
-        let busy = loads.iter().filter(|&&load| load > 0).count();
-        let mean = loads.iter().sum::<usize>().div_ceil(busy.max(1));
+        let busy_services = loads.iter().filter(|&&load| load > 0).count();
+        let mean = loads.iter().sum::<usize>().div_ceil(busy_services.max(1));
         let mut is_changed = false;
-        for (at, chosen) in chosen.iter_mut().enumerate() {
-            let load = |service: u32| loads[service as usize];
-            let least = choices.get(at).iter().copied().min_by_key(|&service| load(service));
-            // Above the mean, even a swap that only shifts the excess to another service is useful:
-            // that service may be able to shift it further.
-            let is_better = |&least: &u32| {
-                chosen.is_none_or(|it| load(least) + usize::from(load(it) <= mean) < load(it))
+        for (change, sender) in senders.iter_mut().enumerate() {
+            let choices = candidates.get(change).iter().copied();
+            let Some(best) = choices.min_by_key(|&service| loads[service as usize]) else {
+                continue;
             };
-            if let Some(least) = least.filter(is_better) {
-                loads[least as usize] += 1;
-                chosen.replace(least).into_iter().for_each(|old| loads[old as usize] -= 1);
-                is_changed = true;
+            if let Some(current) = *sender {
+                if !is_worth_handing_over(loads[current as usize], loads[best as usize], mean) {
+                    continue;
+                }
+                loads[current as usize] -= 1;
             }
+            loads[best as usize] += 1;
+            *sender = Some(best);
+            is_changed = true;
         }
         if !is_changed {
             break;
         }
     }
-    chosen
+    senders
 }
 
-fn to_u32(place: usize) -> u32 {
-    u32::try_from(place).expect("a plan and a mapping have fewer than 2^32 names")
+/// Whether a sender with `load` copies should give one of them to a service with `other_load`.
+const fn is_worth_handing_over(load: usize, other_load: usize, mean: usize) -> bool {
+    if load > mean {
+        // It is useful even to shift the excess: the other service may be able to pass it on.
+        other_load < load
+    } else {
+        other_load + 1 < load
+    }
+}
+
+fn to_u32(index: usize) -> u32 {
+    u32::try_from(index).expect("a plan and a mapping have fewer than 2^32 names")
 }

@@ -8,6 +8,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 use super::Plan;
 use crate::cluster::{Service, Topology};
 
+/// The settings of the topology that a plan was made for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Settings {
     /// The services with a weight other than 1, by address. Empty if all services have the same
@@ -24,13 +25,18 @@ impl Settings {
         Self { weights: BTreeMap::new(), max_loads: BTreeMap::new(), caps: BTreeMap::new() };
 
     pub(crate) fn of(topology: &Topology) -> Self {
-        let (services, has_weights) = (topology.services().iter(), topology.has_weights());
-        let weighted = services.clone().filter(|it| has_weights && it.weight() > NonZeroU16::MIN);
+        let has_weights = topology.has_weights();
+        let weight_entry = |service: &Service| {
+            let is_listed = has_weights && service.weight() > NonZeroU16::MIN;
+            is_listed.then(|| (service.address().into(), service.weight()))
+        };
+        let max_load_entry = |service: &Service| {
+            let max_load = service.max_load()?;
+            Some((service.address().into(), max_load))
+        };
         Self {
-            weights: weighted.map(|it| (it.address().into(), it.weight())).collect(),
-            max_loads: services
-                .filter_map(|it| it.max_load().map(|most| (it.address().into(), most)))
-                .collect(),
+            weights: topology.services().iter().filter_map(weight_entry).collect(),
+            max_loads: topology.services().iter().filter_map(max_load_entry).collect(),
             caps: topology.at_most().map(|(name, cap)| (name.into(), cap)).collect(),
         }
     }
@@ -47,8 +53,8 @@ impl Plan {
     /// the plan ([`Plan::weigh`]).
     #[must_use]
     pub fn target(&self, topology: &Topology) -> Topology {
-        let drained = self.drained().filter_map(|name| topology.find(name));
-        self.weigh(topology).drained(&drained.collect::<Vec<_>>())
+        let drained: Vec<_> = self.drained().filter_map(|name| topology.find(name)).collect();
+        self.weigh(topology).drained(&drained)
     }
 
     /// The [weights](Service::with_weight) that the plan was made for.
@@ -64,7 +70,7 @@ impl Plan {
     /// ascending. Empty for a plan without a [goal](Plan::goal).
     #[must_use]
     pub fn max_loads(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU32)> + Clone {
-        self.settings.max_loads.iter().map(|(address, most)| (&**address, *most))
+        self.settings.max_loads.iter().map(|(address, max_load)| (&**address, *max_load))
     }
 
     /// The [caps of single domains](Topology::with_at_most) that the plan was made for, by name,
@@ -110,27 +116,19 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn weigh<'a>(&self, topology: &'a Topology) -> Cow<'a, Topology> {
-        let Settings { weights, max_loads, caps } = &self.settings;
-        let mut topology = Cow::Borrowed(topology);
-        let has_none = |service: &Service| service.weight() == NonZeroU16::MIN;
-        if topology.has_weights() {
-            topology = Cow::Owned(self.with_inherited_weights(&topology));
-        } else if !weights.is_empty() && topology.services().iter().all(has_none) {
-            let weigh = |service: Service| {
-                let weight = self.settings.weight(&service);
-                service.with_weight(weight)
-            };
-            topology = Cow::Owned(topology.with_each(topology.by_location(), weigh));
-        }
+        let mut topology = self.with_planned_weights(topology);
+        // A plan without a goal has no rules that could replace those of the topology.
         if self.goal().is_none() {
             return topology;
         }
+
+        let Settings { max_loads, caps, .. } = &self.settings;
         if !max_loads.is_empty() || topology.has_max_loads() {
-            let limit = |service: Service| {
-                let most = max_loads.get(service.address()).copied();
-                service.with_max_load(most)
+            let set_max_load = |service: Service| {
+                let max_load = max_loads.get(service.address()).copied();
+                service.with_max_load(max_load)
             };
-            topology = Cow::Owned(topology.with_each(topology.by_location(), limit));
+            topology = Cow::Owned(topology.with_each(topology.by_location(), set_max_load));
         }
         if caps != topology.named_caps() {
             topology = Cow::Owned(topology.into_owned().with_named_caps(caps.clone()));
@@ -138,13 +136,32 @@ impl Plan {
         topology
     }
 
+    /// The topology with the weights of the plan, as far as it has none of its own.
+    fn with_planned_weights<'a>(&self, topology: &'a Topology) -> Cow<'a, Topology> {
+        if topology.has_weights() {
+            return Cow::Owned(self.with_inherited_weights(topology));
+        }
+        // All services have the same weight here. If it is not 1, the topology has its own weights.
+        let has_weight_one = |service: &Service| service.weight() == NonZeroU16::MIN;
+        if self.settings.weights.is_empty() || !topology.services().iter().all(has_weight_one) {
+            return Cow::Borrowed(topology);
+        }
+        let set_weight = |service: Service| {
+            let weight = self.settings.weight(&service);
+            service.with_weight(weight)
+        };
+        Cow::Owned(topology.with_each(topology.by_location(), set_weight))
+    }
+
     /// The topology with the weights that new services have inherited in this plan. The topology is
     /// unchanged unless each of them comes from a service that the plan empties.
     fn with_inherited_weights(&self, topology: &Topology) -> Topology {
         let emptied = self.drained().filter_map(|name| topology.find(name));
-        let mut left: Vec<_> = emptied.map(|service| topology.at(service).weight()).collect();
-        left.sort_unstable();
-        let planned_weight = |service: &Service| match left.first() {
+        let mut freed_weights: Vec<_> =
+            emptied.map(|service| topology.at(service).weight()).collect();
+        freed_weights.sort_unstable();
+
+        let planned_weight = |service: &Service| match freed_weights.first() {
             // A plan stores no weights if all are equal.
             Some(&common) if self.settings.weights.is_empty() => common,
             _ => self.settings.weight(service),
@@ -152,11 +169,13 @@ impl Plan {
         let is_heir = |service: &Service| {
             let weight = planned_weight(service);
             let differs = !service.has_own_weight() && weight != service.weight();
-            differs && left.binary_search(&weight).is_ok()
+            differs && freed_weights.binary_search(&weight).is_ok()
         };
         let mut heirs = topology.by_location().to_vec();
         heirs.retain(|&service| is_heir(topology.at(service)));
-        if heirs.len() > left.len() {
+
+        // An emptied service has at most one heir.
+        if heirs.len() > freed_weights.len() {
             return topology.clone();
         }
         topology.with_each(&heirs, |heir| {

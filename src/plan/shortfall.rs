@@ -10,7 +10,7 @@ use crate::proof::Budget;
 use crate::util::{Shown, first_few, plural};
 
 /// The maximum number of held services that the text names.
-const SHOWN: usize = 3;
+const MAX_NAMED_SERVICES: usize = 3;
 
 /// The problems that a plan leaves because of its restrictions.
 ///
@@ -54,8 +54,8 @@ impl Shortfall {
 
     /// A comparison with all other plans that have as many moves.
     ///
-    /// `None` without a maximum number of moves for the whole plan. Also `None` if services or bases
-    /// are held and the maximum allows the complete plan.
+    /// `None` without a maximum number of moves for the whole plan. Also `None` if services or
+    /// bases are held and the maximum allows the complete plan.
     ///
     /// # Examples
     ///
@@ -88,26 +88,36 @@ impl Shortfall {
         self.budget.as_ref()
     }
 
+    /// The restrictions that keep the plan from doing more, each as a clause.
     fn reasons(&self) -> Vec<String> {
-        let names = first_few(self.held.iter().map(|name| Shown(name)), SHOWN);
-        let are = |count: usize| if count == 1 { "is" } else { "are" };
-        let count = |count: usize, noun| format!("{} {}", plural(count as u64, noun), are(count));
-        let reasons = [
-            (
-                self.held.len(),
-                format!("{} held or put-locked ({names})", count(self.held.len(), "service")),
-            ),
-            (self.held_bases.len(), count(self.held_bases.len(), "base") + " held"),
-            (self.moves, format!("at least {} needed", count(self.moves, "more move"))),
-        ];
-        reasons.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect()
+        let mut reasons = Vec::new();
+        if !self.held.is_empty() {
+            let services_are = count_with_verb(self.held.len(), "service");
+            let names = first_few(self.held.iter().map(|name| Shown(name)), MAX_NAMED_SERVICES);
+            reasons.push(format!("{services_are} held or put-locked ({names})"));
+        }
+        if !self.held_bases.is_empty() {
+            reasons.push(format!("{} held", count_with_verb(self.held_bases.len(), "base")));
+        }
+        if self.moves > 0 {
+            reasons.push(format!("at least {} needed", count_with_verb(self.moves, "more move")));
+        }
+        reasons
     }
+}
+
+/// The start of a clause, such as `1 base is` or `2 bases are`.
+fn count_with_verb(count: usize, noun: &str) -> String {
+    let verb = if count == 1 { "is" } else { "are" };
+    format!("{} {verb}", plural(count as u64, noun))
 }
 
 impl fmt::Display for Shortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "left: {}", self.report.faults())?;
-        let reasons = self.reasons();
-        if reasons.is_empty() { Ok(()) } else { write!(f, "; {}", reasons.join("; ")) }
+        for reason in self.reasons() {
+            write!(f, "; {reason}")?;
+        }
+        Ok(())
     }
 }

@@ -7,7 +7,7 @@ use super::{Plan, Shortfall};
 use crate::check::{CheckOptions, CheckReport};
 use crate::cluster::{Level, Topology};
 use crate::mapping::PrefixMapping;
-use crate::proof::Budget;
+use crate::proof::{Budget, Goal};
 
 impl Plan {
     /// This plan with the changes of another, if they serve its goal equally well. The result has
@@ -40,52 +40,103 @@ impl Plan {
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Option<Self> {
-        if (self.moves(), self.lower_bound()?) != (other.moves(), other.lower_bound()?) {
+        if self.lower_bound()? != other.lower_bound()? || self.moves() != other.moves() {
             return None;
         }
-        let Self { settings, origin, namespace, proof, shortfall, .. } = self.clone();
-        let plan = Self { settings, origin, namespace, proof, shortfall: None, ..other.clone() };
+        let plan = Self {
+            settings: self.settings.clone(),
+            origin: self.origin.clone(),
+            namespace: self.namespace.clone(),
+            proof: self.proof.clone(),
+            shortfall: None,
+            ..other.clone()
+        };
+
         // The verification of a limited plan doesn't prove that its result is the best.
-        if let Some(goal) = self.goal().filter(|goal| goal.limits_moves()) {
-            let (target, options) = (
-                self.target(topology),
-                CheckOptions::new(goal.rules()).tolerance(goal.tolerance()),
-            );
-            let after = mapping.apply(&plan).ok()?.check(&target, &options);
-            if !after.is_clean()
-                && !leaves_no_more(
-                    &after,
-                    &shortfall.as_ref()?.report,
-                    &mapping.check(&target, &options),
-                )
-            {
-                return None;
-            }
+        if let Some(goal) = self.goal()
+            && goal.limits_moves()
+            && !self.is_matched_by(&plan, goal, mapping, topology)
+        {
+            return None;
         }
+
         let verified = plan.verify(mapping, topology).ok()?;
-        let (report, budget) = (verified.report()?.clone(), verified.budget().copied());
-        let Some(old) = shortfall.filter(|_| !report.is_clean()) else { return Some(plan) };
-        let left = |it: Budget| (it.to_revive(), it.to_mend(), it.misplaced());
-        (budget.map(left) <= old.budget.map(left))
-            .then(|| plan.with_shortfall(Shortfall { report, budget, ..*old }))
+        let report = verified.report()?;
+        let Some(old) = self.shortfall() else { return Some(plan) };
+        if report.is_clean() {
+            return Some(plan);
+        }
+        let budget = verified.budget().copied();
+        if budget.map(Remaining::of) > old.budget.map(Remaining::of) {
+            return None;
+        }
+        Some(plan.with_shortfall(Shortfall {
+            report: report.clone(),
+            held: old.held.clone(),
+            held_bases: old.held_bases.clone(),
+            moves: old.moves,
+            budget,
+        }))
+    }
+
+    /// Whether `substitute` leaves no more problems than this plan, by the rules of its `goal`.
+    fn is_matched_by(
+        &self,
+        substitute: &Self,
+        goal: &Goal,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> bool {
+        let target = self.target(topology);
+        let options = CheckOptions::new(goal.rules()).tolerance(goal.tolerance());
+        let Ok(after) = mapping.apply(substitute) else { return false };
+        let report = after.check(&target, &options);
+        if report.is_clean() {
+            return true;
+        }
+        // Without a shortfall, this plan is not known to leave any problem.
+        let Some(shortfall) = self.shortfall() else { return false };
+        leaves_no_more(&report, &shortfall.report, &mapping.check(&target, &options))
     }
 }
 
-/// Whether a limited plan leaves no more problems than `old`. No load may be worse than both
-/// `before` the plans and after the old one.
-fn leaves_no_more(after: &CheckReport, old: &CheckReport, before: &CheckReport) -> bool {
-    let problems = |it: &CheckReport| [it.without_quorum(), it.breaches(), distances(it).sum()];
-    let allowed = distances(before).zip(distances(old)).map(|(a, b)| a.max(b));
-    after.unsatisfiable().is_none()
-        && problems(after).into_iter().zip(problems(old)).all(|(new, old)| new <= old)
-        && distances(after).zip(allowed).all(|(distance, allowed)| distance <= allowed)
+/// The work that a limited plan leaves. Less is better, and an earlier field outweighs all later
+/// fields.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Remaining {
+    bases_without_quorum: usize,
+    invalid_bases: usize,
+    misplaced_replicas: usize,
+}
+
+impl Remaining {
+    const fn of(budget: Budget) -> Self {
+        Self {
+            bases_without_quorum: budget.to_revive(),
+            invalid_bases: budget.to_mend(),
+            misplaced_replicas: budget.misplaced(),
+        }
+    }
+}
+
+/// Whether the result of a `new` limited plan has no more problems than that of the `old` plan. No
+/// load may be worse than both `before` the plans and after the old plan.
+fn leaves_no_more(new: &CheckReport, old: &CheckReport, before: &CheckReport) -> bool {
+    let allowed_distances = distances(before).zip(distances(old)).map(|(a, b)| a.max(b));
+    new.unsatisfiable().is_none()
+        && new.without_quorum() <= old.without_quorum()
+        && new.breaches() <= old.breaches()
+        && distances(new).sum::<u64>() <= distances(old).sum::<u64>()
+        && distances(new).zip(allowed_distances).all(|(distance, allowed)| distance <= allowed)
 }
 
 /// The distance of each available service and each domain from its band.
 fn distances(report: &CheckReport) -> impl Iterator<Item = u64> {
-    let services = report.loads().iter().filter(|it| it.is_available());
+    let services = report.loads().iter().filter(|service| service.is_available());
+    let of_services =
+        services.map(|service| service.band().map_or(0, |band| band.distance(service.load())));
     let domains = Level::ALL.into_iter().flat_map(|level| report.domain_loads(level));
-    let loads =
-        services.map(|it| (it.band(), it.load())).chain(domains.map(|it| (it.band(), it.load())));
-    loads.map(|(band, load)| band.map_or(0, |band| band.distance(load)))
+    let of_domains =
+        domains.map(|domain| domain.band().map_or(0, |band| band.distance(domain.load())));
+    of_services.chain(of_domains)
 }

@@ -5,6 +5,7 @@
 //! allows.
 
 use std::fmt;
+use std::ops::Range;
 
 use serde::Serialize;
 
@@ -39,9 +40,9 @@ impl Change<'_> {
 
 impl fmt::Display for Change<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { base, from, to } = self;
-        let [from, to] = [from, to].map(|name| Shown(name.unwrap_or("-")));
-        padded(f, format_args!("{}: {from} -> {to}", base.first_prefix()))
+        let from = Shown(self.from.unwrap_or("-"));
+        let to = Shown(self.to.unwrap_or("-"));
+        padded(f, format_args!("{}: {from} -> {to}", self.base.first_prefix()))
     }
 }
 
@@ -125,6 +126,11 @@ impl Plan {
         self.ends[..waves.min(self.ends.len())].last().copied().unwrap_or(0)
     }
 
+    /// The indices of the changes of a wave. The range is empty after the last wave.
+    pub(super) fn wave_range(&self, wave: usize) -> Range<usize> {
+        self.end_of(wave)..self.end_of(wave + 1)
+    }
+
     /// Returns the same changes in waves with at most `most` changes to and from each service.
     ///
     /// In each wave, a service receives at most `most` replicas, and gives up at most `most`. `0`
@@ -143,9 +149,9 @@ impl Plan {
 
     /// Like [`Plan::max_per_service`], but for the services that really send the copies.
     ///
-    /// - If the service that loses a replica is down, a peer [sends the copy](Plan::steps), from the
-    ///   site of the receiver if one is there. The copies are divided evenly among these peers. So the
-    ///   repair of a dead service can take far fewer waves.
+    /// - If the service that loses a replica is down, a peer [sends the copy](Plan::steps), from
+    ///   the site of the receiver if one is there. The copies are divided evenly among these peers.
+    ///   So the repair of a dead service can take far fewer waves.
     /// - The first changes of [bases without a quorum](PrefixMapping::bases_to_revive) that still
     ///   have a replica up are placed first. So they get the first waves with room. Other changes
     ///   share these waves.
@@ -186,8 +192,9 @@ impl Plan {
             Senders::balanced(Candidates::in_cluster(plan, changes, &mapping, topology))
         };
         let has_same_digits = mapping.digits() == self.digits;
-        let first = if has_same_digits { mapping.bases_to_revive(topology) } else { Vec::new() };
-        self.in_waves(most, senders, &first)
+        let urgent_bases =
+            if has_same_digits { mapping.bases_to_revive(topology) } else { Vec::new() };
+        self.in_waves(most, senders, &urgent_bases)
     }
 
     /// Returns the same changes in waves of at most `most` changes each. Larger waves are divided.
@@ -204,7 +211,9 @@ impl Plan {
         let mut start = 0;
         let mut ends = Vec::with_capacity(self.ends.len());
         for end in self.ends {
-            ends.extend((start..end).step_by(most.max(1)).skip(1));
+            // Each part of the wave ends where the next part starts.
+            let part_starts = (start..end).step_by(most.max(1));
+            ends.extend(part_starts.skip(1));
             ends.push(end);
             start = end;
         }
@@ -212,51 +221,65 @@ impl Plan {
         self
     }
 
-    /// Divides the changes into new waves. `first` lists bases, ascending. The first change of each
-    /// of them is urgent, and is placed before all others.
+    /// Divides the changes into new waves, with at most `limit` changes for each service.
+    ///
+    /// The first change of each of the `urgent_bases`, which ascend, is placed before all others.
     fn in_waves(
         mut self,
-        most: usize,
-        senders: impl FnOnce(&Self, &[RawChange<PlanIndex>]) -> Senders,
-        first: &[Base],
+        limit: usize,
+        choose_senders: impl FnOnce(&Self, &[RawChange<PlanIndex>]) -> Senders,
+        urgent_bases: &[Base],
     ) -> Self {
-        let mut sequence = std::mem::take(&mut self.changes);
+        let mut changes = std::mem::take(&mut self.changes);
         // The changes are in wave order, so a stable sort keeps the order within a base.
-        sequence.sort_by_key(|change| change.base);
-        let mut senders = (most != usize::MAX).then(|| senders(&self, &sequence));
-        let mut urgent = 0;
-        if !first.is_empty() {
-            let mut last = None;
-            let is_urgent = |change: &RawChange<_>| {
-                let base = usize::from(change.base);
-                last.replace(base) != Some(base)
-                    && first.binary_search_by_key(&base, |base| base.index()).is_ok()
-            };
-            let are_urgent: Vec<_> = sequence.iter().map(is_urgent).collect();
-            urgent = are_urgent.iter().filter(|is_urgent| **is_urgent).count();
-            sequence = marked_first(&sequence, &are_urgent);
+        changes.sort_by_key(|change| change.base);
+        // Senders matter only for a limit. They are chosen while the changes still ascend by base.
+        let mut senders = (limit != usize::MAX).then(|| choose_senders(&self, &changes));
+
+        let mut urgent_count = 0;
+        if !urgent_bases.is_empty() {
+            let are_urgent = mark_first_changes(&changes, urgent_bases);
+            urgent_count = are_urgent.iter().filter(|is_urgent| **is_urgent).count();
+            changes = marked_first(&changes, &are_urgent);
             if let Some(senders) = &mut senders {
                 senders.by_change = marked_first(&senders.by_change, &are_urgent);
             }
         }
+
         let capacity = match senders {
             None => Capacity::unlimited(),
-            Some(senders) => Capacity::new(senders, self.names.len(), most.max(1)),
+            Some(senders) => Capacity::new(senders, self.names.len(), limit.max(1)),
         };
-        (self.changes, self.ends) = arrange(sequence, urgent, capacity);
-        if !first.is_empty() {
-            let mut start = 0;
-            for &end in &self.ends {
-                self.changes[start..end].sort_unstable_by_key(|change| change.base);
-                start = end;
+        let schedule = arrange(changes, urgent_count, capacity);
+        self.changes = schedule.changes;
+        self.ends = schedule.ends;
+
+        // Urgent changes are at the start of their waves, but a wave has to ascend by base.
+        if !urgent_bases.is_empty() {
+            for wave in 0..self.ends.len() {
+                let range = self.wave_range(wave);
+                self.changes[range].sort_unstable_by_key(|change| change.base);
             }
         }
         self
     }
 }
 
+/// For each change, whether it is the first change of one of the `bases`. Both ascend by base.
+fn mark_first_changes(changes: &[RawChange<PlanIndex>], bases: &[Base]) -> Vec<bool> {
+    let mut previous_base = None;
+    let is_marked = |change: &RawChange<PlanIndex>| {
+        let is_first = previous_base != Some(change.base);
+        previous_base = Some(change.base);
+        is_first
+            && bases.binary_search_by_key(&usize::from(change.base), |base| base.index()).is_ok()
+    };
+    changes.iter().map(is_marked).collect()
+}
+
 /// The marked items, followed by the others.
 fn marked_first<T: Copy>(items: &[T], marks: &[bool]) -> Vec<T> {
-    let with = |wanted| items.iter().zip(marks).filter(move |(_, mark)| **mark == wanted);
-    with(true).chain(with(false)).map(|(item, _)| *item).collect()
+    let marked = items.iter().zip(marks).filter(|(_, is_marked)| **is_marked);
+    let others = items.iter().zip(marks).filter(|(_, is_marked)| !**is_marked);
+    marked.chain(others).map(|(item, _)| *item).collect()
 }

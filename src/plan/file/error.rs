@@ -40,8 +40,13 @@ pub struct PlanFileError {
 
 impl PlanFileError {
     fn new(path: &Path, offset: Option<usize>, message: impl Into<String>) -> Self {
-        let (path, message) = (path.to_string(), message.into());
-        Self { path, offset, message, source: None, has_outdated_steps: false }
+        Self {
+            path: path.to_string(),
+            offset,
+            message: message.into(),
+            source: None,
+            has_outdated_steps: false,
+        }
     }
 
     pub(super) fn caused_by(self, source: impl Error + Send + Sync + 'static) -> Self {
@@ -71,8 +76,9 @@ impl PlanFileError {
 
     /// The start of the message, such as `moves at byte 123: `.
     fn position(&self) -> String {
+        let Some(offset) = self.offset else { return String::new() };
         let path = if self.path.is_empty() { "the plan" } else { &self.path };
-        self.offset.map_or_else(String::new, |offset| format!("{path} at byte {offset}: "))
+        format!("{path} at byte {offset}: ")
     }
 }
 
@@ -112,10 +118,13 @@ impl<'a> Text<'a> {
     pub(super) fn new(bytes: &'a [u8]) -> Result<Self, PlanFileError> {
         let json = bytes.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(bytes);
         let start = bytes.len() - json.len();
-        str::from_utf8(json).map(|json| Self { json, start }).map_err(|error| {
-            let offset = start + error.valid_up_to();
-            PlanFileError::new(&Path::default(), Some(offset), "this is not UTF-8")
-        })
+        match str::from_utf8(json) {
+            Ok(json) => Ok(Self { json, start }),
+            Err(error) => {
+                let offset = start + error.valid_up_to();
+                Err(PlanFileError::new(&Path::default(), Some(offset), "this is not UTF-8"))
+            }
+        }
     }
 
     /// Adds the byte offset to a rejected value.
@@ -131,34 +140,49 @@ impl<'a> Text<'a> {
             return PlanFileError::new(&Path::default(), offset, "this is not JSON")
                 .caused_by(source);
         }
-        let format = Path::key("format").find(self.json);
-        match format.and_then(|format| serde_json::from_str::<String>(format).ok()) {
-            Some(format) if format != FORMAT => self.locate(Invalid::other_format(&format)),
-            _ => self.explain_value(error),
+        if let Some(value) = Path::key("format").find(self.json)
+            && let Ok(format) = serde_json::from_str::<String>(value)
+            && format != FORMAT
+        {
+            return self.locate(Invalid::other_format(&format));
         }
+        self.explain_value(error)
     }
 
     /// Converts an error of `serde_json` about a value in valid JSON.
     fn explain_value(self, error: &serde_json::Error) -> PlanFileError {
-        let message = error.to_string();
-        let message = message.rsplit_once(" at line ").map_or(&*message, |(message, _)| message);
+        let with_position = error.to_string();
+        let message = match with_position.rsplit_once(" at line ") {
+            Some((message, _)) => message,
+            None => &with_position,
+        };
+
+        let mut byte = byte_offset(self.json, error);
         // `serde_json` reports an unexpected array or object one byte before its start.
-        let is_early = ["invalid type: map", "invalid type: sequence"]
-            .iter()
-            .any(|start| message.starts_with(start) && error.column() > 0);
-        let byte = byte_offset(self.json, error) + usize::from(is_early);
+        let is_unexpected_container = message.starts_with("invalid type: map")
+            || message.starts_with("invalid type: sequence");
+        if is_unexpected_container && error.column() > 0 {
+            byte += 1;
+        }
+
         let (mut path, mut offset) = Path::at_byte(self.json, byte);
+        // A missing key has no position, so the error points at the element that lacks the key.
         if message.starts_with("missing field") {
             path = path.element();
             offset = path.offset(self.json);
         }
-        let message = match message.split_once(", expected one of") {
-            Some((unknown, _)) if unknown.starts_with("unknown field") => {
-                format!("{}: expected only keys of format {FORMAT:?}", Shown(unknown))
-            }
-            _ => Shown(&without_rust_type(message)).to_string(),
-        };
-        PlanFileError::new(&path, Some(self.start + offset), message)
+        PlanFileError::new(&path, Some(self.start + offset), reword(message))
+    }
+}
+
+/// Rewords a message of serde for the reader of a plan file.
+fn reword(message: &str) -> String {
+    match message.split_once(", expected one of") {
+        // The name of the format replaces the list of all valid keys.
+        Some((unknown, _)) if unknown.starts_with("unknown field") => {
+            format!("{}: expected only keys of format {FORMAT:?}", Shown(unknown))
+        }
+        _ => Shown(&without_rust_type(message)).to_string(),
     }
 }
 
@@ -210,22 +234,26 @@ impl Path {
 
     /// The innermost array element around the value, or the value itself if there is none.
     pub(super) fn element(mut self) -> Self {
-        let last = self.0.iter().rposition(|segment| matches!(segment, Segment::Index(_)));
-        self.0.truncate(last.map_or(self.0.len(), |last| last + 1));
+        let is_index = |segment: &Segment| matches!(segment, Segment::Index(_));
+        if let Some(innermost) = self.0.iter().rposition(is_index) {
+            self.0.truncate(innermost + 1);
+        }
         self
     }
 
     /// Finds the innermost key or value that contains a byte. Returns its path and its offset.
     pub(super) fn at_byte(document: &str, byte: usize) -> (Self, usize) {
-        let (mut path, mut value) = (Self::default(), document.trim_ascii());
+        let has_byte = |part: &str| range_in(document, part).contains(&byte);
+        let mut path = Self::default();
+        let mut value = document.trim_ascii();
         loop {
-            let has = |part: &str| range_in(document, part).contains(&byte);
             let mut children = children(value).into_iter();
-            let Some(child) = children.find(|child| has(child.key) || has(child.value)) else {
+            let Some(child) = children.find(|child| has_byte(child.key) || has_byte(child.value))
+            else {
                 return (path, range_in(document, value).start);
             };
             path.0.push(child.segment);
-            if has(child.key) {
+            if has_byte(child.key) {
                 return (path, range_in(document, child.key).start);
             }
             value = child.value;
@@ -243,28 +271,34 @@ impl Path {
 
     /// The offset of the value in a document, or of the innermost value around it if it is absent.
     pub(super) fn offset(&self, document: &str) -> usize {
-        let around = (0..=self.0.len()).rev().map(|length| Self(self.0[..length].to_vec()));
-        let found = around.into_iter().find_map(|path| path.find(document));
-        found.map_or(0, |part| range_in(document, part).start)
+        for length in (0..=self.0.len()).rev() {
+            let ancestor = Self(self.0[..length].to_vec());
+            if let Some(value) = ancestor.find(document) {
+                return range_in(document, value).start;
+            }
+        }
+        0
     }
 }
 
 impl fmt::Display for Path {
     /// Prints `waves[0][17].base`. Unusual keys are in quotes.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (at, segment) in self.0.iter().enumerate() {
-            let is_word =
-                |key: &str| key.bytes().all(|byte| byte == b'_' || byte.is_ascii_lowercase());
+        for (depth, segment) in self.0.iter().enumerate() {
             match segment {
                 Segment::Index(index) => write!(f, "[{index}]")?,
-                Segment::Key(key) if !key.is_empty() && is_word(key) => {
-                    write!(f, "{}{key}", if at == 0 { "" } else { "." })?;
-                }
-                Segment::Key(key) => write!(f, "[{key:?}]")?,
+                Segment::Key(key) if !is_word(key) => write!(f, "[{key:?}]")?,
+                Segment::Key(key) if depth == 0 => f.write_str(key)?,
+                Segment::Key(key) => write!(f, ".{key}")?,
             }
         }
         Ok(())
     }
+}
+
+/// Whether a key can be printed without quotes.
+fn is_word(key: &str) -> bool {
+    !key.is_empty() && key.bytes().all(|byte| byte == b'_' || byte.is_ascii_lowercase())
 }
 
 /// The byte range of a slice of the document.
@@ -289,6 +323,7 @@ fn children(value: &str) -> Vec<Child<'_>> {
     found.0
 }
 
+/// Collects the children of a value.
 struct Children<'a>(Vec<Child<'a>>);
 
 impl<'de> Visitor<'de> for &mut Children<'de> {
@@ -300,9 +335,9 @@ impl<'de> Visitor<'de> for &mut Children<'de> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
         while let Some((key, value)) = entries.next_entry::<&RawValue, &RawValue>()? {
-            let (key, value) = (key.get(), value.get());
-            let name: String = serde_json::from_str(key).unwrap_or_default();
-            self.0.push(Child { segment: Segment::Key(name.into()), key, value });
+            let name: String = serde_json::from_str(key.get()).unwrap_or_default();
+            let segment = Segment::Key(name.into());
+            self.0.push(Child { segment, key: key.get(), value: value.get() });
         }
         Ok(())
     }
@@ -332,12 +367,14 @@ mod tests {
         ] {
             let start = DOCUMENT.find(part).unwrap();
             let (found, offset) = Path::at_byte(DOCUMENT, start);
-            assert_eq!((found.to_string().as_str(), offset), (path, start));
+            assert_eq!(found.to_string(), path);
+            assert_eq!(offset, start);
             assert_eq!(found.offset(DOCUMENT), start);
             assert_eq!(found.find(DOCUMENT), Some(part));
         }
         let key = DOCUMENT.find("\"base\"").unwrap();
-        assert_eq!(Path::at_byte(DOCUMENT, key + 3).1, key);
+        let (_, offset) = Path::at_byte(DOCUMENT, key + 3);
+        assert_eq!(offset, key);
     }
 
     #[test]
@@ -346,6 +383,7 @@ mod tests {
         let waves = Path::key("waves");
         assert_eq!(waves.clone().at(7).offset(DOCUMENT), waves.offset(DOCUMENT));
         assert_eq!(waves.at(1).at(0).then("base").element().to_string(), "waves[1][0]");
-        assert!(Path::at_byte("17", 1).0.is_root());
+        let (path, _) = Path::at_byte("17", 1);
+        assert!(path.is_root());
     }
 }

@@ -13,11 +13,11 @@ use super::values::{
 };
 use super::waves::Waves;
 use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix, Rules, RulesError, RulesObject};
-use crate::mapping::RawChange;
+use crate::mapping::Alias;
 use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
-use crate::plan::{Origin, Plan, Proof, Settings};
+use crate::plan::schedule::Schedule;
+use crate::plan::{Digests, Origin, Plan, Proof, Settings};
 use crate::proof::{Certificate, Goal};
-use crate::util::PlanIndex;
 
 /// Declares [`Keys`]. Each field is an `Option` of its type: `None` is an absent key, not null.
 macro_rules! keys {
@@ -135,21 +135,26 @@ const COMMON_KEYS: [&str; 10] = [
     "starting_empty",
 ];
 
+/// The services that a goal drains and holds, each ascending.
+struct GoalServices {
+    drained: Vec<String>,
+    held: Vec<String>,
+}
+
 impl Keys {
     /// The keys of a plan, except for the last three.
     pub(super) fn new(plan: &Plan) -> Self {
-        let aliases =
-            plan.replaced_names().map(|(id, address)| (Name(id.into()), Name(address.into())));
+        let weights = plan.weights().map(|(address, weight)| (address, Weight(weight)));
         let mut keys = Self {
             format: Some(FORMAT.to_owned()),
             namespace: plan.namespace.clone().map(Name),
             digits: Some(DigitCount(plan.digits)),
-            weight: ByName::some(plan.weights().map(|(address, it)| (address, Weight(it)))),
-            max_load: ByName::some(plan.max_loads()),
-            at_most_in: ByName::some(plan.at_most()),
-            renamed: Some(AliasMap(aliases.collect())).filter(|it| !it.0.is_empty()),
-            copies: (!plan.has_copies).then_some(false),
-            starting_empty: Some(base_set(plan.starting_empty())).filter(|it| !it.0.is_empty()),
+            weight: ByName::unless_empty(weights),
+            max_load: ByName::unless_empty(plan.max_loads()),
+            at_most_in: ByName::unless_empty(plan.at_most()),
+            renamed: alias_map_unless_empty(plan),
+            copies: if plan.has_copies { None } else { Some(false) },
+            starting_empty: base_set_unless_empty(plan.starting_empty()),
             digest: Some(Digest(plan.before)),
             digest_after: Some(Digest(plan.after)),
             moves: Some(plan.moves()),
@@ -159,7 +164,7 @@ impl Keys {
             ..Self::default()
         };
         keys.command = Some(match &plan.origin {
-            Origin::Goal(goal) => keys.set_goal(goal, plan.proof.is_some()),
+            Origin::Goal(goal) => keys.set_goal(goal, plan.proof.as_deref()),
             Origin::Diff => Command::Diff,
             Origin::Undo => Command::Undo,
             Origin::Part => Command::Part,
@@ -168,7 +173,7 @@ impl Keys {
     }
 
     /// Sets the keys of a goal, and returns its command.
-    fn set_goal(&mut self, goal: &Goal, has_proof: bool) -> Command {
+    fn set_goal(&mut self, goal: &Goal, proof: Option<&Proof>) -> Command {
         let rules = RulesObject::from(goal.rules());
         self.replicas = Some(rules.replicas);
         self.min_dist = Some(rules.min_dist);
@@ -177,12 +182,12 @@ impl Keys {
         self.at_most = Some(Object(rules.at_most));
         self.spread = rules.spread.then_some(true);
         self.tolerance = Some(Fraction(goal.tolerance()));
+
         match goal {
             Goal::Rebalance(options) => {
                 self.drained = Some(name_set(&options.drain));
                 self.held = Some(name_set(&options.hold));
-                self.held_bases =
-                    Some(base_set(options.hold_bases.clone())).filter(|it| !it.0.is_empty());
+                self.held_bases = base_set_unless_empty(options.hold_bases.clone());
                 self.max_moves = options.get_max_moves();
                 self.max_moves_per_base = options.get_max_moves_per_base();
                 Command::Rebalance
@@ -190,14 +195,19 @@ impl Keys {
             Goal::Decommission { services, options } => {
                 self.drained = Some(name_set(&options.drain));
                 self.held = Some(name_set(&options.hold));
-                self.leaving = (*services != options.drain).then(|| name_set(services));
+                // Without this key, the services that leave are the drained ones.
+                if *services != options.drain {
+                    self.leaving = Some(name_set(services));
+                }
                 self.bases = options.bases.clone().map(base_set);
-                self.strategy = match options.strategy {
-                    _ if has_proof => None,
-                    Strategy::Optimal => Some(StrategyName::Custom),
-                    Strategy::FewestBases => Some(StrategyName::FewestBases),
-                    Strategy::MostAvailability => Some(StrategyName::MostAvailability),
-                };
+                // A reader expects a proof exactly if the file names no strategy.
+                if proof.is_none() {
+                    self.strategy = Some(match options.strategy {
+                        Strategy::Optimal => StrategyName::Custom,
+                        Strategy::FewestBases => StrategyName::FewestBases,
+                        Strategy::MostAvailability => StrategyName::MostAvailability,
+                    });
+                }
                 Command::Decommission
             }
         }
@@ -211,33 +221,45 @@ impl Keys {
         }
         let command = take!(self.command)?;
         let DigitCount(digits) = take!(self.digits)?;
+
+        // Reading the goal takes its keys, among them the strategy.
         let has_strategy = self.strategy.is_some();
         let origin = self.origin(command, digits)?;
         let has_goal = matches!(origin, Origin::Goal(_));
         let settings = if has_goal { self.settings() } else { Settings::NONE };
         self.check_unused_keys(command)?;
-        let proof = self.proof(has_goal && !has_strategy)?;
-        let digests = (take!(self.digest)?.0, take!(self.digest_after)?.0);
-        let (names, mut changes, ends) = take!(self.waves)?.into_sorted();
-        prefixes_to_indices(&mut changes, &ends, digits)?;
+        let needs_proof = has_goal && !has_strategy;
+        let proof = self.proof(needs_proof)?;
+
+        let Digest(before) = take!(self.digest)?;
+        let Digest(after) = take!(self.digest_after)?;
+        let (names, mut schedule) = take!(self.waves)?.into_sorted();
+        prefixes_to_indices(&mut schedule, digits)?;
+        // The steps are skipped, but their key is required.
         take!(self.steps)?;
-        let aliases = self.renamed.take().into_iter().flat_map(|it| it.0);
+
         let mut plan = Plan {
-            aliases: aliases.map(|(name, address)| (name.0, address.0)).collect(),
+            aliases: self.aliases(),
             settings,
-            has_copies: self.copies != Some(false),
-            namespace: self.namespace.take().map(|name| name.0),
+            has_copies: self.copies.unwrap_or(true),
+            namespace: self.namespace.take().map(|Name(name)| name),
             proof: proof.map(Box::new),
-            ..Plan::from_waves(digits, names, changes, ends, digests, origin)
+            ..Plan::from_waves(digits, names, schedule, Digests { before, after }, origin)
         };
         plan.starting_empty = self.starting_empty(&plan)?;
         self.check_counts(&plan)?;
         Ok(plan)
     }
 
+    fn aliases(&mut self) -> Vec<Alias> {
+        let Some(AliasMap(aliases)) = self.renamed.take() else { return Vec::new() };
+        aliases.into_iter().map(|(Name(id), Name(address))| (id, address)).collect()
+    }
+
     fn settings(&mut self) -> Settings {
+        let weights = ByName::take(&mut self.weight);
         Settings {
-            weights: ByName::take(&mut self.weight).map(|(name, it)| (name, it.0)).collect(),
+            weights: weights.map(|(address, Weight(weight))| (address, weight)).collect(),
             max_loads: ByName::take(&mut self.max_load).collect(),
             caps: ByName::take(&mut self.at_most_in).collect(),
         }
@@ -245,10 +267,8 @@ impl Keys {
 
     /// The bases that start empty. The plan must change each of them.
     fn starting_empty(&mut self, plan: &Plan) -> Result<Vec<u16>, Invalid> {
-        let Some(bases) = to_bases(self.starting_empty.take(), "starting_empty", plan.digits)?
-        else {
-            return Ok(Vec::new());
-        };
+        let Some(prefixes) = self.starting_empty.take() else { return Ok(Vec::new()) };
+        let bases = to_bases(prefixes, "starting_empty", plan.digits)?;
         let is_changed = plan.changed_flags();
         if let Some(base) = bases.iter().find(|base| !is_changed[base.index()]) {
             let message = format!("the plan doesn't change base {base}");
@@ -277,117 +297,131 @@ impl Keys {
             at_most: take!(self.at_most)?.0,
             spread: self.spread.take().unwrap_or_default(),
         };
-        rules
-            .try_into()
-            .map_err(|error: RulesError| Invalid::new(Path::key(error.key()), error.to_string()))
+        let invalid = |error: RulesError| Invalid::new(Path::key(error.key()), error.to_string());
+        rules.try_into().map_err(invalid)
     }
 
-    /// The drained services and the held ones.
-    fn services(&mut self) -> Result<(Vec<String>, Vec<String>), Invalid> {
-        let (drained, held) = (to_names(take!(self.drained)?), to_names(take!(self.held)?));
+    fn services(&mut self) -> Result<GoalServices, Invalid> {
+        let drained = to_names(take!(self.drained)?);
+        let held = to_names(take!(self.held)?);
         if let Some(service) = held.iter().find(|name| drained.binary_search(name).is_ok()) {
             let message = format!("{service:?} is both held and drained: expected one of the two");
             return Err(Invalid::new(Path::key("held"), message));
         }
-        Ok((drained, held))
+        Ok(GoalServices { drained, held })
     }
 
     fn rebalance(&mut self, digits: Digits) -> Result<RebalanceOptions, Invalid> {
-        let (drained, held) = self.services()?;
-        let mut options = RebalanceOptions::new(self.rules()?)
-            .tolerance(take!(self.tolerance)?.0)
+        let GoalServices { drained, held } = self.services()?;
+        let rules = self.rules()?;
+        let Fraction(tolerance) = take!(self.tolerance)?;
+        let held_bases = match self.held_bases.take() {
+            Some(prefixes) => to_bases(prefixes, "held_bases", digits)?,
+            None => Vec::new(),
+        };
+
+        let mut options = RebalanceOptions::new(rules)
+            .tolerance(tolerance)
             .drain(drained)
             .hold(held)
-            .hold_bases(
-                to_bases(self.held_bases.take(), "held_bases", digits)?.unwrap_or_default(),
-            );
+            .hold_bases(held_bases);
         options.max_moves = self.max_moves.take();
-        Ok(match self.max_moves_per_base.take() {
-            Some(most) => options.max_moves_per_base(most),
-            None => options,
-        })
+        if let Some(limit) = self.max_moves_per_base.take() {
+            options = options.max_moves_per_base(limit);
+        }
+        Ok(options)
     }
 
     fn decommission(&mut self, digits: Digits) -> Result<Goal, Invalid> {
-        let mut options =
-            DecommissionOptions::new(self.rules()?).tolerance(take!(self.tolerance)?.0);
-        let (drained, held) = self.services()?;
-        let services = self.leaving.take().map_or_else(|| drained.clone(), to_names);
-        let stays = |name: &&String| drained.binary_search(name).is_err();
-        if let Some(bases) = to_bases(self.bases.take(), "bases", digits)? {
-            options = options.bases(bases);
-        } else if let Some(service) = services.iter().find(stays) {
+        let rules = self.rules()?;
+        let Fraction(tolerance) = take!(self.tolerance)?;
+        let GoalServices { drained, held } = self.services()?;
+        let leaving = self.leaving.take().map_or_else(|| drained.clone(), to_names);
+
+        let mut options = DecommissionOptions::new(rules).tolerance(tolerance);
+        let is_undrained = |name: &&String| drained.binary_search(name).is_err();
+        if let Some(prefixes) = self.bases.take() {
+            options = options.bases(to_bases(prefixes, "bases", digits)?);
+        } else if let Some(service) = leaving.iter().find(is_undrained) {
             let message = format!("{service:?} loses all its bases: expected it in \"drained\"");
             return Err(Invalid::new(Path::key("leaving"), message));
         }
-        let options = options.drain(drained).hold(held).strategy(match self.strategy.take() {
+
+        let strategy = match self.strategy.take() {
             None | Some(StrategyName::Custom) => Strategy::Optimal,
             Some(StrategyName::FewestBases) => Strategy::FewestBases,
             Some(StrategyName::MostAvailability) => Strategy::MostAvailability,
-        });
-        Ok(Goal::Decommission { services, options })
+        };
+        let options = options.drain(drained).hold(held).strategy(strategy);
+        Ok(Goal::Decommission { services: leaving, options })
     }
 
     /// The bound and its certificate. A file has both if `is_wanted`, and otherwise neither.
     fn proof(&mut self, is_wanted: bool) -> Result<Option<Proof>, Invalid> {
-        let (bound, certificate) = (take!(self.lower_bound)?, take!(self.certificate)?);
-        let (key, message) = match (bound, certificate) {
+        let bound = take!(self.lower_bound)?;
+        let certificate = take!(self.certificate)?;
+        let invalid = |key, message| Err(Invalid::new(Path::key(key), message));
+        match (bound, certificate) {
             (Some(lower_bound), Some(Object(certificate))) if is_wanted => {
-                return Ok(Some(Proof { certificate, lower_bound }));
+                Ok(Some(Proof { certificate, lower_bound }))
             }
-            (None, None) if !is_wanted => return Ok(None),
+            (Some(_), Some(_)) => {
+                invalid("lower_bound", "expected null: this strategy has no proof")
+            }
+            (None, None) if is_wanted => {
+                invalid("lower_bound", "expected a bound and its certificate")
+            }
+            (None, None) => Ok(None),
             (Some(_), None) | (None, Some(_)) => {
-                ("certificate", "expected both a bound and a certificate, or null for both")
+                invalid("certificate", "expected both a bound and a certificate, or null for both")
             }
-            (None, None) => ("lower_bound", "expected a bound and its certificate"),
-            (Some(_), Some(_)) => ("lower_bound", "expected null: this strategy has no proof"),
-        };
-        Err(Invalid::new(Path::key(key), message))
+        }
     }
 
     /// Rejects keys that belong to another command. Reading the goal has taken those of this
     /// command.
     fn check_unused_keys(&self, command: Command) -> Result<(), Invalid> {
-        let rest = serde_json::to_value(self).expect("the keys are texts");
-        let mut rest = rest.as_object().into_iter().flat_map(|rest| rest.keys());
-        let Some(key) = rest.find(|key| !COMMON_KEYS.contains(&&***key)) else { return Ok(()) };
-        let message = format!("a plan of command {} can't have this key", json!(command));
-        Err(Invalid::new(Path::key(key), message))
+        // Serializing skips the keys that are absent or taken.
+        let unread = serde_json::to_value(self).expect("the keys are texts");
+        for (key, _) in unread.as_object().into_iter().flatten() {
+            if !COMMON_KEYS.contains(&key.as_str()) {
+                let message = format!("a plan of command {} can't have this key", json!(command));
+                return Err(Invalid::new(Path::key(key), message));
+            }
+        }
+        Ok(())
     }
 
     /// Rejects summary values that disagree with the waves and the bound.
     fn check_counts(&mut self, plan: &Plan) -> Result<(), Invalid> {
-        let counts = [
-            ("moves", take!(self.moves)?, plan.moves()),
-            ("removals", take!(self.removals)?, plan.removals()),
-        ];
-        for (key, claimed, count) in counts {
-            if claimed != count {
-                let message = format!("expected {count}, the number in the waves");
-                return Err(Invalid::new(Path::key(key), message));
-            }
-        }
+        let moves = take!(self.moves)?;
+        let removals = take!(self.removals)?;
+        check_count("moves", moves, plan.moves())?;
+        check_count("removals", removals, plan.removals())?;
+
         let is_minimal = plan.is_minimal();
-        if take!(self.minimal)? == is_minimal {
-            Ok(())
-        } else {
+        if take!(self.minimal)? != is_minimal {
             let message = format!("expected {is_minimal}, according to the bound and the moves");
-            Err(Invalid::new(Path::key("minimal"), message))
+            return Err(Invalid::new(Path::key("minimal"), message));
         }
+        Ok(())
     }
 }
 
+/// Rejects a key that claims another number than was counted in the waves.
+fn check_count(key: &str, claimed: usize, counted: usize) -> Result<(), Invalid> {
+    if claimed != counted {
+        let message = format!("expected {counted}, the number in the waves");
+        return Err(Invalid::new(Path::key(key), message));
+    }
+    Ok(())
+}
+
 /// Replaces the first prefix of each base by its index.
-fn prefixes_to_indices(
-    changes: &mut [RawChange<PlanIndex>],
-    ends: &[usize],
-    digits: Digits,
-) -> Result<(), Invalid> {
-    for (at, change) in changes.iter_mut().enumerate() {
+fn prefixes_to_indices(schedule: &mut Schedule, digits: Digits) -> Result<(), Invalid> {
+    for (index, change) in schedule.changes.iter_mut().enumerate() {
         let Some(base) = base_starting_at(Prefix::new(change.base), digits) else {
-            let wave = ends.partition_point(|&end| end <= at);
-            let start = wave.checked_sub(1).map_or(0, |before| ends[before]);
-            let path = Path::key("waves").at(wave).at(at - start).then("base");
+            let path = path_of_change(index, &schedule.ends).then("base");
             return Err(not_a_base(path, digits));
         };
         change.base = base.number();
@@ -395,9 +429,17 @@ fn prefixes_to_indices(
     Ok(())
 }
 
+/// The path of the change with this index among all changes. `ends` has the end of each wave.
+fn path_of_change(index: usize, ends: &[usize]) -> Path {
+    let wave = ends.partition_point(|&end| end <= index);
+    let start = if wave == 0 { 0 } else { ends[wave - 1] };
+    Path::key("waves").at(wave).at(index - start)
+}
+
 /// The base with this first prefix.
 fn base_starting_at(prefix: Prefix, digits: Digits) -> Option<Base> {
-    Some(Base::of(prefix, digits)).filter(|base| base.first_prefix() == prefix)
+    let base = Base::of(prefix, digits);
+    (base.first_prefix() == prefix).then_some(base)
 }
 
 fn not_a_base(path: Path, digits: Digits) -> Invalid {
@@ -405,16 +447,12 @@ fn not_a_base(path: Path, digits: Digits) -> Invalid {
     Invalid::new(path, message)
 }
 
-fn to_bases(
-    list: Option<Set<BaseName>>,
-    key: &str,
-    digits: Digits,
-) -> Result<Option<Vec<Base>>, Invalid> {
-    let Some(Set(prefixes)) = list else { return Ok(None) };
-    let bases = prefixes.into_iter().map(|BaseName(prefix)| {
+/// The bases with the first prefixes that `key` lists.
+fn to_bases(Set(prefixes): Set<BaseName>, key: &str, digits: Digits) -> Result<Vec<Base>, Invalid> {
+    let to_base = |BaseName(prefix)| {
         base_starting_at(prefix, digits).ok_or_else(|| not_a_base(Path::key(key), digits))
-    });
-    bases.collect::<Result<_, _>>().map(Some)
+    };
+    prefixes.into_iter().map(to_base).collect()
 }
 
 fn to_names(Set(names): Set<Name>) -> Vec<String> {
@@ -427,4 +465,18 @@ fn name_set(names: &[String]) -> Set<Name> {
 
 fn base_set(bases: impl IntoIterator<Item = Base>) -> Set<BaseName> {
     Set(bases.into_iter().map(|base| BaseName(base.first_prefix())).collect())
+}
+
+fn base_set_unless_empty(bases: impl IntoIterator<Item = Base>) -> Option<Set<BaseName>> {
+    let set = base_set(bases);
+    if set.0.is_empty() { None } else { Some(set) }
+}
+
+fn alias_map_unless_empty(plan: &Plan) -> Option<AliasMap> {
+    if plan.aliases.is_empty() {
+        return None;
+    }
+    let aliases =
+        plan.replaced_names().map(|(id, address)| (Name(id.into()), Name(address.into())));
+    Some(AliasMap(aliases.collect()))
 }

@@ -6,10 +6,12 @@
 //! 1. `values` and `waves` check the type and range of each value.
 //! 2. `keys` builds the plan, and rejects values that contradict each other.
 //!
-//! [`Plan::verify`] finds out whether a plan fits a mapping and reaches its goal.
+//! [`Plan::verify`] finds out whether a plan fits a mapping and reaches its goal. `steps` compares
+//! the steps in a file with those of its plan.
 
 mod error;
 mod keys;
+mod steps;
 mod values;
 mod waves;
 
@@ -19,14 +21,13 @@ use std::cell::Cell;
 use std::io::{self, BufWriter, Write};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
-use serde_json::Value;
 use serde_json::ser::Formatter;
 use serde_json::value::{RawValue, to_raw_value};
 
-use crate::plan::{ApplyError, Plan};
+use crate::plan::Plan;
 use crate::proof::Certificate;
-use crate::proxy::{Step, StepKind};
-use error::{Invalid, Path, Text};
+use crate::proxy::Step;
+use error::Text;
 use keys::Keys;
 use values::Object;
 
@@ -103,8 +104,8 @@ impl Plan {
     ) -> io::Result<()> {
         let mut out = BufWriter::with_capacity(BUFFER_SIZE, out);
         let mut json = serde_json::Serializer::with_formatter(&mut out, Lines::default());
-        self.document(Stream::new(steps.into_iter().map(|step| one_line(&step))))
-            .serialize(&mut json)?;
+        let steps = Stream::new(steps.into_iter().map(|step| one_line(&step)));
+        self.document(steps).serialize(&mut json)?;
         out.write_all(b"\n")?;
         out.flush()
     }
@@ -173,7 +174,8 @@ impl Plan {
 impl Serialize for Plan {
     /// Writes the object of [`Plan::to_json`].
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.document([(); 0]).serialize(serializer)
+        let no_steps: [Step; 0] = [];
+        self.document(no_steps).serialize(serializer)
     }
 }
 
@@ -181,10 +183,12 @@ impl<'de> Deserialize<'de> for Plan {
     /// Reads the object of [`Plan::to_json`]. Errors are those of [`Plan::from_json`] without the
     /// byte offset.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Object::<Keys>::deserialize(deserializer)?.0.into_plan().map_err(de::Error::custom)
+        let Object(keys) = Object::<Keys>::deserialize(deserializer)?;
+        keys.into_plan().map_err(de::Error::custom)
     }
 }
 
+/// The text of [`Plan::to_json`].
 fn to_text(plan: &Plan) -> String {
     let mut text = Vec::new();
     plan.write_json(&mut text).expect("writing to a vector can't fail");
@@ -217,6 +221,7 @@ impl<I: Iterator<Item: Serialize>> Serialize for Stream<I> {
 /// Writes each element of an array on its own line, and an empty array as `[]`.
 #[derive(Debug, Default)]
 struct Lines {
+    /// Whether the innermost open array has no element yet.
     is_empty: bool,
 }
 
@@ -232,111 +237,8 @@ impl Formatter for Lines {
     }
 
     fn end_array<W: ?Sized + Write>(&mut self, out: &mut W) -> io::Result<()> {
+        // The array around this one is not empty, since it has this one.
         let is_empty = std::mem::take(&mut self.is_empty);
         out.write_all(if is_empty { b"]" } else { b"\n]" })
-    }
-}
-
-/// The maximum number of characters of a value in a message.
-const SHOWN: usize = 200;
-
-/// The unparsed steps of a plan file.
-#[derive(Deserialize)]
-struct StepsOnly<'a> {
-    #[serde(borrow)]
-    steps: Vec<&'a RawValue>,
-}
-
-impl Plan {
-    /// Compares the steps in a file with those of the plan, and returns their number. `steps` makes
-    /// the latter, for the percent-encoded namespace of the first step in the file.
-    ///
-    /// Steps depend on the mapping and the services, so [`Plan::from_json`] can't check them.
-    pub(crate) fn compare_steps<I: Iterator<Item = Step>>(
-        text: &[u8],
-        steps: impl FnOnce(String) -> Result<I, ApplyError>,
-    ) -> Result<usize, PlanFileError> {
-        let text = Text::new(text)?;
-        // A file without steps ends like this. It need not be parsed a second time.
-        if text.json.trim_ascii_end().ends_with("\"steps\":[]}") {
-            return Ok(0);
-        }
-        let file: StepsOnly<'_> =
-            serde_json::from_str(text.json).map_err(|error| text.explain(&error))?;
-        let Some(first) = file.steps.first() else { return Ok(0) };
-        if is_outdated(&file.steps) {
-            let message =
-                "these steps are of an earlier release, and can lose writes: make new ones";
-            let mut error = text.locate(Invalid::new(Path::key("steps"), message));
-            error.has_outdated_steps = true;
-            return Err(error);
-        }
-        let mut steps = steps(namespace(first).unwrap_or_default()).map_err(|source| {
-            let invalid = Invalid::new(Path::key("digest"), "the steps can't be checked");
-            text.locate(invalid).caused_by(source)
-        })?;
-        for (at, found) in file.steps.iter().enumerate() {
-            let path = Path::key("steps").at(at);
-            compare_step(found, steps.next().as_ref(), path).map_err(|it| text.locate(it))?;
-        }
-        match steps.next() {
-            Some(step) => {
-                let (kind, base) = (step.kind().to_string(), step.base());
-                let expected = format!("more, next {kind:?} of base {base}");
-                Err(text.locate(wrong_step(Path::key("steps"), &expected)))
-            }
-            None => Ok(file.steps.len()),
-        }
-    }
-}
-
-/// Whether an earlier release wrote these steps. These releases flush the proxies after a link before
-/// they read the mapping back, or never read it back.
-fn is_outdated(steps: &[&RawValue]) -> bool {
-    #[derive(Deserialize)]
-    struct Head {
-        kind: StepKind,
-    }
-    let heads = steps.iter().filter_map(|step| serde_json::from_str::<Head>(step.get()).ok());
-    let mut kinds = heads.map(|head| head.kind);
-    if !kinds.any(|kind| kind == StepKind::Link) {
-        return false;
-    }
-    kinds.find(|kind| matches!(kind, StepKind::Flush | StepKind::List)) != Some(StepKind::List)
-}
-
-/// The namespace in the route of a step, still encoded.
-fn namespace(step: &RawValue) -> Option<String> {
-    let step: Value = serde_json::from_str(step.get()).ok()?;
-    let (_, rest) = step["route"].as_str()?.split_once("/v3.0/")?;
-    Some(rest.split('/').next()?.to_owned())
-}
-
-fn wrong_step(path: Path, expected: &str) -> Invalid {
-    Invalid::new(path, format!("this step does not belong to the plan: expected {expected}"))
-}
-
-/// Rejects a step that differs from that of the plan.
-fn compare_step(found: &RawValue, step: Option<&Step>, path: Path) -> Result<(), Invalid> {
-    let Some(step) = step else {
-        return Err(wrong_step(path, "no further step"));
-    };
-    // Comparing the texts is faster, and enough unless the file was reformatted.
-    if serde_json::to_string(step).is_ok_and(|wanted| wanted == found.get()) {
-        return Ok(());
-    }
-    let found: Value = serde_json::from_str(found.get()).expect("it was read as JSON");
-    let wanted = serde_json::to_value(step).expect("a step is an object of texts");
-    if found == wanted {
-        return Ok(());
-    }
-    let keys = wanted.as_object().into_iter().flat_map(|wanted| wanted.iter());
-    let mut others = keys.filter(|(key, value)| found.get(key) != Some(value));
-    match others.next() {
-        Some((key, value)) => {
-            let expected: String = value.to_string().chars().take(SHOWN).collect();
-            Err(wrong_step(path.then(key), &expected))
-        }
-        None => Err(wrong_step(path, "no further keys")),
     }
 }

@@ -18,7 +18,7 @@ use crate::util::{Shown, distinct};
 pub(super) struct Object<T>(#[serde(deserialize_with = "object")] pub(super) T);
 
 fn object<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<T, D::Error> {
-    deserializer.deserialize_map(ObjectVisitor("an object", PhantomData))
+    deserializer.deserialize_map(ObjectVisitor::new("an object"))
 }
 
 /// A step, which can be any object. Its content is skipped.
@@ -26,17 +26,27 @@ fn object<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Re
 pub(super) struct SkippedStep(#[serde(deserialize_with = "step")] IgnoredAny);
 
 fn step<'de, D: Deserializer<'de>>(deserializer: D) -> Result<IgnoredAny, D::Error> {
-    deserializer.deserialize_map(ObjectVisitor("a step, which is an object", PhantomData))
+    deserializer.deserialize_map(ObjectVisitor::new("a step, which is an object"))
 }
 
-/// Reads a `T` from an object. The text says what is expected, for errors.
-struct ObjectVisitor<T>(&'static str, PhantomData<T>);
+/// Reads a `T` from an object.
+struct ObjectVisitor<T> {
+    /// What an error says was expected.
+    expected: &'static str,
+    value: PhantomData<T>,
+}
+
+impl<T> ObjectVisitor<T> {
+    const fn new(expected: &'static str) -> Self {
+        Self { expected, value: PhantomData }
+    }
+}
 
 impl<'de, T: Deserialize<'de>> Visitor<'de> for ObjectVisitor<T> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0)
+        f.write_str(self.expected)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<T, A::Error> {
@@ -87,6 +97,7 @@ impl Serialize for Digest {
 
 impl<'de> Deserialize<'de> for Digest {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        // The parser alone would accept a sign, upper case, and fewer digits.
         let is_digit = |byte: u8| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte);
         from_text(deserializer, |text| match u64::from_str_radix(text, 16) {
             Ok(digest) if text.len() == 16 && text.bytes().all(is_digit) => Ok(Self(digest)),
@@ -136,9 +147,9 @@ impl<'de, T: Deserialize<'de> + Ord + fmt::Display> Visitor<'de> for SetVisitor<
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Set<T>, A::Error> {
         let mut set = BTreeSet::new();
         while let Some(element) = elements.next_element()? {
-            if let Some(twice) = set.replace(element) {
+            if let Some(repeated) = set.replace(element) {
                 return Err(A::Error::custom(format_args!(
-                    "{twice} stands twice: expected it once"
+                    "{repeated} stands twice: expected it once"
                 )));
             }
         }
@@ -188,17 +199,20 @@ pub(super) struct ByName<T>(#[serde(deserialize_with = "distinct")] BTreeMap<Nam
 
 impl<T> ByName<T> {
     /// `None` if there are no numbers: the key is then absent.
-    pub(super) fn some<'a>(numbers: impl Iterator<Item = (&'a str, T)>) -> Option<Self> {
-        let numbers = numbers.map(|(name, number)| (Name(name.into()), number));
-        Some(Self(numbers.collect())).filter(|it| !it.0.is_empty())
+    pub(super) fn unless_empty<'a>(numbers: impl Iterator<Item = (&'a str, T)>) -> Option<Self> {
+        let by_name: BTreeMap<_, _> =
+            numbers.map(|(name, number)| (Name(name.into()), number)).collect();
+        if by_name.is_empty() { None } else { Some(Self(by_name)) }
     }
 
     /// Takes the numbers of a key, which may be absent.
     pub(super) fn take(key: &mut Option<Self>) -> impl Iterator<Item = (Box<str>, T)> {
-        key.take().into_iter().flat_map(|it| it.0).map(|(name, number)| (name.0, number))
+        let by_name = key.take().map(|Self(by_name)| by_name).unwrap_or_default();
+        by_name.into_iter().map(|(Name(name), number)| (name, number))
     }
 }
 
+/// The weight of a service.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Weight(#[serde(deserialize_with = "weight")] pub(super) NonZeroU16);
 
@@ -232,9 +246,12 @@ impl<'de> Deserialize<'de> for BaseName {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let expected = "a base, as 4 upper-case hex digits";
         let read = |text: &str| {
-            let refused = || format!("invalid value: string {text:?}, expected {expected}");
-            let is_lower = text.bytes().any(|byte| byte.is_ascii_lowercase());
-            text.parse().ok().filter(|_| !is_lower).map(Self).ok_or_else(refused)
+            // The parser of prefixes accepts lower case, but a base has one spelling in a plan.
+            let has_lower_case = text.bytes().any(|byte| byte.is_ascii_lowercase());
+            match text.parse() {
+                Ok(prefix) if !has_lower_case => Ok(Self(prefix)),
+                _ => Err(format!("invalid value: string {text:?}, expected {expected}")),
+            }
         };
         deserializer.deserialize_str(TextVisitor { expected, read })
     }

@@ -10,8 +10,10 @@ use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, MapAccess, Se
 use super::values::BaseName;
 use crate::cluster::Prefix;
 use crate::mapping::{KnownNames, PackedName, RawChange};
+use crate::plan::schedule::Schedule;
 use crate::util::{LIMIT, PlanIndex, renumbered};
 
+/// The value of the key `waves`.
 pub(super) struct Waves {
     names: Names,
     /// `base` is the first prefix here, not the index: the digits may come later in the file.
@@ -21,19 +23,22 @@ pub(super) struct Waves {
 }
 
 impl Waves {
-    /// Sorts the names. Returns them, the renumbered changes, and the end of each wave.
-    pub(super) fn into_sorted(mut self) -> (Vec<Box<str>>, Vec<RawChange<PlanIndex>>, Vec<usize>) {
-        let mut names: Vec<_> = self.names.known.into_vec().into_iter().enumerate().collect();
-        names.sort_unstable_by(|(_, a), (_, b)| a.cmp(b));
-        let mut places = vec![PlanIndex::NONE; names.len()];
-        for (place, (old, _)) in names.iter().enumerate() {
-            places[*old] = PlanIndex::new(place);
+    /// Sorts the names. Returns them, and the waves with changes that refer to the sorted names.
+    pub(super) fn into_sorted(mut self) -> (Vec<Box<str>>, Schedule) {
+        let mut numbered: Vec<_> = self.names.known.into_vec().into_iter().enumerate().collect();
+        numbered.sort_unstable_by(|(_, a), (_, b)| a.cmp(b));
+
+        let mut new_indices = vec![PlanIndex::NONE; numbered.len()];
+        for (new_index, (old_index, _)) in numbered.iter().enumerate() {
+            new_indices[*old_index] = PlanIndex::new(new_index);
         }
-        let new = |name: PlanIndex| renumbered(name.index(), &places, PlanIndex::NONE);
         for change in &mut self.changes {
-            (change.from, change.to) = (new(change.from), new(change.to));
+            change.from = renumbered(change.from.index(), &new_indices, PlanIndex::NONE);
+            change.to = renumbered(change.to.index(), &new_indices, PlanIndex::NONE);
         }
-        (names.into_iter().map(|(_, name)| name).collect(), self.changes, self.ends)
+
+        let names = numbered.into_iter().map(|(_, name)| name).collect();
+        (names, Schedule { changes: self.changes, ends: self.ends })
     }
 }
 
@@ -52,16 +57,17 @@ impl<'de> Visitor<'de> for WavesVisitor {
         f.write_str("an array of waves")
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut waves: A) -> Result<Waves, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Waves, A::Error> {
         let names = Names { known: KnownNames::new(), count: 0 };
-        let mut read = Waves { names, changes: Vec::new(), ends: Vec::new() };
-        while waves.next_element_seed(WaveSeed(&mut read))?.is_some() {
-            read.ends.push(read.changes.len());
+        let mut waves = Waves { names, changes: Vec::new(), ends: Vec::new() };
+        while elements.next_element_seed(WaveSeed(&mut waves))?.is_some() {
+            waves.ends.push(waves.changes.len());
         }
-        Ok(read)
+        Ok(waves)
     }
 }
 
+/// Reads one wave, and appends its changes.
 struct WaveSeed<'a>(&'a mut Waves);
 
 impl<'de> DeserializeSeed<'de> for WaveSeed<'_> {
@@ -80,25 +86,26 @@ impl<'de> Visitor<'de> for WaveSeed<'_> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut wave: A) -> Result<(), A::Error> {
-        let mut last = None;
+        let mut previous_base = None;
         while let Some(change) = wave.next_element_seed(ChangeSeed(&mut self.0.names))? {
-            if last.is_some_and(|last| last >= change.base) {
+            if previous_base.is_some_and(|previous| previous >= change.base) {
                 let base = Prefix::new(change.base);
                 return Err(A::Error::custom(format_args!(
                     "base {base} does not come after the one before it: expected the bases of a \
                      wave to ascend, each once"
                 )));
             }
-            last = Some(change.base);
+            previous_base = Some(change.base);
             self.0.changes.push(change);
         }
-        if last.is_none() {
+        if previous_base.is_none() {
             return Err(A::Error::custom("a wave is empty: expected a change in each"));
         }
         Ok(())
     }
 }
 
+/// Reads one change.
 struct ChangeSeed<'a>(&'a mut Names);
 
 #[derive(serde::Deserialize)]
@@ -125,17 +132,29 @@ impl<'de> Visitor<'de> for ChangeSeed<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<Self::Value, A::Error> {
-        let (mut base, mut from, mut to) = (None, None, None);
+        let mut base = None;
+        let mut from = None;
+        let mut to = None;
         while let Some(field) = fields.next_key()? {
-            let is_new = match field {
-                Field::Base => base.replace(fields.next_value::<BaseName>()?.0.get()).is_none(),
-                Field::From => from.replace(fields.next_value_seed(NameSeed(self.0))?).is_none(),
-                Field::To => to.replace(fields.next_value_seed(NameSeed(self.0))?).is_none(),
+            let is_repeated = match field {
+                Field::Base => {
+                    let BaseName(prefix) = fields.next_value()?;
+                    base.replace(prefix.get()).is_some()
+                }
+                Field::From => {
+                    let leaver = fields.next_value_seed(NameSeed(self.0))?;
+                    from.replace(leaver).is_some()
+                }
+                Field::To => {
+                    let receiver = fields.next_value_seed(NameSeed(self.0))?;
+                    to.replace(receiver).is_some()
+                }
             };
-            if !is_new {
+            if is_repeated {
                 return Err(A::Error::custom("the key stands twice: expected each key once"));
             }
         }
+
         let base = base.ok_or_else(|| A::Error::missing_field("base"))?;
         let from = from.ok_or_else(|| A::Error::missing_field("from"))?;
         let to = to.ok_or_else(|| A::Error::missing_field("to"))?;
@@ -199,8 +218,7 @@ impl<'de> Visitor<'de> for NameSeed<'_> {
         if name.is_empty() {
             return Err(E::custom("the name is empty: expected a service or null"));
         }
-        let number = self.0.number(name);
-        number
-            .ok_or_else(|| E::custom(format_args!("one name too many: a plan has at most {LIMIT}")))
+        let too_many = || E::custom(format_args!("one name too many: a plan has at most {LIMIT}"));
+        self.0.number(name).ok_or_else(too_many)
     }
 }

@@ -6,6 +6,7 @@
 //! shares, but not on the planner.
 
 mod goal;
+mod waves;
 
 use std::fmt;
 use std::num::NonZeroU16;
@@ -17,7 +18,7 @@ use thiserror::Error;
 use super::{ApplyError, Plan};
 use crate::check::CheckReport;
 use crate::cluster::{Base, Topology};
-use crate::mapping::{Alias, PrefixMapping};
+use crate::mapping::PrefixMapping;
 use crate::proof::{Budget, CertificateError, WrongResult};
 use crate::util::Shown;
 
@@ -67,8 +68,8 @@ impl Verified {
 
     /// A comparison with all other plans that have as many moves; recomputed.
     ///
-    /// `None` without a maximum number of moves for the whole plan. Also `None` if services or bases
-    /// are held and the maximum allows the complete plan.
+    /// `None` without a maximum number of moves for the whole plan. Also `None` if services or
+    /// bases are held and the maximum allows the complete plan.
     #[must_use]
     pub const fn budget(&self) -> Option<&Budget> {
         self.budget.as_ref()
@@ -168,7 +169,9 @@ impl Plan {
         if after.digest() != self.after {
             return Err(VerifyError::DigestAfter { claimed: self.after, found: after.digest() });
         }
-        let (plan, moves) = (self.to_string(), self.moves());
+
+        let plan = self.to_string();
+        let moves = self.moves();
         let mut verified = Verified { plan, moves, lower_bound: None, report: None, budget: None };
         if let Some(goal) = self.goal() {
             self.check_weights(topology)?;
@@ -183,28 +186,28 @@ impl Plan {
         if self.settings.weights.is_empty() && !topology.has_weights() {
             return Ok(());
         }
-        let mut services = topology.services().iter();
-        match services.find(|service| service.weight() != self.settings.weight(service)) {
-            Some(service) => Err(VerifyError::Weight {
-                service: service.address().to_owned(),
-                plan: self.settings.weight(service),
-                found: service.weight(),
-            }),
-            None => Ok(()),
+        for service in topology.services() {
+            let planned = self.settings.weight(service);
+            if service.weight() != planned {
+                return Err(VerifyError::Weight {
+                    service: service.address().to_owned(),
+                    plan: planned,
+                    found: service.weight(),
+                });
+            }
         }
+        Ok(())
     }
 
     /// Verifies that all replaced names are IDs of services with the given addresses.
     fn check_aliases(&self, topology: &Topology) -> Result<(), VerifyError> {
-        let is_another = |(name, address): &&Alias| {
-            topology.find(name).is_none_or(|it| topology.at(it).address() != &**address)
-        };
-        match self.aliases.iter().find(is_another) {
-            Some((name, address)) => {
-                Err(VerifyError::Renamed { name: name.to_string(), address: address.to_string() })
+        for (name, address) in self.replaced_names() {
+            let found = topology.find(name).map(|service| topology.at(service).address());
+            if found != Some(address) {
+                return Err(VerifyError::Renamed { name: name.into(), address: address.into() });
             }
-            None => Ok(()),
         }
+        Ok(())
     }
 }
 
