@@ -35,13 +35,25 @@ impl BaseReplicas {
     }
 }
 
+/// A base that has replicas in both of two units.
+#[derive(Clone, Copy)]
+pub(super) struct SharedBase {
+    /// The number of the base among the exposed bases.
+    pub(super) base: usize,
+    /// The number of its replicas in the unit that was asked for.
+    pub(super) ours: u32,
+    /// The number of its replicas in the other unit.
+    pub(super) theirs: u32,
+}
+
 /// The bases that a loss of units can hurt.
 ///
 /// Bases that are hurt already are left out, and so are bases without replicas in any unit. The
 /// others are numbered in ascending order.
 pub(super) struct Exposure {
-    by_base: Lists<UnitReplicas>,
+    /// The number of units.
     pub(super) units: usize,
+    by_base: Lists<UnitReplicas>,
     /// The same numbers by unit, computed when they are first needed.
     by_unit: OnceCell<Lists<BaseReplicas>>,
     spare: Vec<u16>,
@@ -54,15 +66,25 @@ pub(super) struct Exposure {
 pub(super) struct Units<'a> {
     pub(super) count: usize,
     /// The unit of a service, or `Unit::NONE`.
-    pub(super) of: &'a dyn Fn(ServiceIndex) -> Unit,
+    pub(super) unit_of: &'a dyn Fn(ServiceIndex) -> Unit,
+}
+
+/// What the counter knows about a name of the mapping.
+#[derive(Clone, Copy)]
+struct Name {
+    /// The index of its count in [`Counter::replicas`].
+    unit: usize,
+    is_up: bool,
 }
 
 /// Counts the replicas of one base after another by unit.
+///
+/// Its loops run for each replica, so they add booleans instead of branching.
 struct Counter {
     harm: Harm,
-    /// For each name, the index of its counter, and whether its service is up.
-    names: Vec<(usize, bool)>,
-    /// A counter for each unit, and a last one for services that are down or in no unit.
+    names: Vec<Name>,
+    /// A count for each unit, and a last one for services that are down or in no unit. All are 0
+    /// between two bases.
     replicas: Vec<u16>,
     /// The number of bases that are hurt before any loss.
     hurt_already: u32,
@@ -71,14 +93,17 @@ struct Counter {
 impl Counter {
     /// `places` has the place of each name of the mapping.
     fn new(places: &[Place], topology: &Topology, harm: Harm, units: Units<'_>) -> Self {
-        let counter_of = |&place: &Place| {
-            let service = topology.index_at(place).filter(|&service| topology.at(service).is_up());
-            let unit = service.map_or(Unit::NONE, units.of);
-            (unit.index().min(units.count), service.is_some())
+        let name_at = |&place: &Place| match topology.index_at(place) {
+            Some(service) if topology.at(service).is_up() => {
+                // `Unit::NONE` is beyond all units, so it gets the last count.
+                let unit = (units.unit_of)(service).index().min(units.count);
+                Name { unit, is_up: true }
+            }
+            _ => Name { unit: units.count, is_up: false },
         };
         Self {
             harm,
-            names: places.iter().map(counter_of).collect(),
+            names: places.iter().map(name_at).collect(),
             replicas: vec![0; units.count + 1],
             hurt_already: 0,
         }
@@ -93,45 +118,56 @@ impl Counter {
         row: &[MappingIndex],
         mut visit: impl FnMut(usize, u16, Option<u16>),
     ) -> Option<u16> {
-        let (names, replicas) = (&self.names[..], &mut self.replicas[..]);
-        let (mut all, mut up, mut last) = (0, 0, MappingIndex::NONE);
-        for &name in row {
-            if let Some(&(unit, is_up)) = names.get(name.index())
-                && mem::replace(&mut last, name) != name
-            {
+        let names = self.names.as_slice();
+        let replicas = self.replicas.as_mut_slice();
+
+        let mut services = 0;
+        let mut up = 0;
+        let mut previous = MappingIndex::NONE;
+        for &cell in row {
+            // An empty cell is beyond the end of the names.
+            let Some(&Name { unit, is_up }) = names.get(cell.index()) else { continue };
+            // A row ascends, so a repeated name follows itself. It counts once.
+            if cell != previous {
                 replicas[unit] += 1;
-                all += 1;
+                services += 1;
                 up += u16::from(is_up);
             }
+            previous = cell;
         }
-        let spare = up.checked_sub(self.harm.needed(all));
-        self.hurt_already += u32::from(all > 0 && spare.is_none());
-        for &(unit, _) in row.iter().filter_map(|name| names.get(name.index())) {
+        let spare = up.checked_sub(self.harm.needed(services));
+        self.hurt_already += u32::from(services > 0 && spare.is_none());
+
+        for &Name { unit, .. } in row.iter().filter_map(|cell| names.get(cell.index())) {
             visit(unit, mem::take(&mut replicas[unit]), spare);
         }
         spare
     }
 
+    /// Adds each base to the count in `hurt` of each unit whose loss alone hurts it.
     fn add_hurt_alone<'a>(
         &mut self,
         rows: impl Iterator<Item = &'a [MappingIndex]>,
         hurt: &mut [u32],
     ) {
-        // A bit for the unit of each name that is up. Units can share a bit.
-        let bits: Vec<_> =
-            self.names.iter().map(|&(unit, is_up)| u64::from(is_up) << (unit % 64)).collect();
+        // A bit for the unit of each name that is up. Units can share a bit: their bases then miss
+        // the shortcut, and are counted in full.
+        let bit_of = |name: &Name| u64::from(name.is_up) << (name.unit % 64);
+        let bits: Vec<_> = self.names.iter().map(bit_of).collect();
+
         for row in rows {
-            let mut taken = 0;
-            let is_alone = |name: &MappingIndex| {
-                let before = taken;
-                taken |= bits.get(name.index()).copied().unwrap_or(0);
-                taken != before
+            let mut seen_units = 0;
+            let is_in_new_unit = |cell: &MappingIndex| {
+                let seen_before = seen_units;
+                seen_units |= bits.get(cell.index()).copied().unwrap_or(0);
+                seen_units != seen_before
             };
             // The usual base has three or more replicas in different units, and can spare any one.
-            if row.len() > 2 && row.iter().all(is_alone) {
+            if row.len() > 2 && row.iter().all(is_in_new_unit) {
                 continue;
             }
             self.count(row, |unit, replicas, spare| {
+                // A base that is hurt already can't be hurt again.
                 if replicas > spare.unwrap_or(u16::MAX) {
                     hurt[unit] += 1;
                 }
@@ -140,20 +176,29 @@ impl Counter {
     }
 }
 
-/// Returns [`Exposure::hurt_alone`] and the number of bases that are already hurt. This is faster
-/// than to build an [`Exposure`].
-pub(super) fn single_losses(
-    mapping: &PrefixMapping,
-    topology: &Topology,
-    harm: Harm,
-    units: Units<'_>,
-) -> (Vec<u32>, u32) {
-    let (mapping, places) = mapping.located(topology);
-    let mut counter = Counter::new(&places, topology, harm, units);
-    let mut hurt = vec![0; units.count + 1];
-    with_rows!(mapping, rows => counter.add_hurt_alone(rows, &mut hurt));
-    hurt.pop();
-    (hurt, counter.hurt_already)
+/// The effects of the loss of each single unit. They are faster to compute than an [`Exposure`].
+pub(super) struct SingleLosses {
+    /// The same as [`Exposure::hurt_alone`].
+    pub(super) hurt_alone: Vec<u32>,
+    /// The number of bases that are hurt before any loss.
+    pub(super) hurt_already: u32,
+}
+
+impl SingleLosses {
+    pub(super) fn new(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        harm: Harm,
+        units: Units<'_>,
+    ) -> Self {
+        let (mapping, places) = mapping.located(topology);
+        let mut counter = Counter::new(&places, topology, harm, units);
+        let mut hurt_alone = vec![0; units.count + 1];
+        with_rows!(mapping, rows => counter.add_hurt_alone(rows, &mut hurt_alone));
+        // The last count is for the services that are down or in no unit.
+        hurt_alone.pop();
+        Self { hurt_alone, hurt_already: counter.hurt_already }
+    }
 }
 
 impl Exposure {
@@ -165,23 +210,34 @@ impl Exposure {
     ) -> Self {
         let (mapping, places) = mapping.located(topology);
         let mut counter = Counter::new(&places, topology, harm, units);
-        let units = units.count;
+        let unit_count = units.count;
+
         let mut by_base = Lists::with_capacity(mapping.num_bases(), mapping.table().len());
-        let (mut spare, mut holdings) = (Vec::with_capacity(mapping.num_bases()), Vec::new());
+        let mut spare = Vec::with_capacity(mapping.num_bases());
+        let mut holdings = Vec::new();
         for row in mapping.rows() {
             holdings.clear();
             let can_spare = counter.count(row, |unit, replicas, _| {
-                if unit < units && replicas > 0 {
+                if unit < unit_count && replicas > 0 {
                     holdings.push(UnitReplicas { unit: Unit::new(unit), replicas });
                 }
             });
-            if let Some(can_spare) = can_spare.filter(|_| !holdings.is_empty()) {
+            if let Some(can_spare) = can_spare
+                && !holdings.is_empty()
+            {
                 holdings.sort_unstable_by_key(|holding| holding.unit);
                 by_base.push(holdings.iter().copied());
                 spare.push(can_spare);
             }
         }
-        Self { by_base, units, by_unit: OnceCell::new(), spare, hurt_already: counter.hurt_already }
+
+        Self {
+            units: unit_count,
+            by_base,
+            by_unit: OnceCell::new(),
+            spare,
+            hurt_already: counter.hurt_already,
+        }
     }
 
     /// The number of bases that a loss can hurt.
@@ -218,23 +274,27 @@ impl Exposure {
         hurt
     }
 
-    /// For each other unit, the sum of `term` over the bases that it shares with this one. `term`
-    /// gets the number of the base, and its replicas in each of the two units.
-    pub(super) fn shared<T: Copy + Default + AddAssign>(
+    /// For each other unit, the sum of `term` over the bases that it shares with this one.
+    pub(super) fn sum_over_shared<T: Copy + Default + AddAssign>(
         &self,
         unit: Unit,
-        term: impl Fn(usize, [u32; 2]) -> T,
+        term: impl Fn(SharedBase) -> T,
     ) -> Vec<T> {
         let mut sums = vec![T::default(); self.units];
         for held in self.bases_of(unit) {
-            let term = |theirs: u16| term(held.base(), [held.replicas.into(), theirs.into()]);
-            // Most units have one replica of the base.
-            let usual = term(1);
-            for holding in self.units_of(held.base()) {
-                sums[holding.unit.index()] +=
-                    if holding.replicas == 1 { usual } else { term(holding.replicas) };
+            let base = held.base();
+            let ours = u32::from(held.replicas);
+            // Most units have one replica of the base, so their term is computed once.
+            let usual_term = term(SharedBase { base, ours, theirs: 1 });
+            for holding in self.units_of(base) {
+                sums[holding.unit.index()] += if holding.replicas == 1 {
+                    usual_term
+                } else {
+                    term(SharedBase { base, ours, theirs: holding.replicas.into() })
+                };
             }
         }
+        // The loop has also paired the unit with itself.
         sums[unit.index()] = T::default();
         sums
     }
@@ -242,12 +302,11 @@ impl Exposure {
 
 /// Turns the lists by base into lists by unit.
 fn transpose(by_base: &Lists<UnitReplicas>, units: usize) -> Lists<BaseReplicas> {
-    let held = (0..by_base.len()).flat_map(|base| {
+    let entries = (0..by_base.len()).flat_map(|base| {
         let number = u16::try_from(base).expect("at most 65,536 bases");
-        let held = move |holding: &UnitReplicas| {
+        by_base.get(base).iter().map(move |holding| {
             (holding.unit.index(), BaseReplicas { base: number, replicas: holding.replicas })
-        };
-        by_base.get(base).iter().map(held)
+        })
     });
-    Lists::sorted(units, held, BaseReplicas { base: 0, replicas: 0 })
+    Lists::sorted(units, entries, BaseReplicas { base: 0, replicas: 0 })
 }

@@ -11,6 +11,9 @@ use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::util::{Lists, Unit, distinct_sorted};
 
+/// The maximum number of domains in the losses that can be counted.
+const MAX_DOMAINS: usize = 3;
+
 /// The maximum number of sets of domains that are looked at, for all bases together.
 const MAX_SETS: u64 = 1 << 23;
 
@@ -24,53 +27,80 @@ impl PrefixMapping {
     /// The guide has an [example](crate::guide::recipes#count-harmful-losses).
     #[must_use]
     pub fn count_harmful_losses(&self, topology: &Topology, options: &WorstOptions) -> Option<u64> {
-        let (level, count) =
-            (options.get_level(), Some(options.get_count()).filter(|&it| it <= 3)?);
+        let count = options.get_count();
+        if count > MAX_DOMAINS {
+            return None;
+        }
+
+        let level = options.get_level();
         let domain_of = |service| Unit::new(topology.domain_at(level, service));
-        let units = Units { count: topology.domains(level).len(), of: &domain_of };
+        let units = Units { count: topology.domains(level).len(), unit_of: &domain_of };
         let exposure = Exposure::new(self, topology, options.get_harm(), units);
-        let sets = (0..exposure.bases()).map(|base| choices(exposure.units_of(base).len(), count));
-        (sets.sum::<u64>() <= MAX_SETS)
-            .then(|| choices(units.count, count) - harmless(&exposure, count))
+
+        let sets_of_base = |base| choices(exposure.units_of(base).len(), count);
+        let sets: u64 = (0..exposure.bases()).map(sets_of_base).sum();
+        if sets > MAX_SETS {
+            return None;
+        }
+        Some(choices(units.count, count) - harmless_losses(&exposure, count))
     }
 }
 
-/// The number of ways to choose `count` of `all` units, for a `count` of at most 3.
-fn choices(all: usize, count: usize) -> u64 {
-    (0..count).fold(1, |ways, at| ways * all.saturating_sub(at) as u64 / (at as u64 + 1))
+/// The number of ways to choose `count` of `total` units, for a `count` of at most 3.
+fn choices(total: usize, count: usize) -> u64 {
+    let mut ways = 1;
+    for chosen in 0..count {
+        let remaining = total.saturating_sub(chosen) as u64;
+        ways = ways * remaining / (chosen as u64 + 1);
+    }
+    ways
 }
 
 /// The number of losses of `count` units that hurt no base.
-fn harmless(exposure: &Exposure, count: usize) -> u64 {
+fn harmless_losses(exposure: &Exposure, count: usize) -> u64 {
+    // A unit is *safe* if it hurts no base alone. A harmless loss has only safe units.
     let is_safe: Vec<_> = exposure.hurt_alone().into_iter().map(|bases| bases == 0).collect();
-    let safe = is_safe.iter().filter(|&&is_safe| is_safe).count();
+    let safe_units = is_safe.iter().filter(|&&is_safe| is_safe).count();
+    let safe_losses = choices(safe_units, count);
     if count < 2 {
-        return choices(safe, count);
+        return safe_losses;
     }
-    let pairs = harmful_sets::<2>(exposure, &is_safe);
+
+    let edges = harmful_sets::<2>(exposure, &is_safe);
     if count == 2 {
-        return choices(safe, 2) - pairs.len() as u64;
+        return safe_losses - edges.len() as u64;
     }
-    let is_edge = |pair: &[Unit; 2]| pairs.binary_search(pair).is_ok();
-    let triples = harmful_sets::<3>(exposure, &is_safe).into_iter();
-    let minimal = triples.filter(|&[a, b, c]| ![[a, b], [a, c], [b, c]].iter().any(is_edge));
-    choices(safe, 3) - triples_with_edge(&pairs, exposure.units, safe) - minimal.count() as u64
+
+    // A harmful triple with an edge must not be subtracted twice.
+    let triples = harmful_sets::<3>(exposure, &is_safe);
+    let minimal_triples = triples.into_iter().filter(|&triple| !has_edge(triple, &edges)).count();
+    safe_losses - triples_with_edge(&edges, exposure.units, safe_units) - minimal_triples as u64
+}
+
+/// Whether two units of a triple are an edge. The edges and all units ascend.
+fn has_edge([low, middle, high]: [Unit; 3], edges: &[[Unit; 2]]) -> bool {
+    let is_edge = |pair| edges.binary_search(&pair).is_ok();
+    is_edge([low, middle]) || is_edge([low, high]) || is_edge([middle, high])
 }
 
 /// The sets of `N` safe units that share a base and hurt it. The sets and their units ascend.
 fn harmful_sets<const N: usize>(exposure: &Exposure, is_safe: &[bool]) -> Vec<[Unit; N]> {
-    let (mut sets, mut safe) = (Vec::new(), Vec::new());
+    let mut sets = Vec::new();
+    let mut safe_holdings = Vec::new();
     for base in 0..exposure.bases() {
-        safe.clear();
-        safe.extend(exposure.units_of(base).iter().filter(|it| is_safe[it.unit.index()]));
-        add_sets(&safe, [Unit::NONE; N], 0, exposure.spare(base).into(), &mut sets);
+        let holdings = exposure.units_of(base).iter();
+        safe_holdings.clear();
+        safe_holdings.extend(holdings.filter(|holding| is_safe[holding.unit.index()]));
+        let spare = i32::from(exposure.spare(base));
+        add_harmful_sets(&safe_holdings, [Unit::NONE; N], 0, spare, &mut sets);
     }
     distinct_sorted(sets)
 }
 
-/// Completes a set that has `filled` units in each way, and adds those to `sets` whose further units
-/// hold more than `spare` replicas.
-fn add_sets<const N: usize>(
+/// Completes `set` from `holdings` in each possible way, and adds the harmful results to `sets`.
+/// The first `filled` units of `set` are chosen, and the base can spare `spare` replicas after
+/// their loss.
+fn add_harmful_sets<const N: usize>(
     holdings: &[UnitReplicas],
     mut set: [Unit; N],
     filled: usize,
@@ -78,35 +108,50 @@ fn add_sets<const N: usize>(
     sets: &mut Vec<[Unit; N]>,
 ) {
     if filled == N {
-        return sets.extend((spare < 0).then_some(set));
+        if spare < 0 {
+            sets.push(set);
+        }
+        return;
     }
-    for (at, holding) in holdings.iter().enumerate() {
+    for (index, holding) in holdings.iter().enumerate() {
         set[filled] = holding.unit;
-        add_sets(&holdings[at + 1..], set, filled + 1, spare - i32::from(holding.replicas), sets);
+        let spare_after = spare - i32::from(holding.replicas);
+        add_harmful_sets(&holdings[index + 1..], set, filled + 1, spare_after, sets);
     }
 }
 
-/// The number of triples of `safe` units that contain an edge. `units` is the number of all units.
-fn triples_with_edge(edges: &[[Unit; 2]], units: usize, safe: usize) -> u64 {
+/// The number of triples of safe units that contain an edge. `units` is the number of all units.
+fn triples_with_edge(edges: &[[Unit; 2]], units: usize, safe_units: usize) -> u64 {
     let mut degrees = vec![0; units];
-    edges.iter().flatten().for_each(|unit| degrees[unit.index()] += 1);
-    let with_one = edges.len() as u64 * safe.saturating_sub(2) as u64;
-    let with_two: u64 = degrees.into_iter().map(|degree| choices(degree, 2)).sum();
-    with_one + triangles(edges, units) - with_two
+    for unit in edges.as_flattened() {
+        degrees[unit.index()] += 1;
+    }
+
+    // This counts a triple once for each of its edges.
+    let by_edges = edges.len() as u64 * safe_units.saturating_sub(2) as u64;
+    // Two edges with a common unit make a triple. This counts a triangle three times.
+    let by_pairs_of_edges: u64 = degrees.into_iter().map(|degree| choices(degree, 2)).sum();
+    by_edges + triangles(edges, units) - by_pairs_of_edges
 }
 
 /// The number of triples with three edges. The lower unit of each edge comes first.
 fn triangles(edges: &[[Unit; 2]], units: usize) -> u64 {
-    let higher =
-        Lists::sorted(units, edges.iter().map(|[low, high]| (low.index(), *high)), Unit::NONE);
-    let (mut marks, mut triangles) = (vec![usize::MAX; units], 0);
+    let by_lower_unit = edges.iter().map(|[low, high]| (low.index(), *high));
+    let higher_neighbours = Lists::sorted(units, by_lower_unit, Unit::NONE);
+
+    // Each round of the loop has its own mark, so the marks need no reset.
+    let mut marks = vec![usize::MAX; units];
+    let mut triangles = 0;
     for lowest in 0..units {
-        let neighbours = higher.get(lowest);
+        let neighbours = higher_neighbours.get(lowest);
         for neighbour in neighbours {
             marks[neighbour.index()] = lowest;
         }
-        let highest = neighbours.iter().flat_map(|middle| higher.get(middle.index()));
-        triangles += highest.filter(|unit| marks[unit.index()] == lowest).count() as u64;
+        let is_neighbour = |unit: &&Unit| marks[unit.index()] == lowest;
+        for middle in neighbours {
+            let highest = higher_neighbours.get(middle.index());
+            triangles += highest.iter().filter(is_neighbour).count() as u64;
+        }
     }
     triangles
 }

@@ -15,17 +15,19 @@
 //! hold more of its replicas than it can spare. The [`exposure`] lists these numbers by
 //! base and by domain. It is made in one pass over the table, and the rest is counting:
 //!
-//! - **One or two domains**: [`counting`] compares all losses.
-//! - **Three or more domains**: finding the worst loss is hard. If bases are well spread, it is
-//!   counted too. Otherwise, a [`search`] finds a bad loss, and a limit on how much
-//!   worse others can be.
+//! - **One or two domains**: the [`ranking`] compares all losses.
+//! - **Three or more domains**: finding the worst loss is hard. If bases are well spread,
+//!   [`counting`] finds it. Otherwise, a [`search`] finds a bad loss, and a [`bound`] limits how
+//!   much worse others can be.
 //! - **The share of losses that hurt a base**: [`harmful`] counts them for up to three domains.
 //! - **A restart**: domains that hurt no base together can share a round. The [schedule](restart)
 //!   fills one round after another.
 
+mod bound;
 mod counting;
 mod exposure;
 mod harmful;
+mod ranking;
 mod restart;
 mod search;
 mod worst;

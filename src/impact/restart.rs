@@ -30,7 +30,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::exposure::{Exposure, Units};
+use super::exposure::{Exposure, SharedBase, Units};
 use super::{DomainsLost, Harm};
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
@@ -84,8 +84,8 @@ impl RollingRestart {
 impl fmt::Display for RollingRestart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} rounds, minimum {}", self.rounds.len(), self.at_least)?;
-        for (place, round) in self.rounds.iter().enumerate() {
-            write!(f, "\n{}: {}", place + 1, Shown(&round.join(" ")))?;
+        for (index, round) in self.rounds.iter().enumerate() {
+            write!(f, "\n{}: {}", index + 1, Shown(&round.join(" ")))?;
         }
         for lost in &self.never {
             write!(f, "\nnever: {lost}")?;
@@ -110,6 +110,7 @@ impl PrefixMapping {
         level: Level,
     ) -> RollingRestart {
         let domains = topology.domains(level);
+        // The other services of a domain stay up, so they are in no unit.
         let mut unit_of = vec![Unit::NONE; topology.services().len()];
         let mut restarts = vec![false; domains.len()];
         for &service in services {
@@ -118,17 +119,19 @@ impl PrefixMapping {
                 restarts[domain] = true;
             }
         }
-        let units = Units { count: domains.len(), of: &|service| unit_of[service.index()] };
+
+        let units = Units { count: domains.len(), unit_of: &|service| unit_of[service.index()] };
         let exposure = Exposure::new(self, topology, Harm::WithoutQuorum, units);
-        let name = |unit: Unit| domains[unit.index()].shared_name();
-        let schedule = Schedule::new(&exposure, |unit| restarts[unit.index()]);
-        let rounds = schedule.rounds.into_iter();
-        let never = schedule.harmful.into_iter();
+        let schedule = Schedule::new(&exposure, &restarts);
+
+        let name_of = |unit: Unit| domains[unit.index()].shared_name();
+        let named_round = |round: Vec<Unit>| round.into_iter().map(name_of).collect();
+        let lost_domain = |HarmfulUnit { unit, hurt }| DomainsLost::new([name_of(unit)], hurt);
         RollingRestart {
             level,
-            rounds: rounds.map(|round| round.into_iter().map(name).collect()).collect(),
+            rounds: schedule.rounds.into_iter().map(named_round).collect(),
             at_least: schedule.at_least,
-            never: never.map(|(unit, hurt)| DomainsLost::new([name(unit)], hurt)).collect(),
+            never: schedule.harmful.into_iter().map(lost_domain).collect(),
         }
     }
 }
@@ -139,22 +142,39 @@ const SEEDS: usize = 100;
 /// Rounds of units that can be lost together.
 struct Schedule {
     rounds: Vec<Vec<Unit>>,
-    /// The units that hurt bases alone, each with the number of these bases.
-    harmful: Vec<(Unit, u32)>,
+    /// The units that are in no round.
+    harmful: Vec<HarmfulUnit>,
     /// The other units need at least this number of rounds.
     at_least: usize,
 }
 
+/// A unit whose loss alone hurts bases.
+struct HarmfulUnit {
+    unit: Unit,
+    /// The number of these bases.
+    hurt: u32,
+}
+
 impl Schedule {
-    /// Schedules the units for which `takes_part` is true.
-    fn new(exposure: &Exposure, takes_part: impl Fn(Unit) -> bool) -> Self {
-        let units = Unit::all(exposure.units).zip(exposure.hurt_alone());
-        let (harmless, harmful): (Vec<_>, Vec<_>) =
-            units.filter(|&(unit, _)| takes_part(unit)).partition(|&(_, hurt)| hurt == 0);
-        let mut waiting: Vec<_> = harmless.into_iter().map(|(unit, _)| unit).collect();
+    /// Schedules the units for which `restarts` is true.
+    fn new(exposure: &Exposure, restarts: &[bool]) -> Self {
+        let mut waiting = Vec::new();
+        let mut harmful = Vec::new();
+        for (unit, hurt) in Unit::all(exposure.units).zip(exposure.hurt_alone()) {
+            if !restarts[unit.index()] {
+                continue;
+            }
+            if hurt == 0 {
+                waiting.push(unit);
+            } else {
+                harmful.push(HarmfulUnit { unit, hurt });
+            }
+        }
         let at_least = lower_bound(exposure, &waiting);
-        let rivals = neighbours(exposure, |_, _| true);
+
+        let rivals = neighbours(exposure, |_| true);
         let mut rounds = Vec::new();
+        // A round excludes no unit before it has its first one, so this loop ends.
         while !waiting.is_empty() {
             let round = Round::new(exposure, &rivals, &waiting).fill();
             waiting.retain(|unit| round.binary_search(unit).is_err());
@@ -164,13 +184,12 @@ impl Schedule {
     }
 }
 
-/// For each unit, the units that share a base with it for which `test` is true, ascending. `test`
-/// gets the number of the base, and the number of its replicas in each of the two units.
-fn neighbours(exposure: &Exposure, test: impl Fn(usize, [u32; 2]) -> bool) -> Lists<Unit> {
+/// For each unit, the units that share a base with it for which `counts` is true, ascending.
+fn neighbours(exposure: &Exposure, counts: impl Fn(SharedBase) -> bool) -> Lists<Unit> {
     let mut neighbours = Lists::default();
     for unit in Unit::all(exposure.units) {
-        let shared = exposure.shared(unit, |base, replicas| u32::from(test(base, replicas)));
-        let others = Unit::all(exposure.units).zip(shared).filter(|&(_, bases)| bases > 0);
+        let shared_bases = exposure.sum_over_shared(unit, |shared| u32::from(counts(shared)));
+        let others = Unit::all(exposure.units).zip(shared_bases).filter(|&(_, bases)| bases > 0);
         neighbours.push(others.map(|(other, _)| other));
     }
     neighbours
@@ -181,8 +200,22 @@ fn neighbours(exposure: &Exposure, test: impl Fn(usize, [u32; 2]) -> bool) -> Li
 enum State {
     /// It is in this round, in an earlier one, or not scheduled.
     Done,
+    /// It can still join this round.
     Open,
+    /// It would hurt a base together with the units of this round.
     Excluded,
+}
+
+/// What speaks for an open unit as the next one of a round that has units. The highest wins, and an
+/// earlier field outweighs all later fields.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Priority {
+    /// These rivals wait for later rounds, which are easier to fill without the unit.
+    excluded_rivals: u32,
+    /// The unit may exclude these rivals from this round.
+    open_rivals: Reverse<u32>,
+    /// Among equal units, the lowest wins.
+    unit: Reverse<Unit>,
 }
 
 /// A round that is being filled.
@@ -218,38 +251,50 @@ impl<'a> Round<'a> {
 
     /// Fills the round, and returns its units, ascending.
     fn fill(mut self) -> Vec<Unit> {
-        let mut units = Vec::new();
         let mut open: Vec<_> = Unit::all(self.states.len()).collect();
-        loop {
-            open.retain(|unit| self.states[unit.index()] == State::Open);
-            let rank = |unit: &&Unit| {
-                let open_rivals = self.open_rivals[unit.index()];
-                let rivals = if units.is_empty() {
-                    (open_rivals, Reverse(0))
-                } else {
-                    (self.excluded_rivals[unit.index()], Reverse(open_rivals))
-                };
-                (rivals, Reverse(**unit))
-            };
-            let Some(&next) = open.iter().max_by_key(rank) else { break };
-            self.add(next);
-            units.push(next);
+        open.retain(|&unit| self.is_open(unit));
+
+        let mut units = Vec::new();
+        let mut next = self.first_unit(&open);
+        while let Some(chosen) = next {
+            self.add(chosen);
+            units.push(chosen);
+            open.retain(|&unit| self.is_open(unit));
+            next = self.further_unit(&open);
         }
         units.sort_unstable();
         units
     }
 
+    fn is_open(&self, unit: Unit) -> bool {
+        self.states[unit.index()] == State::Open
+    }
+
+    /// The unit that begins the round: the lowest of those with the most rivals.
+    fn first_unit(&self, open: &[Unit]) -> Option<Unit> {
+        open.iter().copied().min_by_key(|unit| Reverse(self.open_rivals[unit.index()]))
+    }
+
+    /// The next unit of a round that has begun.
+    fn further_unit(&self, open: &[Unit]) -> Option<Unit> {
+        open.iter().copied().max_by_key(|&unit| Priority {
+            excluded_rivals: self.excluded_rivals[unit.index()],
+            open_rivals: Reverse(self.open_rivals[unit.index()]),
+            unit: Reverse(unit),
+        })
+    }
+
+    /// Adds an open unit to the round, and excludes the units that no longer fit.
     fn add(&mut self, unit: Unit) {
         self.close(unit, State::Done);
         let exposure = self.exposure;
         for held in exposure.bases_of(unit) {
-            let lost = &mut self.lost[held.base()];
-            *lost += held.replicas;
-            let left = exposure.spare(held.base()) - *lost;
-            for holding in
-                exposure.units_of(held.base()).iter().filter(|holding| holding.replicas > left)
-            {
-                if self.states[holding.unit.index()] == State::Open {
+            let base = held.base();
+            self.lost[base] += held.replicas;
+            // The unit was open, so the base can spare its replicas.
+            let spare_left = exposure.spare(base) - self.lost[base];
+            for holding in exposure.units_of(base) {
+                if holding.replicas > spare_left && self.is_open(holding.unit) {
                     self.close(holding.unit, State::Excluded);
                 }
             }
@@ -261,42 +306,76 @@ impl<'a> Round<'a> {
         self.states[unit.index()] = state;
         for rival in self.rivals.get(unit.index()) {
             self.open_rivals[rival.index()] -= 1;
-            self.excluded_rivals[rival.index()] += u32::from(state == State::Excluded);
+            if state == State::Excluded {
+                self.excluded_rivals[rival.index()] += 1;
+            }
         }
     }
 }
 
-/// A lower bound on the number of rounds for these units. None of them hurts a base alone.
+/// A lower bound on the number of rounds for these ascending units. None of them hurts a base
+/// alone.
 fn lower_bound(exposure: &Exposure, units: &[Unit]) -> usize {
-    let mut replicas = vec![0_usize; exposure.bases()];
-    for held in units.iter().flat_map(|&unit| exposure.bases_of(unit)) {
-        replicas[held.base()] += usize::from(held.replicas);
+    rounds_for_one_base(exposure, units).max(largest_clique(exposure, units))
+}
+
+/// The highest number of rounds that a single base needs for its replicas in these units.
+fn rounds_for_one_base(exposure: &Exposure, units: &[Unit]) -> usize {
+    let mut restarting = vec![0_usize; exposure.bases()];
+    for &unit in units {
+        for held in exposure.bases_of(unit) {
+            restarting[held.base()] += usize::from(held.replicas);
+        }
     }
-    // A base that can spare nothing has no replicas in these units.
-    let rounds =
-        |(base, replicas): (usize, &usize)| replicas.div_ceil(exposure.spare(base).max(1).into());
-    let for_one_base = replicas.iter().enumerate().map(rounds).max().unwrap_or(0);
-    for_one_base.max(clique(exposure, units))
+
+    let mut rounds = 0;
+    for (base, replicas) in restarting.iter().enumerate() {
+        // A base that can spare nothing has no replicas in these units, so any divisor gives 0.
+        let per_round = usize::from(exposure.spare(base).max(1));
+        rounds = rounds.max(replicas.div_ceil(per_round));
+    }
+    rounds
 }
 
 /// The size of the largest clique that was found: units of which any two hurt a base together.
-fn clique(exposure: &Exposure, units: &[Unit]) -> usize {
-    let conflicts = neighbours(exposure, |base, [one, other]| {
+fn largest_clique(exposure: &Exposure, units: &[Unit]) -> usize {
+    let conflicts = neighbours(exposure, |SharedBase { base, ours, theirs }| {
         let spare = u32::from(exposure.spare(base));
-        one <= spare && other <= spare && one + other > spare
+        ours <= spare && theirs <= spare && ours + theirs > spare
     });
-    let conflicts = |unit: Unit| conflicts.get(unit.index());
-    let rank = |unit: &Unit| (Reverse(conflicts(*unit).len()), *unit);
     let mut seeds = units.to_vec();
-    seeds.sort_unstable_by_key(rank);
-    let sizes = seeds.into_iter().take(SEEDS).map(|seed| {
-        let (mut size, mut others) = (1, conflicts(seed).to_vec());
-        others.retain(|other| units.binary_search(other).is_ok());
-        while let Some(next) = others.iter().copied().min_by_key(rank) {
-            size += 1;
-            others.retain(|other| conflicts(next).binary_search(other).is_ok());
-        }
-        size
-    });
-    sizes.max().unwrap_or(0)
+    seeds.sort_unstable_by_key(|&unit| CliqueRank::of(&conflicts, unit));
+    seeds.truncate(SEEDS);
+    seeds.into_iter().map(|seed| grow_clique(&conflicts, units, seed)).max().unwrap_or(0)
+}
+
+/// Grows a clique of these ascending units from `seed`, and returns its size.
+fn grow_clique(conflicts: &Lists<Unit>, units: &[Unit], seed: Unit) -> usize {
+    // The candidates are the units that conflict with all members.
+    let mut candidates = conflicts.get(seed.index()).to_vec();
+    candidates.retain(|candidate| units.binary_search(candidate).is_ok());
+
+    let rank = |&unit: &Unit| CliqueRank::of(conflicts, unit);
+    let mut size = 1;
+    while let Some(member) = candidates.iter().copied().min_by_key(rank) {
+        size += 1;
+        // No unit conflicts with itself, so this also removes the new member.
+        let member_conflicts = conflicts.get(member.index());
+        candidates.retain(|candidate| member_conflicts.binary_search(candidate).is_ok());
+    }
+    size
+}
+
+/// The order in which units begin or join a clique. The lowest rank comes first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CliqueRank {
+    /// A unit with many conflicts tends to leave many candidates.
+    conflicts: Reverse<usize>,
+    unit: Unit,
+}
+
+impl CliqueRank {
+    fn of(conflicts: &Lists<Unit>, unit: Unit) -> Self {
+        Self { conflicts: Reverse(conflicts.get(unit.index()).len()), unit }
+    }
 }

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Harm;
-use super::counting::{Ranked, Ranking, worst_by_counting};
-use super::exposure::{Exposure, Units, single_losses};
+use super::counting::worst_by_counting;
+use super::exposure::{Exposure, SingleLosses, Units};
+use super::ranking::{Ranking, UnitsLost};
 use super::search;
-use crate::cluster::{Level, Topology};
+use crate::cluster::{Domain, Level, Topology};
 use crate::mapping::PrefixMapping;
 use crate::util::{Listed, Unit, padded};
 
@@ -232,11 +233,11 @@ impl fmt::Display for WorstLosses {
         let plural = if *count == 1 { "" } else { "s" };
         write!(f, "{count} {level}{plural} lost: ")?;
         let Some(worst) = self.worst.first() else { return f.write_str("the cluster has fewer") };
-        let what = match self.harm {
+        let harm = match self.harm {
             Harm::WithoutQuorum => "without quorum",
             Harm::Dead => "dead",
         };
-        write!(f, "at most {} bases {what}, {worst} at worst", self.at_most)
+        write!(f, "at most {} bases {harm}, {worst} at worst", self.at_most)
     }
 }
 
@@ -251,40 +252,52 @@ impl PrefixMapping {
     /// A replica counts if its service is up, as in a [check](PrefixMapping::check).
     #[must_use]
     pub fn worst_losses(&self, topology: &Topology, options: &WorstOptions) -> WorstLosses {
-        let WorstOptions { level, count, harm, examples, max_steps } = *options;
+        let WorstOptions { level, count, harm, examples, .. } = *options;
         let domains = topology.domains(level);
         let domain_of = |service| Unit::new(topology.domain_at(level, service));
-        let units = Units { count: domains.len(), of: &domain_of };
-        let (ranked, hurt_already) = if count == 1 {
-            let (alone, hurt_already) = single_losses(self, topology, harm, units);
-            (Ranked::singles(&alone, examples), hurt_already)
+        let units = Units { count: domains.len(), unit_of: &domain_of };
+
+        let (ranking, hurt_already) = if count == 1 {
+            let losses = SingleLosses::new(self, topology, harm, units);
+            (Ranking::of_singles(&losses.hurt_alone, examples), losses.hurt_already)
         } else {
             let exposure = Exposure::new(self, topology, harm, units);
-            let ranked = if count > domains.len() {
-                Ranked::default()
-            } else if count == 2 {
-                Ranked::pairs(&exposure, examples)
-            } else if let Some(worst) = worst_by_counting(&exposure, count) {
-                Ranked { at_most: worst.0, worst: vec![worst], ..Ranked::default() }
-            } else {
-                search::worst(&exposure, count, max_steps)
-            };
-            (ranked, exposure.hurt_already)
+            (rank_losses(&exposure, options), exposure.hurt_already)
         };
-        let name = |unit: Unit| domains[unit.index()].shared_name();
-        let named = |ranking: Ranking| {
-            let lost = ranking.into_iter();
-            lost.map(|(hurt, units)| DomainsLost::new(units.into_iter().map(name), hurt)).collect()
-        };
+
         WorstLosses {
             level,
             count,
             harm,
             hurt_already,
-            at_most: ranked.at_most,
-            worst: named(ranked.worst),
-            best: named(ranked.best),
-            distribution: ranked.distribution,
+            at_most: ranking.at_most,
+            worst: with_names(ranking.worst, domains),
+            best: with_names(ranking.best, domains),
+            distribution: ranking.distribution,
         }
     }
+}
+
+/// Ranks the losses of any number of units but 1, with the fastest method that applies.
+fn rank_losses(exposure: &Exposure, options: &WorstOptions) -> Ranking {
+    let WorstOptions { count, examples, max_steps, .. } = *options;
+    if count > exposure.units {
+        return Ranking::default();
+    }
+    if count == 2 {
+        return Ranking::of_pairs(exposure, examples);
+    }
+    match worst_by_counting(exposure, count) {
+        Some(worst) => Ranking::of_worst(worst),
+        None => search::worst(exposure, count, max_steps),
+    }
+}
+
+/// The same losses, with the name of its domain in place of each unit.
+fn with_names(losses: Vec<UnitsLost>, domains: &[Domain]) -> Vec<DomainsLost> {
+    let name_of = |unit: Unit| domains[unit.index()].shared_name();
+    losses
+        .into_iter()
+        .map(|loss| DomainsLost::new(loss.units.into_iter().map(name_of), loss.hurt))
+        .collect()
 }
