@@ -93,25 +93,31 @@ impl PrefixMapping {
     ) -> Result<Comparison, RebalanceError> {
         let old = Outlook::new(self, from_topology, from);
         let new = Outlook::new(self, to_topology, to)?;
-        self.comparison((from_topology, from), old, to_topology, new)
+        let old = unless_unsatisfiable(old)?;
+        Ok(Comparison {
+            rules: from.rules,
+            now: self.check(from_topology, &check_options(from)),
+            anew: new.after_bootstrap(self, to_topology),
+            from: old,
+            to: new,
+        })
     }
+}
 
-    fn comparison(
-        &self,
-        (topology, options): (&Topology, &RebalanceOptions),
-        from: Result<Outlook, RebalanceError>,
-        to_topology: &Topology,
-        to: Outlook,
-    ) -> Result<Comparison, RebalanceError> {
-        let from = match from {
-            Err(RebalanceError::Unsatisfiable(_)) => None,
-            from => Some(from?),
-        };
-        let now =
-            self.check(topology, &CheckOptions::new(options.rules).tolerance(options.tolerance));
-        let anew = Outlook::after_bootstrap(self, &to.plan.target(to_topology), to.rules);
-        Ok(Comparison { rules: options.rules, now, from, to, anew })
+/// The outlook of the old rules, or `None` if the cluster can't satisfy them.
+fn unless_unsatisfiable(
+    outlook: Result<Outlook, RebalanceError>,
+) -> Result<Option<Outlook>, RebalanceError> {
+    match outlook {
+        Ok(outlook) => Ok(Some(outlook)),
+        Err(RebalanceError::Unsatisfiable(_)) => Ok(None),
+        Err(error) => Err(error),
     }
+}
+
+/// The options of a check with the rules and the tolerance of a rebalance.
+fn check_options(options: &RebalanceOptions) -> CheckOptions {
+    CheckOptions::new(options.rules).tolerance(options.tolerance)
 }
 
 impl Setup {
@@ -122,13 +128,16 @@ impl Setup {
     ///
     /// Those of [`PrefixMapping::compare_rules`].
     pub fn compare(&self, new: &Review) -> Result<Comparison, RebalanceError> {
-        let old = self.rebalanced().map(|old| Outlook::reviewed(&old));
-        self.mapping.comparison(
-            (&self.topology, &self.options),
-            old,
-            &new.topology,
-            Outlook::reviewed(new),
-        )
+        let old = self.rebalanced().map(|review| Outlook::reviewed(&review));
+        let from = unless_unsatisfiable(old)?;
+        let to = Outlook::reviewed(new);
+        Ok(Comparison {
+            rules: self.options.rules,
+            now: self.mapping.check(&self.topology, &check_options(&self.options)),
+            anew: to.after_bootstrap(&self.mapping, &new.topology),
+            from,
+            to,
+        })
     }
 }
 
@@ -173,10 +182,11 @@ impl fmt::Display for Comparison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.to.plan)?;
         for level in Level::ALL {
-            let [before, after] = self.rules().map(|rules| rules.tolerated(level));
+            let before = self.rules.tolerated(level);
+            let after = self.to.rules.tolerated(level);
             if before != after {
-                let s = if after == 1 { "" } else { "s" };
-                write!(f, "; survives the loss of {after} {level}{s} instead of {before}")?;
+                let plural = if after == 1 { "" } else { "s" };
+                write!(f, "; survives the loss of {after} {level}{plural} instead of {before}")?;
             }
         }
         Ok(())
@@ -192,32 +202,36 @@ impl Outlook {
     ) -> Result<Self, RebalanceError> {
         let plan = mapping.rebalance(topology, options)?;
         let after = mapping.apply(&plan).expect("the plan is for this mapping");
-        Ok(Self::of(plan, &after, topology, options))
+        Ok(Self::of_plan(plan, &after, topology, options))
     }
 
+    /// The outlook of a reviewed plan, with its warnings.
     pub(super) fn reviewed(review: &Review) -> Self {
         let Review { plan, after, topology, options, .. } = review;
         let warnings = review.warnings().cloned().map(Drawback::without_proposals).collect();
-        Self { warnings, ..Self::of(plan.clone(), after, topology, options) }
+        Self { warnings, ..Self::of_plan(plan.clone(), after, topology, options) }
     }
 
-    fn of(
+    /// The outlook of a plan that leads to the mapping `after`.
+    fn of_plan(
         plan: Plan,
         after: &PrefixMapping,
-        cluster: &Topology,
+        topology: &Topology,
         options: &RebalanceOptions,
     ) -> Self {
-        let check_options = CheckOptions::new(options.rules).tolerance(options.tolerance);
-        let report = after.check(&plan.target(cluster), &check_options);
+        let report = after.check(&plan.target(topology), &check_options(options));
         Self { rules: options.rules, plan, report, warnings: Vec::new() }
     }
 
-    /// The outlook of a new mapping.
-    fn after_bootstrap(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Option<Self> {
+    /// The outlook of a new mapping in place of `current`, with the rules and the target of this
+    /// outlook.
+    fn after_bootstrap(&self, current: &PrefixMapping, topology: &Topology) -> Option<Self> {
+        let rules = self.rules;
+        let target = self.plan.target(topology);
         let options = BootstrapOptions::new(rules);
-        let made = PrefixMapping::bootstrap(topology, mapping.digits(), &options).ok()?;
-        let plan = mapping.resolved(topology).diff(&made).ok()?;
-        let report = made.check(topology, &CheckOptions::new(rules));
+        let new_mapping = PrefixMapping::bootstrap(&target, current.digits(), &options).ok()?;
+        let plan = current.resolved(&target).diff(&new_mapping).ok()?;
+        let report = new_mapping.check(&target, &CheckOptions::new(rules));
         Some(Self { rules, plan, report, warnings: Vec::new() })
     }
 

@@ -18,7 +18,7 @@ use crate::util::{distinct_sorted, plural};
 const STEPS: usize = 10;
 
 /// The length of the longest bar, in characters.
-const BAR: usize = 40;
+const LONGEST_BAR: usize = 40;
 
 /// The best result of any plan for each number of moves, on the way to a valid and balanced
 /// mapping.
@@ -45,10 +45,10 @@ pub struct Curve {
 /// Reads the points of a curve. They must start at 0 moves, and ascend.
 fn ascending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<CurvePoint>, D::Error> {
     let points = Vec::<CurvePoint>::deserialize(deserializer)?;
-    let is_start = points.first().is_some_and(|first| first.moves == 0);
+    let starts_at_zero = points.first().is_some_and(|first| first.moves == 0);
     // Only the last point can have the price 0, since no improvement follows it.
-    let mut steps = points.windows(2);
-    if is_start && steps.all(|pair| pair[0].moves < pair[1].moves && pair[0].price > 0) {
+    let ascends = points.is_sorted_by(|point, next| point.moves < next.moves && point.price > 0);
+    if starts_at_zero && ascends {
         return Ok(points);
     }
     Err(D::Error::custom("expected ascending points from 0 moves on, each with a price above 0"))
@@ -82,11 +82,10 @@ impl PrefixMapping {
     ) -> Result<Curve, RebalanceError> {
         let task = Task::new(self, topology, Goal::Rebalance(options.clone()))?;
         let (to_revive, moves_to_revive) = task.to_revive();
-        let point = |(milestone, certificate)| {
-            let Milestone { moves, short, misplaced, price } = milestone;
-            CurvePoint { moves, to_mend: short, misplaced, price, certificate }
-        };
-        let points = task.milestones().into_iter().map(point).collect();
+        let mut points = Vec::new();
+        for (Milestone { moves, short, misplaced, price }, certificate) in task.milestones() {
+            points.push(CurvePoint { moves, to_mend: short, misplaced, price, certificate });
+        }
         Ok(Curve { to_revive, moves_to_revive, points })
     }
 }
@@ -127,21 +126,38 @@ impl Curve {
     /// be more misplaced replicas.
     #[must_use]
     pub fn after(&self, moves: usize) -> CurvePoint {
+        // The first point has 0 moves, so `next` is at least 1.
         let next = self.points.partition_point(|point| point.moves <= moves);
         let from = &self.points[next - 1];
         let Some(to) = self.points.get(next) else { return from.clone() };
-        let steps = (moves - from.moves) / from.price;
-        if from.to_mend > 0 {
-            let to_mend = from.to_mend.saturating_sub(steps).max(to.to_mend);
-            // A move corrects at most one misplaced replica. If the remaining moves are too few for
-            // one more base, they may repair an expensive base in place of cheaper ones.
-            let over = 2 * (from.price - 1) * ((moves - from.moves) % from.price);
-            let misplaced = (from.misplaced + from.moves).saturating_sub(moves + over);
-            let misplaced = misplaced.max(self.points[0].misplaced.saturating_sub(moves));
-            return CurvePoint { moves, to_mend, misplaced, ..from.clone() };
+        let further_moves = moves - from.moves;
+        let improvements = further_moves / from.price;
+
+        // If all bases are valid, moves that are too few for one more improvement have no effect.
+        if from.to_mend == 0 {
+            let moves = from.moves + improvements * from.price;
+            let misplaced = from.misplaced.saturating_sub(improvements);
+            return CurvePoint { moves, misplaced, ..from.clone() };
         }
-        let moves = from.moves + steps * from.price;
-        CurvePoint { moves, misplaced: from.misplaced.saturating_sub(steps), ..from.clone() }
+
+        let to_mend = from.to_mend.saturating_sub(improvements).max(to.to_mend);
+        // If the remaining moves are too few for one more base, they may repair an expensive base
+        // in place of cheaper ones.
+        let remaining_moves = further_moves % from.price;
+        let margin = 2 * (from.price - 1) * remaining_moves;
+        // A move corrects at most one misplaced replica. This gives two lower bounds.
+        let since_point = (from.misplaced + from.moves).saturating_sub(moves + margin);
+        let since_start = self.points[0].misplaced.saturating_sub(moves);
+        CurvePoint { moves, to_mend, misplaced: since_point.max(since_start), ..from.clone() }
+    }
+
+    /// The results that are printed, ascending by moves.
+    fn rows(&self) -> Vec<CurvePoint> {
+        let all_moves = self.moves();
+        let at_points = self.points.iter().map(CurvePoint::moves);
+        let at_steps = (0..=STEPS).map(|step| all_moves * step / STEPS);
+        let budgets = distinct_sorted(at_points.chain(at_steps));
+        budgets.into_iter().map(|moves| self.after(moves)).collect()
     }
 }
 
@@ -185,21 +201,21 @@ impl CurvePoint {
 
 impl fmt::Display for Curve {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let all = self.moves();
-        let steps = (0..=STEPS).map(|step| all * step / STEPS);
-        let budgets = distinct_sorted(self.points.iter().map(CurvePoint::moves).chain(steps));
-        let rows: Vec<_> = budgets.into_iter().map(|moves| self.after(moves)).collect();
-        let most = rows.iter().map(CurvePoint::misplaced).max().unwrap_or_default().max(1);
         if self.to_revive > 0 {
             let bases = plural(self.to_revive as u64, "base");
             let moves = plural(self.moves_to_revive as u64, "move");
             writeln!(f, "the quorum of {bases} is restored first, with {moves}")?;
         }
+
+        let rows = self.rows();
+        let max_misplaced = rows.iter().map(CurvePoint::misplaced).max().unwrap_or_default();
         writeln!(f, "{:>9}  {:>13}  {:>9}", "moves", "invalid bases", "misplaced")?;
-        rows.iter().try_for_each(|CurvePoint { moves, to_mend, misplaced, .. }| {
-            let bar = "█".repeat((misplaced * BAR).div_ceil(most));
-            let row = format!("{moves:>9}  {to_mend:>13}  {misplaced:>9}  {bar}");
-            writeln!(f, "{}", row.trim_end())
-        })
+        for CurvePoint { moves, to_mend, misplaced, .. } in rows {
+            let bar_length = (misplaced * LONGEST_BAR).div_ceil(max_misplaced.max(1));
+            let bar = "█".repeat(bar_length);
+            let line = format!("{moves:>9}  {to_mend:>13}  {misplaced:>9}  {bar}");
+            writeln!(f, "{}", line.trim_end())?;
+        }
+        Ok(())
     }
 }

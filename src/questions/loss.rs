@@ -155,6 +155,7 @@ impl fmt::Display for WeakenedBase {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Loss {
     services: Vec<String>,
+    /// The number of replicas that the rules want.
     wanted: u16,
     bases: Vec<WeakenedBase>,
     before: CheckReport,
@@ -189,7 +190,8 @@ impl Loss {
     #[must_use]
     pub fn short(&self) -> BTreeMap<u16, usize> {
         let mut short = BTreeMap::new();
-        for lacking in self.bases.iter().filter_map(|base| self.wanted.checked_sub(base.left)) {
+        for base in &self.bases {
+            let lacking = self.wanted.saturating_sub(base.left);
             if lacking > 0 {
                 *short.entry(lacking).or_default() += 1;
             }
@@ -251,13 +253,19 @@ impl Serialize for Loss {
 
 impl fmt::Display for Loss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (services, bases) = (self.services.len(), self.bases.len());
-        let [quorum, dead] = [Harm::WithoutQuorum, Harm::Dead].map(|harm| self.hurt(harm));
-        let lose = if bases == 1 { "loses" } else { "lose" };
-        let (services, bases) = (plural(services as u64, "service"), plural(bases as u64, "base"));
-        write!(f, "{services} lost: {bases} {lose} replicas, {quorum} their quorum, ")?;
-        write!(f, "{dead} all replicas")?;
-        self.plan().map_or(Ok(()), |plan| write!(f, "; repaired by {plan}"))
+        let services = plural(self.services.len() as u64, "service");
+        let bases = plural(self.bases.len() as u64, "base");
+        let lose = if self.bases.len() == 1 { "loses" } else { "lose" };
+        write!(f, "{services} lost: {bases} {lose} replicas, ")?;
+
+        let without_quorum = self.hurt(Harm::WithoutQuorum);
+        let dead = self.hurt(Harm::Dead);
+        write!(f, "{without_quorum} their quorum, {dead} all replicas")?;
+
+        if let Some(plan) = self.plan() {
+            write!(f, "; repaired by {plan}")?;
+        }
+        Ok(())
     }
 }
 
@@ -284,22 +292,22 @@ impl PrefixMapping {
     ) -> Result<Loss, RebalanceError> {
         let LossOptions { rules, tolerance, is_temporary, .. } = *options;
         let (mapping, places) = self.located(topology);
-        let rest = topology.with_down(services);
+        let degraded = topology.with_down(services);
         let check_options = CheckOptions::new(rules).tolerance(tolerance);
-        let meanwhile = mapping.check(&rest, &check_options);
+        let meanwhile = mapping.check(&degraded, &check_options);
+
         let takeover = if is_temporary || meanwhile.unsatisfiable().is_some() {
             None
         } else {
-            let held = options.hold_bases.iter().copied();
-            let takeover = RebalanceOptions::new(rules).tolerance(tolerance).hold_bases(held);
-            Some(Outlook::new(&mapping, &rest, &takeover)?)
+            let held_bases = options.hold_bases.iter().copied();
+            let repair = RebalanceOptions::new(rules).tolerance(tolerance).hold_bases(held_bases);
+            Some(Outlook::new(&mapping, &degraded, &repair)?)
         };
-        let lost = topology.services().iter().zip(rest.services());
-        let lost = lost.filter(|(before, after)| before.is_up() && !after.is_up());
+
         Ok(Loss {
-            services: lost.map(|(service, _)| service.address().to_owned()).collect(),
+            services: lost_addresses(topology, &degraded),
             wanted: rules.replicas(),
-            bases: weakened(&mapping, &topology.are_up(&places), &rest.are_up(&places)),
+            bases: weakened_bases(&mapping, &topology.are_up(&places), &degraded.are_up(&places)),
             before: mapping.check(topology, &check_options),
             meanwhile,
             takeover,
@@ -307,15 +315,30 @@ impl PrefixMapping {
     }
 }
 
+/// The addresses of the services that are up before a loss, and down after it.
+fn lost_addresses(before: &Topology, after: &Topology) -> Vec<String> {
+    let mut addresses = Vec::new();
+    for (old, new) in before.services().iter().zip(after.services()) {
+        if old.is_up() && !new.is_up() {
+            addresses.push(old.address().to_owned());
+        }
+    }
+    addresses
+}
+
 /// The bases that have fewer replicas up after the loss. `was_up` and `is_up` have the state of
 /// each name of the mapping before and after it.
-fn weakened(mapping: &PrefixMapping, was_up: &[bool], is_up: &[bool]) -> Vec<WeakenedBase> {
-    let weakened = |(base, row): (Base, &[_])| {
-        let count = |are: &[bool]| distinct(row).filter(|name| are[name.index()]).count();
-        let counts = [distinct(row).count(), count(was_up), count(is_up)];
-        let [replicas, before, left] =
-            counts.map(|count| u16::try_from(count).expect("at most 65,535 services"));
-        (left < before).then_some(WeakenedBase { base, replicas, before, left })
-    };
-    mapping.digits().bases().zip(mapping.rows()).filter_map(weakened).collect()
+fn weakened_bases(mapping: &PrefixMapping, was_up: &[bool], is_up: &[bool]) -> Vec<WeakenedBase> {
+    let narrow = |count: usize| u16::try_from(count).expect("at most 65,535 services");
+    let mut bases = Vec::new();
+    for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
+        let count_up = |up: &[bool]| narrow(distinct(row).filter(|name| up[name.index()]).count());
+        let before = count_up(was_up);
+        let left = count_up(is_up);
+        if left < before {
+            let replicas = narrow(distinct(row).count());
+            bases.push(WeakenedBase { base, replicas, before, left });
+        }
+    }
+    bases
 }

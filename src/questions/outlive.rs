@@ -60,12 +60,59 @@ impl Way {
     pub const fn outlook(&self) -> &Outlook {
         &self.outlook
     }
+
+    fn cost(&self) -> Cost {
+        Cost { new_services: Addition::total(&self.additions), moves: self.outlook.plan().moves() }
+    }
 }
 
 impl fmt::Display for Way {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.outlook)?;
-        self.additions.iter().try_for_each(|addition| write!(f, ", with {addition}"))
+        for addition in &self.additions {
+            write!(f, ", with {addition}")?;
+        }
+        Ok(())
+    }
+}
+
+/// What a way costs. The cheapest way is listed first, and new services outweigh moves.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Cost {
+    new_services: usize,
+    moves: usize,
+}
+
+impl Cost {
+    /// Whether this has fewer moves than each of the ways that need no more new services.
+    fn saves_moves(self, ways: &[Way]) -> bool {
+        let mut others = ways.iter().map(Way::cost);
+        others.all(|other| self.new_services < other.new_services || self.moves < other.moves)
+    }
+}
+
+/// The loss that every base has to survive: that of any `losses` domains of a level.
+#[derive(Clone, Copy)]
+struct Failure {
+    level: Level,
+    losses: u16,
+}
+
+impl Failure {
+    /// The rules with this number of replicas, and a cap with which every base survives the
+    /// failure. `None` if the replicas are too few.
+    fn safe_rules(self, rules: Rules, replicas: u16) -> Option<Rules> {
+        let rules = rules.with_replicas(replicas).ok()?;
+        rules.tolerating(self.level, self.losses).ok()
+    }
+
+    /// The fewest replicas that allow a higher cap than `rules` can have. `None` if no domain
+    /// fails, or if no rules can have so many replicas.
+    fn replicas_for_next_cap(self, rules: Rules) -> Option<u16> {
+        let spare = rules.replicas() - rules.quorum();
+        let cap = spare.checked_div(self.losses)?;
+        let lost_replicas = (u32::from(cap) + 1) * u32::from(self.losses);
+        u16::try_from(2 * lost_replicas + 1).ok()
     }
 }
 
@@ -76,13 +123,14 @@ impl Setup {
     ///
     /// The errors of a rebalance, except unsatisfiable rules.
     pub fn ways_to_outlive(&self, level: Level, losses: u16) -> Result<Vec<Way>, RebalanceError> {
-        let options = self.current_options();
-        self.mapping.ways(&self.topology, (level, losses), &options, |topology, options| {
-            let mut other = self.clone();
-            other.topology = topology.clone();
-            other.options = options.clone();
-            Ok(Outlook::reviewed(&other.rebalanced()?))
-        })
+        let plan = |topology: &Topology, options: &RebalanceOptions| {
+            let mut changed = self.clone();
+            changed.topology = topology.clone();
+            changed.options = options.clone();
+            Ok(Outlook::reviewed(&changed.rebalanced()?))
+        };
+        let failure = Failure { level, losses };
+        self.mapping.find_ways(&self.topology, failure, &self.current_options(), plan)
     }
 }
 
@@ -111,64 +159,68 @@ impl PrefixMapping {
         losses: u16,
         options: &RebalanceOptions,
     ) -> Result<Vec<Way>, RebalanceError> {
-        self.ways(topology, (level, losses), options, |it, options| Outlook::new(self, it, options))
+        self.find_ways(topology, Failure { level, losses }, options, |topology, options| {
+            Outlook::new(self, topology, options)
+        })
     }
 
-    fn ways(
+    /// Plans each candidate with `plan`, and returns those that work, the cheapest first.
+    fn find_ways(
         &self,
         topology: &Topology,
-        (level, losses): (Level, u16),
+        failure: Failure,
         options: &RebalanceOptions,
         plan: impl Fn(&Topology, &RebalanceOptions) -> Result<Outlook, RebalanceError>,
     ) -> Result<Vec<Way>, RebalanceError> {
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
-        let (target, mut ways) = (topology.drained(&drained), Vec::new());
-        for candidate in candidates(&target, options.get_rules(), level, losses) {
+        let target = topology.drained(&drained);
+
+        let mut ways = Vec::new();
+        for candidate in candidates(&target, options.get_rules(), failure) {
             let Candidate { rules, additions, must_save_moves } =
                 candidate.with_room(&target, self.digits());
-            let saves = |moves| {
-                let mut rivals = ways.iter().filter(|way: &&Way| {
-                    Addition::total(&way.additions) <= Addition::total(&additions)
-                });
-                rivals.all(|way| moves < way.outlook.plan().moves())
+            // A lower bound can rule out the candidate without the time of a plan.
+            if must_save_moves {
+                let new_services = Addition::total(&additions);
+                let moves = self.moves_at_least(topology, rules, options);
+                let lowest_cost = Cost { new_services, moves };
+                if !lowest_cost.saves_moves(&ways) {
+                    continue;
+                }
+            }
+
+            let Some(larger) = topology.with_additions(&additions) else { continue };
+            let outlook = match plan(&larger, &options.clone().rules(rules)) {
+                Ok(outlook) => outlook,
+                Err(RebalanceError::Unsatisfiable(_)) => continue,
+                Err(error) => return Err(error),
             };
-            if must_save_moves && !saves(self.moves_at_least(topology, rules, options)) {
+            // With held services or bases, the plan may not make every base survive.
+            if !self.survives(&outlook, &larger, failure) {
                 continue;
             }
-            let Some(larger) = topology.with_additions(&additions) else { continue };
-            let options = options.clone().rules(rules);
-            match plan(&larger, &options) {
-                // With held services or bases, the plan may not make every base survive.
-                Ok(outlook) if self.survives(&outlook, &larger, (level, losses.into())) => {
-                    if !must_save_moves || saves(outlook.plan().moves()) {
-                        ways.push(Way { additions, outlook });
-                    }
-                }
-                Ok(_) | Err(RebalanceError::Unsatisfiable(_)) => {}
-                Err(error) => return Err(error),
+            let way = Way { additions, outlook };
+            if !must_save_moves || way.cost().saves_moves(&ways) {
+                ways.push(way);
             }
         }
-        ways.sort_by_key(|way| (Addition::total(&way.additions), way.outlook.plan().moves()));
+        ways.sort_by_key(Way::cost);
         Ok(ways)
     }
 
-    /// Whether every base keeps its quorum after a plan and a loss. Bases that have no quorum even
-    /// without the loss don't count: the plan can't change them.
-    fn survives(
-        &self,
-        outlook: &Outlook,
-        topology: &Topology,
-        (level, losses): (Level, u32),
-    ) -> bool {
-        outlook.report().tolerated(level).map_or_else(
-            || {
-                let after = self.apply(outlook.plan()).expect("the plan is for this mapping");
-                let at_risk = |losses| after.bases_at_risk(topology, level, losses);
-                at_risk(losses).eq(at_risk(0))
-            },
-            |survived| survived >= losses,
-        )
+    /// Whether every base keeps its quorum after a plan and a failure. Bases that have no quorum
+    /// even without the failure don't count: the plan can't change them.
+    fn survives(&self, outlook: &Outlook, topology: &Topology, failure: Failure) -> bool {
+        let losses = u32::from(failure.losses);
+        if let Some(tolerated) = outlook.report().tolerated(failure.level) {
+            return tolerated >= losses;
+        }
+        // The report has no number if a base is missing, or lacks its quorum already.
+        let after = self.apply(outlook.plan()).expect("the plan is for this mapping");
+        let at_risk = after.bases_at_risk(topology, failure.level, losses);
+        let without_quorum = after.bases_at_risk(topology, failure.level, 0);
+        at_risk.eq(without_quorum)
     }
 
     /// A lower bound on the moves of a rebalance: those that give each base enough replicas. 0 if
@@ -180,10 +232,12 @@ impl PrefixMapping {
         options: &RebalanceOptions,
     ) -> usize {
         let goal = Goal::Rebalance(options.clone());
-        if goal.limits_moves() || goal.may_miss_bands() || topology.put_locked().next().is_some() {
+        let has_put_locked = topology.put_locked().next().is_some();
+        if goal.limits_moves() || goal.may_miss_bands() || has_put_locked {
             return 0;
         }
-        self.rows().map(|row| usize::from(rules.replicas()).saturating_sub(row.len())).sum()
+        let wanted = usize::from(rules.replicas());
+        self.rows().map(|row| wanted.saturating_sub(row.len())).sum()
     }
 }
 
@@ -196,56 +250,113 @@ struct Candidate {
 }
 
 impl Candidate {
+    /// A candidate without new services.
+    const fn new(rules: Rules) -> Self {
+        Self { rules, additions: Vec::new(), must_save_moves: false }
+    }
+
+    /// A candidate with the fewest new services with which the cluster can satisfy the rules.
+    fn enlarged(topology: &Topology, rules: Rules) -> Self {
+        Self { additions: topology.additions(rules), ..Self::new(rules) }
+    }
+
+    fn new_services(&self) -> usize {
+        Addition::total(&self.additions)
+    }
+
     /// The same rules with enough new services for the maximum loads.
     fn with_room(self, topology: &Topology, digits: Digits) -> Self {
-        let fits = |larger| Shares::new(&larger, digits, self.rules).is_ok();
-        if !topology.has_max_loads() || topology.with_additions(&self.additions).is_some_and(fits) {
+        if !topology.has_max_loads() {
+            return self;
+        }
+        if let Some(larger) = topology.with_additions(&self.additions)
+            && Shares::new(&larger, digits, self.rules).is_ok()
+        {
             return self;
         }
         Self { additions: topology.additions_for_loads(self.rules, digits.count()), ..self }
     }
 }
 
-impl From<Rules> for Candidate {
-    fn from(rules: Rules) -> Self {
-        Self { rules, additions: Vec::new(), must_save_moves: false }
+/// The rules and new services to try, by steps 1 to 4 of the algorithm.
+fn candidates(topology: &Topology, rules: Rules, failure: Failure) -> Vec<Candidate> {
+    if usize::from(failure.losses) > topology.available() {
+        return Vec::new();
+    }
+    let Ok(min_replicas) = u16::try_from(2 * u32::from(failure.losses) + 1) else {
+        return Vec::new();
+    };
+
+    let safe_rules = |replicas| failure.safe_rules(rules, replicas);
+    let Some(requested) = safe_rules(rules.replicas().max(min_replicas)) else {
+        return Vec::new();
+    };
+    let more_replicas = failure.replicas_for_next_cap(requested).and_then(safe_rules);
+
+    if !topology.can_keep(requested) {
+        let fewer_replicas: Vec<_> =
+            (min_replicas..requested.replicas()).rev().filter_map(safe_rules).collect();
+        let choices = Choices { requested, fewer_replicas, more_replicas };
+        return choices.for_small_cluster(topology, failure);
+    }
+
+    let mut candidates = vec![Candidate::new(requested)];
+    if let Some(rules) = more_replicas
+        && topology.can_keep(rules)
+    {
+        candidates.push(Candidate { must_save_moves: true, ..Candidate::new(rules) });
+    }
+    candidates
+}
+
+/// Rules with which every base survives the loss, for different numbers of replicas.
+struct Choices {
+    /// The rules of steps 1 and 2.
+    requested: Rules,
+    /// The rules for each lower number of replicas, descending.
+    fewer_replicas: Vec<Rules>,
+    /// The rules of step 3.
+    more_replicas: Option<Rules>,
+}
+
+impl Choices {
+    /// The candidates of step 4, for a cluster that can't satisfy the requested rules.
+    fn for_small_cluster(&self, topology: &Topology, failure: Failure) -> Vec<Candidate> {
+        let mut candidates = Vec::new();
+        if let Some(&rules) = self.fewer_replicas.iter().find(|&&rules| topology.can_keep(rules)) {
+            candidates.push(Candidate::new(rules));
+        }
+        if let Some(rules) = self.more_replicas
+            && topology.can_keep(rules)
+        {
+            candidates.push(Candidate::new(rules));
+        }
+
+        // Other numbers of replicas that need new services count only if they need fewer of them.
+        let requested = Candidate::enlarged(topology, self.requested);
+        for choices in [self.fewer_replicas.as_slice(), self.more_replicas.as_slice()] {
+            if let Some(candidate) = least_enlarged(topology, choices)
+                && candidate.new_services() < requested.new_services()
+            {
+                candidates.push(candidate);
+            }
+        }
+
+        for (looser, _) in topology.looser(self.requested) {
+            if looser.tolerated(failure.level) >= failure.losses {
+                candidates.push(Candidate::new(looser));
+            }
+        }
+        candidates.push(requested);
+        candidates
     }
 }
 
-/// The rules and new services to try, by steps 1 to 4 of the algorithm.
-fn candidates(topology: &Topology, rules: Rules, level: Level, losses: u16) -> Vec<Candidate> {
-    let least = 2 * u32::from(losses) + 1;
-    // Each replica needs a service of its own.
-    let Some(least) = u16::try_from(least)
-        .ok()
-        .filter(|&least| usize::from(least) <= 2 * topology.available() + 1)
-    else {
-        return Vec::new();
-    };
-    let with = |replicas: u16| rules.with_replicas(replicas).ok()?.tolerating(level, losses).ok();
-    let Some(requested) = with(rules.replicas().max(least)) else { return Vec::new() };
-    let cap = (requested.replicas() - requested.quorum()).checked_div(losses);
-    let replicas = cap.map(|cap| 2 * (u32::from(cap) + 1) * u32::from(losses) + 1);
-    let more = replicas.and_then(|replicas| with(u16::try_from(replicas).ok()?));
-    let feasible_more = more.filter(|rules| topology.can_keep(*rules)).map(Candidate::from);
-    if topology.can_keep(requested) {
-        let more = feasible_more.map(|more| Candidate { must_save_moves: true, ..more });
-        return [requested.into()].into_iter().chain(more).collect();
-    }
-    let fewer = (least..requested.replicas()).rev().filter_map(with);
-    let feasible_fewer = fewer.clone().filter(|rules| topology.can_keep(*rules)).take(1);
-    let mut ways: Vec<_> = feasible_fewer.map(Candidate::from).chain(feasible_more).collect();
-    let enlarged = |rules: Rules| {
-        let additions = (!topology.can_keep(rules)).then(|| topology.additions(rules));
-        additions.map(|additions| Candidate { additions, ..rules.into() })
-    };
-    let needed = Addition::total(&topology.additions(requested));
-    let fewer = fewer.filter_map(enlarged).min_by_key(|way| Addition::total(&way.additions));
-    let others = fewer.into_iter().chain(more.and_then(enlarged));
-    ways.extend(others.filter(|way| Addition::total(&way.additions) < needed));
-    let looser = topology.looser(requested).into_iter();
-    let looser = looser.filter(|(rules, _)| rules.tolerated(level) >= losses);
-    ways.extend(looser.map(|(rules, _)| rules.into()));
-    ways.push(Candidate { additions: topology.additions(requested), ..requested.into() });
-    ways
+/// Among the rules that need new services, the first that need the fewest.
+fn least_enlarged(topology: &Topology, choices: &[Rules]) -> Option<Candidate> {
+    choices
+        .iter()
+        .filter(|&&rules| !topology.can_keep(rules))
+        .map(|&rules| Candidate::enlarged(topology, rules))
+        .min_by_key(Candidate::new_services)
 }

@@ -51,11 +51,14 @@ impl PrefixMapping {
     /// down or drained.
     #[must_use]
     pub fn prepare(&self, topology: &Topology, rules: Rules) -> Prepared<'_> {
-        let task = Task::new(self, topology, Goal::Rebalance(RebalanceOptions::new(rules)));
-        // A baseline judges each base on its own. This isn't possible with held services, and
-        // put-locked ones are held.
-        let task = task.ok().filter(|task| task.roles.fixed_place.is_empty());
-        Prepared { mapping: self, baseline: task.map(|task| task.baseline(rules)) }
+        let goal = Goal::Rebalance(RebalanceOptions::new(rules));
+        let baseline = match Task::new(self, topology, goal) {
+            // A baseline judges each base on its own. This isn't possible with held services, and
+            // put-locked ones are held.
+            Ok(task) if task.roles.fixed_place.is_empty() => Some(task.baseline(rules)),
+            _ => None,
+        };
+        Prepared { mapping: self, baseline }
     }
 }
 

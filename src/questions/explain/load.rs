@@ -12,10 +12,10 @@ use crate::mapping::{PrefixMapping, distinct};
 use crate::options::RebalanceOptions;
 use crate::placement::Band;
 use crate::planner::{RebalanceError, Selection};
-use crate::util::{MappingIndex, Shown, padded, plural};
+use crate::util::{Shown, padded, plural};
 
 /// The maximum number of partners that are printed.
-const SHOWN: usize = 8;
+const SHOWN_PARTNERS: usize = 8;
 
 /// Why a service, or all services at a location, have their load.
 ///
@@ -175,74 +175,98 @@ impl PrefixMapping {
         let context = Context::new(self, topology, options)?;
         let selected = Selection::new(&context.mapping, topology, &[name.to_owned()])?;
         let addresses = selected.names(&context.mapping, topology);
-        let (load, bases, partners) = holdings(&context.mapping, &addresses);
-        let share = |service: &ServiceIndex| context.shares.services()[service.index()];
+        let Holdings { load, bases, partners } = Holdings::of(&context.mapping, &addresses);
+        let shares = selected.services.iter().map(|&service| context.share(service));
         let mut explained = ExplainedLoad {
             name: name.to_owned(),
             level: None,
             state: None,
             load,
             unavailable: 0,
-            share: selected.services.iter().map(share).fold(Ratio::ZERO, Ratio::plus),
+            share: shares.fold(Ratio::ZERO, Ratio::plus),
             band: None,
             portions: Vec::new(),
             bases,
             partners,
         };
+
         if !selected.unknown.is_empty() {
             explained.state = Some(ServiceState::Unknown);
             explained.band = Some(Band::default());
         } else if let Some(service) = topology.find(name) {
+            // The name may be an ID.
             topology.at(service).address().clone_into(&mut explained.name);
             explained.state = Some(context.state(service));
             explained.band = Some(context.band(service));
             explained.portions = Portion::for_service(&context, service);
-        } else if let Some((place, domain)) = domain_of(topology, name, &selected.services) {
+        } else if let Some(domain) = domain_named(topology, name, &selected.services) {
+            let domain_load = context.domain_load(domain.level(), selected.services[0]);
             explained.level = Some(domain.level());
-            let loads = &context.report.domain_loads(domain.level())[place];
-            (explained.band, explained.unavailable) = (loads.band(), loads.unavailable());
+            explained.band = domain_load.band();
+            explained.unavailable = domain_load.unavailable();
             explained.portions = Portion::for_domain(&context, domain);
         }
         Ok(explained)
     }
 }
 
-/// The domain with this name and exactly these services, with its index among the domains of its
-/// level.
-fn domain_of<'a>(
+/// The coarsest domain with this name and exactly these services. `None` without services.
+fn domain_named<'a>(
     topology: &'a Topology,
     name: &str,
     services: &[ServiceIndex],
-) -> Option<(usize, &'a Domain)> {
-    Level::ALL.into_iter().find_map(|level| {
-        let place = topology.domain_at(level, *services.first()?);
-        let domain = &topology.domains(level)[place];
-        let is_match = domain.name() == name && domain.members().len() == services.len();
-        is_match.then_some((place, domain))
-    })
+) -> Option<&'a Domain> {
+    let &first = services.first()?;
+    let domain_at = |level| &topology.domains(level)[topology.domain_at(level, first)];
+    let mut domains = Level::ALL.into_iter().map(domain_at);
+    domains.find(|domain| domain.name() == name && domain.members().len() == services.len())
 }
 
-/// For the services with these names: the number of their replicas, their bases, and their
-/// partners.
-fn holdings(mapping: &PrefixMapping, names: &[&str]) -> (u64, Vec<Base>, Vec<Partner>) {
-    let is_wanted: Vec<bool> =
-        mapping.names().map(|name| names.binary_search(&name).is_ok()).collect();
-    let (mut load, mut bases) = (0, Vec::new());
-    let mut common = vec![0; is_wanted.len()];
-    for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
-        let services = || distinct(row).map(MappingIndex::index);
-        let held = services().filter(|&name| is_wanted[name]).count();
-        if held > 0 {
-            load += held as u64;
+/// What some services hold together.
+struct Holdings {
+    /// The number of their replicas.
+    load: u64,
+    bases: Vec<Base>,
+    partners: Vec<Partner>,
+}
+
+impl Holdings {
+    /// The holdings of the services with these ascending names.
+    fn of(mapping: &PrefixMapping, names: &[&str]) -> Self {
+        let is_selected: Vec<bool> =
+            mapping.names().map(|name| names.binary_search(&name).is_ok()).collect();
+
+        let mut load = 0;
+        let mut bases = Vec::new();
+        let mut shared_bases = vec![0; is_selected.len()];
+        for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
+            let replicas = distinct(row).filter(|name| is_selected[name.index()]).count();
+            if replicas == 0 {
+                continue;
+            }
+            load += replicas as u64;
             bases.push(base);
-            services().filter(|&name| !is_wanted[name]).for_each(|name| common[name] += 1);
+            for name in distinct(row) {
+                if !is_selected[name.index()] {
+                    shared_bases[name.index()] += 1;
+                }
+            }
+        }
+        Self { load, bases, partners: partners(mapping, &shared_bases) }
+    }
+}
+
+/// The services that share bases, those with the most first, and equal ones by name.
+/// `shared_bases` has the number for each name of the mapping.
+fn partners(mapping: &PrefixMapping, shared_bases: &[usize]) -> Vec<Partner> {
+    let mut partners = Vec::new();
+    for (name, &bases) in mapping.names().zip(shared_bases) {
+        if bases > 0 {
+            partners.push(Partner { name: name.to_owned(), bases });
         }
     }
-    let partners = mapping.names().zip(common).filter(|(_, bases)| *bases > 0);
-    let partner = |(name, bases): (&str, usize)| Partner { name: name.to_owned(), bases };
-    let mut partners: Vec<_> = partners.map(partner).collect();
     partners.sort_by_key(|partner| Reverse(partner.bases));
-    (load, bases, partners)
+    partners
 }
 
 impl fmt::Display for Partner {
@@ -261,13 +285,18 @@ impl fmt::Display for ExplainedLoad {
             write!(f, ", {} of them on unavailable services", self.unavailable)?;
         }
         writeln!(f, ", share {}", MixedNumber(self.share))?;
-        self.portions.iter().try_for_each(|portion| writeln!(f, "{portion}"))?;
-        let partners: Vec<_> = self.partners.iter().take(SHOWN).map(ToString::to_string).collect();
-        if partners.is_empty() {
+
+        for portion in &self.portions {
+            writeln!(f, "{portion}")?;
+        }
+
+        if self.partners.is_empty() {
             return Ok(());
         }
-        let (all, more) =
-            (self.partners.len(), if self.partners.len() > SHOWN { ", …" } else { "" });
-        writeln!(f, "{all} partners: {}{more}", partners.join(", "))
+        let count = self.partners.len();
+        let shown: Vec<_> =
+            self.partners.iter().take(SHOWN_PARTNERS).map(ToString::to_string).collect();
+        let ellipsis = if count > SHOWN_PARTNERS { ", …" } else { "" };
+        writeln!(f, "{count} partners: {}{ellipsis}", shown.join(", "))
     }
 }

@@ -8,8 +8,8 @@
 //!
 //! # The method
 //!
-//! - **A base** ([`base`]). Why is it not on some service? The service may get no new
-//!   replicas, or one of its domains may already have as many replicas of the base as the rules
+//! - **A base** ([`base`], [`alternative`]). Why is it not on some service? The service may get no
+//!   new replicas, or one of its domains may already have as many replicas of the base as the rules
 //!   allow. Otherwise, the loads are the reason. So each replica of the base is moved to the
 //!   service as a trial, and the loads are compared with their bands.
 //! - **A load** ([`load`], [`share`]). Shares are computed by water filling. The
@@ -32,12 +32,16 @@
 //! If the mapping is not valid and balanced, an exchange is accepted if it moves no load further
 //! from its band.
 
+mod alternative;
 mod base;
 mod load;
+mod replica;
 mod share;
 
-pub use base::{Alternative, Cost, ExplainedBase, Obstacle, Replica};
+pub use alternative::{Alternative, Cost, Obstacle};
+pub use base::ExplainedBase;
 pub use load::{ExplainedLoad, Partner};
+pub use replica::Replica;
 pub use share::Portion;
 
 use std::borrow::Cow;
@@ -47,7 +51,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::check::{CheckOptions, CheckReport, DomainLoad};
-use crate::cluster::{Base, Level, Rules, Service, ServiceIndex, Topology};
+use crate::cluster::{Base, Level, Ratio, Rules, Service, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::placement::{Band, DomainCaps, Shares};
@@ -135,7 +139,15 @@ struct Context<'a> {
     report: CheckReport,
     /// The load of every service of the topology.
     loads: Vec<u64>,
+    /// The state of every service of the topology.
     states: Vec<ServiceState>,
+}
+
+/// The maximum number of replicas of a base in the domain of a service at one level.
+#[derive(Clone, Copy)]
+struct LevelCap {
+    level: Level,
+    cap: u16,
 }
 
 impl<'a> Context<'a> {
@@ -147,6 +159,7 @@ impl<'a> Context<'a> {
         let task = Task::new(mapping, topology, Goal::Rebalance(options.clone()))?;
         let Task { mapping, topology: drained, shares, goal, .. } = task;
         let Goal::Rebalance(options) = goal else { unreachable!("the goal is a rebalance") };
+
         let check_options =
             CheckOptions::new(options.rules).tolerance(options.tolerance).examples(0);
         let report = mapping.check(&drained, &check_options);
@@ -156,7 +169,10 @@ impl<'a> Context<'a> {
                 loads[service.index()] = load.load();
             }
         }
-        let states = states(topology, &options);
+
+        // In the task's topology, a drained service looks like any unavailable one.
+        let states =
+            topology.services().iter().map(|service| state_of(service, &options)).collect();
         let rules = options.rules;
         let caps = DomainCaps::new(&drained, rules, Some(&shares));
         Ok(Self { mapping, topology: drained, rules, options, caps, shares, report, loads, states })
@@ -164,9 +180,11 @@ impl<'a> Context<'a> {
 
     /// The caps of the domains that contain a service, coarsest level first. Caps that follow from
     /// other rules are left out.
-    fn caps(&self, service: ServiceIndex) -> impl Iterator<Item = (Level, u16)> {
+    fn caps(&self, service: ServiceIndex) -> impl Iterator<Item = LevelCap> {
         Level::ALL.into_iter().filter_map(move |level| {
-            Some((level, self.caps.binding(level, self.topology.domain_at(level, service))?))
+            let domain = self.topology.domain_at(level, service);
+            let cap = self.caps.binding(level, domain)?;
+            Some(LevelCap { level, cap })
         })
     }
 
@@ -180,6 +198,15 @@ impl<'a> Context<'a> {
 
     fn band(&self, service: ServiceIndex) -> Band {
         self.shares.service_band(service)
+    }
+
+    fn share(&self, service: ServiceIndex) -> Ratio {
+        self.shares.services()[service.index()]
+    }
+
+    /// The share of the domain that contains a service, at a level.
+    fn domain_share(&self, level: Level, service: ServiceIndex) -> Ratio {
+        self.shares.domains(level)[self.topology.domain_at(level, service)]
     }
 
     /// The load of the domain that contains a service, at a level.
@@ -202,15 +229,19 @@ fn contains(names: &[String], name: &str) -> bool {
     names.binary_search_by(|other| other.as_str().cmp(name)).is_ok()
 }
 
-/// The state of every service. All names in the options must be addresses.
-fn states(topology: &Topology, options: &RebalanceOptions) -> Vec<ServiceState> {
-    let state = |service: &Service| match service.address() {
-        _ if !service.is_up() => ServiceState::Down,
-        address if contains(&options.drain, address) => ServiceState::Drained,
-        _ if service.is_put_locked() => ServiceState::PutLocked,
-        address if contains(&options.hold, address) => ServiceState::Held,
-        _ if !service.is_available() => ServiceState::Unavailable,
-        _ => ServiceState::Open,
-    };
-    topology.services().iter().map(state).collect()
+/// The state of a service. All names in the options must be addresses.
+fn state_of(service: &Service, options: &RebalanceOptions) -> ServiceState {
+    if !service.is_up() {
+        ServiceState::Down
+    } else if contains(&options.drain, service.address()) {
+        ServiceState::Drained
+    } else if service.is_put_locked() {
+        ServiceState::PutLocked
+    } else if contains(&options.hold, service.address()) {
+        ServiceState::Held
+    } else if service.is_available() {
+        ServiceState::Open
+    } else {
+        ServiceState::Unavailable
+    }
 }

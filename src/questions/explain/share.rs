@@ -47,15 +47,20 @@ impl Portion {
     /// The steps for a service: the share of its domain of the rules' level, and the part of the
     /// service in it.
     pub(super) fn for_service(context: &Context<'_>, service: ServiceIndex) -> Vec<Self> {
-        if context.shares.services()[service.index()] == Ratio::ZERO {
+        if context.share(service) == Ratio::ZERO {
             return Vec::new();
         }
+        let among_services = Self::among_services(context, service);
         if context.rules.is_cluster_level() {
-            return vec![Self::among_services(context, service)];
+            return vec![among_services];
         }
-        let portions =
-            [Self::among_domains(context, service), Self::among_services(context, service)];
-        portions.into_iter().filter(|it| it.level.is_some() || it.among > 1).collect()
+
+        let mut portions = vec![Self::among_domains(context, service)];
+        // A single service gets the whole share of its domain, so its step would say nothing.
+        if among_services.among > 1 {
+            portions.push(among_services);
+        }
+        portions
     }
 
     /// The steps for a domain. First come those of the domains of the rules' level that it contains
@@ -63,25 +68,23 @@ impl Portion {
     /// are listed once.
     pub(super) fn for_domain(context: &Context<'_>, domain: &Domain) -> Vec<Self> {
         let level = context.rules.get_level();
-        let share = |service: ServiceIndex| {
-            context.shares.domains(level)[context.topology.domain_at(level, service)]
-        };
-        let own = |service: ServiceIndex| context.shares.services()[service.index()];
-        // The first service with each distinct value, ascending by value.
-        let distinct_by = |value: &dyn Fn(ServiceIndex) -> Ratio| {
-            let mut services = context.topology.members(domain).to_vec();
-            services.retain(|&service| own(service) > Ratio::ZERO);
-            services.sort_by_key(|&service| value(service));
-            services.dedup_by_key(|service| value(*service));
-            services.into_iter()
-        };
-        let (is_cluster, mut portions) = (context.rules.is_cluster_level(), Vec::new());
-        if !is_cluster {
-            portions.extend(distinct_by(&share).map(|it| Self::among_domains(context, it)));
+        let is_cluster_level = context.rules.is_cluster_level();
+
+        let mut portions = Vec::new();
+        if !is_cluster_level {
+            let domain_share = |service| context.domain_share(level, service);
+            for service in one_service_per_share(context, domain, domain_share) {
+                portions.push(Self::among_domains(context, service));
+            }
         }
-        if is_cluster || domain.level() > level {
-            let steps = distinct_by(&own).map(|it| Self::among_services(context, it));
-            portions.extend(steps.filter(|step| step.among > 1));
+        if is_cluster_level || domain.level() > level {
+            let service_share = |service| context.share(service);
+            for service in one_service_per_share(context, domain, service_share) {
+                let portion = Self::among_services(context, service);
+                if portion.among > 1 {
+                    portions.push(portion);
+                }
+            }
         }
         portions
     }
@@ -89,17 +92,17 @@ impl Portion {
     /// The step that divides all replicas among the domains of the rules' level, for the domain of
     /// a service.
     fn among_domains(context: &Context<'_>, service: ServiceIndex) -> Self {
-        let (topology, level) = (&context.topology, context.rules.get_level());
+        let level = context.rules.get_level();
         let shares = context.shares.domains(level);
-        let share = shares[topology.domain_at(level, service)];
-        let highest_in = |domain: &Domain| {
-            let members = topology.members(domain).iter();
-            members.map(|&member| shares[topology.domain_at(level, member)]).max()
-        };
-        let levels = Level::ALL.into_iter().filter(|&it| it <= level);
         let water = shares.iter().copied().max().unwrap_or(Ratio::ZERO);
+
+        let share_of = |member| context.domain_share(level, member);
+        let share = share_of(service);
+        let is_limited = share < water;
+        let levels = Level::ALL.into_iter().filter(|&other| other <= level);
         let full =
-            (share < water).then(|| limiting_domain(context, service, levels, share, highest_in));
+            if is_limited { limiting_domain(context, service, levels, share_of) } else { None };
+
         Self {
             replicas: Ratio::whole(all_replicas(context)),
             level: Some(level),
@@ -108,44 +111,41 @@ impl Portion {
             weights: None,
             water,
             share,
-            at_max_load: matches!(full, Some(None)) && topology.has_max_loads(),
-            full: full.flatten(),
+            at_max_load: is_limited && full.is_none() && context.topology.has_max_loads(),
+            full,
         }
     }
 
     /// The step that divides the replicas of such a domain among its services, for one service.
     fn among_services(context: &Context<'_>, service: ServiceIndex) -> Self {
-        let (topology, level) = (&context.topology, context.rules.get_level());
-        let at = topology.domain_at(level, service);
-        let shares = context.shares.services();
-        let weight = |service: ServiceIndex| topology.at(service).weight();
-        let height = |it: ServiceIndex| shares[it.index()].over(weight(it).get().into());
-        let highest_in =
-            |domain: &Domain| topology.members(domain).iter().map(|&member| height(member)).max();
-        let is_cluster = context.rules.is_cluster_level();
-        let levels = Level::ALL.into_iter().filter(|&it| is_cluster || it > level);
-        let (members, replicas) = if is_cluster {
-            (topology.by_location(), Ratio::whole(all_replicas(context)))
-        } else {
-            (topology.members(&topology.domains(level)[at]), context.shares.domains(level)[at])
-        };
-        let available = members.iter().copied().filter(|&it| topology.at(it).is_available());
-        let is_weighted = available.clone().any(|it| weight(it) != weight(service));
-        let weights = available.clone().map(|it| u64::from(weight(it).get())).sum();
-        let (own, water) =
-            (height(service), available.clone().map(height).max().unwrap_or(Ratio::ZERO));
+        let topology = &context.topology;
+        let Pool { replicas, services } = Pool::around(context, service);
+
+        let weight_of = |member| topology.at(member).weight();
+        let weight = weight_of(service);
+        let is_weighted = services.iter().any(|&member| weight_of(member) != weight);
+        let weights = services.iter().map(|&member| u64::from(weight_of(member).get())).sum();
+
+        // The *height* of a service is its share per weight.
+        let height_of = |member| context.share(member).over(weight_of(member).get().into());
+        let water = services.iter().copied().map(height_of).max().unwrap_or(Ratio::ZERO);
+        let is_limited = height_of(service) < water;
+        let is_in_pool =
+            |&level: &Level| context.rules.is_cluster_level() || level > context.rules.get_level();
+        let levels = Level::ALL.into_iter().filter(is_in_pool);
         let full =
-            (own < water).then(|| limiting_domain(context, service, levels, own, highest_in));
+            if is_limited { limiting_domain(context, service, levels, height_of) } else { None };
+
         Self {
             replicas,
             level: None,
-            among: available.count(),
-            weight: is_weighted.then(|| weight(service)),
+            among: services.len(),
+            weight: is_weighted.then_some(weight),
             weights: is_weighted.then_some(weights),
-            water: water.times(weight(service).get()),
-            share: shares[service.index()],
-            at_max_load: matches!(full, Some(None)) && topology.at(service).max_load().is_some(),
-            full: full.flatten(),
+            water: water.times(weight.get()),
+            share: context.share(service),
+            at_max_load: is_limited && full.is_none() && topology.at(service).max_load().is_some(),
+            full,
         }
     }
 
@@ -199,38 +199,92 @@ impl Portion {
     pub const fn full(&self) -> Option<&FullDomain> {
         self.full.as_ref()
     }
+
+    /// The part of this domain or service if no rule limited any part.
+    fn proportional_part(&self) -> Ratio {
+        let weight = self.weight.map_or(1, NonZeroU16::get);
+        let total_weight = self.weights.unwrap_or(self.among as u64);
+        self.replicas.times(weight).over(total_weight)
+    }
 }
 
 fn all_replicas(context: &Context<'_>) -> u64 {
     context.mapping.num_bases() as u64 * u64::from(context.rules.replicas())
 }
 
+/// Replicas, and the available services among which they are divided.
+struct Pool {
+    replicas: Ratio,
+    services: Vec<ServiceIndex>,
+}
+
+impl Pool {
+    /// The pool of a service: its domain of the rules' level, or the whole cluster.
+    fn around(context: &Context<'_>, service: ServiceIndex) -> Self {
+        let topology = &context.topology;
+        let mut pool = if context.rules.is_cluster_level() {
+            let replicas = Ratio::whole(all_replicas(context));
+            Self { replicas, services: topology.by_location().to_vec() }
+        } else {
+            let level = context.rules.get_level();
+            let domain = &topology.domains(level)[topology.domain_at(level, service)];
+            let replicas = context.domain_share(level, service);
+            Self { replicas, services: topology.members(domain).to_vec() }
+        };
+        pool.services.retain(|&member| topology.at(member).is_available());
+        pool
+    }
+}
+
+/// The first service of a domain for each distinct value of `share_of`, ascending by this value.
+/// Services without a share of their own are left out.
+fn one_service_per_share(
+    context: &Context<'_>,
+    domain: &Domain,
+    share_of: impl Fn(ServiceIndex) -> Ratio,
+) -> Vec<ServiceIndex> {
+    let mut services = context.topology.members(domain).to_vec();
+    services.retain(|&service| context.share(service) > Ratio::ZERO);
+    services.sort_by_key(|&service| share_of(service));
+    services.dedup_by_key(|service| share_of(*service));
+    services
+}
+
 /// The domain that limits a share: the coarsest domain of the service, among these levels, that is
-/// full and contains no higher share. `highest_in` returns the highest share in a domain. For
-/// services, both are per weight.
+/// full and contains no higher share. `share_of` returns the share that is compared for a service:
+/// that of its domain, or its own per weight.
 fn limiting_domain(
     context: &Context<'_>,
     service: ServiceIndex,
-    mut levels: impl Iterator<Item = Level>,
-    share: Ratio,
-    highest_in: impl Fn(&Domain) -> Option<Ratio>,
+    levels: impl Iterator<Item = Level>,
+    share_of: impl Fn(ServiceIndex) -> Ratio,
 ) -> Option<FullDomain> {
-    let room = Room::new(&context.topology, context.rules);
-    levels.find_map(|level| {
-        let place = context.topology.domain_at(level, service);
-        let domain = &context.topology.domains(level)[place];
-        let room = room.of(level, place);
-        let is_full = context.shares.domains(level)[place]
-            == Ratio::whole(context.mapping.num_bases() as u64 * room);
+    let topology = &context.topology;
+    let rules = context.rules;
+    let bases = context.mapping.num_bases() as u64;
+    let rooms = Room::new(topology, rules);
+
+    for level in levels {
+        let index = topology.domain_at(level, service);
+        let room = rooms.of(level, index);
+        let is_full = context.domain_share(level, service) == Ratio::whole(bases * room);
+
         // If a domain has less room than its cap, the real limit is a finer domain within it.
-        let is_rules_level =
-            level == context.rules.get_level() && !context.rules.is_cluster_level();
-        let is_cause =
-            is_rules_level || room == u64::from(context.topology.caps(context.rules, level)(place));
-        let cap = u16::try_from(room).ok()?;
-        let is_limit = is_full && is_cause && highest_in(domain) == Some(share);
-        is_limit.then(|| FullDomain { level, name: domain.name().to_owned(), cap })
-    })
+        let cap_of = topology.caps(rules, level);
+        let is_rules_level = level == rules.get_level() && !rules.is_cluster_level();
+        let is_cause = is_rules_level || room == u64::from(cap_of(index));
+        if !is_full || !is_cause {
+            continue;
+        }
+
+        let Ok(cap) = u16::try_from(room) else { continue };
+        let domain = &topology.domains(level)[index];
+        let highest_share = topology.members(domain).iter().map(|&member| share_of(member)).max();
+        if highest_share == Some(share_of(service)) {
+            return Some(FullDomain { level, name: domain.name().to_owned(), cap });
+        }
+    }
+    None
 }
 
 /// Prints a fraction as a mixed number: `5461 1/3`.
@@ -240,29 +294,34 @@ pub(super) struct MixedNumber(pub(super) Ratio);
 impl fmt::Display for MixedNumber {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (numerator, denominator) = self.0.parts();
-        match (numerator / denominator, numerator % denominator) {
-            (whole, 0) => write!(f, "{whole}"),
-            (0, rest) => write!(f, "{rest}/{denominator}"),
-            (whole, rest) => write!(f, "{whole} {rest}/{denominator}"),
+        let whole = numerator / denominator;
+        let rest = numerator % denominator;
+        if rest == 0 {
+            write!(f, "{whole}")
+        } else if whole == 0 {
+            write!(f, "{rest}/{denominator}")
+        } else {
+            write!(f, "{whole} {rest}/{denominator}")
         }
     }
 }
 
 impl fmt::Display for Portion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [replicas, water, share] = [self.replicas, self.water, self.share].map(MixedNumber);
+        let replicas = MixedNumber(self.replicas);
         let plural = if self.among == 1 { "" } else { "s" };
         write!(f, "{replicas} replicas for {} ", self.among)?;
         match self.level {
             Some(level) => write!(f, "{level}{plural}, ")?,
             None => write!(f, "service{plural}, ")?,
         }
+
+        let water = MixedNumber(self.water);
+        let share = MixedNumber(self.share);
         let each = match self.weight {
             Some(weight) => format!("for weight {weight}"),
             None => "each".to_owned(),
         };
-        let parts = self.weights.unwrap_or(self.among as u64);
-        let part = self.replicas.times(self.weight.map_or(1, NonZeroU16::get)).over(parts);
         match &self.full {
             Some(domain) => {
                 write!(f, "{share} here, with at most {domain}; up to {water} {each} elsewhere")
@@ -270,7 +329,7 @@ impl fmt::Display for Portion {
             None if self.at_max_load => {
                 write!(f, "{share} here, at the maximum load; up to {water} {each} elsewhere")
             }
-            None if self.water == part => write!(f, "{water} {each}"),
+            None if self.water == self.proportional_part() => write!(f, "{water} {each}"),
             None => write!(f, "{water} {each}, less where the rules allow less"),
         }
     }

@@ -16,19 +16,19 @@
 
 mod file;
 mod outcome;
+mod round;
 
 pub use file::{
     ExpectedNumber, ExpectedOutcome, FilePart, RoundFile, RoundRebalance, ScenarioFile,
 };
 pub use outcome::Outcome;
-
-use std::collections::BTreeMap;
-use std::num::NonZeroU16;
+pub use round::Round;
 
 use thiserror::Error;
 
-use crate::check::CheckOptions;
-use crate::cluster::{Base, Location, Rules, Service, Tolerance, Topology, TopologyError};
+use self::round::{Operation, owned};
+use crate::check::{CheckOptions, CheckReport};
+use crate::cluster::{Base, Rules, Service, Tolerance, Topology, TopologyError};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::{DecommissionError, ReplaceError};
@@ -74,9 +74,11 @@ pub struct Scenario {
     tolerance: Tolerance,
     /// The addresses of the drained services, ascending.
     drained: Vec<String>,
+    /// The names of the held services. Each plan resolves them again, since services can join.
     held: Vec<String>,
     held_bases: Vec<Base>,
     recreates_dead: bool,
+    /// See [`Setup::states_replicas`].
     states_replicas: bool,
 }
 
@@ -151,31 +153,34 @@ impl Scenario {
     /// [`ScenarioError`] if a name is unknown, if a service can't join, or if there is no plan. The
     /// scenario then stays as it was before the round.
     pub fn play(&mut self, round: &Round) -> Result<Outcome, ScenarioError> {
+        // The round is played on a copy, so that an error leaves the scenario as it was.
         let mut next = self.clone();
         next.apply_events(round)?;
-        let (mut plans, mut verdict, mut drawbacks) = (Vec::new(), None, Vec::new());
+
+        let mut plans = Vec::new();
+        let mut drawbacks = Vec::new();
+        let mut last_verdict = None;
         for operation in &round.operations {
             let review = next.plan(operation)?;
             next.drain(operation.emptied())?;
             drawbacks.extend(review.warnings().cloned().map(Drawback::without_proposals));
-            verdict = Some(review.verdict);
+            last_verdict = Some(review.verdict);
             // A replacement keeps the weight that it has inherited.
             next.topology = review.topology;
             next.mapping = review.after;
             plans.push(review.plan);
         }
-        drawbacks.sort_by_key(|it| it.concern);
-        let options = CheckOptions::new(next.rules).tolerance(next.tolerance);
-        // The report shows drained services with the score 0, whatever score their list has.
-        let drained = next.topology.select_all(&next.drained)?;
-        let topology = next.topology.with_each(&drained, |service| service.with_score(0));
-        let report = next.mapping.check(&topology, &options);
-        *self = next;
-        let verdict = match verdict {
+        drawbacks.sort_by_key(|drawback| drawback.concern);
+
+        let report = next.check()?;
+        let verdict = match last_verdict {
+            // The drawbacks of earlier plans count too.
             Some(Verdict::Ok) if !drawbacks.is_empty() => Verdict::OkBut,
+            Some(verdict) => verdict,
             None if report.is_clean() => Verdict::Ok,
-            verdict => verdict.unwrap_or(Verdict::NotOk),
+            None => Verdict::NotOk,
         };
+        *self = next;
         Ok(Outcome { plans, report, verdict, drawbacks, lacks_plans: false })
     }
 
@@ -191,25 +196,24 @@ impl Scenario {
         round: &Round,
     ) -> Result<(Outcome, Option<ScenarioError>), ScenarioError> {
         match self.play(round) {
-            Err(
-                error @ (ScenarioError::Rebalance(RebalanceError::Unsatisfiable(_))
-                | ScenarioError::Replace(ReplaceError::Rebalance(
-                    RebalanceError::Unsatisfiable(_),
-                ))
-                | ScenarioError::Decommission(DecommissionError::Unsatisfiable(_))),
-            ) => {
+            Ok(outcome) => Ok((outcome, None)),
+            Err(error) if error.is_unsatisfiable() => {
                 let outcome = self.play(&round.clone().without_plans())?;
                 Ok((Outcome { lacks_plans: true, ..outcome }, Some(error)))
             }
-            outcome => Ok((outcome?, None)),
+            Err(error) => Err(error),
         }
     }
 
     /// Applies the events of a round that come before its plans.
     fn apply_events(&mut self, round: &Round) -> Result<(), ScenarioError> {
-        self.states_replicas |=
-            round.rules.is_some_and(|it| it.replicas() != self.rules.replicas());
-        self.rules = round.rules.unwrap_or(self.rules);
+        if let Some(rules) = round.rules {
+            if rules.replicas() != self.rules.replicas() {
+                self.states_replicas = true;
+            }
+            self.rules = rules;
+        }
+
         if !round.joins.is_empty() {
             let services = self.topology.services().iter().chain(&round.joins).cloned();
             self.topology = self.topology.with_services(services)?;
@@ -220,36 +224,40 @@ impl Scenario {
         if !round.imagined.is_empty() {
             self.topology = self.topology.imagine(round.imagined.iter().cloned())?;
         }
+
         for name in &round.returns {
-            for address in self.names(name)? {
-                self.drained.retain(|drained| *drained != address);
-                if let Some(service) = self.topology.find(&address) {
-                    // A service that was listed as down has the score 0, and needs another to get
-                    // replicas.
-                    let score = match self.topology.at(service).score() {
-                        ..=0 => Service::DEFAULT_SCORE,
-                        score => score,
-                    };
-                    let back = |service: Service| service.with_up(true).with_score(score);
-                    self.topology = self.topology.with_each(&[service], back);
-                }
+            for address in self.addresses(name)? {
+                self.bring_back(&address);
             }
         }
         for name in &round.losses {
-            for address in self.names(name)? {
+            for address in self.addresses(name)? {
                 self.topology = self.topology.with_up(&address, false)?;
             }
         }
         self.drain(&round.drains)
     }
 
+    /// Lets a service that is lost or drained get replicas again.
+    fn bring_back(&mut self, address: &str) {
+        self.drained.retain(|drained| drained != address);
+        let Some(index) = self.topology.find(address) else { return };
+        // A service that was listed as down has the score 0, and needs another to get replicas.
+        let old_score = self.topology.at(index).score();
+        let score = if old_score > 0 { old_score } else { Service::DEFAULT_SCORE };
+        self.topology =
+            self.topology.with_each(&[index], |service| service.with_up(true).with_score(score));
+    }
+
     /// Marks services as drained, until a round lets them return.
     fn drain(&mut self, names: &[String]) -> Result<(), ScenarioError> {
         for name in names {
-            let names = self.names(name)?;
-            // Names that only the mapping has are drained anyway.
-            let known = names.into_iter().filter(|name| self.topology.find(name).is_some());
-            self.drained.extend(known);
+            for address in self.addresses(name)? {
+                // Names that only the mapping has are drained anyway.
+                if self.topology.find(&address).is_some() {
+                    self.drained.push(address);
+                }
+            }
         }
         self.drained.sort_unstable();
         self.drained.dedup();
@@ -258,170 +266,68 @@ impl Scenario {
 
     /// The addresses of the services that a name stands for. A name that only the mapping has
     /// stands for itself.
-    fn names(&self, name: &str) -> Result<Vec<String>, ScenarioError> {
+    fn addresses(&self, name: &str) -> Result<Vec<String>, ScenarioError> {
         let services = self.topology.select(name);
-        if services.is_empty() && self.mapping.names().any(|known| known == name) {
+        if !services.is_empty() {
+            let address_of = |service| self.topology.at(service).address().to_owned();
+            return Ok(services.into_iter().map(address_of).collect());
+        }
+        if self.mapping.names().any(|known| known == name) {
             return Ok(vec![name.to_owned()]);
         }
-        if services.is_empty() {
-            return Err(ScenarioError::UnknownService { service: name.to_owned() });
-        }
-        Ok(services.into_iter().map(|it| self.topology.at(it).address().to_owned()).collect())
+        Err(ScenarioError::UnknownService { service: name.to_owned() })
+    }
+
+    /// The addresses for several names. Unknown names are left out.
+    fn known_addresses(&self, names: &[String]) -> Vec<String> {
+        names.iter().filter_map(|name| self.addresses(name).ok()).flatten().collect()
     }
 
     fn plan(&self, operation: &Operation) -> Result<Review, ScenarioError> {
-        let addresses = |names: &[String]| -> Vec<String> {
-            names.iter().filter_map(|name| self.names(name).ok()).flatten().collect()
-        };
-        let leaving = [&self.drained[..], &addresses(operation.emptied())].concat();
-        let mut held = addresses(&self.held);
-        held.retain(|name| !leaving.contains(name));
-        let options = RebalanceOptions::new(self.rules).tolerance(self.tolerance);
-        let options = options.drain(&self.drained).hold(&held).hold_bases(self.held_bases.clone());
-        let setup = Setup::new(self.topology.clone(), self.mapping.clone(), options);
-        let mut setup = if self.recreates_dead { setup.recreate_dead_bases() } else { setup };
-        setup.states_replicas = self.states_replicas;
-        let wish = match operation {
+        let mut setup = self.setup_for(operation);
+        match operation {
             Operation::Rebalance { max_moves } => {
                 setup.options.max_moves = *max_moves;
-                Wish::rebalance()
+                setup.settle(&Wish::rebalance()).map_err(ScenarioError::unwrapped)
             }
             Operation::Replace { old, new } => {
-                return Ok(setup.settle(&Wish::replace([[old, new]], false))?);
+                let wish = Wish::replace([[old, new]], false);
+                setup.settle(&wish).map_err(ScenarioError::Replace)
             }
-            Operation::Decommission { services } => Wish::decommission(services),
-        };
-        setup.settle(&wish).map_err(|error| match error {
-            ReplaceError::Rebalance(error) => error.into(),
-            ReplaceError::Decommission(error) => error.into(),
-            error => error.into(),
-        })
-    }
-}
-
-/// The events and plans of a round of a [`Scenario`].
-///
-/// The order of the calls doesn't matter for events: rules change first, then services join,
-/// return, fail and are drained. The plans come last, in the order of their calls. Services are
-/// named by address, by ID, or by a location that stands for all its services.
-#[must_use]
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Round {
-    rules: Option<Rules>,
-    /// Other caps of single domains, which only a file can set.
-    caps: Option<BTreeMap<Box<str>, NonZeroU16>>,
-    joins: Vec<Service>,
-    imagined: Vec<Location>,
-    returns: Vec<String>,
-    losses: Vec<String>,
-    drains: Vec<String>,
-    operations: Vec<Operation>,
-}
-
-/// A plan to make.
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Operation {
-    Rebalance { max_moves: Option<usize> },
-    Replace { old: String, new: String },
-    Decommission { services: Vec<String> },
-}
-
-impl Operation {
-    /// The services that stay drained after this operation.
-    fn emptied(&self) -> &[String] {
-        match self {
-            Self::Rebalance { .. } => &[],
-            Self::Replace { old, .. } => std::slice::from_ref(old),
-            Self::Decommission { services } => services,
+            Operation::Decommission { services } => {
+                setup.settle(&Wish::decommission(services)).map_err(ScenarioError::unwrapped)
+            }
         }
     }
-}
 
-impl Round {
-    /// Creates a round without events.
-    pub fn new() -> Self {
-        Self::default()
-    }
+    /// The current state, as the input of an operation.
+    fn setup_for(&self, operation: &Operation) -> Setup {
+        // A service that is drained or emptied is no longer held.
+        let emptied = self.known_addresses(operation.emptied());
+        let mut held = self.known_addresses(&self.held);
+        held.retain(|address| !self.drained.contains(address) && !emptied.contains(address));
 
-    /// Changes the rules, from this round on.
-    pub const fn rules(mut self, rules: Rules) -> Self {
-        self.rules = Some(rules);
-        self
-    }
-
-    /// Adds services to the cluster.
-    #[expect(clippy::should_implement_trait, reason = "a round and services are no sum")]
-    pub fn add(mut self, services: impl IntoIterator<Item = Service>) -> Self {
-        self.joins.extend(services);
-        self
-    }
-
-    /// Adds planned services, one at each location, as
-    /// [`Topology::imagine`](crate::Topology::imagine) does.
-    pub fn imagine(mut self, locations: impl IntoIterator<Item = Location>) -> Self {
-        self.imagined.extend(locations);
-        self
-    }
-
-    /// Lets services return. Lost services are up again with their data, and drained services can
-    /// get replicas again, also those with score 0.
-    pub fn bring_back(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
-        self.returns.extend(owned(services));
-        self
-    }
-
-    /// Lets services fail. They are down, so nothing can be copied from them.
-    pub fn lose(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
-        self.losses.extend(owned(services));
-        self
-    }
-
-    /// Drains services, from this round on. The next rebalance empties them.
-    pub fn drain(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
-        self.drains.extend(owned(services));
-        self
-    }
-
-    /// Rebalances the mapping.
-    pub fn rebalance(mut self) -> Self {
-        self.operations.push(Operation::Rebalance { max_moves: None });
-        self
-    }
-
-    /// Rebalances the mapping with a maximum number of moves.
-    pub fn rebalance_by(mut self, max_moves: usize) -> Self {
-        self.operations.push(Operation::Rebalance { max_moves: Some(max_moves) });
-        self
-    }
-
-    /// Replaces services by others, as [`PrefixMapping::replace`](crate::PrefixMapping::replace)
-    /// does.
-    pub fn replace(mut self, old: impl Into<String>, new: impl Into<String>) -> Self {
-        self.operations.push(Operation::Replace { old: old.into(), new: new.into() });
-        self
-    }
-
-    /// Takes all bases off services, as
-    /// [`PrefixMapping::decommission`](crate::PrefixMapping::decommission) does.
-    pub fn decommission(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
-        let services = owned(services).collect();
-        self.operations.push(Operation::Decommission { services });
-        self
-    }
-
-    /// The same round without its plans. After an error, it shows the effects of the events alone.
-    ///
-    /// Services that a plan would have emptied are drained, so the next rebalance empties them.
-    pub fn without_plans(mut self) -> Self {
-        for operation in self.operations.drain(..) {
-            self.drains.extend_from_slice(operation.emptied());
+        let options = RebalanceOptions::new(self.rules)
+            .tolerance(self.tolerance)
+            .drain(&self.drained)
+            .hold(&held)
+            .hold_bases(self.held_bases.clone());
+        let mut setup = Setup::new(self.topology.clone(), self.mapping.clone(), options);
+        if self.recreates_dead {
+            setup = setup.recreate_dead_bases();
         }
-        self
+        setup.states_replicas = self.states_replicas;
+        setup
     }
-}
 
-fn owned(names: impl IntoIterator<Item: AsRef<str>>) -> impl Iterator<Item = String> {
-    names.into_iter().map(|name| name.as_ref().to_owned())
+    /// Checks the current mapping.
+    fn check(&self) -> Result<CheckReport, ScenarioError> {
+        // The report shows drained services with the score 0, whatever score their list has.
+        let drained = self.topology.select_all(&self.drained)?;
+        let topology = self.topology.with_each(&drained, |service| service.with_score(0));
+        let options = CheckOptions::new(self.rules).tolerance(self.tolerance);
+        Ok(self.mapping.check(&topology, &options))
+    }
 }
 
 /// The reason why a round fails.
@@ -446,4 +352,25 @@ pub enum ScenarioError {
     /// A decommission failed.
     #[error(transparent)]
     Decommission(#[from] DecommissionError),
+}
+
+impl ScenarioError {
+    /// The error of a rebalance or a decommission. A review wraps it in a [`ReplaceError`].
+    fn unwrapped(error: ReplaceError) -> Self {
+        match error {
+            ReplaceError::Rebalance(error) => Self::Rebalance(error),
+            ReplaceError::Decommission(error) => Self::Decommission(error),
+            error => Self::Replace(error),
+        }
+    }
+
+    /// Whether a plan has failed because the cluster can't satisfy the rules.
+    const fn is_unsatisfiable(&self) -> bool {
+        matches!(
+            self,
+            Self::Rebalance(RebalanceError::Unsatisfiable(_))
+                | Self::Replace(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_)))
+                | Self::Decommission(DecommissionError::Unsatisfiable(_))
+        )
+    }
 }

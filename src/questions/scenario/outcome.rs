@@ -55,7 +55,10 @@ impl Outcome {
     /// [bound](Plan::lower_bound), or [could not be made](super::Scenario::play_or_skip_plans).
     #[must_use]
     pub fn lower_bound(&self) -> Option<usize> {
-        if self.lacks_plans { None } else { self.plans.iter().map(Plan::lower_bound).sum() }
+        if self.lacks_plans {
+            return None;
+        }
+        self.plans.iter().map(Plan::lower_bound).sum()
     }
 
     /// Whether every plan of the round could be made, and has the fewest moves.

@@ -1,0 +1,249 @@
+//! Converts the inputs and rounds of a scenario file into a [`Scenario`] and its rounds.
+//!
+//! The rules may name services that join in a later round. So all services are first added to one
+//! cluster, in which the rules are resolved. Then each service goes to the round in which it joins.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::round::RoundFile;
+use crate::cluster::{Base, Digits, InputError, Location, Service, Topology};
+use crate::files::RulesFile;
+use crate::mapping::{Naming, PrefixMapping};
+use crate::operations::BootstrapOptions;
+use crate::questions::scenario::{Round, Scenario};
+
+impl Scenario {
+    /// The scenario and the rounds that [`ScenarioFile::play`](super::ScenarioFile::play) plays,
+    /// from inputs that are read already. `list` is the JSON of the cluster. Without a mapping, a
+    /// bootstrap makes one.
+    ///
+    /// The rules also apply to the services that join. If the cluster has a planned service at a
+    /// location that a round adds, this service joins in that round. Names in the rules that are
+    /// [gone](RulesFile::gone) have no effect.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if the rules or a round are invalid, or don't fit the cluster.
+    pub fn of_files(
+        rules: &RulesFile,
+        rounds: &[RoundFile],
+        cluster: &Topology,
+        list: &str,
+        mapping: Option<PrefixMapping>,
+    ) -> Result<(Self, Vec<Round>), InputError> {
+        let mut joins = joining_locations(rounds)?;
+        if rules.location_from_address {
+            place_on_hosts(cluster, &mut joins);
+        }
+        let whole_cluster = with_joining_services(cluster, &joins)?;
+
+        let naming = Naming { cluster: &whole_cluster, mapping: mapping.as_ref() };
+        let gone = rules.gone(naming);
+        let mut rules = rules.clone();
+        rules.remove_names(&gone);
+
+        let in_rules = |error: InputError| error.under("rules");
+        let weighted = naming.weigh(&rules, list, None).map_err(in_rules)?;
+        let drained = addresses(naming, "drained", &rules.drained).map_err(in_rules)?;
+        let held = addresses(naming, "held", &rules.held).map_err(in_rules)?;
+
+        let Split { existing, joining } = Split::new(&weighted, &joins);
+        let scenario =
+            Self::initial(&rules, existing, mapping, &drained, held).map_err(in_rules)?;
+        let rounds = scenario.resolve_rounds(rounds, joining, rules, &drained)?;
+        Ok((scenario, rounds))
+    }
+
+    /// The scenario before the first round. `drained` and `held` are the addresses of the services
+    /// that the rules file names.
+    fn initial(
+        file: &RulesFile,
+        topology: Topology,
+        mapping: Option<PrefixMapping>,
+        drained: &BTreeSet<String>,
+        held: BTreeSet<String>,
+    ) -> Result<Self, InputError> {
+        if let Some(address) = drained.intersection(&held).next() {
+            let text = format!("service {address} can't be both held and drained: choose one");
+            return Err(InputError::new(text));
+        }
+        let rules = file.rules().map_err(|error| InputError::of(&error).under(error.key()))?;
+
+        let mapping = if let Some(mapping) = mapping {
+            mapping
+        } else {
+            // Drained and held services get no new replicas, so a new mapping avoids them.
+            let closed: Vec<_> =
+                drained.iter().chain(&held).filter_map(|address| topology.find(address)).collect();
+            let open = topology.drained(&closed);
+            PrefixMapping::bootstrap(&open, file.digits(), &BootstrapOptions::new(rules))
+                .map_err(|error| InputError::of(&error))?
+        };
+        let held_bases = held_bases(file, mapping.digits())?;
+
+        let mut scenario = Self::new(topology, mapping, rules)
+            .tolerance(file.tolerance.unwrap_or_default())
+            .hold(held)
+            .hold_bases(held_bases);
+        scenario.states_replicas = file.replicas.is_some();
+        Ok(scenario)
+    }
+
+    /// Converts the rounds that follow this initial scenario. Each round resolves its names among
+    /// the services that have joined so far. `drained` are the addresses that the rules drain.
+    fn resolve_rounds(
+        &self,
+        files: &[RoundFile],
+        joining: Vec<Vec<Option<Service>>>,
+        mut rules: RulesFile,
+        drained: &BTreeSet<String>,
+    ) -> Result<Vec<Round>, InputError> {
+        let mut cluster = self.topology().clone();
+        let mut rounds = Vec::new();
+        for (place, (file, new_services)) in files.iter().zip(joining).enumerate() {
+            let new_services: Vec<_> = new_services.into_iter().flatten().collect();
+            let services: Vec<_> =
+                cluster.services().iter().chain(&new_services).cloned().collect();
+
+            // Each round drains those of its new services that the rules name. In the first round,
+            // all services count as new.
+            let arrivals = if place == 0 { &services } else { &new_services };
+            let to_drain: Vec<_> = arrivals
+                .iter()
+                .map(Service::address)
+                .filter(|&address| drained.contains(address))
+                .map(str::to_owned)
+                .collect();
+
+            cluster = Topology::new(services).map_err(InputError::new)?;
+            let naming = Naming { cluster: &cluster, mapping: Some(self.mapping()) };
+            let round = resolve_round(file, naming, &mut rules)
+                .map_err(|error| error.under(&file.title(place)))?;
+            rounds.push(round.add(new_services).drain(to_drain));
+        }
+        Ok(rounds)
+    }
+}
+
+/// The bases that a rules file holds.
+fn held_bases(file: &RulesFile, digits: Digits) -> Result<BTreeSet<Base>, InputError> {
+    let names = file.held_bases.iter().filter(|name| !name.is_empty());
+    let bases: Result<_, _> = names.map(|name| Base::parse(name, digits)).collect();
+    bases.map_err(|error| InputError::of(&error).under("held_bases"))
+}
+
+/// The addresses of the services that the names under a key stand for.
+fn addresses(
+    naming: Naming<'_>,
+    key: &str,
+    names: &[String],
+) -> Result<BTreeSet<String>, InputError> {
+    let services = naming.services(key, names)?.into_iter();
+    Ok(services.map(|service| naming.cluster.at(service).address().to_owned()).collect())
+}
+
+/// The locations of the services that join in each round.
+fn joining_locations(rounds: &[RoundFile]) -> Result<Vec<Vec<Location>>, InputError> {
+    let mut joins = Vec::new();
+    for (place, round) in rounds.iter().enumerate() {
+        let mut locations = Vec::new();
+        for pattern in &round.add {
+            let expanded = Location::expand(pattern)
+                .map_err(|error| error.under("add").under(&round.title(place)))?;
+            locations.extend(expanded);
+        }
+        joins.push(locations);
+    }
+    Ok(joins)
+}
+
+/// Replaces each bare name of a host by the location of a new service on this host.
+fn place_on_hosts(cluster: &Topology, joins: &mut [Vec<Location>]) {
+    // One call for all rounds, so that two services of one host get different volumes.
+    let on_hosts = cluster.planned_on_hosts(joins.iter().flatten());
+    for (location, on_host) in joins.iter_mut().flatten().zip(on_hosts) {
+        *location = on_host;
+    }
+}
+
+/// The cluster with a planned service for each location in `joins` that lacks one.
+fn with_joining_services(
+    cluster: &Topology,
+    joins: &[Vec<Location>],
+) -> Result<Topology, InputError> {
+    let planned = Split::new(cluster, joins).joining;
+    let mut lacking = Vec::new();
+    for (location, service) in joins.iter().flatten().zip(planned.iter().flatten()) {
+        if service.is_none() {
+            lacking.push(location.clone());
+        }
+    }
+    cluster.imagine(lacking).map_err(|error| InputError::new(error).under("rounds"))
+}
+
+/// A cluster, split into the services that exist before the first round, and those that join later.
+struct Split {
+    existing: Topology,
+    /// For each round and each of its locations, a planned service there, if one is left.
+    joining: Vec<Vec<Option<Service>>>,
+}
+
+impl Split {
+    /// `joins` has the locations of the services that join in each round.
+    fn new(cluster: &Topology, joins: &[Vec<Location>]) -> Self {
+        let mut existing = Vec::new();
+        let mut planned: BTreeMap<Location, Vec<Service>> = BTreeMap::new();
+        for service in cluster.services() {
+            if service.is_imagined() {
+                planned.entry(service.location().clone()).or_default().push(service.clone());
+            } else {
+                existing.push(service.clone());
+            }
+        }
+
+        let mut joining = Vec::new();
+        for locations in joins {
+            let take_planned = |location| planned.get_mut(location)?.pop();
+            joining.push(locations.iter().map(take_planned).collect());
+        }
+
+        // A planned service that no round adds exists from the start.
+        existing.extend(planned.into_values().flatten());
+        let existing = cluster.with_services(existing).expect("some services of a topology");
+        Self { existing, joining }
+    }
+}
+
+/// Converts a round of a file, and resolves its names. The caller adds the services that join. If
+/// the round changes rules, `rules` is updated.
+fn resolve_round(
+    file: &RoundFile,
+    naming: Naming<'_>,
+    rules: &mut RulesFile,
+) -> Result<Round, InputError> {
+    let file = with_exact_names(file, naming)?;
+    let round = file.to_round([]);
+    let Some(changed) = &file.rules else { return Ok(round) };
+
+    rules.change_rules(changed);
+    let new_rules = rules.rules().map_err(|error| InputError::of(&error).under("rules"))?;
+    let mut round = round.rules(new_rules);
+    // Without the key `at_most`, the caps of single domains stay as they are.
+    if changed.at_most.is_some() {
+        round.caps = Some(naming.caps(changed).map_err(|error| error.under("rules"))?);
+    }
+    Ok(round)
+}
+
+/// The same round with the exact names of its services.
+fn with_exact_names(file: &RoundFile, naming: Naming<'_>) -> Result<RoundFile, InputError> {
+    let mut exact = file.clone();
+    exact.returns = naming.all("return", &file.returns)?;
+    exact.lose = naming.all("lose", &file.lose)?;
+    exact.drain = naming.all("drain", &file.drain)?;
+    exact.decommission = naming.all("decommission", &file.decommission)?;
+    for name in exact.replace.as_flattened_mut() {
+        *name = naming.one(name).map_err(|error| error.under("replace"))?;
+    }
+    Ok(exact)
+}
