@@ -141,6 +141,18 @@ mod tests {
         })
     }
 
+    /// A piece that ends with the document says nothing about the end of the input.
+    #[test]
+    fn text_after_the_document_is_found_wherever_a_piece_ends() {
+        let bytes = br#"{"0000":["a"]}   x"#;
+        let digits = Digits::try_from(0).unwrap();
+        for piece_size in 1..=bytes.len() {
+            let document = read(&bytes[..], piece_size);
+            let error = document.and_then(|document| document.into_mapping(digits, None));
+            assert!(matches!(error, Err(JsonError::Trailing { offset: 17 })), "{piece_size}");
+        }
+    }
+
     proptest! {
         #![proptest_config(depth::config(4000))]
 

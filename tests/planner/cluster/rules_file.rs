@@ -74,3 +74,19 @@ fn the_plan_of_a_rules_file_has_its_namespace() {
         assert_eq!(setup.rebalance().unwrap().namespace(), name);
     }
 }
+
+#[test]
+fn changed_rules_replace_all_caps_or_none() {
+    let read = |text: &str| serde_json::from_str::<RulesFile>(text).unwrap();
+    let old = r#"{"at_most": {"site": 2, "main": 1}}"#;
+    let changes = [r#"{"at_most": {"rack": 1}}"#, r#"{"at_most": {"b": 1}}"#, r#"{"at_most": {}}"#];
+    for change in changes {
+        let mut file = read(old);
+        file.change_rules(&read(change));
+        assert_eq!(file, read(change));
+    }
+
+    let mut file = read(old);
+    file.change_rules(&read("{}"));
+    assert_eq!(file, read(old));
+}

@@ -251,3 +251,19 @@ fn a_digest_follows_its_bases() {
     other.assign_services(second, [""; 0]).unwrap();
     assert_eq!(other.digest(), assigned, "whatever names there are besides");
 }
+
+/// A type of a user that stores a mapping.
+#[derive(serde::Serialize, serde::Deserialize)]
+struct Stored(#[serde(with = "meta0::files::with_digits")] PrefixMapping);
+
+proptest! {
+    #![proptest_config(depth::config(1000))]
+
+    #[test]
+    fn a_mapping_with_its_digits_is_read_back(rows in rows()) {
+        let Ok(mapping) = PrefixMapping::from_rows(D, rows) else { return Ok(()) };
+        let json = serde_json::to_string(&Stored(mapping.clone())).unwrap();
+        let Stored(read) = serde_json::from_str(&json).unwrap();
+        prop_assert_eq!(read, mapping);
+    }
+}
