@@ -81,7 +81,7 @@ impl Plan {
 
     /// Returns the plan that undoes this one, the last wave first.
     ///
-    /// To undo a partly completed plan, use [`Plan::undo_from`].
+    /// To undo a partly completed plan, use [`Plan::undo_on`].
     ///
     /// The inverse has no [goal](Plan::goal) and no proof. Takes `O(changes + names)`. Besides the
     /// new plan, allocates at most 8 bytes per change, 64 per service, and 4 KiB.

@@ -17,6 +17,9 @@ use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
 impl PrefixMapping {
     /// Returns the plan that changes this mapping into another.
     ///
+    /// This compares two mappings. For a plan that is to be carried out, use
+    /// [`diff_on`](Self::diff_on).
+    ///
     /// Common replicas stay. The services that lose a base are paired by name with those that get
     /// it, and the rest are removed or added. No plan between the mappings has fewer moves.
     ///

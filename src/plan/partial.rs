@@ -149,7 +149,9 @@ impl Plan {
         Ok((0..self.ends.len()).map(move |wave| writer.next_wave(self, wave)))
     }
 
-    /// Returns the object of [`Plan::partial`], without the bases that no object can express.
+    /// Returns only the JSON of [`Plan::partial`].
+    ///
+    /// Prefer `partial`, which also names the bases that no object can express.
     ///
     /// Besides the text, allocates at most 4 bytes per replica, 100 per service, and 4 KiB.
     ///

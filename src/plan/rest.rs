@@ -60,19 +60,14 @@ impl Plan {
         Ok((first_part, self.rest(if_late, middle)))
     }
 
-    /// Returns the plan for the changes that are left. `now` is the current mapping.
+    /// Like [`Plan::rest_on`], but fails if somebody else has changed the mapping.
     ///
-    /// The rest of a minimal plan is minimal too, and keeps its goal and certificate. Its lower
-    /// bound, and a maximum number of moves in its goal, are reduced by the number of completed
-    /// moves. If the goal is a decommission of some bases, it keeps only those that still change.
-    /// After each wave, no base breaks a rule that it kept before the whole plan.
+    /// Prefer `rest_on`: this method doesn't know the services, and keeps changes that they no
+    /// longer allow.
     ///
     /// A limited plan can take replicas from a service above its maximum load, and give it others.
     /// If the rest raises that load above the maximum, [`Plan::verify`] rejects it, although the
     /// whole plan is sound.
-    ///
-    /// This method doesn't know the current state of the services. [`Plan::rest_on`] leaves out
-    /// changes that they don't allow.
     ///
     /// Takes as long as [`Plan::progress`].
     ///
@@ -112,11 +107,9 @@ impl Plan {
         Ok(self.rest(|index| position.left(index), now.digest()))
     }
 
-    /// Returns the plan that undoes the completed changes, the last wave first. `now` is the
-    /// current mapping.
+    /// Like [`Plan::undo_on`], but fails if somebody else has changed the mapping.
     ///
-    /// Bases that [started empty](Plan::starting_empty) stay as they are: an undo would copy
-    /// them over their old copies, which have the data.
+    /// Prefer `undo_on`: this method doesn't know the services.
     ///
     /// Takes as long as [`Plan::progress`].
     ///
@@ -135,13 +128,9 @@ impl Plan {
         Ok(undo.rebased_on(&now))
     }
 
-    /// Like [`Plan::rest_from`], but also works if somebody else has changed the mapping.
+    /// Like [`Plan::rest_on`], but leaves out only the bases that somebody else has changed.
     ///
-    /// A base that is in none of the plan's states stays as it is. These bases are returned beside
-    /// the plan, ascending. Everything that the plan doesn't change stays as it is too.
-    ///
-    /// If somebody else has changed the mapping, the rest has no goal and no proof, and may break a
-    /// rule that the whole plan keeps. So check the mapping that it leads to.
+    /// Prefer `rest_on` if you know the services.
     ///
     /// # Errors
     ///
@@ -157,9 +146,10 @@ impl Plan {
         Ok((rest, self.bases(&position.foreign)))
     }
 
-    /// Like [`Plan::undo_from`], but also works if somebody else has changed the mapping.
-    /// [`Plan::rest_around`] describes the result. Bases that started empty are among those that
-    /// are left out.
+    /// Like [`Plan::undo_on`], but leaves out only the bases that somebody else has changed, and
+    /// those that started empty.
+    ///
+    /// Prefer `undo_on` if you know the services.
     ///
     /// # Errors
     ///
@@ -177,13 +167,24 @@ impl Plan {
         Ok((undo.rebased_on(&now), self.bases(&left_out)))
     }
 
-    /// Like [`Plan::rest_around`], but leaves out bases that the current services don't allow to
-    /// change.
+    /// Returns the plan for the changes that are left, and the bases that it leaves out, ascending.
+    /// `now` is the current mapping, and `topology` has the current services.
     ///
-    /// The usual reason is that the new service of a base is down or has left the cluster.
-    /// [`Plan::bases_without_steps`] has all reasons. A base that has died since is left out too:
-    /// its new services would start empty. These bases stay as they are, and are returned beside
-    /// the plan with the others. To place them, rebalance on the same topology.
+    /// The rest of a minimal plan is minimal too, and keeps its goal and certificate. Its lower
+    /// bound, and a maximum number of moves in its goal, are reduced by the number of completed
+    /// moves. If the goal is a decommission of some bases, it keeps only those that still change.
+    /// After each wave, no base breaks a rule that it kept before the whole plan.
+    ///
+    /// These bases are left out, and stay as they are. To place them, rebalance on the same
+    /// topology.
+    ///
+    /// - Bases in none of the plan's states, since somebody else has changed them.
+    /// - Bases that the services don't allow to change. Usually, the new service is down or has
+    ///   left the cluster. [`Plan::bases_without_steps`] has all reasons.
+    /// - Bases that have died since the plan was made: their new services would start empty.
+    ///
+    /// If somebody else has changed the mapping, the rest has no goal and no proof, and may break a
+    /// rule that the whole plan keeps. So check the mapping that it leads to.
     ///
     /// A service that is up receives what the plan gives it, whatever its score. If the services
     /// have changed so that the rest doesn't reach its goal, it has no goal and no proof.
@@ -236,8 +237,12 @@ impl Plan {
         Ok((without_goal, left_out))
     }
 
-    /// Like [`Plan::undo_around`], but leaves out bases that the current services don't allow to
-    /// change. [`Plan::rest_on`] describes these bases.
+    /// Returns the plan that undoes the completed changes, the last wave first, and the bases that
+    /// it leaves out. `now` is the current mapping, and `topology` has the current services.
+    ///
+    /// Bases are left out as by [`Plan::rest_on`]. So are those that [started
+    /// empty](Plan::starting_empty): an undo would copy them over their old copies, which have the
+    /// data.
     ///
     /// # Errors
     ///

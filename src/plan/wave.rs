@@ -57,8 +57,8 @@ impl fmt::Display for Change<'_> {
 /// - has fewer replicas up than before, up to the wanted number, or
 /// - lacks a quorum that it had.
 ///
-/// [`Plan::waves`] returns the waves. [`Plan::max_per_service`] and [`Plan::max_per_wave`] make
-/// them smaller.
+/// [`Plan::waves`] returns the waves. [`Plan::max_per_live_service`] and [`Plan::max_per_wave`]
+/// make them smaller.
 #[derive(Debug, Clone, Copy)]
 pub struct Wave<'a> {
     plan: &'a Plan,
@@ -132,6 +132,9 @@ impl Plan {
     }
 
     /// Returns the same changes in waves with at most `most` changes to and from each service.
+    ///
+    /// Prefer [`Plan::max_per_live_service`] if you know the services: this method takes them all
+    /// to be up.
     ///
     /// In each wave, a service receives at most `most` replicas, and gives up at most `most`. `0`
     /// counts as 1. Each change takes the first wave with room for it, after the earlier changes of

@@ -26,7 +26,7 @@ impl RulesFile {
 }
 
 impl Setup {
-    /// The mistakes of a [review](Setup::review), without planning.
+    /// The mistakes of a [review](Setup::review), without planning. A review has them too.
     #[must_use]
     pub fn mistakes(&self, wish: &Wish) -> Vec<Mistake> {
         let mut mistakes = Vec::new();
@@ -100,6 +100,8 @@ impl Setup {
     }
 
     /// The plan of a [review](Setup::review) of a rebalance, whatever its verdict is.
+    ///
+    /// Prefer `review`, which also says whether the plan is safe to carry out.
     ///
     /// # Errors
     ///

@@ -18,16 +18,11 @@ use crate::util::{first_few, grouped, plural};
 const OWN_WEIGHTS_HINT: &str = "give these services a weight of their own, in the unit of the list";
 
 impl Naming<'_> {
-    /// The cluster with the weights, the maximum loads and the caps of domains that a rules file
-    /// has. `list` is the JSON of its list of services, which has the numbers for `weight_from`.
-    ///
-    /// Names count as in [`RulesFile::weigh`]. A planned service without a weight gets the most
-    /// common one. If `replaced` names an old and a new service, a new one without a weight gets
-    /// that of the old one.
+    /// A shorthand for [`Naming::weigh_with_pairs`] with at most one pair.
     ///
     /// # Errors
     ///
-    /// [`InputError`] if a name is unknown, a weight is out of range, or the list lacks a number.
+    /// Those of `weigh_with_pairs`.
     pub fn weigh(
         self,
         file: &RulesFile,
@@ -40,11 +35,16 @@ impl Naming<'_> {
         }
     }
 
-    /// Like [`Naming::weigh`], for several pairs of an old and a new service.
+    /// The cluster with the weights, the maximum loads and the caps of domains that a rules file
+    /// has. `list` is the JSON of its list of services, which has the numbers for `weight_from`.
+    ///
+    /// Names count as in [`RulesFile::weigh`]. A planned service without a weight gets the most
+    /// common one. `replaced` has pairs of an old and a new service: a new one without a weight
+    /// gets that of the old one.
     ///
     /// # Errors
     ///
-    /// Those of `weigh`.
+    /// [`InputError`] if a name is unknown, a weight is out of range, or the list lacks a number.
     pub fn weigh_with_pairs(
         self,
         file: &RulesFile,

@@ -68,26 +68,11 @@ impl ReplaceOptions {
 }
 
 impl PrefixMapping {
-    /// Plans to replace services by others.
-    ///
-    /// The replicas of an old service go to its new one where the rules allow it. The fewest
-    /// further moves make the mapping valid and balanced.
-    ///
-    /// Both arguments name services as in [`RebalanceOptions::drain`]: one service, or a location
-    /// for all its services. These are paired in the order of their locations. The old services can
-    /// be unknown to the topology. They lose all replicas, except those for which the other
-    /// services have no room.
-    ///
-    /// If no plan that drains the old services has fewer moves, the plan has the
-    /// [certificate](Plan::certificate) of this rebalance. Otherwise it has no goal and no proof,
-    /// like a [diff](PrefixMapping::diff).
-    ///
-    /// See also the [guide](crate::guide::questions).
+    /// A shorthand for [`PrefixMapping::replace_pairs`] with one pair.
     ///
     /// # Errors
     ///
-    /// [`ReplaceError`] if the numbers of old and new services differ, if a new service can't get
-    /// replicas, if the options limit moves, or if the rebalance fails.
+    /// Those of `replace_pairs`.
     pub fn replace(
         &self,
         topology: &Topology,
@@ -98,14 +83,27 @@ impl PrefixMapping {
         self.replace_pairs(topology, [(old, new)], &ReplaceOptions::new(options.clone()))
     }
 
-    /// Like [`PrefixMapping::replace`], for several pairs of an old and a new name in one plan.
+    /// Plans to replace services by others. Each pair has an old and a new name.
+    ///
+    /// The replicas of an old service go to its new one where the rules allow it. The fewest
+    /// further moves make the mapping valid and balanced.
+    ///
+    /// Names count as in [`RebalanceOptions::drain`]: one service, or a location for all its
+    /// services. These are paired in the order of their locations. The old services can be unknown
+    /// to the topology. They lose all replicas, except those for which the other services have no
+    /// room.
+    ///
+    /// If no plan that drains the old services has fewer moves, the plan has the
+    /// [certificate](Plan::certificate) of this rebalance. Otherwise it has no goal and no proof,
+    /// like a [diff](PrefixMapping::diff).
     ///
     /// The guide has an [example](crate::guide::recipes#replace-hosts).
     ///
     /// # Errors
     ///
-    /// Those of `replace`. Also if a service is in two pairs, or if only the old services are to
-    /// lose replicas and one of these has no place.
+    /// [`ReplaceError`] if the numbers of old and new services differ, if a new service can't get
+    /// replicas, if the options limit moves, or if the rebalance fails. Also if a service is in two
+    /// pairs, or if only the old services are to lose replicas and one of these has no place.
     pub fn replace_pairs<O: AsRef<str>, N: AsRef<str>>(
         &self,
         topology: &Topology,

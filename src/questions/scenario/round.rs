@@ -100,7 +100,7 @@ impl Round {
         self
     }
 
-    /// Replaces services by others, as [`PrefixMapping::replace`](crate::PrefixMapping::replace)
+    /// Replaces services by others, as [`replace_pairs`](crate::PrefixMapping::replace_pairs)
     /// does.
     pub fn replace(mut self, old: impl Into<String>, new: impl Into<String>) -> Self {
         self.operations.push(Operation::Replace { old: old.into(), new: new.into() });
