@@ -21,7 +21,7 @@ use crate::instance::{Instance, Size};
 #[test]
 fn the_results_of_the_operations_are_as_recorded() {
     let mut digests: BTreeMap<&str, Digest> = BTreeMap::new();
-    for seed in 0..depth::pick(240, 6_000) {
+    for seed in 0..depth::pick(300, 6_000) {
         let size = match seed % 600 {
             599 => Size::LARGE,
             _ if seed % 13 == 0 => Size::MIDDLE,
