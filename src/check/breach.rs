@@ -278,11 +278,13 @@ impl Breach {
 impl fmt::Display for Breach {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "base {} ", self.base.first_prefix())?;
-        let (count, services) = (self.services.len(), Listed(&self.services));
+        let count = self.services.len();
+        let services = Listed(&self.services);
         let are = if count == 1 { "is" } else { "are" };
         match &self.rule {
             BrokenRule::Dead => write!(f, "has no replica up: it is on {services}"),
             BrokenRule::WithoutQuorum { replicas, quorum } => {
+                // The breach lists the services that are not up.
                 let up = replicas - count;
                 write!(f, "has {up} of {replicas} replicas up and needs {quorum}: ")?;
                 write!(f, "{services} {are} not up")
@@ -300,8 +302,9 @@ impl fmt::Display for Breach {
             }
             BrokenRule::Unavailable => write!(f, "is on {services}, which is unavailable"),
             BrokenRule::TooClose { distance, .. } => {
-                let shared = Level::ALL.iter().rev().nth((*distance).into());
-                let shared = shared.map_or_else(|| "cluster".to_owned(), Level::to_string);
+                // The distance counts levels from the finest one: 0 is a shared volume.
+                let level = Level::ALL.iter().rev().nth((*distance).into());
+                let shared = level.map_or_else(|| "cluster".to_owned(), Level::to_string);
                 write!(f, "has 2 replicas in one {shared}, on {services}")
             }
             BrokenRule::Degradation(OverCap { level, domain, cap })
@@ -320,26 +323,27 @@ impl fmt::Display for Breach {
 const KINDS: usize = BreachKind::ALL.len();
 
 /// The number of breaches of each kind that one base has.
-pub(super) type BaseBreaches = [u8; BreachKind::ALL.len()];
+pub(super) type BaseBreaches = [u8; KINDS];
 
 /// The number of breaches of each kind, and the first examples.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Breaches {
     counts: [u64; KINDS],
     examples: [Vec<Breach>; KINDS],
-    limit: usize,
+    /// The maximum number of examples of each kind.
+    max_examples: usize,
 }
 
 impl Breaches {
-    pub(super) fn new(limit: usize) -> Self {
-        Self { limit, ..Self::default() }
+    pub(super) fn new(max_examples: usize) -> Self {
+        Self { max_examples, ..Self::default() }
     }
 
     /// Counts a breach, and keeps it as an example if there are fewer than wanted.
     pub(super) fn add(&mut self, kind: BreachKind, breach: impl FnOnce() -> Breach) {
         self.counts[kind as usize] += 1;
         let examples = &mut self.examples[kind as usize];
-        if examples.len() < self.limit {
+        if examples.len() < self.max_examples {
             examples.push(breach());
         }
     }
@@ -347,8 +351,8 @@ impl Breaches {
     /// Counts the breaches of `bases` bases that have `counts` each. No more examples of them are
     /// needed.
     pub(super) fn add_counts(&mut self, counts: BaseBreaches, bases: u32) {
-        for (count, more) in self.counts.iter_mut().zip(counts) {
-            *count += u64::from(more) * u64::from(bases);
+        for (total, per_base) in self.counts.iter_mut().zip(counts) {
+            *total += u64::from(per_base) * u64::from(bases);
         }
     }
 
@@ -356,12 +360,13 @@ impl Breaches {
     /// kinds are needed, or if a number is too large.
     pub(super) fn counts_since(&self, before: &[u64; KINDS]) -> Option<BaseBreaches> {
         let mut counts = BaseBreaches::default();
-        for (place, count) in counts.iter_mut().enumerate() {
-            let more = self.counts[place] - before[place];
-            if more > 0 && self.examples[place].len() < self.limit {
+        for (kind, count) in counts.iter_mut().enumerate() {
+            let added = self.counts[kind] - before[kind];
+            let needs_examples = self.examples[kind].len() < self.max_examples;
+            if added > 0 && needs_examples {
                 return None;
             }
-            *count = more.try_into().ok()?;
+            *count = added.try_into().ok()?;
         }
         Some(counts)
     }

@@ -2,10 +2,11 @@
 
 use super::CheckOptions;
 use super::breach::{Breach, BreachKind, Breaches, BrokenRule, OverCap};
-use super::plain::{PassLimits, Tally, WideBases};
+use super::plain::{PassLimits, Tally};
 use super::shape::{Path, SHAPE_WIDTH, ServiceCode, Shape, Shapes, by_domain};
 use super::spread::CappedServices;
 use super::tolerated::Tolerated;
+use super::wide::WideBases;
 use crate::cluster::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::{DomainCaps, RuleCaps, Shares};
@@ -40,12 +41,17 @@ impl<'a> PeerNames<'a> {
         peers.into_iter().map(|peer| self.of(peer).to_owned()).collect()
     }
 
-    /// The name of the domain of a level that has these replicas, and their services.
-    fn describe(self, replicas: &[Located], level: Level) -> (String, Vec<String>) {
-        let domain = self.topology.domain_at(level, replicas[0].service);
-        let domain = self.topology.domains(level)[domain].name().to_owned();
-        (domain, self.list(replicas.iter().map(|located| Peer::Known(located.service))))
+    fn list_known(self, replicas: &[Located]) -> Vec<String> {
+        self.list(replicas.iter().map(|located| Peer::Known(located.service)))
     }
+}
+
+/// A replica of a base. The replicas on one service are neighbours in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Replica {
+    peer: Peer,
+    /// The name in the mapping. A service can have two: its address and its ID.
+    name: MappingIndex,
 }
 
 /// A replica on a known service, with its location. Ordered by location.
@@ -55,15 +61,42 @@ struct Located {
     service: ServiceIndex,
 }
 
+/// The replicas of a base in one domain, with the cap of this domain.
+#[derive(Debug, Clone, Copy)]
+struct Crowd<'a> {
+    replicas: &'a [Located],
+    level: Level,
+    /// The index of the domain in its level.
+    domain: usize,
+    cap: u16,
+}
+
+impl Crowd<'_> {
+    fn is_over_cap(self) -> bool {
+        self.replicas.len() > self.cap.into()
+    }
+
+    /// Whether it has more replicas than `other`, in proportion to their caps.
+    fn is_fuller_than(self, other: Self) -> bool {
+        self.replicas.len() * usize::from(other.cap) > other.replicas.len() * usize::from(self.cap)
+    }
+}
+
 /// The results of the pass.
 pub(super) struct Findings {
     pub(super) breaches: Breaches,
     pub(super) tolerated: Tolerated,
     /// The number of bases of each service, in the order of the topology.
     pub(super) loads: Vec<u64>,
-    /// The names that no service has, ascending, with the number of their bases. Names without
-    /// bases are left out.
-    pub(super) unknown: Vec<(String, u64)>,
+    /// The names that no service has, ascending. Names without bases are left out.
+    pub(super) unknown: Vec<UnknownName>,
+}
+
+/// A name in the mapping that no service has.
+pub(super) struct UnknownName {
+    pub(super) name: String,
+    /// The number of its bases.
+    pub(super) load: u64,
 }
 
 /// The state of the pass.
@@ -79,15 +112,17 @@ pub(super) struct Inspection<'a> {
     codes: Vec<ServiceCode>,
     tally: Tally,
     shapes: Shapes,
-    /// `None` if valid bases have a shape.
+    /// Recognizes plain bases if the rules want more replicas than `tally` can handle.
     wide: Option<WideBases>,
     breaches: Breaches,
     tolerated: Tolerated,
-    looked_at: usize,
-    /// The replicas of the current base, each service once.
-    replicas: Vec<(Peer, MappingIndex)>,
-    /// The replicas of the current base on known services, in the order of location.
+    /// The number of bases that have gone through [`Self::inspect`].
+    inspected: usize,
+    /// The replicas of the current base, ascending.
+    replicas: Vec<Replica>,
+    /// The replicas of the current base on known services, each once, in the order of location.
     known: Vec<Located>,
+    /// A buffer for the number of replicas in each domain.
     sizes: Vec<usize>,
 }
 
@@ -98,24 +133,25 @@ impl<'a> Inspection<'a> {
         options: &CheckOptions,
     ) -> Self {
         let places = topology.locate(mapping.boxed_names());
-        let found: Vec<_> = places.into_iter().map(|place| topology.index_at(place)).collect();
-        let peer = |(name, found): (MappingIndex, &Option<ServiceIndex>)| {
-            found.map_or(Peer::Unknown(name), Peer::Known)
+        let services: Vec<_> = places.into_iter().map(|place| topology.index_at(place)).collect();
+        let peer = |(name, service): (MappingIndex, &Option<ServiceIndex>)| {
+            service.map_or(Peer::Unknown(name), Peer::Known)
         };
+        let is_wide = usize::from(options.rules.replicas()) > SHAPE_WIDTH;
+
         let mut inspection = Self {
             names: PeerNames { mapping, topology },
             topology,
             rules: options.rules,
             caps: Vec::new(),
-            tally: Tally::new(found.len()),
-            codes: found.iter().map(|&found| ServiceCode::new(topology, found)).collect(),
-            peers: MappingIndex::all(found.len()).zip(&found).map(peer).collect(),
+            tally: Tally::new(services.len()),
+            codes: services.iter().map(|&service| ServiceCode::new(topology, service)).collect(),
+            peers: MappingIndex::all(services.len()).zip(&services).map(peer).collect(),
             shapes: Shapes::new(),
-            wide: (usize::from(options.rules.replicas()) > SHAPE_WIDTH)
-                .then(|| WideBases::new(topology, options.rules, &found)),
+            wide: is_wide.then(|| WideBases::new(topology, options.rules, &services)),
             breaches: Breaches::new(options.examples),
             tolerated: Tolerated::NO_BASE,
-            looked_at: 0,
+            inspected: 0,
             replicas: Vec::new(),
             known: Vec::new(),
             sizes: Vec::new(),
@@ -124,26 +160,36 @@ impl<'a> Inspection<'a> {
         inspection
     }
 
-    /// `shares` is `None` if the rules can't be satisfied.
+    /// Inspects all bases. `shares` is `None` if the rules can't be satisfied.
     pub(super) fn run(mut self, shares: Option<&Shares>) -> Findings {
         self.caps = DomainCaps::new(self.topology, self.rules, shares).by_rule;
         let has_named_caps = Level::ALL.iter().any(|&level| self.topology.has_named_caps(level));
-        if has_named_caps || self.rules.is_spread() && shares.is_some() {
+        let has_even_caps = self.rules.is_spread() && shares.is_some();
+        if has_named_caps || has_even_caps {
             // These caps differ between domains, so a shape doesn't tell whether a base keeps them.
-            let (mapping, mut by_level) = (self.names.mapping, [const { Vec::new() }; 4]);
-            for caps in self.caps.iter().filter(|caps| caps.rule == CapRule::AtMost) {
-                by_level[caps.level.index()].clone_from(&caps.most);
-            }
-            for base in CappedServices::new(self.topology, &by_level).spread(mapping).crowded {
-                self.gather(mapping.row(base.index()));
-                self.judge_caps(base, CapRule::AtMost, BreachKind::Crowded, BrokenRule::Crowded);
-            }
+            // They get their own pass, and the main pass must not count their breaches again.
+            self.find_crowded_bases();
             self.caps.retain(|caps| caps.rule != CapRule::AtMost);
         }
         self.pass();
         self.finish()
     }
 
+    /// Judges the caps of [`CapRule::AtMost`] for all bases.
+    fn find_crowded_bases(&mut self) {
+        let mut by_level = [const { Vec::new() }; 4];
+        for caps in self.caps.iter().filter(|caps| caps.rule == CapRule::AtMost) {
+            by_level[caps.level.index()].clone_from(&caps.most);
+        }
+        let mapping = self.names.mapping;
+        let spread = CappedServices::new(self.topology, &by_level).spread(mapping);
+        for base in spread.crowded {
+            self.gather(mapping.row(base.index()));
+            self.judge_caps(base, CapRule::AtMost, BreachKind::Crowded, BrokenRule::Crowded);
+        }
+    }
+
+    /// Visits all bases. The tally counts most of them, and stops at each of the others.
     fn pass(&mut self) {
         let mapping = self.names.mapping;
         let replicas = self.rules.replicas();
@@ -157,20 +203,22 @@ impl<'a> Inspection<'a> {
                     self.tally.add(name);
                 }
             } else {
-                self.look_at(base, row);
-                self.looked_at += 1;
+                self.inspect(base, row);
+                self.inspected += 1;
             }
             next += 1;
         }
-        if self.looked_at < mapping.num_bases() {
+
+        if self.inspected < mapping.num_bases() {
             // Each base that was not examined can lose as many domains as the examined ones, but
             // not more than it has replicas beyond its quorum.
-            self.tolerated.lower_all((replicas - self.rules.quorum()).into());
+            let spare = replicas - self.rules.quorum();
+            self.tolerated.lower_all(spare.into());
         }
     }
 
     /// Inspects a base of any kind. If its shape has been examined before, it is only counted.
-    fn look_at(&mut self, base: Base, row: &[MappingIndex]) {
+    fn inspect(&mut self, base: Base, row: &[MappingIndex]) {
         let shape = Shape::from_any_row(row, &self.codes);
         if shape.is_some_and(|shape| self.shapes.count(shape)) {
             for &name in row {
@@ -178,10 +226,13 @@ impl<'a> Inspection<'a> {
             }
             return;
         }
-        let before = self.breaches.counts();
+
+        let counts_before = self.breaches.counts();
         self.examine(base, row);
+        // A base that is only counted gives no example. So the shape is remembered only once its
+        // kinds of breaches have enough examples.
         if let Some(shape) = shape
-            && let Some(counts) = self.breaches.counts_since(&before)
+            && let Some(counts) = self.breaches.counts_since(&counts_before)
         {
             self.shapes.insert(shape, counts, &mut self.breaches);
         }
@@ -190,7 +241,12 @@ impl<'a> Inspection<'a> {
     /// Inspects a base rule by rule.
     fn examine(&mut self, base: Base, row: &[MappingIndex]) {
         self.gather(row);
-        self.judge_names(base);
+        // All later steps count each service once.
+        self.remove_duplicates(base);
+        for replica in &self.replicas {
+            self.tally.add(replica.name);
+        }
+
         self.judge_quorum(base);
         self.judge_count(base);
         self.judge_services(base);
@@ -205,70 +261,66 @@ impl<'a> Inspection<'a> {
                 }
             }
         }
-        let before = self.tolerated;
-        self.lose_domains();
-        if self.tolerated != before {
+
+        let tolerated_before = self.tolerated;
+        self.lower_tolerated();
+        if self.tolerated != tolerated_before {
+            // Later bases have to tolerate fewer losses, so more of them can be plain.
             self.set_limits();
         }
     }
 
     /// Fills `replicas`, including repeated services, and `known`.
     fn gather(&mut self, row: &[MappingIndex]) {
+        let replica = |&name: &MappingIndex| Replica { peer: self.peers[name.index()], name };
         self.replicas.clear();
-        self.replicas.extend(row.iter().map(|&name| (self.peers[name.index()], name)));
+        self.replicas.extend(row.iter().map(replica));
         self.replicas.sort_unstable();
+
         self.known.clear();
-        self.known.extend(self.replicas.iter().filter_map(|&(peer, _)| match peer {
-            Peer::Known(service) => {
-                Some(Located { path: Path::of(self.topology, service), service })
+        for replica in &self.replicas {
+            if let Peer::Known(service) = replica.peer {
+                self.known.push(Located { path: Path::of(self.topology, service), service });
             }
-            Peer::Unknown(_) => None,
-        }));
+        }
         self.known.sort_unstable();
         self.known.dedup();
     }
 
-    /// Counts the base for each of its services, and removes repeated services from `replicas`.
-    fn judge_names(&mut self, base: Base) {
-        let names = self.names;
-        let is_repeat = |pair: &&[(Peer, MappingIndex)]| pair[0].0 == pair[1].0;
-        if self.replicas.windows(2).any(|pair| is_repeat(&pair)) {
-            self.breaches.add(BreachKind::Duplicate, || {
-                let mut twice: Vec<_> =
-                    self.replicas.windows(2).filter(is_repeat).map(|pair| pair[0].0).collect();
-                twice.dedup();
-                Breach::new(base, names.list(twice), BrokenRule::Duplicate)
-            });
-            self.replicas.dedup_by_key(|replica| replica.0);
+    /// Removes repeated services from `replicas`, and counts them as one breach.
+    fn remove_duplicates(&mut self, base: Base) {
+        let repeats = self.replicas.windows(2).filter(|pair| pair[0].peer == pair[1].peer);
+        if repeats.clone().next().is_none() {
+            return;
         }
-        for &(_, name) in &self.replicas {
-            self.tally.add(name);
-        }
+        self.breaches.add(BreachKind::Duplicate, || {
+            let mut repeated: Vec<_> = repeats.map(|pair| pair[0].peer).collect();
+            repeated.dedup();
+            Breach::new(base, self.names.list(repeated), BrokenRule::Duplicate)
+        });
+        self.replicas.dedup_by_key(|replica| replica.peer);
     }
 
     /// Finds dead bases and bases without a quorum. A base without replicas is only missing.
     fn judge_quorum(&mut self, base: Base) {
-        let (names, topology) = (self.names, self.topology);
-        let down = || {
-            let peers = self.replicas.iter().map(|replica| replica.0);
-            peers.filter(
-                |peer| !matches!(peer, Peer::Known(service) if topology.at(*service).is_up()),
-            )
-        };
-        let (replicas, lost) = (self.replicas.len(), down().count());
+        let peers = self.replicas.iter().map(|replica| replica.peer);
+        let down = peers.filter(|&peer| !is_up(self.topology, peer));
+        let replicas = self.replicas.len();
+        let up = replicas - down.clone().count();
         let quorum = replicas / 2 + 1;
-        if replicas == 0 || replicas - lost >= quorum {
+        if replicas == 0 || up >= quorum {
             return;
         }
-        if lost == replicas {
-            let dead = || Breach::new(base, names.list(down()), BrokenRule::Dead);
-            self.breaches.add(BreachKind::Dead, dead);
+
+        let breach = |rule| Breach::new(base, self.names.list(down.clone()), rule);
+        if up == 0 {
+            self.breaches.add(BreachKind::Dead, || breach(BrokenRule::Dead));
         }
         let rule = BrokenRule::WithoutQuorum { replicas, quorum };
-        let breach = || Breach::new(base, names.list(down()), rule);
-        self.breaches.add(BreachKind::WithoutQuorum, breach);
+        self.breaches.add(BreachKind::WithoutQuorum, || breach(rule));
     }
 
+    /// Finds bases with too few or too many replicas.
     fn judge_count(&mut self, base: Base) {
         let wanted = self.rules.replicas();
         let (kind, rule) = match self.replicas.len() {
@@ -277,14 +329,13 @@ impl<'a> Inspection<'a> {
             count if count > wanted.into() => (BreachKind::Excess, BrokenRule::Excess { wanted }),
             _ => return,
         };
-        let names = self.names;
-        let peers = self.replicas.iter().map(|replica| replica.0);
-        self.breaches.add(kind, || Breach::new(base, names.list(peers), rule));
+        let peers = self.replicas.iter().map(|replica| replica.peer);
+        self.breaches.add(kind, || Breach::new(base, self.names.list(peers), rule));
     }
 
+    /// Finds replicas on unknown or unavailable services. Each of them is a breach.
     fn judge_services(&mut self, base: Base) {
-        let names = self.names;
-        for &(peer, _) in &self.replicas {
+        for &Replica { peer, .. } in &self.replicas {
             let (kind, rule) = match peer {
                 Peer::Unknown(_) => (BreachKind::Unknown, BrokenRule::Unknown),
                 Peer::Known(service) if !is_available(self.topology, service) => {
@@ -292,29 +343,29 @@ impl<'a> Inspection<'a> {
                 }
                 Peer::Known(_) => continue,
             };
-            self.breaches.add(kind, || Breach::new(base, names.list([peer]), rule));
+            self.breaches.add(kind, || Breach::new(base, self.names.list([peer]), rule));
         }
     }
 
+    /// Finds bases with two replicas that are closer than the minimum distance.
     fn judge_distance(&mut self, base: Base) {
         let depth = |pair: &[Located]| pair[0].path.depth(pair[1].path);
-        let min_dist = self.rules.get_min_dist();
         // In the order of location, the two closest replicas are neighbours. The first such pair is
-        // the example.
+        // the example. `max_by_key` takes the last of equals, so the pairs are reversed.
         let Some(closest) = self.known.windows(2).rev().max_by_key(|pair| depth(pair)) else {
             return;
         };
         let distance = u8::try_from(4 - depth(closest)).expect("at most 4");
+        let min_dist = self.rules.get_min_dist();
         if distance < min_dist.get() {
-            let names = self.names;
-            let peers = closest.iter().map(|located| Peer::Known(located.service));
             let rule = BrokenRule::TooClose { distance, min_dist };
-            self.breaches.add(BreachKind::TooClose, || Breach::new(base, names.list(peers), rule));
+            let breach = || Breach::new(base, self.names.list_known(closest), rule);
+            self.breaches.add(BreachKind::TooClose, breach);
         }
     }
 
-    /// Judges the caps of a rule. Counts the base once, for the domain that is fullest in proportion to
-    /// its cap. Among equally full domains, it is that of the coarsest level.
+    /// Judges the caps of a rule. Counts the base once, for the domain that is fullest in
+    /// proportion to its cap. Among equally full domains, it is that of the coarsest level.
     fn judge_caps(
         &mut self,
         base: Base,
@@ -322,40 +373,41 @@ impl<'a> Inspection<'a> {
         kind: BreachKind,
         broken: fn(OverCap) -> BrokenRule,
     ) {
-        let mut worst: Option<(&[Located], Level, u16)> = None;
-        let caps = self.caps.iter().filter(|caps| caps.rule == rule);
-        let crowds = caps.flat_map(|caps| {
-            by_domain(&self.known, caps.level, |it| it.path).map(move |crowd| (crowd, caps))
-        });
-        for (crowd, &RuleCaps { level, ref most, .. }) in crowds {
-            let cap = most[self.topology.domain_at(level, crowd[0].service)];
-            let is_fuller = |&(other, _, other_cap): &(&[Located], Level, u16)| {
-                crowd.len() * usize::from(other_cap) > other.len() * usize::from(cap)
-            };
-            if crowd.len() > cap.into() && worst.as_ref().is_none_or(is_fuller) {
-                worst = Some((crowd, level, cap));
+        let mut fullest: Option<Crowd<'_>> = None;
+        // The caps of coarser levels come first.
+        for caps in self.caps.iter().filter(|caps| caps.rule == rule) {
+            let level = caps.level;
+            for replicas in by_domain(&self.known, level, |located| located.path) {
+                let domain = self.topology.domain_at(level, replicas[0].service);
+                let crowd = Crowd { replicas, level, domain, cap: caps.most[domain] };
+                if crowd.is_over_cap() && fullest.is_none_or(|other| crowd.is_fuller_than(other)) {
+                    fullest = Some(crowd);
+                }
             }
         }
-        let Some((crowd, level, cap)) = worst else { return };
+
+        let Some(Crowd { replicas, level, domain, cap }) = fullest else { return };
         self.breaches.add(kind, || {
-            let (domain, services) = self.names.describe(crowd, level);
-            Breach::new(base, services, broken(OverCap { level, domain, cap }))
+            let domain = self.topology.domains(level)[domain].name().to_owned();
+            let over_cap = OverCap { level, domain, cap };
+            Breach::new(base, self.names.list_known(replicas), broken(over_cap))
         });
     }
 
     /// Lowers `tolerated` to the number of domains that the base can lose. The quorum is that of
     /// the services in the mapping. Afterwards, `known` has only services that are up.
-    fn lose_domains(&mut self) {
+    fn lower_tolerated(&mut self) {
         let quorum = self.replicas.len() / 2 + 1;
         self.known.retain(|located| self.topology.at(located.service).is_up());
         for level in Level::ALL {
+            let domains = by_domain(&self.known, level, |located| located.path);
             self.sizes.clear();
-            self.sizes
-                .extend(by_domain(&self.known, level, |located| located.path).map(<[_]>::len));
+            self.sizes.extend(domains.map(<[_]>::len));
             self.tolerated.lower(level, &mut self.sizes, quorum);
         }
     }
 
+    /// Gives the tally the limits that follow from `tolerated`.
     fn set_limits(&mut self) {
         let limits = PassLimits::new(self.rules, self.tolerated.0);
         self.tally.set_limits(&limits, |level, name| match self.peers[name] {
@@ -366,7 +418,8 @@ impl<'a> Inspection<'a> {
         });
     }
 
-    /// Adds up the loads of all names of a service.
+    /// Adds the breaches of the bases that were only counted, and adds up the loads of all names of
+    /// a service.
     fn finish(mut self) -> Findings {
         self.shapes.finish(&mut self.breaches);
         let mut loads = vec![0; self.topology.services().len()];
@@ -375,10 +428,21 @@ impl<'a> Inspection<'a> {
             match peer {
                 Peer::Known(service) => loads[service.index()] += u64::from(load),
                 Peer::Unknown(_) if load == 0 => {}
-                Peer::Unknown(_) => unknown.push((self.names.of(peer).to_owned(), load.into())),
+                Peer::Unknown(_) => {
+                    let name = self.names.of(peer).to_owned();
+                    unknown.push(UnknownName { name, load: load.into() });
+                }
             }
         }
         Findings { breaches: self.breaches, tolerated: self.tolerated, loads, unknown }
+    }
+}
+
+/// Whether a peer is up. An unknown peer counts as down.
+fn is_up(topology: &Topology, peer: Peer) -> bool {
+    match peer {
+        Peer::Known(service) => topology.at(service).is_up(),
+        Peer::Unknown(_) => false,
     }
 }
 

@@ -37,11 +37,12 @@ pub struct ServiceLoad {
     #[serde(skip)]
     service: Option<ServiceIndex>,
     load: u64,
-    #[serde(flatten, serialize_with = "as_ends")]
+    #[serde(flatten, serialize_with = "serialize_band")]
     band: Option<Band>,
 }
 
 impl ServiceLoad {
+    /// The load of a service of the topology.
     pub(super) fn known(
         index: ServiceIndex,
         service: &Service,
@@ -51,6 +52,7 @@ impl ServiceLoad {
         Self {
             name: service.shared_address(),
             location: Some(service.location().clone()),
+            // Only a drained service has a listed score: the one that it had before.
             score: service.listed_score().unwrap_or(service.score()),
             drained: service.listed_score().is_some(),
             up: service.is_up(),
@@ -132,7 +134,8 @@ impl ServiceLoad {
     /// The services in a domain of the rules' level have the same value, as far as the rules allow.
     #[must_use]
     pub fn load_by_weight(&self) -> Option<Ratio> {
-        Some(Ratio::new(self.load, self.weight?.get().into()))
+        let weight = self.weight?.get();
+        Some(Ratio::new(self.load, weight.into()))
     }
 
     /// The service in the topology of the check. `None` if the topology lacks it.
@@ -157,6 +160,7 @@ impl ServiceLoad {
         self.band
     }
 
+    /// The number of replicas by which the load is outside its band. `None` without a band.
     pub(super) fn outside_band(&self) -> Option<u64> {
         Some(self.band?.distance(self.load))
     }
@@ -182,7 +186,7 @@ pub struct DomainLoad {
     name: Arc<str>,
     load: u64,
     unavailable: u64,
-    #[serde(flatten, serialize_with = "as_ends")]
+    #[serde(flatten, serialize_with = "serialize_band")]
     band: Option<Band>,
 }
 
@@ -191,6 +195,7 @@ impl DomainLoad {
         Self { level: domain.level(), name: domain.shared_name(), load: 0, unavailable: 0, band }
     }
 
+    /// Adds the load of one of its services.
     pub(super) const fn add(&mut self, service: &Service, load: u64) {
         if service.is_available() {
             self.load += load;
@@ -231,6 +236,7 @@ impl DomainLoad {
         self.band
     }
 
+    /// The number of replicas by which the load is outside its band. `None` without a band.
     pub(super) fn outside_band(&self) -> Option<u64> {
         Some(self.band?.distance(self.load))
     }
@@ -252,7 +258,7 @@ fn fmt_load(name: &str, load: u64, band: Option<Band>, f: &mut fmt::Formatter<'_
 
 /// Writes the same keys with and without a band.
 #[expect(clippy::ref_option, reason = "serde hands out references")]
-fn as_ends<S: Serializer>(band: &Option<Band>, serializer: S) -> Result<S::Ok, S::Error> {
+fn serialize_band<S: Serializer>(band: &Option<Band>, serializer: S) -> Result<S::Ok, S::Error> {
     serialize_object!(serializer, {
         floor: band.map(|band| band.floor),
         ceil: band.map(|band| band.ceil),

@@ -21,8 +21,8 @@
 //!    been examined before, and no more examples of its breaches are needed, the base is only
 //!    counted. Otherwise it is [examined](inspection::Inspection) in full.
 //! 3. The loads of names are added up for services and domains, and compared with the bands of
-//!    their [`Shares`](crate::reports::Shares). If the rules can't be satisfied, there are no bands, and the
-//!    report has the proof instead.
+//!    their [`Shares`](crate::reports::Shares). If the rules can't be satisfied, there are no
+//!    bands, and the report has the proof instead.
 //!
 //! # How many domains can fail
 //!
@@ -41,6 +41,7 @@ mod report;
 mod shape;
 mod spread;
 mod tolerated;
+mod wide;
 
 use serde::{Deserialize, Serialize};
 

@@ -8,78 +8,96 @@
 //! counter. A base can then look more crowded than it is, and its shape is looked up.
 
 use super::shape::{SHAPE_WIDTH, ServiceCode, Shape, Shapes};
-use super::tolerated::Tolerated;
-use crate::cluster::{Level, Rules, ServiceIndex, Topology};
+use crate::cluster::{Level, Rules};
 use crate::mapping::{PrefixMapping, by_width};
 use crate::util::MappingIndex;
 
-/// The data of a name. One load reads it, and one store counts a base.
+/// All that the pass reads and writes for one name. It lies together, so that a replica touches
+/// only one place in memory.
 #[derive(Debug, Clone, Copy)]
 struct TallyLine {
     /// The domain that can have only one replica of a base, or `NOT_PLAIN`.
     domain: u32,
+    /// The number of bases that have been counted for the name.
     load: u32,
-    /// A 1 in the counter of each domain with a cap.
-    crowd: u64,
+    /// What a replica adds to the counters of its base: 1 for each of its domains with a cap.
+    increments: u64,
 }
 
 /// The domain of a name without an available service: a bit that no domain has.
 const NOT_PLAIN: u32 = 1 << 16;
 
-/// The number of four-bit counters in an integer.
+/// The number of counters in an integer.
 const COUNTERS: usize = 16;
 
+/// The number of bits of a counter.
+const COUNTER_BITS: usize = 4;
+
+/// The highest value of a counter whose domain keeps its cap. One more sets its highest bit.
+const AT_CAP: u16 = 7;
+
 /// The highest bit of each counter.
-const FULL: u64 = 0x8888_8888_8888_8888;
+const OVER_CAP: u64 = 0x8888_8888_8888_8888;
 
 /// For each name of a mapping, the number of its bases, and the data that tells whether a base is
 /// plain.
 pub(super) struct Tally {
+    /// By name.
     lines: Vec<TallyLine>,
-    is_crowded: bool,
-    /// Added to the counters of a base, this sets the highest bit of each counter that is over its
-    /// cap.
-    slack: u64,
+    /// Whether any level has counters.
+    has_counters: bool,
+    /// The counters before the first replica of a base. Each starts as far below [`AT_CAP`] as its
+    /// cap allows replicas.
+    initial_counters: u64,
 }
 
 impl Tally {
     /// Creates a tally of `names` names without services.
     pub(super) fn new(names: usize) -> Self {
-        let line = TallyLine { domain: NOT_PLAIN, load: 0, crowd: 0 };
-        Self { lines: vec![line; names], is_crowded: false, slack: 0 }
+        let line = TallyLine { domain: NOT_PLAIN, load: 0, increments: 0 };
+        Self { lines: vec![line; names], has_counters: false, initial_counters: 0 }
     }
 
-    /// Sets other limits. `domain` returns the domain of a name at a level if its service is
+    /// Sets other limits. `domain_of` returns the domain of a name at a level if its service is
     /// available.
     pub(super) fn set_limits(
         &mut self,
         limits: &PassLimits,
-        domain: impl Fn(Level, usize) -> Option<usize>,
+        domain_of: impl Fn(Level, usize) -> Option<usize>,
     ) {
-        let part = COUNTERS / limits.crowded.len().max(1);
-        // Counters that belong to no level have no cap.
-        self.slack = 0;
-        for (place, &(_, cap)) in limits.crowded.iter().enumerate() {
-            let slack = 7 - u64::from(cap.min(7));
-            self.slack |= (0..part).fold(0, |all, at| all | slack << (4 * (place * part + at)));
+        self.has_counters = !limits.caps.is_empty();
+        let per_level = COUNTERS / limits.caps.len().max(1);
+
+        // Counters that belong to no level stay 0.
+        self.initial_counters = 0;
+        for (position, level_cap) in limits.caps.iter().enumerate() {
+            let initial = u64::from(AT_CAP.saturating_sub(level_cap.cap));
+            let first_counter = position * per_level;
+            for counter in first_counter..first_counter + per_level {
+                self.initial_counters |= initial << (COUNTER_BITS * counter);
+            }
         }
-        self.is_crowded = !limits.crowded.is_empty();
+
         for (name, line) in self.lines.iter_mut().enumerate() {
-            let apart = domain(limits.apart, name).and_then(|domain| domain.try_into().ok());
-            line.domain = apart.unwrap_or(NOT_PLAIN);
-            line.crowd = 0;
-            for (place, &(level, _)) in limits.crowded.iter().enumerate() {
-                let counter = domain(level, name).map(|domain| place * part + domain % part);
-                line.crowd |= counter.map_or(0, |counter| 1 << (4 * counter));
+            let exclusive = domain_of(limits.apart, name);
+            line.domain = exclusive.and_then(|domain| domain.try_into().ok()).unwrap_or(NOT_PLAIN);
+            line.increments = 0;
+            for (position, level_cap) in limits.caps.iter().enumerate() {
+                if let Some(domain) = domain_of(level_cap.level, name) {
+                    let counter = position * per_level + domain % per_level;
+                    line.increments |= 1 << (COUNTER_BITS * counter);
+                }
             }
         }
     }
 
+    /// Counts a base for a name.
     #[inline]
     pub(super) fn add(&mut self, name: MappingIndex) {
         self.lines[name.index()].load += 1;
     }
 
+    /// The number of bases of each name.
     pub(super) fn loads(&self) -> impl Iterator<Item = u32> {
         self.lines.iter().map(|line| line.load)
     }
@@ -87,7 +105,7 @@ impl Tally {
     /// Counts the bases from `first` on, as long as they are plain or their shape has been
     /// examined. Returns the first other base, or the number of bases.
     ///
-    /// If the number of replicas is not a usual one, this counts no base.
+    /// With more than [`SHAPE_WIDTH`] replicas, this counts no base.
     pub(super) fn pass(
         &mut self,
         mapping: &PrefixMapping,
@@ -96,9 +114,9 @@ impl Tally {
         shapes: &mut Shapes,
         codes: &[ServiceCode],
     ) -> usize {
-        let is_crowded = self.is_crowded;
+        let has_counters = self.has_counters;
         by_width!(usize::from(replicas), REPLICAS => {
-            if is_crowded {
+            if has_counters {
                 pass::<REPLICAS, true>(mapping, first, self, shapes, codes)
             } else {
                 pass::<REPLICAS, false>(mapping, first, self, shapes, codes)
@@ -107,9 +125,9 @@ impl Tally {
     }
 }
 
-/// Not inlined: in the caller, all variants would share the registers.
+/// The loop of [`Tally::pass`]. Not inlined: in the caller, all variants would share the registers.
 #[inline(never)]
-fn pass<const REPLICAS: usize, const IS_CROWDED: bool>(
+fn pass<const REPLICAS: usize, const HAS_COUNTERS: bool>(
     mapping: &PrefixMapping,
     first: usize,
     tally: &mut Tally,
@@ -119,30 +137,40 @@ fn pass<const REPLICAS: usize, const IS_CROWDED: bool>(
     const { assert!(REPLICAS <= SHAPE_WIDTH, "a base that is passed has a shape") };
     let width = mapping.width();
     if width < REPLICAS {
+        // Every base has too few replicas.
         return first;
     }
-    let (lines, slack) = (&mut tally.lines[..], tally.slack);
+
+    let lines = &mut tally.lines[..];
+    let initial_counters = tally.initial_counters;
     let mut rows = mapping.table()[first * width..].chunks_exact(width);
-    let is_other = |row: &[MappingIndex]| {
-        let Some((row, rest)) = row.split_first_chunk::<REPLICAS>() else { return true };
-        if rest.first().is_some_and(|cell| cell.is_some()) {
-            return true;
+    // Returns whether it has counted the base.
+    let mut try_count = |cells: &[MappingIndex]| {
+        let Some((row, extra_cells)) = cells.split_first_chunk::<REPLICAS>() else { return false };
+        // Empty cells come last, so the first extra cell tells whether there are extra replicas.
+        if extra_cells.first().is_some_and(|cell| cell.is_some()) {
+            return false;
         }
-        if !is_plain::<REPLICAS, IS_CROWDED>(row, lines, slack) && !is_known(row, codes, shapes) {
-            return true;
+        if !is_plain::<REPLICAS, HAS_COUNTERS>(row, lines, initial_counters)
+            && !count_by_shape(row, codes, shapes)
+        {
+            return false;
         }
         for &name in row {
             lines[name.index()].load += 1;
         }
-        false
+        true
     };
-    rows.position(is_other).map_or(mapping.num_bases(), |passed| first + passed)
+    match rows.position(|cells| !try_count(cells)) {
+        Some(counted) => first + counted,
+        None => mapping.num_bases(),
+    }
 }
 
-/// Whether the shape of a base has been examined. If so, counts the base. Not inlined, since the
-/// loop would have fewer registers.
+/// Counts a base for its shape, if this shape has been examined. Returns whether it has. Not
+/// inlined, since the loop would have fewer registers.
 #[inline(never)]
-fn is_known<const REPLICAS: usize>(
+fn count_by_shape<const REPLICAS: usize>(
     row: &[MappingIndex; REPLICAS],
     codes: &[ServiceCode],
     shapes: &mut Shapes,
@@ -153,177 +181,140 @@ fn is_known<const REPLICAS: usize>(
 /// Whether a base has no empty cell, and all its replicas are on available services and within the
 /// limits.
 #[inline]
-fn is_plain<const REPLICAS: usize, const IS_CROWDED: bool>(
+fn is_plain<const REPLICAS: usize, const HAS_COUNTERS: bool>(
     row: &[MappingIndex; REPLICAS],
     lines: &[TallyLine],
-    slack: u64,
+    initial_counters: u64,
 ) -> bool {
     let mut domains = [NOT_PLAIN; REPLICAS];
-    let (mut all, mut crowds) = (0, slack);
-    for (place, &name) in row.iter().enumerate() {
+    // The bits of all domains together, so that one test finds any `NOT_PLAIN`.
+    let mut domain_bits = 0;
+    let mut counters = initial_counters;
+    for (cell, &name) in row.iter().enumerate() {
+        // An empty cell has no line.
         let Some(line) = lines.get(name.index()) else { return false };
-        domains[place] = line.domain;
-        all |= line.domain;
-        if IS_CROWDED {
-            crowds += line.crowd;
+        domains[cell] = line.domain;
+        domain_bits |= line.domain;
+        if HAS_COUNTERS {
+            // A counter starts at 7 or less and gets at most 8 replicas, so it never carries over.
+            counters += line.increments;
         }
     }
-    if all & NOT_PLAIN != 0 || IS_CROWDED && crowds & FULL != 0 {
+
+    let has_unavailable = domain_bits & NOT_PLAIN != 0;
+    let is_over_cap = HAS_COUNTERS && counters & OVER_CAP != 0;
+    if has_unavailable || is_over_cap {
         return false;
     }
-    (1..REPLICAS).all(|place| domains[..place].iter().all(|other| *other != domains[place]))
+    (1..REPLICAS).all(|cell| domains[..cell].iter().all(|earlier| *earlier != domains[cell]))
 }
 
 /// Limits for the replicas of a base. Within them, it keeps every cap, and can lose as many domains
 /// as the bases before it.
 ///
 /// Invariants:
-/// 1. `crowded` has levels coarser than `apart`, coarsest first, with strictly decreasing caps. A
-///    cap that follows from that of a coarser level is left out.
+/// 1. `caps` has levels coarser than `apart`, coarsest first, with strictly decreasing caps. A cap
+///    that follows from that of a coarser level is left out.
 /// 2. A cap of 0 at any level is a cap of 0 for sites.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct PassLimits {
     /// Each domain of this level has at most one of the replicas.
     apart: Level,
-    /// Each domain of these levels has at most this many of the replicas.
-    crowded: Vec<(Level, u16)>,
+    caps: Vec<LevelCap>,
+}
+
+/// The maximum number of replicas of a base in each domain of a level.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct LevelCap {
+    level: Level,
+    cap: u16,
 }
 
 impl PassLimits {
     /// The limits that follow from the rules, if every base so far can lose `tolerated` domains of
     /// each level.
-    ///
-    /// A base with `spare` replicas beyond its quorum can lose `k` domains if none of them has more
-    /// than `spare / k` of its replicas. No base can lose more than `spare` domains, so a larger
-    /// `tolerated` sets no stricter limit.
     pub(super) fn new(rules: Rules, tolerated: [Option<u32>; 4]) -> Self {
-        let spare = u32::from(rules.replicas() - rules.quorum());
-        let caps = Level::ALL.map(|level| {
-            let losses = tolerated[level.index()].map_or(0, |losses| losses.min(spare));
-            let withstands = spare.checked_div(losses).and_then(|cap| cap.try_into().ok());
-            rules.cap(level).min(withstands.unwrap_or(u16::MAX))
+        let by_level = Level::ALL.map(|level| {
+            let losses = tolerated[level.index()].unwrap_or(0);
+            rules.cap(level).min(cap_for_losses(rules, losses))
         });
-        if caps.contains(&0) {
-            return Self { apart: Level::Volume, crowded: vec![(Level::Site, 0)] };
+        if by_level.contains(&0) {
+            // No base is plain.
+            let no_replica = LevelCap { level: Level::Site, cap: 0 };
+            return Self { apart: Level::Volume, caps: vec![no_replica] };
         }
-        let apart = Level::ALL.into_iter().find(|level| caps[level.index()] == 1);
-        let apart = apart.unwrap_or(Level::Volume);
-        let mut least = rules.replicas();
-        let coarser = Level::ALL.into_iter().zip(caps).take_while(|&(level, _)| level < apart);
-        let is_tighter = |&(_, cap): &(Level, u16)| {
-            let is_tighter = cap < least;
-            least = least.min(cap);
-            is_tighter
-        };
-        Self { apart, crowded: coarser.filter(is_tighter).collect() }
-    }
-}
 
-/// Recognizes plain bases with more replicas than the counters of a [`Tally`] hold.
-///
-/// The replicas are counted by domain, from the coarsest level to the first one that keeps all of
-/// them apart. Let the fullest domain of a level have `most`, and let `repeats` replicas not be the
-/// first of their domain. Then `k` domains have at most `k * most` replicas, and at most
-/// `k + repeats`.
-pub(super) struct WideBases {
-    replicas: usize,
-    /// The number of replicas beyond the quorum.
-    spare: u32,
-    caps: [u32; 4],
-    /// For each name with an available service, its domain at each level.
-    domains: Vec<Option<[usize; 4]>>,
-    /// The number of replicas in each domain of a level. All are 0 between two bases.
-    sizes: Vec<u32>,
-}
+        let coarsest_apart = Level::ALL.into_iter().find(|level| by_level[level.index()] == 1);
+        let apart = coarsest_apart.unwrap_or(Level::Volume);
 
-impl WideBases {
-    /// `services` has the service of each name.
-    pub(super) fn new(
-        topology: &Topology,
-        rules: Rules,
-        services: &[Option<ServiceIndex>],
-    ) -> Self {
-        let domains = |service: &Option<ServiceIndex>| {
-            let service = service.filter(|&it| topology.at(it).is_available())?;
-            Some(Level::ALL.map(|level| topology.domain_at(level, service)))
-        };
-        Self {
-            replicas: rules.replicas().into(),
-            spare: (rules.replicas() - rules.quorum()).into(),
-            caps: Level::ALL.map(|level| rules.cap(level).into()),
-            domains: services.iter().map(domains).collect(),
-            sizes: vec![0; topology.services().len()],
-        }
-    }
-
-    /// Whether a base certainly is valid, and can lose as many domains as the bases before it.
-    pub(super) fn is_plain(&mut self, row: &[MappingIndex], tolerated: Tolerated) -> bool {
-        if row.len() != self.replicas || row.iter().any(|name| self.domains[name.index()].is_none())
-        {
-            return false;
-        }
-        let (mut most, mut repeats) = (u32::MAX, 0);
-        (0..Level::ALL.len()).all(|level| {
-            if most > 1 {
-                (most, repeats) = self.count(row, level);
+        let mut caps = Vec::new();
+        let mut implied_cap = rules.replicas();
+        for &level in &Level::ALL[..apart.index()] {
+            let cap = by_level[level.index()];
+            if cap < implied_cap {
+                caps.push(LevelCap { level, cap });
+                implied_cap = cap;
             }
-            let losses = tolerated.0[level].map_or(0, |losses| losses.min(self.spare));
-            most <= self.caps[level] && (losses * most).min(losses + repeats) <= self.spare
-        })
-    }
-
-    /// Returns `most` and `repeats` for a level.
-    fn count(&mut self, row: &[MappingIndex], level: usize) -> (u32, u32) {
-        let domains =
-            row.iter().filter_map(|name| Some(self.domains[name.index()].as_ref()?[level]));
-        let (mut most, mut repeats) = (0, 0);
-        for domain in domains.clone() {
-            let size = &mut self.sizes[domain];
-            repeats += u32::from(*size > 0);
-            *size += 1;
-            most = most.max(*size);
         }
-        domains.for_each(|domain| self.sizes[domain] = 0);
-        (most, repeats)
+        Self { apart, caps }
     }
+}
+
+/// A cap with which a base can lose `losses` domains.
+///
+/// A base with `spare` replicas beyond its quorum can lose `k` domains if none of them has more
+/// than `spare / k` of its replicas. No base can lose more than `spare` domains, so more losses set
+/// no stricter cap.
+fn cap_for_losses(rules: Rules, losses: u32) -> u16 {
+    let spare = u32::from(rules.replicas() - rules.quorum());
+    let losses = losses.min(spare);
+    if losses == 0 {
+        return u16::MAX;
+    }
+    u16::try_from(spare / losses).unwrap_or(u16::MAX)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cluster::Level::{Host, Rack, Site, Volume};
 
-    fn limits(rules: Rules, tolerated: [u32; 4]) -> (Level, Vec<(Level, u16)>) {
-        let limits = PassLimits::new(rules, tolerated.map(Some));
-        (limits.apart, limits.crowded)
+    fn limits(rules: Rules, tolerated: [u32; 4]) -> PassLimits {
+        PassLimits::new(rules, tolerated.map(Some))
+    }
+
+    fn expected(apart: Level, caps: &[(Level, u16)]) -> PassLimits {
+        let caps = caps.iter().map(|&(level, cap)| LevelCap { level, cap }).collect();
+        PassLimits { apart, caps }
     }
 
     #[test]
-    fn the_first_bases_are_to_be_as_far_apart_as_can_be() {
+    fn the_first_bases_must_be_as_far_apart_as_possible() {
         let rules = |replicas| Rules::new(replicas).unwrap();
-        assert_eq!(limits(rules(3), [u32::MAX; 4]), (Level::Site, vec![]));
-        assert_eq!(limits(rules(2), [u32::MAX; 4]), (Level::Volume, vec![]));
+        assert_eq!(limits(rules(3), [u32::MAX; 4]), expected(Site, &[]));
+        assert_eq!(limits(rules(2), [u32::MAX; 4]), expected(Volume, &[]));
     }
 
     #[test]
-    fn what_may_be_lost_is_a_cap() {
+    fn tolerated_losses_set_caps() {
         let rules = Rules::new(7).unwrap();
-        assert_eq!(limits(rules, [0, 1, 2, 3]), (Level::Host, vec![(Level::Rack, 3)]));
-        assert_eq!(limits(rules, [1, 1, 1, 9]), (Level::Volume, vec![(Level::Site, 3)]));
-        assert_eq!(PassLimits::new(rules, [None; 4]).apart, Level::Volume);
+        assert_eq!(limits(rules, [0, 1, 2, 3]), expected(Host, &[(Rack, 3)]));
+        assert_eq!(limits(rules, [1, 1, 1, 9]), expected(Volume, &[(Site, 3)]));
+        assert_eq!(PassLimits::new(rules, [None; 4]).apart, Volume);
     }
 
     #[test]
     fn a_cap_that_a_coarser_level_implies_is_left_out() {
-        let rules = Rules::new(5).unwrap();
-        let caps = |site, rack, host| {
-            let rules =
-                rules.at_most(Level::Site, site).unwrap().at_most(Level::Rack, rack).unwrap();
-            limits(rules.at_most(Level::Host, host).unwrap(), [0; 4])
+        let with_caps = |site, rack, host| {
+            let rules = Rules::new(5).unwrap();
+            let rules = rules.at_most(Site, site).unwrap();
+            let rules = rules.at_most(Rack, rack).unwrap();
+            let rules = rules.at_most(Host, host).unwrap();
+            limits(rules, [0; 4])
         };
-        let (site, rack, host) = (Level::Site, Level::Rack, Level::Host);
-        assert_eq!(caps(4, 3, 2), (Level::Volume, vec![(site, 4), (rack, 3), (host, 2)]));
-        assert_eq!(caps(2, 3, 1), (host, vec![(site, 2)]));
-        assert_eq!(caps(3, 3, 3), (Level::Volume, vec![(site, 3)]));
-        assert_eq!(caps(9, 2, 5), (Level::Volume, vec![(rack, 2)]));
+        assert_eq!(with_caps(4, 3, 2), expected(Volume, &[(Site, 4), (Rack, 3), (Host, 2)]));
+        assert_eq!(with_caps(2, 3, 1), expected(Host, &[(Site, 2)]));
+        assert_eq!(with_caps(3, 3, 3), expected(Volume, &[(Site, 3)]));
+        assert_eq!(with_caps(9, 2, 5), expected(Volume, &[(Rack, 2)]));
     }
 }

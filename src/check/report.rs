@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::breach::{Breach, BreachKind, Breaches};
-use super::inspection::Findings;
+use super::inspection::{Findings, UnknownName};
 use super::load::{DomainLoad, ServiceLoad};
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::placement::{Band, Shares, Unsatisfiable};
@@ -108,27 +108,29 @@ impl CheckReport {
         shares: Result<Shares, Unsatisfiable>,
         findings: Findings,
     ) -> Self {
-        let (shares, unsatisfiable) = match shares {
-            Ok(shares) => (Some(shares), None),
-            Err(proof) => (None, Some(proof)),
-        };
-        let shares = shares.as_ref();
         let Findings { breaches, tolerated, loads, unknown } = findings;
-        let domain_loads = Level::ALL.map(|level| load_domains(topology, shares, level, &loads));
-        let loads = load_services(topology, shares, &loads, unknown);
-        // An empty sum is 0, so `shares` tells whether there are bands.
-        let available = loads.iter().filter(|load| load.is_available());
-        let outside = shares.and_then(|_| available.map(ServiceLoad::outside_band).sum());
-        let domains = domain_loads.iter().flatten();
-        let domains_outside = shares.and_then(|_| domains.map(DomainLoad::outside_band).sum());
+        let bands = shares.as_ref().ok();
+        let domain_loads = Level::ALL.map(|level| load_domains(topology, bands, level, &loads));
+        let service_loads = load_services(topology, bands, &loads, unknown);
+
+        // Without bands, both sums are `None` even if they have no terms.
+        let mut outside_band = None;
+        let mut domains_outside_band = None;
+        if bands.is_some() {
+            let available = service_loads.iter().filter(|load| load.is_available());
+            outside_band = available.map(ServiceLoad::outside_band).sum();
+            let domains = domain_loads.iter().flatten();
+            domains_outside_band = domains.map(DomainLoad::outside_band).sum();
+        }
+
         Self {
             breaches,
             tolerated: tolerated.0,
-            outside_band: outside,
-            loads: Arc::new(loads),
-            domains_outside_band: domains_outside,
+            loads: Arc::new(service_loads),
+            outside_band,
             domain_loads: Arc::new(domain_loads),
-            unsatisfiable,
+            domains_outside_band,
+            unsatisfiable: shares.err(),
         }
     }
 
@@ -138,7 +140,7 @@ impl CheckReport {
     /// This is false if the rules [can't be satisfied](Self::unsatisfiable).
     #[must_use]
     pub fn is_clean(&self) -> bool {
-        self.is_valid() && (self.outside_band, self.domains_outside_band) == (Some(0), Some(0))
+        self.is_valid() && self.outside_band == Some(0) && self.domains_outside_band == Some(0)
     }
 
     /// The proof that no mapping on this topology can satisfy the rules, if there is one.
@@ -177,16 +179,21 @@ impl CheckReport {
 
     /// The problems in numbers: `2 problems and 1 replica outside its band`.
     pub(crate) fn faults(&self) -> String {
+        let mut faults = Vec::new();
+        if self.breaches() > 0 {
+            faults.push(plural(self.breaches(), "problem"));
+        }
+
         // The loads of domains count only if every service is in its band.
-        let outside = self.outside_band.filter(|&outside| outside > 0);
-        let outside = outside.or(self.domains_outside_band).unwrap_or_default();
-        let its = if outside == 1 { "its band" } else { "their bands" };
-        let faults = [
-            (self.breaches(), plural(self.breaches(), "problem")),
-            (outside, format!("{} outside {its}", plural(outside, "replica"))),
-        ];
-        let faults = faults.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text);
-        faults.collect::<Vec<_>>().join(" and ")
+        let outside = match self.outside_band {
+            Some(0) | None => self.domains_outside_band.unwrap_or(0),
+            Some(outside) => outside,
+        };
+        if outside > 0 {
+            let bands = if outside == 1 { "its band" } else { "their bands" };
+            faults.push(format!("{} outside {bands}", plural(outside, "replica")));
+        }
+        faults.join(" and ")
     }
 
     /// The number of breaches of all kinds.
@@ -258,41 +265,68 @@ impl CheckReport {
         }
     }
 
+    /// Writes the number of breaches of a kind, and a line for each example.
     fn fmt_breaches(&self, kind: BreachKind, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (count, examples) = (self.count(kind), self.examples(kind));
+        let count = self.count(kind);
         let unit = if kind.is_per_replica() { "replica" } else { "base" };
         writeln!(f, "{kind}: {}", plural(count, unit))?;
+
+        let examples = self.examples(kind);
         for example in examples {
             writeln!(f, "  {example}")?;
         }
-        match count - examples.len() as u64 {
-            more if more > 0 && !examples.is_empty() => writeln!(f, "  and {more} more"),
-            _ => Ok(()),
+        let omitted = count - examples.len() as u64;
+        if omitted > 0 && !examples.is_empty() {
+            writeln!(f, "  and {omitted} more")?;
         }
+        Ok(())
+    }
+
+    /// Writes how many domains of each level can fail.
+    fn fmt_tolerated(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("tolerated: ")?;
+        for level in Level::ALL {
+            // A base without a quorum makes all levels `None`, so this returns at the first one.
+            let Some(count) = self.tolerated(level) else {
+                return f.write_str(match self.without_quorum() {
+                    0 => "no loss, since bases are missing",
+                    _ => "no loss, since bases have no quorum",
+                });
+            };
+            let comma = if level == Level::Site { "" } else { ", " };
+            write!(f, "{comma}{level} {count}")?;
+        }
+        Ok(())
     }
 }
 
+/// The loads of all services and unknown names, ascending by name. `loads` is by service.
 fn load_services(
     topology: &Topology,
     shares: Option<&Shares>,
     loads: &[u64],
-    unknown: Vec<(String, u64)>,
+    unknown: Vec<UnknownName>,
 ) -> Vec<ServiceLoad> {
-    let services = topology.services().iter().enumerate().zip(loads);
+    let mut service_loads = Vec::with_capacity(loads.len() + unknown.len());
     let has_weights = topology.has_weights();
-    let known = services.map(|((index, service), &load)| {
+    for (index, (service, &load)) in topology.services().iter().zip(loads).enumerate() {
         let index = ServiceIndex::new(index);
         let band = shares.map(|shares| shares.service_band(index));
-        let load = ServiceLoad::known(index, service, load, band);
-        if has_weights { load.with_weight(service.weight()) } else { load }
-    });
-    let nothing = shares.map(|_| Band::default());
-    let unknown = unknown.into_iter().map(|(name, load)| ServiceLoad::unknown(name, load, nothing));
-    let mut merged: Vec<_> = known.chain(unknown).collect();
-    merged.sort_by(|a, b| a.name().cmp(b.name()));
-    merged
+        let known = ServiceLoad::known(index, service, load, band);
+        service_loads.push(if has_weights { known.with_weight(service.weight()) } else { known });
+    }
+
+    // An unknown name should hold no base.
+    let zero_band = shares.map(|_| Band::default());
+    for UnknownName { name, load } in unknown {
+        service_loads.push(ServiceLoad::unknown(name, load, zero_band));
+    }
+
+    service_loads.sort_by(|a, b| a.name().cmp(b.name()));
+    service_loads
 }
 
+/// The loads of the domains of a level. `loads` is by service.
 fn load_domains(
     topology: &Topology,
     shares: Option<&Shares>,
@@ -300,25 +334,28 @@ fn load_domains(
     loads: &[u64],
 ) -> Vec<DomainLoad> {
     let mut bands = shares.map(|shares| shares.domain_bands(level));
-    let domains = topology.domains(level).iter();
-    let mut domains: Vec<_> = domains
-        .map(|domain| DomainLoad::new(domain, bands.as_mut().and_then(Iterator::next)))
-        .collect();
-    for (index, (service, load)) in topology.services().iter().zip(loads).enumerate() {
-        domains[topology.domain_at(level, ServiceIndex::new(index))].add(service, *load);
+    let without_load = |domain| {
+        let band = bands.as_mut().and_then(Iterator::next);
+        DomainLoad::new(domain, band)
+    };
+    let mut domain_loads: Vec<_> = topology.domains(level).iter().map(without_load).collect();
+
+    for (index, (service, &load)) in topology.services().iter().zip(loads).enumerate() {
+        let domain = topology.domain_at(level, ServiceIndex::new(index));
+        domain_loads[domain].add(service, load);
     }
-    domains
+    domain_loads
 }
 
 impl Serialize for CheckReport {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let summary = self.summary();
-        let examples = BreachKind::ALL.into_iter().map(|kind| (kind, self.examples(kind)));
-        let examples = examples.filter(|(_, some)| !some.is_empty());
+        let mut examples = BTreeMap::from(BreachKind::ALL.map(|kind| (kind, self.examples(kind))));
+        examples.retain(|_, breaches| !breaches.is_empty());
         let domains = Level::ALL.map(|level| (level, self.domain_loads(level)));
         serialize_object!(serializer, {
             breaches: summary.breaches,
-            examples: examples.collect::<BTreeMap<_, _>>(),
+            examples: examples,
             unsatisfiable: self.unsatisfiable,
             outside_band: summary.outside_band,
             domains_outside_band: summary.domains_outside_band,
@@ -343,18 +380,7 @@ impl fmt::Display for CheckReport {
         if let (Some(services), Some(domains)) = (self.outside_band, self.domains_outside_band) {
             writeln!(f, "replicas outside bands: {services} on services, {domains} on domains")?;
         }
-        f.write_str("tolerated: ")?;
-        for level in Level::ALL {
-            let Some(count) = self.tolerated(level) else {
-                return f.write_str(match self.without_quorum() {
-                    0 => "no loss, since bases are missing",
-                    _ => "no loss, since bases have no quorum",
-                });
-            };
-            let comma = if level == Level::Site { "" } else { ", " };
-            write!(f, "{comma}{level} {count}")?;
-        }
-        Ok(())
+        self.fmt_tolerated(f)
     }
 }
 

@@ -11,6 +11,22 @@ use crate::util::MappingIndex;
 /// The maximum number of replicas of a base with a shape.
 pub(super) const SHAPE_WIDTH: usize = 8;
 
+/// The number of bits for the domain of each level, in a [`ServiceCode`] and in a [`Path`].
+const LEVEL_BITS: u32 = 16;
+
+/// The number of bits for the [`state`] of a service.
+const STATE_BITS: u32 = 2;
+const STATE_MASK: u64 = (1 << STATE_BITS) - 1;
+
+/// The highest number of a volume within its host that fits beside the state.
+const MAX_VOLUME: usize = (1 << (LEVEL_BITS - STATE_BITS)) - 1;
+
+/// The number of bits for each replica in a [`Shape`].
+const REPLICA_BITS: u32 = 4;
+
+/// The bits of a replica with an unknown name. No known service has them, since no state is 3.
+const UNKNOWN_REPLICA: u64 = (1 << REPLICA_BITS) - 1;
+
 /// The location of a service, and its [`state`] in the last two bits.
 ///
 /// Site, rack and host have 16 bits each, and the volume within its host has 14. So the leading
@@ -26,20 +42,33 @@ impl ServiceCode {
 
     pub(super) fn new(topology: &Topology, service: Option<ServiceIndex>) -> Self {
         let Some(service) = service else { return Self::UNKNOWN };
-        let domain = |level, service| topology.domain_at(level, service);
-        let [site, rack, host, volume] = Level::ALL.map(|level| domain(level, service));
-        let neighbours = topology.members(&topology.domains(Level::Host)[host]);
-        let volume = volume - domain(Level::Volume, neighbours[0]);
-        let path =
-            [site, rack, host].into_iter().fold(0, |path, domain| path << 16 | domain as u64);
-        Self(path << 16 | (volume.min(0x3FFF) as u64) << 2 | state(topology.at(service)))
+        let site = topology.domain_at(Level::Site, service);
+        let rack = topology.domain_at(Level::Rack, service);
+        let host = topology.domain_at(Level::Host, service);
+
+        // Domains are numbered in the order of location, so the volumes of a host are consecutive.
+        let first_on_host = topology.members(&topology.domains(Level::Host)[host])[0];
+        let first_volume = topology.domain_at(Level::Volume, first_on_host);
+        let volume = (topology.domain_at(Level::Volume, service) - first_volume).min(MAX_VOLUME);
+
+        let mut code = site as u64;
+        code = code << LEVEL_BITS | rack as u64;
+        code = code << LEVEL_BITS | host as u64;
+        code = code << LEVEL_BITS | (volume as u64) << STATE_BITS;
+        Self(code | state(topology.at(service)))
     }
 }
 
 /// The state of a service, as far as it matters to the rules and to a quorum: 0 if it is available,
 /// 1 if it is only up, 2 if it is down.
 fn state(service: &Service) -> u64 {
-    u64::from(!service.is_available()) + u64::from(!service.is_up())
+    if service.is_available() {
+        0
+    } else if service.is_up() {
+        1
+    } else {
+        2
+    }
 }
 
 /// The shape of a base.
@@ -61,61 +90,81 @@ impl Shape {
         row: &[MappingIndex; REPLICAS],
         codes: &[ServiceCode],
     ) -> Option<Self> {
-        let mut known = [ServiceCode::UNKNOWN; REPLICAS];
-        for (code, &name) in known.iter_mut().zip(row) {
+        let mut row_codes = [ServiceCode::UNKNOWN; REPLICAS];
+        for (code, &name) in row_codes.iter_mut().zip(row) {
+            // An empty cell has no code.
             *code = *codes.get(name.index())?;
         }
-        Self::from_codes(&mut known).filter(|shape| !shape.has_unknown() || !has_repeat(row))
+        let shape = Self::from_codes(&mut row_codes)?;
+        // The codes reveal a repeated service, but all unknown names have the same code.
+        if shape.has_unknown() && has_repeat(row) {
+            return None;
+        }
+        Some(shape)
     }
 
     /// Like [`Self::of`], for any number of replicas. Also `None` for more than [`SHAPE_WIDTH`].
     pub(super) fn from_any_row(row: &[MappingIndex], codes: &[ServiceCode]) -> Option<Self> {
-        let mut known = [ServiceCode::UNKNOWN; SHAPE_WIDTH];
-        let known = known.get_mut(..row.len())?;
-        for (code, &name) in known.iter_mut().zip(row) {
+        let mut buffer = [ServiceCode::UNKNOWN; SHAPE_WIDTH];
+        let row_codes = buffer.get_mut(..row.len())?;
+        for (code, &name) in row_codes.iter_mut().zip(row) {
             *code = codes[name.index()];
         }
-        Self::from_codes(known).filter(|_| !has_repeat(row))
+        let shape = Self::from_codes(row_codes)?;
+        if has_repeat(row) {
+            return None;
+        }
+        Some(shape)
     }
 
+    /// The shape of a base with these codes, which it sorts. `None` if two are in one volume.
     #[inline]
     fn from_codes(codes: &mut [ServiceCode]) -> Option<Self> {
-        // Sorts at most eight codes, without a branch on their values.
+        // A bubble sort of at most eight codes, which needs no branch on their values.
         for last in (1..codes.len()).rev() {
-            for at in 0..last {
-                let (a, b) = (codes[at], codes[at + 1]);
-                (codes[at], codes[at + 1]) = (a.min(b), a.max(b));
+            for index in 0..last {
+                let left = codes[index];
+                let right = codes[index + 1];
+                codes[index] = left.min(right);
+                codes[index + 1] = left.max(right);
             }
         }
+
+        // This bit marks the start.
         let mut shape = 1;
-        // The first replica shares no level with this value.
-        let mut last = codes.first().map_or(ServiceCode::UNKNOWN, |first| ServiceCode(!first.0));
+        // The first replica has no previous one. It shares no level with its own complement.
+        let complement = |first: &ServiceCode| ServiceCode(!first.0);
+        let mut previous = codes.first().map_or(ServiceCode::UNKNOWN, complement);
         for &code in &*codes {
-            let apart = code.0 ^ last.0;
+            let differing_bits = code.0 ^ previous.0;
             let replica = if code == ServiceCode::UNKNOWN {
-                0b1111
-            } else if apart < 4 {
+                UNKNOWN_REPLICA
+            } else if differing_bits <= STATE_MASK {
+                // At most the states differ, so both replicas are in one volume.
                 return None;
             } else {
-                (code.0 & 0b11) << 2 | u64::from(apart.leading_zeros() / 16)
+                let shared_levels = differing_bits.leading_zeros() / LEVEL_BITS;
+                (code.0 & STATE_MASK) << (REPLICA_BITS - STATE_BITS) | u64::from(shared_levels)
             };
-            shape = shape << 4 | replica;
-            last = code;
+            shape = shape << REPLICA_BITS | replica;
+            previous = code;
         }
         Some(Self(shape))
     }
 
+    /// Whether a replica has an unknown name. Such replicas come last.
     #[inline]
     const fn has_unknown(self) -> bool {
-        self.0 & 0b1111 == 0b1111
+        self.0 & UNKNOWN_REPLICA == UNKNOWN_REPLICA
     }
 
-    /// Multiplicative hashing: the top bits of a product depend on all bits below.
+    /// The slot of the shape in [`Shapes`].
     #[inline]
     const fn slot(self) -> usize {
+        // Multiplicative hashing: the top bits of a product depend on all bits below.
         let hash = self.0.wrapping_mul(0x9E37_79B9_7F4A_7C15);
         #[expect(clippy::cast_possible_truncation, reason = "less than there are slots")]
-        let slot = (hash >> (64 - SLOTS.trailing_zeros())) as usize;
+        let slot = (hash >> (u64::BITS - SLOTS.trailing_zeros())) as usize;
         slot
     }
 }
@@ -126,13 +175,14 @@ fn has_repeat(row: &[MappingIndex]) -> bool {
     row.windows(2).any(|pair| pair[0] == pair[1])
 }
 
-/// The number of shapes that are remembered. Most mappings have fewer.
+/// The number of shapes that are remembered, a power of two. Most mappings have fewer.
 const SLOTS: usize = 128;
 
 /// A shape that has been examined.
 #[derive(Debug, Clone, Copy, Default)]
 struct Examined {
     shape: Shape,
+    /// The breaches of each base with this shape.
     counts: BaseBreaches,
     /// The number of further bases with this shape.
     bases: u32,
@@ -151,6 +201,7 @@ impl Shapes {
     pub(super) fn count(&mut self, shape: Shape) -> bool {
         let examined = &mut self.0[shape.slot()];
         let is_known = examined.shape == shape;
+        // This is part of the pass over the table, so it has no branch.
         examined.bases += u32::from(is_known);
         is_known
     }
@@ -181,14 +232,17 @@ pub(super) struct Path(u64);
 
 impl Path {
     pub(super) fn of(topology: &Topology, service: ServiceIndex) -> Self {
-        let domain = |level| topology.domain_at(level, service);
-        Self(Level::ALL.into_iter().fold(0, |path, level| path << 16 | domain(level) as u64))
+        let mut path = 0;
+        for level in Level::ALL {
+            path = path << LEVEL_BITS | topology.domain_at(level, service) as u64;
+        }
+        Self(path)
     }
 
     /// The number of levels at which both are in the same domain: 4 minus their distance.
     #[inline]
     pub(super) const fn depth(self, other: Self) -> usize {
-        ((self.0 ^ other.0).leading_zeros() / 16) as usize
+        ((self.0 ^ other.0).leading_zeros() / LEVEL_BITS) as usize
     }
 }
 

@@ -1,8 +1,9 @@
 //! How evenly the replicas of each base are spread over the domains.
 //!
-//! In the order of their locations, the replicas of a base in one domain are neighbours. So one look
-//! at each replica and the one before it counts them at all levels.
+//! In the order of their locations, the replicas of a base in one domain are neighbours. So a
+//! comparison of each replica with the previous one counts them at all levels.
 
+use std::array;
 use std::collections::BTreeMap;
 
 use serde::{Serialize, Serializer};
@@ -15,8 +16,8 @@ use crate::util::{MappingIndex, Place, serialize_object};
 
 /// The bases of a mapping whose replicas are closer together than those of a bootstrap.
 ///
-/// - A base is *crowded* if it has more replicas in a domain than the [even cap](Rules::spread). The
-///   loss of this domain can stop it, although it would stop no base of a bootstrap.
+/// - A base is *crowded* if it has more replicas in a domain than the [even cap](Rules::spread).
+///   The loss of this domain can stop it, although it would stop no base of a bootstrap.
 /// - A base is *confined* at a level if all its replicas that are up are in one domain. The loss of
 ///   this domain is more than an outage: it leaves no copy of the base.
 ///
@@ -84,8 +85,8 @@ impl PrefixMapping {
     }
 
     /// The bases that have more replicas in a domain than its even cap, and than they have in
-    /// another mapping; ascending. With the mapping before a plan, these are the bases that the plan
-    /// crowds.
+    /// another mapping; ascending. With the mapping before a plan, these are the bases that the
+    /// plan crowds.
     ///
     /// If the other mapping has other digits, all its bases count as missing.
     #[must_use]
@@ -100,19 +101,15 @@ impl PrefixMapping {
         if other.digits() != self.digits() {
             return crowded;
         }
-        let places = [self, other].map(|mapping| topology.locate(mapping.boxed_names()));
-        let (mut is, mut was) = (Vec::new(), Vec::new());
+
+        let name_places = topology.locate(self.boxed_names());
+        let other_name_places = topology.locate(other.boxed_names());
+        let mut places = Vec::new();
+        let mut other_places = Vec::new();
         crowded.retain(|base| {
-            locate(self.row(base.index()), &places[0], &mut is);
-            locate(other.row(base.index()), &places[1], &mut was);
-            is.iter().any(|&place| {
-                let CappedService { path, caps, .. } = services.at(place);
-                (0..caps.len()).any(|level| {
-                    let is_near = |other: &&Place| services.at(**other).path.depth(path) > level;
-                    let count = |places: &[Place]| places.iter().filter(is_near).count();
-                    count(&is) > count(&was).max(caps[level].into())
-                })
-            })
+            locate(self.row(base.index()), &name_places, &mut places);
+            locate(other.row(base.index()), &other_name_places, &mut other_places);
+            services.is_more_crowded(&places, &other_places)
         });
         crowded
     }
@@ -136,9 +133,11 @@ pub(super) struct CappedServices<'a> {
 impl<'a> CappedServices<'a> {
     /// With the even caps. There are none if the rules can't be satisfied.
     fn even(topology: &'a Topology, digits: Digits, rules: Rules) -> Self {
-        let shares = Shares::new(topology, digits, rules);
-        let caps = shares.map(|shares| Level::ALL.map(|level| shares.even_caps(level, rules)));
-        Self::new(topology, &caps.unwrap_or_default())
+        let caps = match Shares::new(topology, digits, rules) {
+            Ok(shares) => Level::ALL.map(|level| shares.even_caps(level, rules)),
+            Err(_) => Default::default(),
+        };
+        Self::new(topology, &caps)
     }
 
     /// `caps` are by level and domain. They are empty for a level without any.
@@ -158,89 +157,133 @@ impl<'a> CappedServices<'a> {
         self.services[place.index()]
     }
 
+    /// Finds the bases that exceed these caps, and counts the confined bases.
     pub(super) fn spread(&self, mapping: &PrefixMapping) -> Spread {
         let name_places = self.topology.locate(mapping.boxed_names());
-        let (mut crowded, mut places) = (Vec::new(), Vec::new());
-        // The bases by the number of levels at which they are confined.
+        let quick_test = QuickTest::new(self, &name_places);
+
+        let mut crowded = Vec::new();
+        // The number of bases by the number of levels at which they are confined.
         let mut by_depth = [0; 5];
-        let apart = Apart::new(self, &name_places);
-        let mut others = 0;
+        let mut examined = 0;
+        let mut places = Vec::new();
         let mut examine = |index: usize| {
-            others += 1;
+            examined += 1;
             locate(mapping.row(index), &name_places, &mut places);
-            if self.is_crowded(&places) {
-                crowded.extend(mapping.digits().base(index));
+            if self.is_crowded(&places)
+                && let Some(base) = mapping.digits().base(index)
+            {
+                crowded.push(base);
             }
-            let mut up = places.iter().map(|&place| self.at(place)).filter(|it| it.is_up);
-            if let Some(first) = up.next() {
-                by_depth[up.next_back().unwrap_or(first).path.depth(first.path)] += 1;
+            if let Some(depth) = self.confined_levels(&places) {
+                by_depth[depth] += 1;
             }
         };
-        with_rows!(mapping, rows => apart.for_each_other(rows, &mut examine));
-        by_depth[apart.depth] += mapping.num_bases() as u64 - others;
+        with_rows!(mapping, rows => quick_test.for_each_failing(rows, &mut examine));
+        by_depth[quick_test.depth] += mapping.num_bases() as u64 - examined;
+
+        // A base that is confined at a level is also confined at all coarser levels.
         let confined = Level::ALL.map(|level| by_depth[level.index() + 1..].iter().sum());
         Spread { crowded, confined }
     }
 
+    /// The number of levels at which the services that are up are all in one domain. `None` if no
+    /// service is up. The places are ascending.
+    #[inline]
+    fn confined_levels(&self, places: &[Place]) -> Option<usize> {
+        let services = places.iter().map(|&place| self.at(place));
+        let mut up = services.filter(|service| service.is_up);
+        // A domain that has the first and the last service has all services between them.
+        let first = up.next()?;
+        let last = up.next_back().unwrap_or(first);
+        Some(last.path.depth(first.path))
+    }
+
     /// Whether ascending places exceed a cap.
     fn is_crowded(&self, places: &[Place]) -> bool {
-        // By level, the replicas before the current one in its domain.
-        let mut before = [0; 4];
+        // By level, the number of replicas before the current one in its domain.
+        let mut earlier = [0; 4];
         places.windows(2).any(|pair| {
-            let CappedService { path, caps, .. } = self.at(pair[1]);
-            let depth = path.depth(self.at(pair[0]).path);
-            before = std::array::from_fn(|level| if level < depth { before[level] + 1 } else { 0 });
-            (0..depth).any(|level| before[level] >= caps[level])
+            let current = self.at(pair[1]);
+            let previous = self.at(pair[0]);
+            let depth = current.path.depth(previous.path);
+            // At the levels that the two don't share, the current replica begins a new domain.
+            earlier = array::from_fn(|level| if level < depth { earlier[level] + 1 } else { 0 });
+            (0..depth).any(|level| earlier[level] >= current.caps[level])
         })
+    }
+
+    /// Whether a domain has more of `places` than its cap, and more than it has of `other_places`.
+    fn is_more_crowded(&self, places: &[Place], other_places: &[Place]) -> bool {
+        for &place in places {
+            let service = self.at(place);
+            for (level, &cap) in service.caps.iter().enumerate() {
+                let is_in_domain = |peer: &&Place| self.at(**peer).path.depth(service.path) > level;
+                let replicas = places.iter().filter(is_in_domain).count();
+                let other_replicas = other_places.iter().filter(is_in_domain).count();
+                if replicas > other_replicas.max(cap.into()) {
+                    return true;
+                }
+            }
+        }
+        false
     }
 }
 
 /// A quick test for the usual base: its replicas are up, and in different domains of the coarsest
-/// level that has several. No cap can crowd it.
-struct Apart {
-    /// The number of levels above this one.
+/// level that has several. No cap can crowd such a base.
+struct QuickTest {
+    /// The number of coarser levels. Each has only one domain, in which the base is confined.
     depth: usize,
-    /// The most replicas that the caps of these levels allow.
-    most: usize,
-    /// For each name, a bit for its domain. 0 if it is unknown or down. Domains can share a bit.
+    /// The maximum number of replicas that the caps of these coarser levels allow.
+    max_replicas: usize,
+    /// For each name, a bit for its domain. 0 if it is unknown or down. Domains can share a bit,
+    /// which only makes more bases fail the test.
     bits: Vec<u64>,
 }
 
-impl Apart {
-    fn new(services: &CappedServices<'_>, name_places: &[Place]) -> Self {
-        let topology = services.topology;
+impl QuickTest {
+    fn new(capped: &CappedServices<'_>, name_places: &[Place]) -> Self {
+        let topology = capped.topology;
         let is_divided = |level: &Level| topology.domains(*level).len() > 1;
         let level = Level::ALL.into_iter().find(is_divided).unwrap_or(Level::Volume);
-        let caps = services.services.iter().take(1).flat_map(|it| &it.caps[..level.index()]);
-        let bit = |place: &Place| {
-            let service = *topology.by_location().get(place.index())?;
-            topology.at(service).is_up().then(|| 1 << (topology.domain_at(level, service) % 64))
+        let depth = level.index();
+
+        // All services are in the same domains of the coarser levels, so any service has the caps.
+        let any_service = capped.services.first();
+        let lowest_cap = any_service.and_then(|service| service.caps[..depth].iter().min());
+        let max_replicas = lowest_cap.map_or(usize::MAX, |&cap| cap.into());
+
+        let domain_bit = |place: &Place| match topology.by_location().get(place.index()) {
+            Some(&service) if topology.at(service).is_up() => {
+                1 << (topology.domain_at(level, service) % 64)
+            }
+            _ => 0,
         };
-        Self {
-            depth: level.index(),
-            most: caps.min().map_or(usize::MAX, |&cap| cap.into()),
-            bits: name_places.iter().map(|place| bit(place).unwrap_or(0)).collect(),
-        }
+        Self { depth, max_replicas, bits: name_places.iter().map(domain_bit).collect() }
     }
 
-    /// Passes the index of each row that fails the test to `show`.
-    fn for_each_other<'a>(
+    /// Passes the index of each row that fails the test to `examine`.
+    fn for_each_failing<'a>(
         &self,
         rows: impl Iterator<Item = &'a [MappingIndex]>,
-        show: &mut dyn FnMut(usize),
+        examine: &mut dyn FnMut(usize),
     ) {
-        rows.enumerate().filter(|(_, row)| !self.holds_for(row)).for_each(|(index, _)| show(index));
+        let failing = rows.enumerate().filter(|(_, row)| !self.passes(row));
+        failing.for_each(|(index, _)| examine(index));
     }
 
     #[inline]
-    fn holds_for(&self, row: &[MappingIndex]) -> bool {
-        let mut taken = 0;
-        let is_alone = |name: &MappingIndex| {
-            let (bit, before) = (self.bits.get(name.index()).copied().unwrap_or(0), taken);
-            taken |= bit;
-            taken != before
+    fn passes(&self, row: &[MappingIndex]) -> bool {
+        let mut seen_bits = 0;
+        // An empty cell, or a name that is unknown or down, adds no bit and so fails the test.
+        let adds_bit = |name: &MappingIndex| {
+            let earlier_bits = seen_bits;
+            seen_bits |= self.bits.get(name.index()).copied().unwrap_or(0);
+            seen_bits != earlier_bits
         };
-        (2..=self.most).contains(&row.len()) && row.iter().all(is_alone)
+        // A single replica is confined at all levels, not only at the coarser ones.
+        (2..=self.max_replicas).contains(&row.len()) && row.iter().all(adds_bit)
     }
 }
 

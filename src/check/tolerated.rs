@@ -21,11 +21,14 @@ impl PrefixMapping {
         // A service that a base names both by address and by ID counts once.
         let (mapping, places) = self.located(topology);
         let domain_if_up = |&place: &Place| {
-            let service = topology.index_at(place).filter(|&it| topology.at(it).is_up())?;
-            Some(topology.domain_at(level, service))
+            let service = topology.index_at(place)?;
+            topology.at(service).is_up().then(|| topology.domain_at(level, service))
         };
         let domain_of_names: Vec<_> = places.iter().map(domain_if_up).collect();
-        let (mut domains, mut sizes) = (Vec::new(), Vec::new());
+
+        // All bases reuse these buffers.
+        let mut domains = Vec::new();
+        let mut sizes = Vec::new();
         self.digits().bases().filter(move |base| {
             let names = distinct(mapping.row(base.index()));
             domains.clear();
@@ -33,7 +36,9 @@ impl PrefixMapping {
             domains.sort_unstable();
             sizes.clear();
             sizes.extend(domains.chunk_by(usize::eq).map(<[_]>::len));
-            withstands(&mut sizes, names.count() / 2 + 1).is_none_or(|withstood| withstood < losses)
+
+            let quorum = names.count() / 2 + 1;
+            withstands(&mut sizes, quorum).is_none_or(|tolerated| tolerated < losses)
         })
     }
 }
@@ -50,14 +55,16 @@ impl Tolerated {
     /// Lowers the number for a level to that of a base. `sizes` has the number of its replicas on
     /// services that are up, by domain, in any order.
     pub(super) fn lower(&mut self, level: Level, sizes: &mut [usize], quorum: usize) {
-        let withstands = withstands(sizes, quorum);
-        let least = &mut self.0[level.index()];
-        *least = least.zip(withstands).map(|(least, withstands)| least.min(withstands));
+        let of_base = withstands(sizes, quorum);
+        let tolerated = &mut self.0[level.index()];
+        // `None` is less than any number, so one base without a quorum decides for all.
+        *tolerated = of_base.min(*tolerated);
     }
 
+    /// Lowers the numbers of all levels to at most `losses`.
     pub(super) fn lower_all(&mut self, losses: u32) {
-        for least in self.0.iter_mut().flatten() {
-            *least = losses.min(*least);
+        for tolerated in self.0.iter_mut().flatten() {
+            *tolerated = losses.min(*tolerated);
         }
     }
 }
@@ -67,13 +74,15 @@ impl Tolerated {
 pub(crate) fn withstands(sizes: &mut [usize], quorum: usize) -> Option<u32> {
     let mut spare = sizes.iter().sum::<usize>().checked_sub(quorum)?;
     sizes.sort_unstable_by(|a, b| b.cmp(a));
-    let mut lost = 0;
-    for size in sizes {
-        let Some(left) = spare.checked_sub(*size) else { break };
-        spare = left;
-        lost += 1;
+    let mut losses = 0;
+    for &mut size in sizes {
+        if size > spare {
+            break;
+        }
+        spare -= size;
+        losses += 1;
     }
-    Some(lost)
+    Some(losses)
 }
 
 #[cfg(test)]
