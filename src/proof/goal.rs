@@ -67,14 +67,15 @@ impl Goal {
     ///
     /// This includes the services of a decommission, unless they lose only some of their bases.
     pub fn drained_names(&self) -> impl Iterator<Item = &String> + Clone {
-        let (drain, services) = match self {
-            Self::Rebalance(options) => (&options.drain, &[][..]),
-            Self::Decommission { services, options } if options.bases.is_none() => {
-                (&options.drain, &services[..])
-            }
-            Self::Decommission { options, .. } => (&options.drain, &[][..]),
+        let drain = match self {
+            Self::Rebalance(options) => &options.drain,
+            Self::Decommission { options, .. } => &options.drain,
         };
-        drain.iter().chain(services)
+        let emptied: &[String] = match self {
+            Self::Decommission { services, options } if options.bases.is_none() => services,
+            Self::Decommission { .. } | Self::Rebalance(_) => &[],
+        };
+        drain.iter().chain(emptied)
     }
 
     /// Whether the moves are limited, in total or for each base.

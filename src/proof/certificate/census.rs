@@ -1,7 +1,7 @@
 //! Counts invalid bases and loads, before and after a plan.
 //!
-//! A base needs as many moves as it lacks replicas beside those that the caps let it keep. The sets of
-//! services that the caps allow form a matroid, so its replicas can be tried in any order.
+//! A base needs as many moves as it lacks replicas beside those that the caps let it keep. The sets
+//! of services that the caps allow form a matroid, so its replicas can be tried in any order.
 //!
 //! Bases that the plan doesn't change are counted once, for both mappings.
 
@@ -35,135 +35,203 @@ pub(super) struct Census {
     pub(super) loads: Vec<u64>,
 }
 
+/// The mapping before a plan and after it.
+pub(super) struct Censuses {
+    pub(super) before: Census,
+    pub(super) after: Census,
+}
+
+/// An invalid base, with the number of moves that repair it.
+#[derive(Debug, Clone, Copy)]
+struct InvalidBase {
+    base: u16,
+    price: u16,
+}
+
 impl Terms<'_> {
-    /// Counts the mapping and `after`. They differ only in bases with a flag in `changed`.
-    pub(super) fn censuses(&self, after: &PrefixMapping, changed: &[bool]) -> [Census; 2] {
+    /// Counts the mapping and `result`. They differ only in bases with a flag in `changed`.
+    pub(super) fn censuses(&self, result: &PrefixMapping, changed: &[bool]) -> Censuses {
+        let result_names = self.name_roles(result);
         if self.may_miss_bands {
-            return [
-                self.held_census(self.mapping, &self.names),
-                self.held_census(after, &self.name_roles(after)),
-            ];
+            return Censuses {
+                before: self.census_with_fixed(self.mapping, &self.names),
+                after: self.census_with_fixed(result, &result_names),
+            };
         }
-        let [same, changed] = partition(changed);
+
+        let bases = Partition::new(changed);
         let mut before = Census { invalid: Invalid::new(), loads: vec![0; self.roles.open.len()] };
-        self.count(self.mapping, &self.names, &same, &mut before);
-        let mut now = before.clone();
-        self.count(self.mapping, &self.names, &changed, &mut before);
-        self.count(after, &self.name_roles(after), &changed, &mut now);
-        [before, now]
+        self.add_bases(self.mapping, &self.names, &bases.unchanged, &mut before);
+        let mut after = before.clone();
+        self.add_bases(self.mapping, &self.names, &bases.changed, &mut before);
+        self.add_bases(result, &result_names, &bases.changed, &mut after);
+        Censuses { before, after }
     }
 
-    /// The number of moves that restore the quorum of a base. `None` if it has one, or no replica up.
+    /// The number of moves that restore the quorum of a base. `None` if it has one, or if no
+    /// replica is up.
     pub(super) fn quorum_moves(&self, row: &[MappingIndex], names: &NameRoles) -> Option<usize> {
-        let count =
-            |(all, up), name: MappingIndex| (all + 1, up + usize::from(names.up[name.index()]));
-        let (all, up) = distinct(row).fold((0, 0), count);
-        moves_to_quorum(all, up, self.replicas)
+        let mut replicas = 0;
+        let mut up = 0;
+        for name in distinct(row) {
+            replicas += 1;
+            // This runs for each replica, so it has no branch.
+            up += usize::from(names.up[name.index()]);
+        }
+        moves_to_quorum(replicas, up, self.replicas)
+    }
+
+    /// Whether a base lacks a quorum before the plan, but has a replica that is up.
+    fn needs_quorum(&self, base: usize) -> bool {
+        self.quorum_moves(self.mapping.row(base), &self.names).is_some()
     }
 
     /// Whether a base lacks a quorum before the plan, and its fixed replicas allow one.
     pub(super) fn is_restorable(&self, base: usize, counts: Counts) -> bool {
-        2 * (counts.fixed - counts.fixed_up) < self.replicas
-            && self.quorum_moves(self.mapping.row(base), &self.names).is_some()
+        let fixed_down = counts.fixed - counts.fixed_up;
+        2 * fixed_down < self.replicas && self.needs_quorum(base)
     }
 
     /// Whether the fixed replicas of a base are on available services and keep the caps.
-    pub(super) fn are_fixed_valid(&self, Replicas { fixed, counts, .. }: &Replicas) -> bool {
-        let is_valid = |(at, &place): (usize, &Place)| {
-            self.topology.index_at(place).is_some_and(|it| self.topology.at(it).is_available())
-                && self.caps.allows(&fixed[..at], place)
-        };
-        fixed.len() == counts.fixed && fixed.iter().enumerate().all(is_valid)
+    pub(super) fn are_fixed_valid(&self, replicas: &Replicas) -> bool {
+        let fixed = &replicas.fixed;
+        // A replica on an unknown service is counted, but has no place.
+        if fixed.len() != replicas.counts.fixed {
+            return false;
+        }
+        fixed.iter().enumerate().all(|(index, &place)| {
+            let service = self.topology.index_at(place);
+            service.is_some_and(|service| self.topology.at(service).is_available())
+                && self.caps.allows(&fixed[..index], place)
+        })
     }
 
     /// Counts a mapping in which some replicas are fixed.
-    fn held_census(&self, mapping: &PrefixMapping, names: &NameRoles) -> Census {
+    fn census_with_fixed(&self, mapping: &PrefixMapping, names: &NameRoles) -> Census {
         // With these prices, the cost of a set of services is its number of moves.
         let prices = vec![0; self.roles.open.len()];
         let mut greedy = Greedy::new(&self.caps, &self.roles.open, &prices);
-        let (mut invalid, mut replicas) = (Invalid::new(), Replicas::default());
+        let mut invalid = Invalid::new();
         let mut loads = vec![0; names.place.len()];
+        let mut replicas = Replicas::default();
         for (base, row) in mapping.rows().enumerate() {
-            distinct(row).for_each(|name| loads[name.index()] += 1);
+            for name in distinct(row) {
+                loads[name.index()] += 1;
+            }
+
             let is_frozen = self.roles.is_frozen(base);
             names.split(row, is_frozen, &mut replicas);
-            let price = self.held_price(&mut greedy, &replicas, is_frozen);
-            if price == 0 && row.len() == self.replicas {
+            let price = self.price_with_fixed(&mut greedy, &replicas, is_frozen);
+            let is_valid = price == 0 && row.len() == self.replicas;
+            if is_valid {
                 continue;
             }
-            let counts = replicas.counts;
-            let is_restorable = !is_frozen && self.is_restorable(base, counts);
-            let quorum_moves = self.quorum_moves(row, names).filter(|_| is_restorable);
-            // A base that stays invalid may reach a quorum by losing extra replicas.
-            let is_free = price == NEVER && 2 * counts.up > self.replicas;
-            let quorum_moves = quorum_moves.map(|moves| if is_free { 0 } else { moves.min(price) });
-            *invalid.entry(RepairCost { price, quorum_moves }).or_default() += 1;
+
+            let mut cost = RepairCost { price, quorum_moves: None };
+            if !is_frozen
+                && self.is_restorable(base, replicas.counts)
+                && let Some(moves) = self.quorum_moves(row, names)
+            {
+                // A base that stays invalid may reach a quorum by losing extra replicas.
+                let is_free = price == NEVER && 2 * replicas.counts.up > self.replicas;
+                cost.quorum_moves = Some(if is_free { 0 } else { moves.min(price) });
+            }
+            *invalid.entry(cost).or_default() += 1;
         }
         Census { invalid, loads: self.by_place(names, loads) }
     }
 
     /// The number of moves that make a base valid beside its fixed replicas, or [`NEVER`].
-    fn held_price(&self, greedy: &mut Greedy<'_>, replicas: &Replicas, is_frozen: bool) -> usize {
+    fn price_with_fixed(
+        &self,
+        greedy: &mut Greedy<'_>,
+        replicas: &Replicas,
+        is_frozen: bool,
+    ) -> usize {
         let Replicas { own, fixed, counts, .. } = replicas;
-        let least = greedy.least(own, fixed, counts.wanted(self.replicas, is_frozen, false));
-        let is_repaired =
-            self.are_fixed_valid(replicas) && counts.fixed + least.placed == self.replicas;
-        usize::try_from(least.cost).ok().filter(|_| is_repaired).unwrap_or(NEVER)
+        let to_place = if is_frozen { 0 } else { counts.lacking(self.replicas) };
+        let term = greedy.min_term(own, fixed, to_place);
+        if !self.are_fixed_valid(replicas) || counts.fixed + term.placed != self.replicas {
+            return NEVER;
+        }
+        usize::try_from(term.cost).unwrap_or(NEVER)
     }
 
-    /// Adds some bases of a mapping to a census.
-    fn count(&self, mapping: &PrefixMapping, names: &NameRoles, bases: &[u16], sum: &mut Census) {
+    /// Adds some bases of a mapping without fixed replicas to a census.
+    fn add_bases(
+        &self,
+        mapping: &PrefixMapping,
+        names: &NameRoles,
+        bases: &[u16],
+        census: &mut Census,
+    ) {
         let mut counter = Counter::new(&self.caps, names, self.replicas);
-        let mut invalid = counter.find_invalid(mapping, bases);
-        if self.names.up.contains(&false) {
-            invalid.retain(|&(base, price)| {
-                // A dead base can get a replica that is up. It still doesn't count as a base whose
-                // quorum is to be restored.
-                let lacked_quorum = |_: &usize| {
-                    self.quorum_moves(self.mapping.row(base.into()), &self.names).is_some()
-                };
-                let quorum_moves =
-                    self.quorum_moves(mapping.row(base.into()), names).filter(lacked_quorum);
-                let Some(moves) = quorum_moves else { return true };
-                let needs =
-                    RepairCost { price: price.into(), quorum_moves: Some(moves.min(price.into())) };
-                *sum.invalid.entry(needs).or_default() += 1;
-                false
-            });
-        }
+        let invalid = counter.find_invalid(mapping, bases);
+
+        // Most invalid bases have a quorum. A list counts them faster than the map would.
         let mut by_price = vec![0; self.replicas + 1];
-        for (_, price) in invalid {
-            by_price[usize::from(price)] += 1;
+        let is_any_down = self.names.up.contains(&false);
+        for InvalidBase { base, price } in invalid {
+            let price = usize::from(price);
+            // A dead base can get a replica that is up. It still doesn't count as a base whose
+            // quorum is to be restored, so the mapping before the plan decides too.
+            if is_any_down
+                && let Some(moves) = self.quorum_moves(mapping.row(base.into()), names)
+                && self.needs_quorum(base.into())
+            {
+                let cost = RepairCost { price, quorum_moves: Some(moves.min(price)) };
+                *census.invalid.entry(cost).or_default() += 1;
+            } else {
+                by_price[price] += 1;
+            }
         }
-        for (price, count) in by_price.into_iter().enumerate().filter(|(_, count)| *count > 0) {
-            *sum.invalid.entry(RepairCost { price, quorum_moves: None }).or_default() += count;
+        for (price, count) in by_price.into_iter().enumerate() {
+            if count > 0 {
+                let cost = RepairCost { price, quorum_moves: None };
+                *census.invalid.entry(cost).or_default() += count;
+            }
         }
-        for (place, entry) in names.place.iter().zip(counter.counts) {
-            if let Some(load) = sum.loads.get_mut(place.index()) {
+
+        for (place, entry) in names.place.iter().zip(counter.entries) {
+            // An unknown name has no place.
+            if let Some(load) = census.loads.get_mut(place.index()) {
                 *load += u64::from(entry.load);
             }
         }
     }
 }
 
-/// The bases without a flag, and those with one.
-fn partition(flags: &[bool]) -> [Vec<u16>; 2] {
-    // There is no branch on the flags, since they can't be predicted.
-    let (mut without, mut with, mut count) = (vec![0; flags.len()], vec![0; flags.len()], 0);
-    for (at, (base, &flag)) in (0..=u16::MAX).zip(flags).enumerate() {
-        (without[at - count], with[count]) = (base, base);
-        count += usize::from(flag);
+/// The bases that a plan leaves as they are, and those that it changes. Both are ascending.
+struct Partition {
+    unchanged: Vec<u16>,
+    changed: Vec<u16>,
+}
+
+impl Partition {
+    /// `flags` tells for each base whether it changes.
+    fn new(flags: &[bool]) -> Self {
+        let mut unchanged = vec![0; flags.len()];
+        let mut changed = vec![0; flags.len()];
+        let mut num_changed = 0;
+        // There is no branch on the flags, since they can't be predicted. Each base is written to
+        // the end of both lists, but only one of these ends advances.
+        for (index, (base, &is_changed)) in (0..=u16::MAX).zip(flags).enumerate() {
+            unchanged[index - num_changed] = base;
+            changed[num_changed] = base;
+            num_changed += usize::from(is_changed);
+        }
+        unchanged.truncate(flags.len() - num_changed);
+        changed.truncate(num_changed);
+        Self { unchanged, changed }
     }
-    without.truncate(flags.len() - count);
-    with.truncate(count);
-    [without, with]
 }
 
 /// The load of a name, and where its replicas are.
 #[derive(Debug, Clone, Copy)]
-struct NameCount {
-    /// Its place and its exclusive domain, if its replicas can stay.
-    own: Place,
+struct NameEntry {
+    /// Its place if its replicas can stay, or else [`Place::NONE`].
+    place: Place,
+    /// Its exclusive domain if its replicas can stay, or else [`NOWHERE`].
     domain: u16,
     load: u32,
 }
@@ -176,71 +244,93 @@ struct Counter<'a> {
     caps: &'a Caps,
     replicas: usize,
     /// By name. The last one is for empty cells.
-    counts: Vec<NameCount>,
+    entries: Vec<NameEntry>,
 }
 
 impl<'a> Counter<'a> {
     fn new(caps: &'a Caps, names: &NameRoles, replicas: usize) -> Self {
-        let other = NameCount { own: Place::NONE, domain: NOWHERE, load: 0 };
-        let entry = |(&own, &role): (&Place, &Role)| match role {
-            Role::Own => NameCount { own, domain: caps.exclusive_domain(own), load: 0 },
-            Role::Fixed | Role::Leaving => other,
+        let nowhere = NameEntry { place: Place::NONE, domain: NOWHERE, load: 0 };
+        let entry = |(&place, &role): (&Place, &Role)| match role {
+            Role::Own => NameEntry { place, domain: caps.exclusive_domain(place), load: 0 },
+            Role::Fixed | Role::Leaving => nowhere,
         };
-        let counts = names.place.iter().zip(&names.role).map(entry).chain([other]).collect();
-        Self { caps, replicas, counts }
+        let entries = names.place.iter().zip(&names.role).map(entry).chain([nowhere]).collect();
+        Self { caps, replicas, entries }
     }
 
-    /// Adds up the loads of some bases. Returns the invalid ones, each with the number of moves that
-    /// repair it.
-    fn find_invalid(&mut self, mapping: &PrefixMapping, bases: &[u16]) -> Vec<(u16, u16)> {
-        let (counts, numbers) = (&mut self.counts[..], bases.iter().map(|&base| usize::from(base)));
-        let width = if self.caps.has_wider() { usize::MAX } else { mapping.width() };
-        let kept: Vec<u16> = by_width!(width, WIDTH => {
-            let rows = mapping.table().as_chunks::<WIDTH>().0;
-            numbers.map(|base| count_domains(&rows[base], counts)).collect()
-        }, else {
-            let mut domains = DomainCounts::new(self.caps);
-            numbers.map(|base| count_kept(mapping.row(base), counts, |own| domains.take(base, own))).collect()
-        });
+    /// Adds up the loads of some bases, and returns the invalid ones.
+    fn find_invalid(&mut self, mapping: &PrefixMapping, bases: &[u16]) -> Vec<InvalidBase> {
+        let kept = self.count_kept(mapping, bases);
+        let replicas = u16::try_from(self.replicas).expect("replicas have 16 bits");
+        let priced = bases
+            .iter()
+            .zip(kept)
+            .map(|(&base, kept)| InvalidBase { base, price: replicas.saturating_sub(kept) });
+
+        // A base with extra replicas is invalid even if its repair takes no move.
         let is_wide = mapping.width() > self.replicas;
         let has_extra = |base: u16| is_wide && mapping.cells(base.into())[self.replicas].is_some();
-        let replicas = u16::try_from(self.replicas).expect("replicas have 16 bits");
-        let prices =
-            bases.iter().zip(kept).map(|(&base, kept)| (base, replicas.saturating_sub(kept)));
-        prices.filter(|&(base, price)| price > 0 || has_extra(base)).collect()
+        priced.filter(|&InvalidBase { base, price }| price > 0 || has_extra(base)).collect()
+    }
+
+    /// Adds up the loads of some bases. Returns for each the number of replicas that it can keep.
+    #[inline]
+    fn count_kept(&mut self, mapping: &PrefixMapping, bases: &[u16]) -> Vec<u16> {
+        let entries = &mut self.entries[..];
+        let bases = bases.iter().map(|&base| usize::from(base));
+        // Wider caps need the general loop, which an impossible width selects.
+        let width = if self.caps.has_wider() { usize::MAX } else { mapping.width() };
+        by_width!(width, WIDTH => {
+            let (rows, _) = mapping.table().as_chunks::<WIDTH>();
+            bases.map(|base| count_exclusive_domains(&rows[base], entries)).collect()
+        }, else {
+            let mut domains = DomainCounts::new(self.caps);
+            let count = |base| count_within_caps(base, mapping.row(base), entries, &mut domains);
+            bases.map(count).collect()
+        })
     }
 }
 
-/// Adds up the loads of a row. Returns the number of replicas that can stay and that `take` accepts.
-fn count_kept(
-    row: &[MappingIndex],
-    counts: &mut [NameCount],
-    mut take: impl FnMut(Place) -> bool,
-) -> u16 {
-    let mut count = 0;
-    for name in distinct(row) {
-        let entry = &mut counts[name.index()];
-        entry.load += 1;
-        count += u16::from(entry.own.is_some() && take(entry.own));
-    }
-    count
-}
-
-/// Like `count_kept` for a short row, if only exclusive domains have a cap.
+/// Adds up the loads of a row. Returns the number of replicas that can stay within the caps.
 #[inline]
-fn count_domains<const WIDTH: usize>(row: &[MappingIndex; WIDTH], counts: &mut [NameCount]) -> u16 {
-    let (mut domains, mut count) = ([NOWHERE; WIDTH], 0);
-    let empty_cell = counts.len().saturating_sub(1);
-    for at in 0..WIDTH {
-        let entry = &mut counts[row[at].index().min(empty_cell)];
-        entry.load += u32::from(at == 0 || row[at - 1] != row[at]);
-        domains[at] = entry.domain;
-        // There is no branch per cell, since which replica counts can't be predicted.
-        let mut is_kept = entry.domain != NOWHERE;
-        for &other in &domains[..at] {
-            is_kept &= other != entry.domain;
-        }
-        count += u16::from(is_kept);
+fn count_within_caps(
+    base: usize,
+    row: &[MappingIndex],
+    entries: &mut [NameEntry],
+    domains: &mut DomainCounts<'_>,
+) -> u16 {
+    let mut kept = 0;
+    for name in distinct(row) {
+        let entry = &mut entries[name.index()];
+        entry.load += 1;
+        let is_kept = entry.place.is_some() && domains.take(base, entry.place);
+        kept += u16::from(is_kept);
     }
-    count
+    kept
+}
+
+/// Like [`count_within_caps`] for a short row, if only exclusive domains have a cap. The base then
+/// keeps one replica in each of its domains.
+#[inline]
+fn count_exclusive_domains<const WIDTH: usize>(
+    row: &[MappingIndex; WIDTH],
+    entries: &mut [NameEntry],
+) -> u16 {
+    let mut domains = [NOWHERE; WIDTH];
+    let mut kept = 0;
+    let empty_cell = entries.len().saturating_sub(1);
+    // This hot loop has no branch per cell, since which replica counts can't be predicted.
+    for cell in 0..WIDTH {
+        let entry = &mut entries[row[cell].index().min(empty_cell)];
+        let is_new_name = cell == 0 || row[cell - 1] != row[cell];
+        entry.load += u32::from(is_new_name);
+
+        domains[cell] = entry.domain;
+        let mut is_kept = entry.domain != NOWHERE;
+        for &earlier in &domains[..cell] {
+            is_kept &= earlier != entry.domain;
+        }
+        kept += u16::from(is_kept);
+    }
+    kept
 }

@@ -1,18 +1,19 @@
 //! Finds the minimum term of a base with a greedy choice.
 //!
-//! The sets of services that the rules allow one base are the independent sets of a laminar matroid,
-//! with a cap for every domain and for the number of replicas. So a greedy choice finds the cheapest
-//! basis. An own service costs `-p(s)`. Any other service is an *offer*, and costs `1 - p(s)`.
+//! The sets of services that the rules allow one base are the independent sets of a laminar
+//! matroid, with a cap for every domain and for the number of replicas. So a greedy choice finds
+//! the cheapest basis. An own service costs `-p(s)`. Any other service is an *offer*, and costs
+//! `1 - p(s)`.
 //!
 //! An *exclusive* domain can have at most one replica of a base, so only its cheapest offer is
-//! needed. An own service is also among the offers, where it costs one more. The two entries exclude
-//! each other, so the greedy choice never takes the more expensive one.
+//! needed. An own service is also among the offers, where it costs one more. The two entries
+//! exclude each other, so the greedy choice never takes the more expensive one.
 //!
 //! # Only the first offers matter
 //!
 //! If elements are added to a matroid, its cheapest basis lies within the old basis and the added
-//! elements. So a base that should have `n` replicas needs only the first `n` offers that the greedy
-//! choice takes for an empty base. These offers are the same for every base.
+//! elements. So a base that should have `n` replicas needs only the first `n` offers that the
+//! greedy choice takes for an empty base. These offers are the same for every base.
 //!
 //! Fixed replicas count in `n`. They don't change this argument, even if they break caps:
 //!
@@ -23,15 +24,15 @@
 //!   dummies lowers the caps by exactly these numbers.
 //! - If a set spans an element in a matroid, it also spans it in each contraction. So an offer that
 //!   is rejected for an empty base is rejected here too.
-//! - Contracting `k` elements lowers a rank by at most `k`. So the first `n` offers still include as
-//!   many as the base has to place.
+//! - Contracting `k` elements lowers a rank by at most `k`. So the first `n` offers still include
+//!   as many as the base has to place.
 //!
 //! # Often only the minimum cost matters
 //!
 //! The *minimum cost* is the cost of the cheapest offer. Suppose that an empty base can take `n`
-//! offers at this cost. Then any base first takes its own services that cost no more, and fills up at
-//! the minimum cost. The reason is that a smaller independent set can always be extended from a larger
-//! one. By the argument above, this is also true beside fixed replicas.
+//! offers at this cost. Then any base first takes its own services that cost no more, and fills up
+//! at the minimum cost. The reason is that a smaller independent set can always be extended from a
+//! larger one. By the argument above, this is also true beside fixed replicas.
 
 use crate::cluster::Topology;
 use crate::placement::{DomainCaps, Tile};
@@ -49,9 +50,11 @@ fn offers(caps: &Caps, open: &[bool], prices: &[i64]) -> Vec<Priced> {
     let mut offers: Vec<Priced> = Vec::new();
     for place in Place::all(open.len()).filter(|place| open[place.index()]) {
         let offer = Priced { cost: 1 - prices[place.index()], place };
-        let domain = |offer: &Priced| caps.exclusive_domain(offer.place);
+        // The places of a domain are consecutive, so only the last offer can be in this domain.
         match offers.last_mut() {
-            Some(best) if domain(best) == domain(&offer) => *best = offer.min(*best),
+            Some(last) if caps.exclusive_domain(last.place) == caps.exclusive_domain(place) => {
+                *last = offer.min(*last);
+            }
             _ => offers.push(offer),
         }
     }
@@ -63,14 +66,19 @@ fn offers(caps: &Caps, open: &[bool], prices: &[i64]) -> Vec<Priced> {
 #[derive(Debug)]
 pub(super) struct Greedy<'a> {
     pub(super) caps: &'a Caps,
+    /// The number `p(s)` of each service, by place.
     pub(super) prices: &'a [i64],
-    /// The offers, ascending by cost. Those before `next` have been tried for `first`.
+    /// The offers, ascending by cost.
     pub(super) offers: Vec<Priced>,
-    next: usize,
+    /// The number of offers that have been tried for `first_offers`.
+    tried_offers: usize,
     /// The cheapest set for an empty base. It is extended on demand.
-    first: Vec<Priced>,
-    first_taken: Vec<Place>,
+    first_offers: Vec<Priced>,
+    /// The places of `first_offers`.
+    first_places: Vec<Place>,
+    /// The own services of the current base, ascending by cost.
     own: Vec<Priced>,
+    /// The fixed replicas of the current base, and the services that it has taken so far.
     taken: Vec<Place>,
 }
 
@@ -85,10 +93,16 @@ pub(super) struct MinTerm {
 impl<'a> Greedy<'a> {
     /// `open` tells for each place whether it can get replicas.
     pub(super) fn new(caps: &'a Caps, open: &[bool], prices: &'a [i64]) -> Self {
-        let offers = offers(caps, open, prices);
-        let (first, own) = (Vec::new(), Vec::new());
-        let (first_taken, taken) = (Vec::new(), Vec::new());
-        Self { caps, prices, offers, next: 0, first, first_taken, own, taken }
+        Self {
+            caps,
+            prices,
+            offers: offers(caps, open, prices),
+            tried_offers: 0,
+            first_offers: Vec::new(),
+            first_places: Vec::new(),
+            own: Vec::new(),
+            taken: Vec::new(),
+        }
     }
 
     /// The cost of the cheapest offer.
@@ -96,87 +110,105 @@ impl<'a> Greedy<'a> {
         self.offers.first().map_or(i64::MAX, |offer| offer.cost)
     }
 
-    /// The cheapest set of `full` services for a base without replicas. It is smaller if there are
-    /// too few.
-    pub(super) fn first(&mut self, full: usize) -> &[Priced] {
-        while self.first.len() < full
-            && let Some(&offer) = self.offers.get(self.next)
+    /// The cheapest set of `size` services for a base without replicas, ascending by cost. It is
+    /// smaller if the caps allow no such set.
+    pub(super) fn first_offers(&mut self, size: usize) -> &[Priced] {
+        while self.first_offers.len() < size
+            && let Some(&offer) = self.offers.get(self.tried_offers)
         {
-            self.next += 1;
-            if self.caps.allows(&self.first_taken, offer.place) {
-                self.first_taken.push(offer.place);
-                self.first.push(offer);
+            self.tried_offers += 1;
+            if self.caps.allows(&self.first_places, offer.place) {
+                self.first_places.push(offer.place);
+                self.first_offers.push(offer);
             }
         }
-        &self.first[..full.min(self.first.len())]
+        &self.first_offers[..size.min(self.first_offers.len())]
     }
 
-    /// Whether every base that should have `full` replicas can fill up at the minimum cost.
-    pub(super) fn can_fill_at_min_cost(&mut self, full: usize) -> bool {
+    /// Whether every base that should have `size` replicas can fill up at the minimum cost.
+    pub(super) fn can_fill_at_min_cost(&mut self, size: usize) -> bool {
         let min_cost = self.min_cost();
-        full == 0 || self.first(full).get(full - 1).is_some_and(|offer| offer.cost == min_cost)
+        if size == 0 {
+            return true;
+        }
+        // The last offer of the set is the most expensive one.
+        self.first_offers(size).get(size - 1).is_some_and(|offer| offer.cost == min_cost)
     }
 
-    /// The minimum term of a base without own services that places `want` of its `full` replicas.
-    /// `None` if some of them may cost more than the minimum.
-    pub(super) fn least_at_min_cost(&mut self, full: usize, want: usize) -> Option<MinTerm> {
-        let is_met = want == 0 || self.can_fill_at_min_cost(full);
-        is_met.then(|| MinTerm { cost: want as i128 * i128::from(self.min_cost()), placed: want })
+    /// The minimum term of a base without own services that places `to_place` of its `size`
+    /// replicas. `None` if some of them may cost more than the minimum.
+    pub(super) fn term_at_min_cost(&mut self, size: usize, to_place: usize) -> Option<MinTerm> {
+        if to_place > 0 && !self.can_fill_at_min_cost(size) {
+            return None;
+        }
+        let cost = to_place as i128 * i128::from(self.min_cost());
+        Some(MinTerm { cost, placed: to_place })
     }
 
     /// The minimum term of a base that places as many replicas beside its fixed ones as the rules
-    /// allow, but at most `want`.
-    pub(super) fn least(&mut self, own: &[Place], fixed: &[Place], want: usize) -> MinTerm {
-        let (min_cost, full) = (self.min_cost(), fixed.len() + want);
-        if (want == 0 || own.is_empty())
-            && let Some(least) = self.least_at_min_cost(full, want)
-        {
-            return least;
+    /// allow, but at most `to_place`.
+    pub(super) fn min_term(&mut self, own: &[Place], fixed: &[Place], to_place: usize) -> MinTerm {
+        let min_cost = self.min_cost();
+        let size = fixed.len() + to_place;
+        let takes_no_own = to_place == 0 || own.is_empty();
+        if takes_no_own && let Some(term) = self.term_at_min_cost(size, to_place) {
+            return term;
         }
-        self.own.clear();
+
         let priced = |&place: &Place| Priced { cost: -self.prices[place.index()], place };
+        self.own.clear();
         self.own.extend(own.iter().map(priced));
         self.own.sort_unstable();
         self.taken.clear();
         self.taken.extend(fixed);
-        let cheap = self.own.partition_point(|own| own.cost <= min_cost);
-        let sum = take(self.caps, &mut self.taken, full, &self.own[..cheap], &[]);
-        let lacking = full - self.taken.len();
+
+        // No offer is cheaper than these own services, so they come first.
+        let cheap_own = self.own.partition_point(|service| service.cost <= min_cost);
+        let mut cost = take_cheapest(self.caps, &mut self.taken, size, &self.own[..cheap_own], &[]);
+        let lacking = size - self.taken.len();
         if lacking == 0 {
-            return MinTerm { cost: sum, placed: want };
+            return MinTerm { cost, placed: to_place };
         }
-        if self.can_fill_at_min_cost(full) {
-            return MinTerm { cost: sum + lacking as i128 * i128::from(min_cost), placed: want };
+        if self.can_fill_at_min_cost(size) {
+            cost += lacking as i128 * i128::from(min_cost);
+            return MinTerm { cost, placed: to_place };
         }
-        let first = &self.first[..full.min(self.first.len())];
-        let rest = take(self.caps, &mut self.taken, full, &self.own[cheap..], first);
-        MinTerm { cost: sum + rest, placed: self.taken.len() - fixed.len() }
+
+        // The other own services compete with the first offers, which the test above has extended.
+        let offers = &self.first_offers[..size.min(self.first_offers.len())];
+        cost += take_cheapest(self.caps, &mut self.taken, size, &self.own[cheap_own..], offers);
+        MinTerm { cost, placed: self.taken.len() - fixed.len() }
     }
 }
 
-/// Takes own services and offers that fit, the cheapest first, until `taken` has `full` services.
+/// Takes own services and offers that fit, the cheapest first, until `taken` has `size` services.
 /// Both lists ascend by cost. Returns the cost of the added services.
-fn take(
+fn take_cheapest(
     caps: &Caps,
     taken: &mut Vec<Place>,
-    full: usize,
+    size: usize,
     mut own: &[Priced],
-    mut others: &[Priced],
+    mut offers: &[Priced],
 ) -> i128 {
-    let mut sum = 0;
-    while taken.len() < full {
-        let next = match (own, others) {
-            ([first, rest @ ..], []) => (own = rest, first).1,
-            ([first, rest @ ..], [other, ..]) if first.cost <= other.cost => (own = rest, first).1,
-            (_, [first, rest @ ..]) => (others = rest, first).1,
-            ([], []) => break,
+    let mut cost = 0;
+    while taken.len() < size {
+        let cheapest = if let [service, rest @ ..] = own
+            && offers.first().is_none_or(|offer| service.cost <= offer.cost)
+        {
+            own = rest;
+            service
+        } else if let [offer, rest @ ..] = offers {
+            offers = rest;
+            offer
+        } else {
+            break;
         };
-        if caps.allows(taken, next.place) {
-            taken.push(next.place);
-            sum += i128::from(next.cost);
+        if caps.allows(taken, cheapest.place) {
+            taken.push(cheapest.place);
+            cost += i128::from(cheapest.cost);
         }
     }
-    sum
+    cost
 }
 
 /// The index of a domain, and its cap.
@@ -186,75 +218,85 @@ struct DomainCap {
     cap: u16,
 }
 
-/// The caps that bind, by place, starting with the finest domains.
+/// The caps that bind.
 #[derive(Debug)]
-pub(super) struct Caps(Vec<Vec<DomainCap>>);
+pub(super) struct Caps {
+    /// A tier has a domain with its cap for each place. The first tier has the exclusive domains,
+    /// and the others have wider domains.
+    tiers: Vec<Vec<DomainCap>>,
+}
 
 impl Caps {
     pub(super) fn new(topology: &Topology, caps: &DomainCaps) -> Self {
         let by_place = |tiles: Vec<Tile>| {
-            let mut around = Vec::with_capacity(topology.services().len());
+            let mut tier = Vec::with_capacity(topology.services().len());
+            // The tiles cover all places in order.
             for (domain, Tile { places, most: cap }) in (0..=u16::MAX).zip(tiles) {
-                around.resize(places.end, DomainCap { domain, cap });
+                tier.resize(places.end, DomainCap { domain, cap });
             }
-            around
+            tier
         };
-        Self(caps.tiers(topology).into_iter().map(by_place).collect())
+        Self { tiers: caps.tiers(topology).into_iter().map(by_place).collect() }
     }
 
     /// The domain around a place that can have at most one replica of a base. Such a domain is
     /// *exclusive*.
     pub(super) fn exclusive_domain(&self, place: Place) -> u16 {
-        self.0[0][place.index()].domain
+        self.tiers[0][place.index()].domain
     }
 
+    /// The number of exclusive domains.
     pub(super) fn exclusive_domains(&self) -> usize {
-        count_domains(&self.0[0])
+        count_domains(&self.tiers[0])
     }
 
     /// Whether any cap binds beside those of exclusive domains.
     pub(super) fn has_wider(&self) -> bool {
-        self.0.len() > 1
+        self.tiers.len() > 1
     }
 
     /// Whether the services of a base keep the caps of the wider domains. [`Place::NONE`] is in no
     /// domain.
-    pub(super) fn keep_wider(&self, held: &[Place]) -> bool {
-        self.0[1..].iter().all(|tier| {
-            // These caps are 2 or more.
-            (2..held.len()).all(|at| {
-                tier.get(held[at].index()).is_none_or(|here| {
-                    let near = held[..at].iter().filter(|it| tier.get(it.index()) == Some(here));
-                    near.count() < here.cap.into()
-                })
+    pub(super) fn keep_wider(&self, places: &[Place]) -> bool {
+        self.tiers[1..].iter().all(|tier| {
+            let domain_of = |place: &Place| tier.get(place.index());
+            // These caps are 2 or more, so the first two replicas always fit.
+            (2..places.len()).all(|index| {
+                let Some(domain) = domain_of(&places[index]) else { return true };
+                let earlier = places[..index].iter();
+                let in_domain = earlier.filter(|place| domain_of(place) == Some(domain));
+                in_domain.count() < domain.cap.into()
             })
         })
     }
 
-    /// Whether a base with these services can have one more.
+    /// Whether a base with the services `taken` can have one more.
     #[inline]
-    pub(super) fn allows(&self, held: &[Place], place: Place) -> bool {
-        self.0.iter().all(|tier| {
-            let here = tier[place.index()];
-            held.iter().filter(|it| tier[it.index()].domain == here.domain).count()
-                < here.cap.into()
+    pub(super) fn allows(&self, taken: &[Place], place: Place) -> bool {
+        self.tiers.iter().all(|tier| {
+            let DomainCap { domain, cap } = tier[place.index()];
+            count_in_domain(tier, domain, taken) < cap.into()
         })
     }
 
-    /// The same, if each domain may also have as many replicas as it has in `had`.
+    /// Like [`Self::allows`], if each domain may also have as many replicas as it has in `before`.
     #[inline]
-    pub(super) fn allows_as_before(&self, held: &[Place], had: &[Place], place: Place) -> bool {
-        self.0.iter().all(|tier| {
-            let here = tier[place.index()];
-            let count = |places: &[Place]| {
-                places.iter().filter(|it| tier[it.index()].domain == here.domain).count()
-            };
-            let now = count(held);
-            now < here.cap.into() || now < count(had)
+    pub(super) fn allows_as_before(&self, taken: &[Place], before: &[Place], place: Place) -> bool {
+        self.tiers.iter().all(|tier| {
+            let DomainCap { domain, cap } = tier[place.index()];
+            let replicas = count_in_domain(tier, domain, taken);
+            replicas < cap.into() || replicas < count_in_domain(tier, domain, before)
         })
     }
 }
 
+/// The number of these places that are in a domain of a tier.
+#[inline]
+fn count_in_domain(tier: &[DomainCap], domain: u16, places: &[Place]) -> usize {
+    places.iter().filter(|place| tier[place.index()].domain == domain).count()
+}
+
+/// The number of domains of a tier. They are numbered in the order of their places.
 fn count_domains(tier: &[DomainCap]) -> usize {
     tier.last().map_or(0, |last| usize::from(last.domain) + 1)
 }
@@ -264,27 +306,41 @@ fn count_domains(tier: &[DomainCap]) -> usize {
 #[derive(Debug)]
 pub(super) struct DomainCounts<'a> {
     caps: &'a Caps,
-    /// For each cap and domain, the last base with a replica there, and the number of its replicas.
-    counts: Vec<Vec<(usize, usize)>>,
+    /// By tier and domain.
+    counts: Vec<Vec<DomainCount>>,
+}
+
+/// The number of replicas in a domain, for the last base that has tried this domain. So the counts
+/// need not be cleared between two bases.
+#[derive(Debug, Clone, Copy, Default)]
+struct DomainCount {
+    base: usize,
+    replicas: usize,
 }
 
 impl<'a> DomainCounts<'a> {
     pub(super) fn new(caps: &'a Caps) -> Self {
-        Self { caps, counts: caps.0.iter().map(|tier| vec![(0, 0); count_domains(tier)]).collect() }
+        let zeros = |tier: &Vec<DomainCap>| vec![DomainCount::default(); count_domains(tier)];
+        Self { caps, counts: caps.tiers.iter().map(zeros).collect() }
     }
 
     /// Counts a replica if the caps allow it. Returns whether they do.
+    ///
+    /// This runs for each replica, so it multiplies and adds booleans instead of branching on them.
     #[inline]
     pub(super) fn take(&mut self, base: usize, place: Place) -> bool {
         let mut fits = true;
-        for (tier, counts) in self.caps.0.iter().zip(&mut self.counts) {
+        for (tier, counts) in self.caps.tiers.iter().zip(&mut self.counts) {
             let DomainCap { domain, cap } = tier[place.index()];
-            let (last, count) = &mut counts[usize::from(domain)];
-            *count *= usize::from(std::mem::replace(last, base) == base);
-            fits &= *count < cap.into();
+            let count = &mut counts[usize::from(domain)];
+            // The count of another base becomes 0.
+            count.replicas *= usize::from(count.base == base);
+            count.base = base;
+            fits &= count.replicas < cap.into();
         }
-        for (tier, counts) in self.caps.0.iter().zip(&mut self.counts) {
-            counts[usize::from(tier[place.index()].domain)].1 += usize::from(fits);
+        for (tier, counts) in self.caps.tiers.iter().zip(&mut self.counts) {
+            let domain = tier[place.index()].domain;
+            counts[usize::from(domain)].replicas += usize::from(fits);
         }
         fits
     }

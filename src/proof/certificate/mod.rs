@@ -43,6 +43,8 @@ mod budget;
 mod census;
 mod greedy;
 mod relaxation;
+mod repairs;
+mod result;
 mod savings;
 mod terms;
 mod waiver;
@@ -52,7 +54,7 @@ mod tests;
 
 pub use budget::Budget;
 
-pub(crate) use bound::WrongResult;
+pub(crate) use result::WrongResult;
 pub(crate) use terms::{Counts, Role, Terms};
 
 use std::collections::BTreeMap;
@@ -61,7 +63,7 @@ use std::fmt;
 use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::cluster::{Base, Digits, Domain, Level, Topology};
+use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
@@ -86,8 +88,8 @@ const MAX_NUMBER: i64 = 1 << 60;
 /// {"par1.r01": -1}, "host": {}, "volume": {}, "service": {"10.0.1.8:6112": 1}}`.
 ///
 /// [`Certificate::lower_bound`] computes the bound. It is true whatever the numbers are: wrong
-/// numbers only make it lower. [`guide::proof`](crate::guide::proof) shows why, and computes a bound
-/// by hand.
+/// numbers only make it lower. [`guide::proof`](crate::guide::proof) shows why, and computes a
+/// bound by hand.
 ///
 /// # Examples
 ///
@@ -147,7 +149,12 @@ impl Certificate {
         &self,
         level: Level,
     ) -> impl DoubleEndedIterator<Item = (&str, i64)> + ExactSizeIterator + Clone {
-        let domains = [&self.site, &self.rack, &self.host, &self.volume][level.index()];
+        let domains = match level {
+            Level::Site => &self.site,
+            Level::Rack => &self.rack,
+            Level::Host => &self.host,
+            Level::Volume => &self.volume,
+        };
         domains.iter().map(|(name, number)| (&**name, *number))
     }
 
@@ -180,8 +187,13 @@ impl Certificate {
         name: &str,
         number: i64,
     ) -> Result<Self, CertificateError> {
-        let domains = [&mut self.site, &mut self.rack, &mut self.host, &mut self.volume];
-        set(domains[level.index()], name, number)?;
+        let domains = match level {
+            Level::Site => &mut self.site,
+            Level::Rack => &mut self.rack,
+            Level::Host => &mut self.host,
+            Level::Volume => &mut self.volume,
+        };
+        set(domains, name, number)?;
         Ok(self)
     }
 
@@ -215,11 +227,11 @@ impl Certificate {
         goal: &Goal,
     ) -> Result<i128, CertificateError> {
         let (mapping, places) = mapping.located(topology);
-        let mapping = &*mapping;
-        let topology = &goal.drained(mapping, topology)?;
-        let shares = &goal.shares(mapping, topology).map_err(CertificateError::Unsatisfiable)?;
-        let numbers = self.numbers(topology)?;
-        Ok(Terms::new((mapping, places), topology, shares, goal)?.bound(&numbers, None))
+        let topology = goal.drained(&mapping, topology)?;
+        let shares = goal.shares(&mapping, &topology).map_err(CertificateError::Unsatisfiable)?;
+        let numbers = self.numbers(&topology)?;
+        let terms = Terms::new((&mapping, places), &topology, &shares, goal)?;
+        Ok(terms.bound(&numbers, None))
     }
 
     /// The numbers by place and domain.
@@ -230,23 +242,40 @@ impl Certificate {
     pub(crate) fn numbers(&self, topology: &Topology) -> Result<Numbers, CertificateError> {
         let mut numbers = Numbers::zeros(topology);
         numbers.root = self.root;
-        for level in Level::ALL.into_iter().filter(|level| self.domains(*level).len() > 0) {
-            let here = topology.domains(level).iter().zip(&mut numbers.domains[level.index()]);
-            let here = here.map(|(domain, number)| (padded_name(topology, domain), number));
-            let mut here: BTreeMap<_, _> = here.collect();
-            for (name, number) in self.domains(level) {
-                let unknown = || CertificateError::UnknownDomain { level, name: name.to_owned() };
-                **here.get_mut(name).ok_or_else(unknown)? = number;
-            }
+        for level in Level::ALL {
+            self.fill_domains(topology, level, &mut numbers.domains[level.index()])?;
         }
         for (address, number) in self.services() {
-            let service = topology.find(address);
-            let service = service.filter(|&service| topology.at(service).address() == address);
-            let unknown = || CertificateError::UnknownService { service: address.to_owned() };
-            let place = topology.place(service.ok_or_else(unknown)?);
-            numbers.services[place.index()] = number;
+            // `find` also accepts an ID, but a certificate names services only by address.
+            let has_address = |&service: &ServiceIndex| topology.at(service).address() == address;
+            let Some(service) = topology.find(address).filter(has_address) else {
+                return Err(CertificateError::UnknownService { service: address.to_owned() });
+            };
+            numbers.services[topology.place(service).index()] = number;
         }
         Ok(numbers)
+    }
+
+    /// Writes the numbers of a level into `numbers`, which has a 0 for each of its domains.
+    fn fill_domains(
+        &self,
+        topology: &Topology,
+        level: Level,
+        numbers: &mut [i64],
+    ) -> Result<(), CertificateError> {
+        // This saves building the names of all domains.
+        if self.domains(level).len() == 0 {
+            return Ok(());
+        }
+        let names = topology.domains(level).iter().map(|domain| padded_name(topology, domain));
+        let index_by_name: BTreeMap<Box<str>, usize> = names.zip(0..).collect();
+        for (name, number) in self.domains(level) {
+            let Some(&index) = index_by_name.get(name) else {
+                return Err(CertificateError::UnknownDomain { level, name: name.to_owned() });
+            };
+            numbers[index] = number;
+        }
+        Ok(())
     }
 }
 
@@ -261,14 +290,16 @@ impl Goal {
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Result<Shares, Unsatisfiable> {
-        let (digits, rules) = (mapping.digits(), self.rules());
-        let shares = Shares::new(topology, digits, rules).or_else(|error| {
-            match terms::absent_replicas(mapping, topology, self) {
-                Ok(absent @ 1..) => Shares::beside(topology, digits, rules, absent),
-                _ => Err(error),
-            }
-        });
-        Ok(shares?.tolerance(self.tolerance()))
+        let digits = mapping.digits();
+        let rules = self.rules();
+        let shares = match Shares::new(topology, digits, rules) {
+            Ok(shares) => shares,
+            Err(proof) => match terms::absent_replicas(mapping, topology, self) {
+                Ok(absent) if absent > 0 => Shares::beside(topology, digits, rules, absent)?,
+                _ => return Err(proof),
+            },
+        };
+        Ok(shares.tolerance(self.tolerance()))
     }
 
     /// The topology after the services of the goal are drained.
@@ -277,7 +308,7 @@ impl Goal {
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Result<Topology, CertificateError> {
-        let (services, _) = terms::resolve(mapping, topology, self.drained_names())?;
+        let services = terms::resolve(mapping, topology, self.drained_names())?.services;
         Ok(if services.is_empty() { topology.clone() } else { topology.drained(&services) })
     }
 }
@@ -290,6 +321,7 @@ fn check_range(number: i64) -> Result<i64, CertificateError> {
     }
 }
 
+/// Sets the number of a name. A 0 is left out, so that equal certificates compare as equal.
 fn set(numbers: &mut NamedNumbers, name: &str, number: i64) -> Result<(), CertificateError> {
     match check_range(number)? {
         0 => numbers.remove(name),
@@ -306,7 +338,10 @@ impl fmt::Display for Certificate {
                 write!(f, ", {level} {} {number}", Shown(name))?;
             }
         }
-        self.services().try_for_each(|(address, number)| write!(f, ", {} {number}", Shown(address)))
+        for (address, number) in self.services() {
+            write!(f, ", {} {number}", Shown(address))?;
+        }
+        Ok(())
     }
 }
 
@@ -329,22 +364,31 @@ impl Numbers {
 
     /// The same numbers by name.
     pub(crate) fn by_name(&self, topology: &Topology) -> Certificate {
-        let [site, rack, host, volume] = Level::ALL.map(|level| {
-            let here = topology.domains(level).iter().zip(&self.domains[level.index()]);
-            let named = here.filter(|(_, number)| **number != 0);
-            named.map(|(domain, number)| (padded_name(topology, domain), *number)).collect()
-        });
-        let services = topology.by_place().zip(&self.services).filter(|(_, number)| **number != 0);
-        let service = services.map(|(it, number)| (it.address().into(), *number)).collect();
-        Certificate { root: self.root, site, rack, host, volume, service }
+        let domains = |level: Level| {
+            let numbered = topology.domains(level).iter().zip(&self.domains[level.index()]);
+            let nonzero = numbered.filter(|(_, number)| **number != 0);
+            nonzero.map(|(domain, number)| (padded_name(topology, domain), *number)).collect()
+        };
+        let numbered = topology.by_place().zip(&self.services);
+        let nonzero = numbered.filter(|(_, number)| **number != 0);
+        let services = nonzero.map(|(service, number)| (service.address().into(), *number));
+        Certificate {
+            root: self.root,
+            site: domains(Level::Site),
+            rack: domains(Level::Rack),
+            host: domains(Level::Host),
+            volume: domains(Level::Volume),
+            service: services.collect(),
+        }
     }
 }
 
 /// The tokens of a domain down to its level, separated by dots. Missing tokens are empty:
 /// `site.rack`, or `..host1` without site and rack.
 fn padded_name(topology: &Topology, domain: &Domain) -> Box<str> {
-    let first = topology.members(domain)[0];
-    let location = topology.at(first).location();
+    // All members of a domain have the same tokens down to its level.
+    let member = topology.members(domain)[0];
+    let location = topology.at(member).location();
     let levels = &Level::ALL[..=domain.level().index()];
     let tokens: Vec<_> = levels.iter().map(|&level| location.token(level).unwrap_or("")).collect();
     tokens.join(".").into()
@@ -374,9 +418,13 @@ impl<'de> Visitor<'de> for NamedVisitor {
         while let Some((name, number)) = map.next_entry::<Box<str>, i64>()? {
             numbers.push((name, check_range(number).map_err(A::Error::custom)?));
         }
+
+        // Zeros are dropped last, since a name with a 0 and another number is also an error.
         numbers.sort_unstable();
-        if let Some(pair) = numbers.windows(2).find(|pair| pair[0].0 == pair[1].0) {
-            return Err(A::Error::custom(format_args!("{:?} has two numbers", pair[0].0)));
+        for ((name, _), (next_name, _)) in numbers.iter().zip(numbers.iter().skip(1)) {
+            if name == next_name {
+                return Err(A::Error::custom(format_args!("{name:?} has two numbers")));
+            }
         }
         Ok(numbers.into_iter().filter(|(_, number)| *number != 0).collect())
     }

@@ -1,11 +1,11 @@
 //! Finds the minimum terms of nearly all bases by a sum, without a greedy choice.
 //!
 //! The *rate* is the cost of the most expensive service that the greedy choice takes for an empty
-//! base. An *exclusive* domain can have at most one replica of a base. Such a domain *saves* the rate
-//! minus the cost of its cheapest service, or 0 if this is negative.
+//! base. An *exclusive* domain can have at most one replica of a base. Such a domain *saves* the
+//! rate minus the cost of its cheapest service, or 0 if this is negative.
 //!
-//! Suppose that a base places `n` services. No two of them are in one exclusive domain, so they cost
-//! at least
+//! Suppose that a base places `n` services. No two of them are in one exclusive domain, so they
+//! cost at least
 //!
 //! ```text
 //! n * rate - the savings of all domains without a fixed replica of the base
@@ -33,12 +33,12 @@ use crate::util::{MappingIndex, Place};
 /// The effect of a replica on the sum of its base, for one name.
 #[derive(Debug, Clone, Copy)]
 struct Effect {
-    /// The exclusive domain of its service. Of several replicas in it, only the one with the
-    /// highest `rank` counts.
+    /// The exclusive domain of its service.
     domain: u32,
+    /// Of several replicas in one domain, only the one with the highest rank counts.
     rank: i64,
     /// The change in the savings of the domain.
-    saves: i64,
+    savings: i64,
     /// The change in the number of domains that save anything.
     savers: i32,
     is_fixed: bool,
@@ -51,15 +51,71 @@ struct Effect {
 const NOWHERE: u32 = u32::MAX;
 
 impl Effect {
+    /// The effect of an empty cell.
     const NONE: Self = Self {
         domain: NOWHERE,
         rank: 0,
-        saves: 0,
+        savings: 0,
         savers: 0,
         is_fixed: false,
         is_down: false,
         place: Place::NONE,
     };
+}
+
+/// The savings of the exclusive domains for a base that has no replica in them.
+struct Baseline<'a> {
+    caps: &'a Caps,
+    prices: &'a [i64],
+    rate: i64,
+    /// By exclusive domain.
+    savings: Vec<i64>,
+}
+
+impl<'a> Baseline<'a> {
+    fn new(greedy: &Greedy<'a>, rate: i64) -> Self {
+        let caps = greedy.caps;
+        let mut savings = vec![0; caps.exclusive_domains()];
+        // Each domain has at most one offer: its cheapest open service.
+        for offer in &greedy.offers {
+            savings[usize::from(caps.exclusive_domain(offer.place))] = saved(rate, offer.cost);
+        }
+        Self { caps, prices: greedy.prices, rate, savings }
+    }
+
+    /// How a replica changes these savings for its base.
+    fn effect(&self, place: Place, role: Role, is_up: bool) -> Effect {
+        let is_fixed = role == Role::Fixed;
+        let is_down = is_fixed && !is_up;
+        let no_change = Effect { is_fixed, is_down, ..Effect::NONE };
+        if role == Role::Leaving || place.is_none() {
+            return no_change;
+        }
+
+        let domain = self.caps.exclusive_domain(place);
+        let before = self.savings[usize::from(domain)];
+        let after = if is_fixed {
+            // The base can place nothing in this domain.
+            0
+        } else {
+            // The base takes its own service or the offer, whichever is cheaper.
+            saved(self.rate, -self.prices[place.index()]).max(before)
+        };
+        let savings = after - before;
+        let savers = match (before > 0, after > 0) {
+            (false, true) => 1,
+            (true, false) => -1,
+            _ => 0,
+        };
+        // A fixed replica blocks its domain, whatever the other replicas there would save.
+        let rank = if is_fixed { i64::MAX } else { savings };
+        Effect { domain: domain.into(), rank, savings, savers, place, ..no_change }
+    }
+}
+
+/// The amount by which a cost is below the rate, or 0.
+fn saved(rate: i64, cost: i64) -> i64 {
+    rate.saturating_sub(cost).max(0)
 }
 
 /// Adds up the bases whose minimum terms follow from savings.
@@ -70,110 +126,120 @@ pub(super) struct Savings<'a> {
     effects: Vec<Effect>,
     replicas: usize,
     rate: i64,
-    /// The total savings for an empty base, and the number of domains that save anything.
-    saved_at_first: i128,
-    savers_at_first: i32,
+    /// The total savings for an empty base.
+    initially_saved: i128,
+    /// The number of domains that save anything for an empty base.
+    initial_savers: i32,
     /// The sum of the minimum terms.
-    pub(super) least: i128,
+    pub(super) cost: i128,
     /// The number of replicas that the bases place.
     pub(super) placed: usize,
     /// The number of fixed replicas of each name.
-    pub(super) fixed: Vec<u32>,
+    pub(super) fixed_loads: Vec<u32>,
     /// The bases that need the greedy choice.
-    pub(super) others: Vec<usize>,
+    pub(super) skipped: Vec<usize>,
 }
 
 impl<'a> Savings<'a> {
     /// Returns `None` if no base can be summed this way.
     pub(super) fn new(greedy: &mut Greedy<'a>, names: &NameRoles, replicas: usize) -> Option<Self> {
-        let rate = greedy.first(replicas).get(replicas.checked_sub(1)?)?.cost;
+        // There is no rate if even an empty base has no room for all its replicas.
+        let last = replicas.checked_sub(1)?;
+        let rate = greedy.first_offers(replicas).get(last)?.cost;
         let caps = greedy.caps;
+        // If wider caps bind, only own services may be cheaper than the rate.
         if caps.has_wider() && rate != greedy.min_cost() {
             return None;
         }
-        let less_than_rate = |cost: i64| rate.saturating_sub(cost).max(0);
-        // The savings of each domain for a base that has no replica in it.
-        let mut at_first = vec![0; caps.exclusive_domains()];
-        for offer in &greedy.offers {
-            at_first[usize::from(caps.exclusive_domain(offer.place))] = less_than_rate(offer.cost);
-        }
-        let effect = |((&place, &role), &is_up): ((&Place, &Role), &bool)| {
-            let is_fixed = role == Role::Fixed;
-            let is_down = is_fixed && !is_up;
-            if role == Role::Leaving || place.is_none() {
-                return Effect { is_fixed, is_down, ..Effect::NONE };
-            }
-            let domain = caps.exclusive_domain(place);
-            let already = at_first[usize::from(domain)];
-            let more = (less_than_rate(-greedy.prices[place.index()]) - already).max(0);
-            let (saves, rank) = if is_fixed { (-already, i64::MAX) } else { (more, more) };
-            let change = i32::from(already + saves > 0) - i32::from(already > 0);
-            Effect { domain: domain.into(), rank, saves, savers: change, is_fixed, is_down, place }
-        };
+
+        let baseline = Baseline::new(greedy, rate);
+        let by_name = names.place.iter().zip(&names.role).zip(&names.up);
+        let effects = by_name.map(|((&place, &role), &is_up)| baseline.effect(place, role, is_up));
+        let savers = baseline.savings.iter().filter(|&&savings| savings > 0);
         Some(Self {
-            effects: names.place.iter().zip(&names.role).zip(&names.up).map(effect).collect(),
-            fixed: vec![0; names.place.len()],
+            caps,
+            effects: effects.collect(),
             replicas,
             rate,
-            saved_at_first: at_first.iter().map(|&saved| i128::from(saved)).sum(),
-            savers_at_first: at_first.iter().map(|&saved| i32::from(saved > 0)).sum(),
-            least: 0,
+            initially_saved: baseline.savings.iter().map(|&savings| i128::from(savings)).sum(),
+            initial_savers: i32::try_from(savers.count()).expect("domains have 16 bits"),
+            cost: 0,
             placed: 0,
-            others: Vec::new(),
-            caps,
+            fixed_loads: vec![0; names.place.len()],
+            skipped: Vec::new(),
         })
     }
 
-    /// Adds the bases of a mapping. Frozen bases are left to the greedy choice.
+    /// Adds the bases of a mapping. Frozen bases are left to the greedy choice, and so are all
+    /// bases of a table with an unusual width.
     pub(super) fn add_all(&mut self, mapping: &PrefixMapping, is_frozen: impl Fn(usize) -> bool) {
         by_width!(mapping.width(), WIDTH => {
             let has_wider = self.caps.has_wider();
-            for (base, row) in mapping.table().as_chunks::<WIDTH>().0.iter().enumerate() {
+            let (rows, _) = mapping.table().as_chunks::<WIDTH>();
+            for (base, row) in rows.iter().enumerate() {
                 if is_frozen(base) || !self.add(row, has_wider) {
-                    self.others.push(base);
+                    self.skipped.push(base);
                 }
             }
         }, else {
-            self.others.extend(0..mapping.num_bases());
+            self.skipped.extend(0..mapping.num_bases());
         });
     }
 
     /// Adds a base if its minimum term follows from savings. Returns whether it does.
     #[inline]
     fn add<const WIDTH: usize>(&mut self, row: &[MappingIndex; WIDTH], has_wider: bool) -> bool {
-        let effect =
+        let effect_of =
             |name: MappingIndex| self.effects.get(name.index()).copied().unwrap_or(Effect::NONE);
-        let effects = map_row(row, Effect::NONE, effect);
-        let (mut saved, mut savers, mut fixed) = (self.saved_at_first, self.savers_at_first, 0);
-        for (at, one) in effects.iter().enumerate() {
-            // Without a branch for each pair, since which replica counts can't be predicted.
+        let effects = map_row(row, Effect::NONE, effect_of);
+
+        let mut savings = self.initially_saved;
+        let mut savers = self.initial_savers;
+        let mut fixed = 0;
+        // This hot loop has no branch for each pair, since which replica counts can't be predicted.
+        for (cell, effect) in effects.iter().enumerate() {
             let mut counts = true;
-            for (other_at, other) in effects.iter().enumerate() {
-                let is_beaten =
-                    if other_at < at { other.rank >= one.rank } else { other.rank > one.rank };
-                counts &= other.domain != one.domain || !is_beaten;
+            for (rival_cell, rival) in effects.iter().enumerate() {
+                // Of equal ranks, the first one counts. So a replica doesn't outrank itself.
+                let is_outranked = if rival_cell < cell {
+                    rival.rank >= effect.rank
+                } else {
+                    rival.rank > effect.rank
+                };
+                counts &= rival.domain != effect.domain || !is_outranked;
             }
-            saved += i128::from(if counts { one.saves } else { 0 });
-            savers += if counts { one.savers } else { 0 };
-            fixed += usize::from(one.is_fixed && (at == 0 || row[at - 1] != row[at]));
+            savings += i128::from(if counts { effect.savings } else { 0 });
+            savers += if counts { effect.savers } else { 0 };
+            fixed += usize::from(effect.is_fixed && !is_repeat(row, cell));
         }
+
         if effects.iter().any(|effect| effect.is_down) {
             return false;
         }
-        let wanted = self.replicas.saturating_sub(fixed);
-        let keeps_caps = || !has_wider || self.caps.keep_wider(&effects.map(|effect| effect.place));
-        if usize::try_from(savers).is_ok_and(|savers| savers > wanted) || !keeps_caps() {
+        let to_place = self.replicas.saturating_sub(fixed);
+        // With more savers than replicas to place, the base can't collect all savings.
+        if usize::try_from(savers).is_ok_and(|savers| savers > to_place) {
             return false;
         }
-        self.least += wanted as i128 * i128::from(self.rate) - saved;
-        self.placed += wanted;
+        if has_wider && !self.caps.keep_wider(&effects.map(|effect| effect.place)) {
+            return false;
+        }
+
+        self.cost += to_place as i128 * i128::from(self.rate) - savings;
+        self.placed += to_place;
         if fixed > 0 {
-            for (at, one) in effects.iter().enumerate() {
-                if one.is_fixed && (at == 0 || row[at - 1] != row[at]) {
-                    self.fixed[row[at].index()] += 1;
+            for (cell, effect) in effects.iter().enumerate() {
+                if effect.is_fixed && !is_repeat(row, cell) {
+                    self.fixed_loads[row[cell].index()] += 1;
                 }
             }
         }
         true
     }
+}
+
+/// Whether an earlier cell has the same name. A row is ascending, so it would be the previous one.
+#[inline]
+fn is_repeat<const WIDTH: usize>(row: &[MappingIndex; WIDTH], cell: usize) -> bool {
+    cell > 0 && row[cell - 1] == row[cell]
 }

@@ -3,11 +3,13 @@
 //! They are computed from the mapping, the topology and the goal alone.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use super::greedy::Caps;
 use super::{CertificateError, DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct, least_up};
+use crate::options::{DecommissionOptions, RebalanceOptions};
 use crate::placement::{Band, DomainCaps, RuleCaps, Shares};
 use crate::proof::goal::Goal;
 use crate::util::{MappingIndex, Place};
@@ -21,7 +23,9 @@ pub(crate) struct Terms<'a> {
     pub(super) roles: Roles,
     pub(super) names: NameRoles,
     pub(super) caps: Caps,
+    /// The caps of each rule on its own, for bases that waive some rules.
     pub(super) by_rule: Vec<RuleCaps>,
+    /// The number of replicas that the rules want for each base.
     pub(super) replicas: usize,
     /// Whether loads may have to be outside their bands.
     pub(super) may_miss_bands: bool,
@@ -38,12 +42,14 @@ impl<'a> Terms<'a> {
     ) -> Result<Self, CertificateError> {
         let roles = Roles::new(mapping, topology, &places, goal)?;
         let caps = DomainCaps::new(topology, goal.rules(), Some(shares));
+        // A put-locked service counts as held.
+        let may_miss_bands = goal.may_miss_bands() || topology.put_locked().next().is_some();
         Ok(Self {
             names: NameRoles::new(mapping, topology, places, &roles),
             caps: Caps::new(topology, &caps),
             by_rule: caps.by_rule,
             replicas: goal.rules().replicas().into(),
-            may_miss_bands: goal.may_miss_bands() || topology.put_locked().next().is_some(),
+            may_miss_bands,
             mapping,
             topology,
             shares,
@@ -57,7 +63,23 @@ impl<'a> Terms<'a> {
         NameRoles::new(mapping, self.topology, places, &self.roles)
     }
 
-    /// Turns loads by name into loads by place.
+    /// The number of replicas of all bases in a valid mapping.
+    pub(super) fn total_replicas(&self) -> usize {
+        self.mapping.num_bases() * self.replicas
+    }
+
+    /// The number of replicas that a base places if the rules allow it.
+    pub(super) fn to_place(&self, counts: Counts, is_frozen: bool) -> usize {
+        if is_frozen {
+            0
+        } else if self.roles.is_decommission {
+            counts.to_replace(self.replicas)
+        } else {
+            counts.lacking(self.replicas)
+        }
+    }
+
+    /// Turns loads by name into loads by place. The loads of unknown names are dropped.
     pub(super) fn by_place(&self, names: &NameRoles, loads: Vec<u32>) -> Vec<u64> {
         let mut by_place = vec![0; self.roles.open.len()];
         for (place, load) in names.place.iter().zip(loads) {
@@ -78,31 +100,30 @@ impl<'a> Terms<'a> {
         loads
     }
 
-    /// Passes every available service and every domain to `show`.
-    pub(super) fn for_each_node(&self, numbers: &Numbers, mut show: impl FnMut(Node)) {
-        // The number of the node above each place, while the levels are visited top-down.
-        let mut above = vec![numbers.root; numbers.services.len()];
+    /// Passes every domain and every available service to `visit`. A domain comes before its parts.
+    pub(super) fn for_each_node(&self, numbers: &Numbers, mut visit: impl FnMut(Node)) {
+        // For each place, the number of the domain around it at the previous level.
+        let mut parent_numbers = vec![numbers.root; numbers.services.len()];
         for level in Level::ALL {
             let bands = self.shares.domain_bands(level);
-            let here = self.topology.domains(level).iter().zip(&numbers.domains[level.index()]);
-            for ((domain, &number), band) in here.zip(bands) {
-                let (start, end) = (domain.members().start, domain.members().end);
-                let slope = number - above[start];
-                above[start..end].fill(number);
-                show(Node { start, end, band, max_load: u64::MAX, slope, weight: DOMAIN_WEIGHT });
+            let domains = self.topology.domains(level).iter().zip(&numbers.domains[level.index()]);
+            for ((domain, &number), band) in domains.zip(bands) {
+                let Range { start, end } = domain.members();
+                let slope = number - parent_numbers[start];
+                parent_numbers[start..end].fill(number);
+                visit(Node { start, end, band, max_load: u64::MAX, slope, weight: DOMAIN_WEIGHT });
             }
         }
-        for (place, &service) in self.topology.by_location().iter().enumerate() {
-            if self.topology.at(service).is_available() {
-                let band = self.shares.service_band(service);
-                let slope = numbers.services[place] - above[place];
-                let max_load = self.topology.at(service).limit(u64::MAX);
-                show(Node {
+
+        for (place, &index) in self.topology.by_location().iter().enumerate() {
+            let service = self.topology.at(index);
+            if service.is_available() {
+                visit(Node {
                     start: place,
                     end: place + 1,
-                    band,
-                    max_load,
-                    slope,
+                    band: self.shares.service_band(index),
+                    max_load: service.limit(u64::MAX),
+                    slope: numbers.services[place] - parent_numbers[place],
                     weight: SERVICE_WEIGHT,
                 });
             }
@@ -137,6 +158,12 @@ pub(super) struct Node {
     pub(super) weight: i64,
 }
 
+impl Node {
+    pub(super) const fn is_service(&self) -> bool {
+        self.weight == SERVICE_WEIGHT
+    }
+}
+
 /// The role of a replica in a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
@@ -164,8 +191,13 @@ pub(super) struct Roles {
     pub(super) is_decommission: bool,
 }
 
-/// Services, and names that no service has.
-type Resolved = (Vec<ServiceIndex>, Vec<Box<str>>);
+/// What the names of a goal stand for.
+#[derive(Debug, Default)]
+pub(super) struct Resolved {
+    pub(super) services: Vec<ServiceIndex>,
+    /// The names that only the mapping has.
+    unknown: Vec<Box<str>>,
+}
 
 /// Resolves names from a plan or from a caller: an address, an ID, a name that only the mapping
 /// has, or a location.
@@ -177,14 +209,14 @@ pub(super) fn resolve<'a>(
     let mut resolved = Resolved::default();
     for name in names {
         if topology.find(name).is_none() && mapping.has_name(name) {
-            resolved.1.push(name.as_str().into());
+            resolved.unknown.push(name.as_str().into());
             continue;
         }
         let found = topology.select(name);
         if found.is_empty() {
             return Err(CertificateError::UnknownService { service: name.clone() });
         }
-        resolved.0.extend(found);
+        resolved.services.extend(found);
     }
     Ok(resolved)
 }
@@ -198,48 +230,81 @@ impl Roles {
         places: &[Place],
         goal: &Goal,
     ) -> Result<Self, CertificateError> {
-        let located = topology.by_place();
         match goal {
-            Goal::Rebalance(options) => {
-                let available: Vec<bool> = located.map(Service::is_available).collect();
-                let role = |&is_available| if is_available { Role::Own } else { Role::Leaving };
-                let roles = Self {
-                    by_place: available.iter().map(role).collect(),
-                    by_unknown_name: BTreeMap::new(),
-                    open: available,
-                    frozen: flags(mapping, options.get_hold_bases(), false)?,
-                    is_decommission: false,
-                };
-                let mut held = resolve(mapping, topology, options.get_hold())?;
-                held.0.extend(topology.put_locked());
-                Ok(roles.with(topology, held, Role::Fixed))
-            }
+            Goal::Rebalance(options) => Self::for_rebalance(mapping, topology, options),
             Goal::Decommission { services, options } => {
-                let frozen = options.get_bases().map(|bases| flags(mapping, bases, true));
-                let names = mapping.boxed_names().iter().zip(places);
-                let unknown = names.filter(|(_, place)| place.is_none());
-                let roles = Self {
-                    by_place: vec![Role::Fixed; topology.services().len()],
-                    by_unknown_name: unknown.map(|(name, _)| (name.clone(), Role::Fixed)).collect(),
-                    open: located.map(|it| it.is_available() && !it.is_put_locked()).collect(),
-                    frozen: frozen.transpose()?.unwrap_or_default(),
-                    is_decommission: true,
-                };
-                let held = resolve(mapping, topology, options.get_hold())?;
-                let leaving = resolve(mapping, topology, services)?;
-                Ok(roles.with(topology, held, Role::Fixed).with(topology, leaving, Role::Leaving))
+                Self::for_decommission(mapping, topology, places, services, options)
             }
         }
     }
 
-    /// Sets the role of some services and unknown names. These services get no replicas.
-    fn with(mut self, topology: &Topology, (services, unknown): Resolved, role: Role) -> Self {
-        for place in services.into_iter().map(|service| topology.place(service).index()) {
+    /// Replicas may move unless they are held, and have to leave unavailable services.
+    fn for_rebalance(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Result<Self, CertificateError> {
+        let frozen = match options.get_hold_bases() {
+            [] => Vec::new(),
+            held_bases => frozen_flags(mapping, held_bases, Freeze::Listed)?,
+        };
+        let available: Vec<bool> = topology.by_place().map(Service::is_available).collect();
+        let role = |&is_available| if is_available { Role::Own } else { Role::Leaving };
+        let mut roles = Self {
+            by_place: available.iter().map(role).collect(),
+            by_unknown_name: BTreeMap::new(),
+            open: available,
+            frozen,
+            is_decommission: false,
+        };
+
+        let mut held = resolve(mapping, topology, options.get_hold())?;
+        held.services.extend(topology.put_locked());
+        roles.close(topology, held, Role::Fixed);
+        Ok(roles)
+    }
+
+    /// All replicas are fixed, except those on `services`.
+    fn for_decommission(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        places: &[Place],
+        services: &[String],
+        options: &DecommissionOptions,
+    ) -> Result<Self, CertificateError> {
+        let frozen = match options.get_bases() {
+            None => Vec::new(),
+            Some(moving_bases) => frozen_flags(mapping, moving_bases, Freeze::Others)?,
+        };
+        let names = mapping.boxed_names().iter().zip(places);
+        let unknown = names.filter(|(_, place)| place.is_none());
+        let is_open = |service: &Service| service.is_available() && !service.is_put_locked();
+        let mut roles = Self {
+            by_place: vec![Role::Fixed; topology.services().len()],
+            by_unknown_name: unknown.map(|(name, _)| (name.clone(), Role::Fixed)).collect(),
+            open: topology.by_place().map(is_open).collect(),
+            frozen,
+            is_decommission: true,
+        };
+
+        let held = resolve(mapping, topology, options.get_hold())?;
+        roles.close(topology, held, Role::Fixed);
+        // This comes last, so a service that is both held and decommissioned loses its replicas.
+        let leaving = resolve(mapping, topology, services)?;
+        roles.close(topology, leaving, Role::Leaving);
+        Ok(roles)
+    }
+
+    /// Closes some services for new replicas, and sets their role and that of some unknown names.
+    fn close(&mut self, topology: &Topology, names: Resolved, role: Role) {
+        for service in names.services {
+            let place = topology.place(service).index();
             self.by_place[place] = role;
             self.open[place] = false;
         }
-        self.by_unknown_name.extend(unknown.into_iter().map(|name| (name, role)));
-        self
+        for name in names.unknown {
+            self.by_unknown_name.insert(name, role);
+        }
     }
 
     /// Whether all replicas of a base stay.
@@ -256,34 +321,39 @@ pub(super) fn absent_replicas(
     goal: &Goal,
 ) -> Result<u64, CertificateError> {
     let places = topology.locate(mapping.boxed_names());
-    let roles = Roles::new(mapping, topology, &places, goal)?;
+    let mut roles = Roles::new(mapping, topology, &places, goal)?;
     let drained = resolve(mapping, topology, goal.drained_names())?;
-    let roles = roles.with(topology, drained, Role::Leaving);
-    let NameRoles { place, role, .. } = NameRoles::new(mapping, topology, places, &roles);
+    roles.close(topology, drained, Role::Leaving);
+
+    let names = NameRoles::new(mapping, topology, places, &roles);
+    let is_available = |place: Place| {
+        topology.index_at(place).is_some_and(|service| topology.at(service).is_available())
+    };
     let is_absent = |name: &MappingIndex| {
-        role[name.index()] == Role::Fixed
-            && topology
-                .index_at(place[name.index()])
-                .is_none_or(|it| !topology.at(it).is_available())
+        names.role[name.index()] == Role::Fixed && !is_available(names.place[name.index()])
     };
     Ok(mapping.rows().flat_map(distinct).filter(is_absent).count() as u64)
 }
 
-/// A flag for each base: `!rest` for these bases, and `rest` for the others.
-fn flags(
+/// Which bases a list freezes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Freeze {
+    Listed,
+    Others,
+}
+
+/// For each base of the mapping, whether it is frozen.
+fn frozen_flags(
     mapping: &PrefixMapping,
-    bases: &[Base],
-    rest: bool,
+    listed: &[Base],
+    freeze: Freeze,
 ) -> Result<Vec<bool>, CertificateError> {
-    if bases.is_empty() && !rest {
-        return Ok(Vec::new());
-    }
-    let mut flags = vec![rest; mapping.num_bases()];
-    for &base in bases {
+    let mut flags = vec![freeze == Freeze::Others; mapping.num_bases()];
+    for &base in listed {
         if base.digits() != mapping.digits() {
             return Err(CertificateError::OtherDigits { base, digits: mapping.digits() });
         }
-        flags[base.index()] = !rest;
+        flags[base.index()] = freeze == Freeze::Listed;
     }
     Ok(flags)
 }
@@ -305,20 +375,20 @@ impl NameRoles {
         place: Vec<Place>,
         roles: &Roles,
     ) -> Self {
-        let role = |(name, place): (&str, &Place)| match roles.by_place.get(place.index()) {
+        let role_of = |(name, place): (&str, &Place)| match roles.by_place.get(place.index()) {
             Some(role) => *role,
             None => roles.by_unknown_name.get(name).copied().unwrap_or(Role::Leaving),
         };
-        let role = mapping.names().zip(&place).map(role).collect();
+        let role = mapping.names().zip(&place).map(role_of).collect();
         Self { role, up: topology.are_up(&place), place }
     }
 
-    /// Groups the replicas of a base by role.
-    pub(super) fn split(&self, row: &[MappingIndex], is_frozen: bool, split: &mut Replicas) {
-        split.clear();
+    /// Groups the replicas of a base by role. All replicas of a frozen base are fixed.
+    pub(super) fn split(&self, row: &[MappingIndex], is_frozen: bool, replicas: &mut Replicas) {
+        replicas.clear();
         for name in distinct(row) {
             let role = if is_frozen { Role::Fixed } else { self.role[name.index()] };
-            split.add(role, self.place[name.index()], self.up[name.index()]);
+            replicas.add(role, self.place[name.index()], self.up[name.index()]);
         }
     }
 }
@@ -348,7 +418,14 @@ impl Replicas {
             Role::Fixed => &mut self.fixed,
             Role::Leaving => &mut self.leaving,
         };
-        places.extend(place.is_some().then_some(place));
+        if place.is_some() {
+            places.push(place);
+        }
+    }
+
+    /// The places of all replicas: the fixed ones, the own ones, then the leaving ones.
+    pub(super) fn all_places(&self) -> Vec<Place> {
+        [&self.fixed[..], &self.own, &self.leaving].concat()
     }
 }
 
@@ -366,6 +443,7 @@ pub(crate) struct Counts {
 impl Counts {
     #[inline]
     pub(crate) fn add(&mut self, role: Role, is_up: bool) {
+        // This runs for each replica, so it has no branch.
         let is_fixed = role == Role::Fixed;
         self.fixed += usize::from(is_fixed);
         self.leaving += usize::from(role == Role::Leaving);
@@ -379,14 +457,16 @@ impl Counts {
         least_up(self.all, self.up, self.fixed - self.fixed_up, replicas)
     }
 
-    /// The number of replicas that the base places if the rules allow it. This is the number that
-    /// it lacks, or more if it needs more replicas that are up.
-    pub(super) fn wanted(self, replicas: usize, is_frozen: bool, is_decommission: bool) -> usize {
-        if is_frozen {
-            return 0;
-        }
+    /// The number of replicas that the base lacks beside its fixed ones. If fixed ones are down, it
+    /// may need more, so that enough replicas are up.
+    pub(super) fn lacking(self, replicas: usize) -> usize {
         let lacking_up = self.least_up(replicas).saturating_sub(self.fixed_up);
-        let lacking = replicas.saturating_sub(self.fixed).max(lacking_up);
-        if is_decommission { lacking.min(self.leaving) } else { lacking }
+        replicas.saturating_sub(self.fixed).max(lacking_up)
+    }
+
+    /// The number of replicas that the base gets in a decommission: as many as leave it, but at
+    /// most as many as it then lacks.
+    pub(super) fn to_replace(self, replicas: usize) -> usize {
+        self.lacking(replicas).min(self.leaving)
     }
 }

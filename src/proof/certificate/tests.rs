@@ -5,55 +5,65 @@ use proptest::collection::{btree_set, vec};
 use proptest::prelude::*;
 
 use super::bound::min_node_term;
-use super::greedy::{Caps, Greedy};
+use super::greedy::{Caps, Greedy, MinTerm};
 use super::*;
-use crate::placement::Band;
+use crate::placement::{Band, DomainCaps};
 use crate::planner::tests::{Instance, capped, cluster, instance};
-use crate::util::Place;
-use crate::util::depth;
+use crate::util::{Place, depth};
 
 const PLACES: usize = 9;
 
-fn caps(caps: [u16; 3]) -> Caps {
+fn caps(by_level: [u16; 3]) -> Caps {
     let location = |n: usize| format!("s{}.r{}.h{}.v{}", n / 5, n / 3, n / 2, n);
     let topology = cluster((0..PLACES).map(location));
-    Caps::new(&topology, &crate::placement::DomainCaps::new(&topology, capped(9, caps), None))
+    Caps::new(&topology, &DomainCaps::new(&topology, capped(9, by_level), None))
 }
 
-/// A base: its own services, its fixed ones, and the maximum number of replicas that it places.
-type Held = (Vec<Place>, Vec<Place>, usize);
+#[derive(Debug, Default)]
+struct TestBase {
+    own: Vec<Place>,
+    fixed: Vec<Place>,
+    /// The maximum number of replicas that it places.
+    to_place: usize,
+}
 
 /// Bases with random own and fixed services.
-fn held() -> impl Strategy<Value = Held> {
-    (btree_set(0..PLACES, 0..4), btree_set(0..PLACES, 0..4), 0..5_usize).prop_map(
-        |(own, fixed, want)| {
-            let places = |set: &mut dyn Iterator<Item = usize>| set.map(Place::new).collect();
-            (places(&mut own.difference(&fixed).copied()), places(&mut fixed.into_iter()), want)
-        },
-    )
+fn test_base() -> impl Strategy<Value = TestBase> {
+    let places = || btree_set(0..PLACES, 0..4);
+    (places(), places(), 0..5_usize).prop_map(|(own, fixed, to_place)| TestBase {
+        own: own.difference(&fixed).copied().map(Place::new).collect(),
+        fixed: fixed.into_iter().map(Place::new).collect(),
+        to_place,
+    })
 }
 
-/// The minimum cost of a set of `count` open and own services that the rules let a base add. `None`
+/// The minimum cost of a set of `size` open and own services that the rules let a base add. `None`
 /// if there is no such set.
-fn least(
+fn min_cost_of_any_set(
     caps: &Caps,
     open: &[bool],
     prices: &[i64],
-    (own, fixed, _): &Held,
-    count: usize,
+    base: &TestBase,
+    size: usize,
 ) -> Option<i128> {
-    let sets = (0..1_u32 << PLACES).filter(|set| set.count_ones() as usize == count);
-    let cost = |set: u32| {
-        let mut taken = fixed.clone();
-        let mut places = Place::all(PLACES).filter(|place| set >> place.index() & 1 == 1);
-        places.try_fold(0, |sum, place| {
-            let is_own = own.contains(&place);
-            let fits = (is_own || open[place.index()]) && caps.allows(&taken, place);
+    // A set has a bit for each place.
+    let cost_of = |set: u32| {
+        let mut taken = base.fixed.clone();
+        let mut cost = 0;
+        for place in Place::all(PLACES).filter(|place| set >> place.index() & 1 == 1) {
+            let is_own = base.own.contains(&place);
+            let is_offered = is_own || open[place.index()];
+            if !is_offered || !caps.allows(&taken, place) {
+                return None;
+            }
             taken.push(place);
-            fits.then(|| sum + i128::from(!is_own) - i128::from(prices[place.index()]))
-        })
+            let moves = i128::from(!is_own);
+            cost += moves - i128::from(prices[place.index()]);
+        }
+        Some(cost)
     };
-    sets.filter_map(cost).min()
+    let sets = (0..1_u32 << PLACES).filter(|set| set.count_ones() as usize == size);
+    sets.filter_map(cost_of).min()
 }
 
 proptest! {
@@ -62,15 +72,18 @@ proptest! {
         open in vec(prop::bool::weighted(0.8), PLACES),
         prices in vec(-1..3_i64, PLACES),
         rules in [1..5_u16, 1..4_u16, 1..3_u16],
-        bases in vec(held(), 1..5),
+        bases in vec(test_base(), 1..5),
     ) {
         let caps = caps(rules);
         let mut greedy = Greedy::new(&caps, &open, &prices);
-        for held in bases {
-            let found = greedy.least(&held.0, &held.1, held.2);
-            let mut sets = (0..=held.2).rev().map(|count| (count, least(&caps, &open, &prices, &held, count)));
-            let (placed, cost) = sets.find(|(_, least)| least.is_some()).unwrap();
-            prop_assert_eq!((Some(found.cost), found.placed), (cost, placed));
+        for base in bases {
+            let found = greedy.min_term(&base.own, &base.fixed, base.to_place);
+            let cheapest_set = |placed| {
+                let cost = min_cost_of_any_set(&caps, &open, &prices, &base, placed)?;
+                Some(MinTerm { cost, placed })
+            };
+            let largest = (0..=base.to_place).rev().find_map(cheapest_set).unwrap();
+            prop_assert_eq!(found, largest);
         }
     }
 
@@ -79,31 +92,31 @@ proptest! {
         open in vec(prop::bool::weighted(0.8), PLACES),
         prices in vec(0..2_i64, PLACES),
         rules in [1..5_u16, 1..4_u16, 1..3_u16],
-        asked in vec(0..6_usize, 1..5),
+        sizes in vec(0..6_usize, 1..5),
     ) {
         let caps = caps(rules);
         let mut greedy = Greedy::new(&caps, &open, &prices);
-        for full in asked {
-            let all = least(&caps, &open, &prices, &(Vec::new(), Vec::new(), full), full);
-            let open = prices.iter().zip(&open).filter(|(_, open)| **open);
-            let cheapest = open.map(|(price, _)| i128::from(1 - price)).min().unwrap_or(0);
-            let all_cheapest = cheapest * i128::try_from(full).unwrap();
-            prop_assert_eq!(greedy.can_fill_at_min_cost(full), all == Some(all_cheapest));
+        let offers = prices.iter().zip(&open).filter(|(_, is_open)| **is_open);
+        let min_cost = offers.map(|(price, _)| i128::from(1 - price)).min().unwrap_or(0);
+        for size in sizes {
+            let cost = min_cost_of_any_set(&caps, &open, &prices, &TestBase::default(), size);
+            let cost_at_minimum = min_cost * i128::try_from(size).unwrap();
+            prop_assert_eq!(greedy.can_fill_at_min_cost(size), cost == Some(cost_at_minimum));
         }
     }
 
     #[test]
     fn the_minimum_of_a_node_is_the_lowest_cost_of_any_load(
         (floor, width) in (0..6_u64, 0..4_u64),
-        (fixed, slope, most) in (0..8_u64, -4..5_i64, 0..12_i64),
+        (fixed, slope, max_placed) in (0..8_u64, -4..5_i64, 0..12_i64),
     ) {
         let band = Band { floor, ceil: floor + width };
-        let cost = |load: i64| {
-            let miss = band.distance(fixed + u64::try_from(load).unwrap());
-            i128::from(miss) * 3 + i128::from(slope * load)
+        let cost = |placed: i64| {
+            let miss = band.distance(fixed + u64::try_from(placed).unwrap());
+            i128::from(miss) * 3 + i128::from(slope * placed)
         };
-        let least = (0..=most).map(cost).min();
-        prop_assert_eq!(Some(min_node_term(band, fixed, slope, 3, most)), least);
+        let min_cost = (0..=max_placed).map(cost).min();
+        prop_assert_eq!(Some(min_node_term(band, fixed, slope, 3, max_placed)), min_cost);
     }
 }
 
@@ -121,28 +134,31 @@ proptest! {
         mut prices in prices(),
     ) {
         let Instance { topology, mapping, .. } = &instance;
-        let (goal, (mapping, places)) = (Goal::Rebalance(instance.options()), mapping.located(topology));
-        let Ok(shares) = Shares::new(topology, mapping.digits(), goal.rules()) else { return Ok(()) };
+        let goal = Goal::Rebalance(instance.options());
+        let (mapping, places) = mapping.located(topology);
+        let Ok(shares) = Shares::new(topology, mapping.digits(), goal.rules()) else {
+            return Ok(());
+        };
         let terms = Terms::new((&mapping, places), topology, &shares, &goal).unwrap();
         prices.truncate(topology.services().len());
         let mut greedy = Greedy::new(&terms.caps, &terms.roles.open, &prices);
-        let found = terms.bases(&mut greedy, &prices);
-        let mut wanted = terms.no_totals();
-        terms.add_greedily(&mut wanted, &mut greedy, &prices, 0..mapping.num_bases());
-        wanted.fixed_loads = terms.without_unavailable(wanted.fixed_loads);
-        prop_assert_eq!(found, wanted);
+        let found = terms.base_totals(&mut greedy, &prices);
+        let mut expected = terms.zero_totals();
+        terms.add_greedily(&mut expected, &mut greedy, &prices, 0..mapping.num_bases());
+        expected.fixed_loads = terms.without_unavailable(expected.fixed_loads);
+        prop_assert_eq!(found, expected);
     }
 
     #[test]
-    fn numbers_are_the_same_by_name(instance in instance(), numbers in vec(-2..3_i64, 1..30)) {
+    fn numbers_are_the_same_by_name(instance in instance(), values in vec(-2..3_i64, 1..30)) {
         let topology = &instance.topology;
-        let mut numbers = numbers.into_iter().cycle();
-        let mut next = || numbers.next().unwrap();
-        let all = Numbers {
-            services: topology.services().iter().map(|_| next()).collect(),
-            domains: Level::ALL.map(|level| topology.domains(level).iter().map(|_| next()).collect()),
-            root: next(),
+        let mut values = values.into_iter().cycle();
+        let mut draw = |count: usize| values.by_ref().take(count).collect::<Vec<_>>();
+        let numbers = Numbers {
+            services: draw(topology.services().len()),
+            domains: Level::ALL.map(|level| draw(topology.domains(level).len())),
+            root: draw(1)[0],
         };
-        prop_assert_eq!(all.by_name(topology).numbers(topology).unwrap(), all);
+        prop_assert_eq!(numbers.by_name(topology).numbers(topology).unwrap(), numbers);
     }
 }

@@ -2,8 +2,9 @@
 //!
 //! `docs/algorithm.md` says what such a base has to keep, and which rules it may *waive*. In the
 //! domains of a waived rule, it can have as many replicas as it had, if this is more than the cap.
-//! The sets of services that are then possible form a laminar matroid, too, so a greedy choice finds
-//! the cheapest of the largest sets. If this set is too small, some replicas *stay* that should leave.
+//! The sets of services that are then possible form a laminar matroid, too, so a greedy choice
+//! finds the cheapest of the largest sets. If this set is too small, some replicas *stay* that
+//! should leave.
 //!
 //! Each set of waived rules is tried, and the one that leaves the fewest broken rules is used. Ties
 //! go to the set with the fewest rules, then to the first. Each of these counts as one broken rule:
@@ -13,16 +14,16 @@
 //! # Which services matter
 //!
 //! Trying every service for every base would take too long, so the greedy choice uses short lists.
-//! There is a list for the whole cluster, and one for each domain in which the base exceeded a cap. A
-//! list has the services that the greedy choice takes first if only the caps *within* its domain
-//! count. A service that is in no list is never needed. It is missing from the list of the cluster for
-//! one of two reasons:
+//! There is a list for the whole cluster, and one for each domain in which the base exceeded a cap.
+//! A list has the services that the greedy choice takes first if only the caps *within* its domain
+//! count. A service that is in no list is never needed. It is missing from the list of the cluster
+//! for one of two reasons:
 //!
 //! - The list has as many services as the widest base has replicas. Then cheaper services fill the
 //!   base.
 //! - Cheaper services fill a domain around the service up to its cap. If the base has to keep this
-//!   cap, they leave no room for the service. Otherwise the base exceeded the cap, so the domain has
-//!   its own list. The same argument applies to that list.
+//!   cap, they leave no room for the service. Otherwise the base exceeded the cap, so the domain
+//!   has its own list. The same argument applies to that list.
 
 use std::collections::BTreeMap;
 
@@ -42,9 +43,38 @@ pub(super) struct Waivers<'a> {
     domains: [Vec<u16>; 4],
     /// The maximum number of replicas of a base.
     width: usize,
-    /// The services that matter, for each domain by its level and number. `None` stands for the
-    /// whole cluster.
-    cheapest: BTreeMap<Option<(Level, u16)>, Vec<Priced>>,
+    /// The lists of the services that matter. Each is made when a base first needs it.
+    lists: BTreeMap<Scope, Vec<Priced>>,
+}
+
+/// The part of the cluster that a list of services is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Scope {
+    Cluster,
+    Domain { level: Level, index: u16 },
+}
+
+impl Scope {
+    /// Whether the domains of a level lie within this scope, and are finer than it.
+    fn encloses(self, inner: Level) -> bool {
+        match self {
+            Self::Cluster => true,
+            Self::Domain { level, .. } => inner > level,
+        }
+    }
+}
+
+/// A base without room, with all that is the same for each set of waived rules.
+struct Case<'a> {
+    before: &'a Replicas,
+    /// The places of all its replicas.
+    old_places: Vec<Place>,
+    /// The number of replicas that it should place.
+    to_place: usize,
+    /// The services that it can place, the cheapest first.
+    offers: Vec<Priced>,
+    /// The known services that it should leave. Those that are up come first.
+    leaving: Vec<Place>,
 }
 
 /// The result for a base.
@@ -66,158 +96,198 @@ impl<'a> Waivers<'a> {
             caps: &terms.by_rule,
             domains: Level::ALL.map(|level| domains(terms.topology, level)),
             width: terms.replicas.max(terms.mapping.width()),
-            cheapest: BTreeMap::new(),
+            lists: BTreeMap::new(),
             terms,
             prices,
         }
     }
 
-    /// The result for a base that should place `want` replicas, if it can.
-    pub(super) fn choose(&mut self, before: &Replicas, want: usize) -> Waived {
-        let had: Vec<Place> = [&before.fixed[..], &before.own, &before.leaving].concat();
-        let (offers, replicas) = (self.offers(before, &had), self.terms.replicas);
-        let (may_waive, broken) = (self.broken_by(&had), self.broken_by(&before.fixed));
-        let least = before.counts.all.min(replicas).saturating_sub(before.counts.fixed);
-        let least_up = before.counts.least_up(replicas).saturating_sub(before.counts.fixed_up);
+    /// The result for a base that should place `to_place` replicas, if it can.
+    pub(super) fn choose(&mut self, before: &Replicas, to_place: usize) -> Waived {
+        let old_places = before.all_places();
+        let offers = self.offers(before, &old_places);
         let mut leaving = before.leaving.clone();
         leaving.sort_by_key(|&place| !self.terms.is_up(place));
-        let outcomes = RuleSet::ALL
-            .into_iter()
-            .filter(|rules| rules.is_within(may_waive))
-            .filter_map(|rules| {
-                let (mut taken, mut cost) = (before.fixed.clone(), 0);
-                for offer in &offers {
-                    if taken.len() - before.fixed.len() < want
-                        && self.allows(&taken, offer.place, rules, &had)
-                    {
-                        taken.push(offer.place);
-                        cost += i128::from(offer.cost);
-                    }
+        let case = Case { before, old_places, to_place, offers, leaving };
+
+        let broken_by_fixed = self.broken_by(&before.fixed);
+        let broken_rules = |waived: &Waived| {
+            let broken_caps = waived.rules.or(broken_by_fixed).len() as usize;
+            let replicas = before.counts.fixed + waived.placed + waived.stay;
+            let wrong_count = usize::from(replicas != self.terms.replicas);
+            broken_caps + waived.stay + wrong_count
+        };
+
+        // A base may only waive rules that it breaks already. Smaller sets come first, and
+        // `min_by_key` takes the first of equals.
+        let waivable = self.broken_by(&case.old_places);
+        let rule_sets = RuleSet::ALL.into_iter().filter(|rules| rules.is_within(waivable));
+        let results = rule_sets.filter_map(|rules| self.try_waiving(&case, rules));
+        results.min_by_key(broken_rules).expect("a base may stay as it is")
+    }
+
+    /// The result for a base that waives these rules. `None` if it can't keep enough replicas.
+    fn try_waiving(&self, case: &Case<'_>, rules: RuleSet) -> Option<Waived> {
+        let before = case.before;
+        let mut taken = before.fixed.clone();
+        let mut placed = 0;
+        let mut cost = 0;
+        for offer in &case.offers {
+            if placed < case.to_place && self.allows(&taken, offer.place, rules, &case.old_places) {
+                taken.push(offer.place);
+                placed += 1;
+                cost += i128::from(offer.cost);
+            }
+        }
+
+        // The base must not fall below these numbers. Placed replicas count for both, since they
+        // are up.
+        let counts = before.counts;
+        let min_replicas = counts.all.min(self.terms.replicas);
+        let min_up = counts.least_up(self.terms.replicas);
+        let mut lacking_up = min_up.saturating_sub(counts.fixed_up + placed);
+        let stay = min_replicas.saturating_sub(counts.fixed + placed).max(lacking_up);
+
+        // Replicas that should leave make up the difference.
+        let mut lacking = stay;
+        for &place in &case.leaving {
+            if lacking > 0 && self.allows(&taken, place, rules, &case.old_places) {
+                taken.push(place);
+                lacking -= 1;
+                if self.terms.is_up(place) {
+                    lacking_up = lacking_up.saturating_sub(1);
                 }
-                let placed = taken.len() - before.fixed.len();
-                let mut lacking_up = least_up.saturating_sub(placed);
-                let mut lacking = lacking_up.max(least.saturating_sub(placed));
-                let stay = lacking;
-                for &place in &leaving {
-                    if lacking > 0 && self.allows(&taken, place, rules, &had) {
-                        taken.push(place);
-                        lacking -= 1;
-                        lacking_up = lacking_up.saturating_sub(self.terms.is_up(place).into());
-                    }
-                }
-                let is_enough =
-                    lacking_up == 0 && lacking <= before.counts.leaving - before.leaving.len();
-                let is_miscounted = before.counts.fixed + placed + stay != replicas;
-                let wrong = rules.or(broken).len() as usize + stay + usize::from(is_miscounted);
-                is_enough.then_some((wrong, Waived { cost, placed, stay, rules }))
-            });
-        let best = outcomes.min_by_key(|(wrong, _)| *wrong);
-        best.expect("a base may stay as it is").1
+            }
+        }
+        // Replicas on unknown services are in no domain, so they can always stay. They are not up.
+        let unknown = counts.leaving - before.leaving.len();
+        if lacking_up > 0 || lacking > unknown {
+            return None;
+        }
+        Some(Waived { cost, placed, stay, rules })
     }
 
     /// Whether a base with this result can have these services beside its fixed ones.
     pub(super) fn allows_all(&self, before: &Replicas, waived: Waived, places: &[Place]) -> bool {
-        let had: Vec<Place> = [&before.fixed[..], &before.own, &before.leaving].concat();
+        let old_places = before.all_places();
         let mut taken = before.fixed.clone();
-        places.iter().all(|&place| {
-            let fits = self.allows(&taken, place, waived.rules, &had);
+        for &place in places {
+            if !self.allows(&taken, place, waived.rules, &old_places) {
+                return false;
+            }
             taken.push(place);
-            fits
+        }
+        true
+    }
+
+    /// Whether a base with the services `taken` can have one more. Under a waived rule, a domain
+    /// can have as many replicas as it has in `old_places`.
+    fn allows(&self, taken: &[Place], place: Place, waived: RuleSet, old_places: &[Place]) -> bool {
+        if taken.contains(&place) {
+            return false;
+        }
+        self.caps.iter().all(|caps| {
+            let mut cap = self.cap_around(caps, place);
+            if waived.has(caps.rule) {
+                cap = cap.max(self.count_around(old_places, place, caps.level));
+            }
+            self.count_around(taken, place, caps.level) < cap
         })
     }
 
-    fn allows(&self, taken: &[Place], place: Place, waived: RuleSet, had: &[Place]) -> bool {
-        !taken.contains(&place)
-            && self.caps.iter().all(|cap| {
-                let raised =
-                    if waived.has(cap.rule) { self.count(had, place, cap.level) } else { 0 };
-                self.count(taken, place, cap.level) < self.cap_at(cap, place).max(raised)
-            })
-    }
-
     /// The cap of the domain around a place.
-    fn cap_at(&self, caps: &RuleCaps, around: Place) -> usize {
-        caps.most[usize::from(self.domains[caps.level.index()][around.index()])].into()
+    fn cap_around(&self, caps: &RuleCaps, place: Place) -> usize {
+        let domain = self.domains[caps.level.index()][place.index()];
+        caps.most[usize::from(domain)].into()
     }
 
     /// The number of these services in the domain around a place.
-    fn count(&self, places: &[Place], around: Place, level: Level) -> usize {
-        let domain = &self.domains[level.index()];
-        places.iter().filter(|place| domain[place.index()] == domain[around.index()]).count()
+    fn count_around(&self, places: &[Place], place: Place, level: Level) -> usize {
+        let domains = &self.domains[level.index()];
+        places.iter().filter(|other| domains[other.index()] == domains[place.index()]).count()
+    }
+
+    /// Whether these services exceed the cap of the domain around a place.
+    fn exceed_cap(&self, places: &[Place], place: Place, caps: &RuleCaps) -> bool {
+        self.count_around(places, place, caps.level) > self.cap_around(caps, place)
     }
 
     /// The rules that these services break.
     fn broken_by(&self, places: &[Place]) -> RuleSet {
-        let is_over = |cap: &&RuleCaps| {
-            places
-                .iter()
-                .any(|&place| self.count(places, place, cap.level) > self.cap_at(cap, place))
-        };
-        self.caps.iter().filter(is_over).map(|cap| cap.rule).collect()
+        let is_exceeded =
+            |caps: &&RuleCaps| places.iter().any(|&place| self.exceed_cap(places, place, caps));
+        self.caps.iter().filter(is_exceeded).map(|caps| caps.rule).collect()
     }
 
     /// The services that the base can place, the cheapest first: its own, and those in the lists.
-    fn offers(&mut self, before: &Replicas, had: &[Place]) -> Vec<Priced> {
-        let mut offers: Vec<Priced> = before
-            .own
-            .iter()
-            .map(|&place| Priced { cost: -self.prices[place.index()], place })
-            .collect();
-        let mut lists = vec![None];
-        for cap in self.caps {
-            for &place in had {
-                if self.count(had, place, cap.level) > self.cap_at(cap, place) {
-                    lists.push(Some((cap.level, self.domains[cap.level.index()][place.index()])));
-                }
+    fn offers(&mut self, before: &Replicas, old_places: &[Place]) -> Vec<Priced> {
+        let priced = |&place: &Place| Priced { cost: -self.prices[place.index()], place };
+        let mut offers: Vec<Priced> = before.own.iter().map(priced).collect();
+        for scope in self.scopes(old_places) {
+            if !self.lists.contains_key(&scope) {
+                let list = self.make_list(scope);
+                self.lists.insert(scope, list);
             }
-        }
-        lists.sort_unstable();
-        lists.dedup();
-        for list in lists {
-            if !self.cheapest.contains_key(&list) {
-                let cheapest = self.find_cheapest(list);
-                self.cheapest.insert(list, cheapest);
-            }
-            offers.extend(&self.cheapest[&list]);
+            offers.extend(&self.lists[&scope]);
         }
         offers.sort_unstable();
         offers
     }
 
-    /// The services in a domain that the greedy choice takes first, with only the caps within the
-    /// domain.
-    fn find_cheapest(&self, domain: Option<(Level, u16)>) -> Vec<Priced> {
+    /// The scopes whose lists a base needs: the cluster, and each domain whose cap it exceeds.
+    fn scopes(&self, old_places: &[Place]) -> Vec<Scope> {
+        let mut scopes = vec![Scope::Cluster];
+        for caps in self.caps {
+            for &place in old_places {
+                if self.exceed_cap(old_places, place, caps) {
+                    let index = self.domains[caps.level.index()][place.index()];
+                    scopes.push(Scope::Domain { level: caps.level, index });
+                }
+            }
+        }
+        scopes.sort_unstable();
+        scopes.dedup();
+        scopes
+    }
+
+    /// The services in a scope that the greedy choice takes first, with only the caps within this
+    /// scope.
+    fn make_list(&self, scope: Scope) -> Vec<Priced> {
         let open = &self.terms.roles.open;
-        let places = match domain {
-            None => 0..open.len(),
-            Some((level, number)) => {
-                self.terms.topology.domains(level)[usize::from(number)].members()
+        let places = match scope {
+            Scope::Cluster => 0..open.len(),
+            Scope::Domain { level, index } => {
+                self.terms.topology.domains(level)[usize::from(index)].members()
             }
         };
-        let mut all: Vec<Priced> = places
-            .filter(|&place| open[place])
-            .map(|place| Priced { cost: 1 - self.prices[place], place: Place::new(place) })
-            .collect();
-        all.sort_unstable();
-        let is_within = |cap: &&RuleCaps| domain.is_none_or(|(level, _)| cap.level > level);
-        let mut taken: Vec<Place> = Vec::new();
-        all.retain(|offer| {
-            let fits = taken.len() < self.width
-                && self.caps.iter().filter(is_within).all(|cap| {
-                    self.count(&taken, offer.place, cap.level) < self.cap_at(cap, offer.place)
-                });
-            taken.extend(fits.then_some(offer.place));
-            fits
-        });
-        all
+        let priced = |place| Priced { cost: 1 - self.prices[place], place: Place::new(place) };
+        let mut offers: Vec<Priced> = places.filter(|&place| open[place]).map(priced).collect();
+        offers.sort_unstable();
+
+        let mut list = Vec::new();
+        let mut taken = Vec::new();
+        for offer in offers {
+            if taken.len() == self.width {
+                break;
+            }
+            let has_room = |caps: &RuleCaps| {
+                let replicas = self.count_around(&taken, offer.place, caps.level);
+                replicas < self.cap_around(caps, offer.place)
+            };
+            if self.caps.iter().filter(|caps| scope.encloses(caps.level)).all(has_room) {
+                taken.push(offer.place);
+                list.push(offer);
+            }
+        }
+        list
     }
 }
 
-/// The number of the domain of each place.
+/// The index of the domain of each place.
 fn domains(topology: &Topology, level: Level) -> Vec<u16> {
     let mut domains = Vec::with_capacity(topology.services().len());
-    for (number, domain) in (0..=u16::MAX).zip(topology.domains(level)) {
-        domains.resize(domain.members().end, number);
+    for (index, domain) in (0..=u16::MAX).zip(topology.domains(level)) {
+        domains.resize(domain.members().end, index);
     }
     domains
 }

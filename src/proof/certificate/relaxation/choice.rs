@@ -1,7 +1,7 @@
 //! The best choice of one base at given prices.
 //!
-//! A valid base has to stay valid. An invalid one can become valid, or take any other set of services
-//! that makes it no worse:
+//! A valid base has to stay valid. An invalid one can become valid, or take any other set of
+//! services that makes it no worse:
 //!
 //! - It keeps as many replicas as it had, up to the wanted number, and as many that are up.
 //! - It gets no more replicas than it had or than are wanted.
@@ -16,8 +16,8 @@ use crate::proof::certificate::greedy::Priced;
 use crate::proof::certificate::terms::{Replicas, Terms};
 use crate::util::Place;
 
-/// The value 1 in the unit of prices. Small denominators divide it, since the best prices often have
-/// them.
+/// The value 1 in the unit of prices. Small denominators divide it, since the best prices often
+/// have them.
 pub(super) const ONE: i64 = 2_520 << 12;
 
 /// The result that a bound counts.
@@ -32,13 +32,13 @@ pub(in crate::proof::certificate) enum Aim {
 pub(super) struct Row {
     replicas: Replicas,
     /// The places of all its replicas.
-    had: Vec<Place>,
+    places: Vec<Place>,
     pub(super) is_valid: bool,
     /// Whether its fixed replicas break no rule.
     can_be_valid: bool,
     /// The number of replicas that it has to place to restore its quorum; `None` if no quorum is to
     /// be restored.
-    for_quorum: Option<usize>,
+    placed_for_quorum: Option<usize>,
 }
 
 impl Row {
@@ -47,29 +47,38 @@ impl Row {
         let names = terms.mapping.row(base);
         terms.names.split(names, false, &mut self.replicas);
         let Replicas { own, fixed, leaving, counts } = &self.replicas;
-        self.had.clear();
-        self.had.extend(fixed.iter().chain(own).chain(leaving));
+        self.places.clear();
+        self.places.extend(fixed.iter().chain(own).chain(leaving));
+
         self.can_be_valid = terms.are_fixed_valid(&self.replicas);
-        let keeps_caps = |at: usize| terms.caps.allows(&self.had[..at], self.had[at]);
-        self.is_valid = self.can_be_valid
-            && names.len() == terms.replicas
-            && fixed.len() + own.len() == terms.replicas
-            && (1..terms.replicas).all(keeps_caps);
-        let quorum = counts.all.min(terms.replicas) / 2 + 1;
-        let is_to_restore = !self.is_valid && terms.is_restorable(base, *counts);
-        self.for_quorum = is_to_restore.then(|| quorum.saturating_sub(self.others_up()));
+        // The second condition excludes repeated names, and replicas that have to leave.
+        let has_wanted_replicas =
+            names.len() == terms.replicas && fixed.len() + own.len() == terms.replicas;
+        let keeps_caps = |index| terms.caps.allows(&self.places[..index], self.places[index]);
+        self.is_valid =
+            self.can_be_valid && has_wanted_replicas && (1..terms.replicas).all(keeps_caps);
+
+        self.placed_for_quorum = if !self.is_valid && terms.is_restorable(base, *counts) {
+            let quorum = counts.all.min(terms.replicas) / 2 + 1;
+            Some(quorum.saturating_sub(self.others_up()))
+        } else {
+            None
+        };
     }
 
     /// The number of fixed and leaving replicas that are up.
     fn others_up(&self) -> usize {
+        // Own replicas are on available services, so all of them are up.
         self.replicas.counts.up - self.replicas.own.len()
     }
 
-    /// The minimum number of replicas that the base places if `wanted` are wanted.
-    fn least_placed(&self, wanted: usize) -> usize {
+    /// The minimum number of replicas that the base places, so that it keeps as many replicas as it
+    /// had, and as many that are up. Neither number has to exceed `wanted`.
+    fn min_placed(&self, wanted: usize) -> usize {
         let counts = self.replicas.counts;
         let lacking = counts.all.min(wanted).saturating_sub(counts.fixed + counts.leaving);
-        lacking.max(counts.up.min(wanted).saturating_sub(self.others_up()))
+        let lacking_up = counts.up.min(wanted).saturating_sub(self.others_up());
+        lacking.max(lacking_up)
     }
 
     /// The choice that changes nothing.
@@ -85,9 +94,13 @@ impl Row {
         }
         for place in &choice.places {
             amounts.loads[place.index()] += count;
-            amounts.moves += count * i64::from(!own.contains(place));
+            if !own.contains(place) {
+                amounts.moves += count;
+            }
         }
-        amounts.quorums += count * i64::from(choice.has_quorum);
+        if choice.has_quorum {
+            amounts.quorums += count;
+        }
     }
 }
 
@@ -100,18 +113,47 @@ pub(super) struct Choice {
     has_quorum: bool,
 }
 
+/// Which sets of services a base chooses from.
+#[derive(Debug, Clone, Copy)]
+enum Target {
+    /// Those that keep the caps.
+    Valid,
+    /// Those that make it no worse.
+    NoWorse,
+}
+
+/// A choice that consists of the first services that the greedy choice has taken.
+#[derive(Debug, Clone, Copy)]
+struct Candidate {
+    /// The number of these services.
+    placed: usize,
+    is_repair: bool,
+    has_quorum: bool,
+}
+
+/// The best choice for a base so far.
+struct Best<'a> {
+    gain: i64,
+    choice: &'a mut Choice,
+}
+
 /// Finds the best choices of one base after another.
 #[derive(Debug)]
 pub(super) struct Chooser<'a> {
     terms: &'a Terms<'a>,
     aim: Aim,
     prices: Amounts,
+    /// The value of a restored quorum minus its price, but at least 0.
+    quorum_gain: i64,
     /// The open services, ascending by their cost as a new replica.
     offers: Vec<Priced>,
     /// The offers that an empty base takes. A valid base needs no others, as
     /// [`greedy`](crate::proof::certificate::greedy) proves.
-    first: Vec<Priced>,
+    first_offers: Vec<Priced>,
+    /// The own services of the current base, ascending by cost.
     own: Vec<Priced>,
+    /// The cost of all these services. Each choice gets it back, since only changes have a price.
+    refund: i64,
     /// The fixed replicas of the base, and then the services of the last greedy choice.
     taken: Vec<Place>,
     /// The cost of the first 0, 1, 2 and more services of this choice.
@@ -125,9 +167,19 @@ impl<'a> Chooser<'a> {
     pub(super) fn new(terms: &'a Terms<'a>, aim: Aim) -> Self {
         let open = &terms.roles.open;
         let places = Place::all(open.len()).filter(|place| open[place.index()]);
-        let offers = places.map(|place| Priced { cost: 0, place }).collect();
-        let (first, own, taken, costs) = Default::default();
-        Self { terms, aim, prices: Amounts::default(), offers, first, own, taken, costs, steps: 0 }
+        Self {
+            terms,
+            aim,
+            prices: Amounts::default(),
+            quorum_gain: 0,
+            offers: places.map(|place| Priced { cost: 0, place }).collect(),
+            first_offers: Vec::new(),
+            own: Vec::new(),
+            refund: 0,
+            taken: Vec::new(),
+            costs: Vec::new(),
+            steps: 0,
+        }
     }
 
     pub(super) fn set_prices(&mut self, prices: Amounts) {
@@ -135,79 +187,123 @@ impl<'a> Chooser<'a> {
             offer.cost = prices.moves + prices.loads[offer.place.index()];
         }
         self.offers.sort_unstable();
-        self.first.clear();
+
+        self.first_offers.clear();
         self.taken.clear();
         for &offer in &self.offers {
-            if self.taken.len() < self.terms.replicas
-                && self.terms.caps.allows(&self.taken, offer.place)
-            {
+            if self.taken.len() == self.terms.replicas {
+                break;
+            }
+            if self.terms.caps.allows(&self.taken, offer.place) {
                 self.taken.push(offer.place);
-                self.first.push(offer);
+                self.first_offers.push(offer);
             }
         }
-        self.steps += (4 + self.first.len()) * prices.loads.len();
+        // An estimate of the work above, and of the work for the prices.
+        self.steps += (4 + self.first_offers.len()) * prices.loads.len();
+
+        // A restored quorum never counts as a loss. So a choice gains nothing by hiding one.
+        self.quorum_gain = (self.value(Aim::Quorums) - prices.quorums).max(0);
         self.prices = prices;
+    }
+
+    /// The value of a restored quorum or of a repair.
+    fn value(&self, result: Aim) -> i64 {
+        if result == self.aim { ONE } else { 0 }
     }
 
     /// Finds the choice with the highest *gain*, its value minus its price. Returns this gain.
     pub(super) fn choose(&mut self, row: &Row, choice: &mut Choice) -> i64 {
         let Replicas { own, fixed, counts, .. } = &row.replicas;
-        let (wanted, prices) = (self.terms.replicas, &self.prices);
+        let priced = |&place: &Place| Priced { cost: self.prices.loads[place.index()], place };
         self.own.clear();
-        self.own
-            .extend(own.iter().map(|&place| Priced { cost: prices.loads[place.index()], place }));
+        self.own.extend(own.iter().map(priced));
         self.own.sort_unstable();
-        let freed: i64 = self.own.iter().map(|own| own.cost).sum();
-        let value = |aim: Aim| if aim == self.aim { ONE } else { 0 };
-        // A restored quorum never counts as a loss. So a choice gains nothing by hiding one.
-        let for_quorum = (value(Aim::Quorums) - prices.quorums).max(0);
-        let for_repair = if row.is_valid { 0 } else { value(Aim::Repairs) };
+        self.refund = self.own.iter().map(|service| service.cost).sum();
 
-        let mut best = i64::MIN;
-        let mut consider = |chooser: &Self, placed: usize, value: i64, has_quorum: bool| {
-            let Some(cost) = chooser.costs.get(placed) else { return };
-            let gain = value + if has_quorum { for_quorum } else { 0 } + freed - cost;
-            if gain > best {
-                (best, choice.has_quorum) = (gain, has_quorum);
-                choice.places.clear();
-                choice.places.extend(&chooser.taken[fixed.len()..][..placed]);
-            }
-        };
+        let wanted = self.terms.replicas;
+        let mut best = Best { gain: i64::MIN, choice };
+        // Only a base that is invalid may stay invalid.
         if !row.is_valid {
-            let most = counts.all.max(wanted) - counts.fixed;
-            let least = row.least_placed(wanted);
-            self.take_cheapest(row, false, least.max(row.for_quorum.unwrap_or(0)), most);
-            for placed in least..=most {
-                consider(self, placed, 0, row.for_quorum.is_some_and(|least| placed >= least));
+            let min_placed = row.min_placed(wanted);
+            let max_placed = counts.all.max(wanted) - counts.fixed;
+            let needed = min_placed.max(row.placed_for_quorum.unwrap_or(0));
+            self.take_cheapest(row, Target::NoWorse, needed, max_placed);
+            for placed in min_placed..=max_placed {
+                let has_quorum = row.placed_for_quorum.is_some_and(|minimum| placed >= minimum);
+                self.consider(row, Candidate { placed, is_repair: false, has_quorum }, &mut best);
             }
         }
-        if let Some(placed) = wanted.checked_sub(fixed.len()).filter(|_| row.can_be_valid) {
-            self.take_cheapest(row, true, placed, placed);
-            consider(self, placed, for_repair, row.for_quorum.is_some());
+
+        if row.can_be_valid && fixed.len() <= wanted {
+            let placed = wanted - fixed.len();
+            self.take_cheapest(row, Target::Valid, placed, placed);
+            // A repair also restores the quorum.
+            let has_quorum = row.placed_for_quorum.is_some();
+            let candidate = Candidate { placed, is_repair: !row.is_valid, has_quorum };
+            self.consider(row, candidate, &mut best);
         }
-        best
+        best.gain
     }
 
-    /// Takes services for a valid or an invalid result, the cheapest first: `needed` ones if they fit,
-    /// and up to `most` while their cost is negative.
-    fn take_cheapest(&mut self, row: &Row, as_valid: bool, needed: usize, most: usize) {
+    /// Makes a candidate the best choice if it gains more.
+    #[inline]
+    fn consider(&self, row: &Row, candidate: Candidate, best: &mut Best<'_>) {
+        // The greedy choice may have ended with fewer services.
+        let Some(cost) = self.costs.get(candidate.placed) else { return };
+        let mut gain = self.refund - cost;
+        if candidate.is_repair {
+            gain += self.value(Aim::Repairs);
+        }
+        if candidate.has_quorum {
+            gain += self.quorum_gain;
+        }
+
+        if gain > best.gain {
+            let beside_fixed = &self.taken[row.replicas.fixed.len()..];
+            best.gain = gain;
+            best.choice.has_quorum = candidate.has_quorum;
+            best.choice.places.clear();
+            best.choice.places.extend(&beside_fixed[..candidate.placed]);
+        }
+    }
+
+    /// The greedy choice. Takes services, the cheapest first: `needed` ones if they fit, and up to
+    /// `max_placed` while their cost is negative.
+    fn take_cheapest(&mut self, row: &Row, target: Target, needed: usize, max_placed: usize) {
         let Self { terms, taken, costs, steps, .. } = self;
         let replicas = &row.replicas;
-        let (offers, had) =
-            if as_valid { (&self.first, &[][..]) } else { (&self.offers, &row.had[..]) };
         taken.clone_from(&replicas.fixed);
         costs.clear();
         costs.push(0);
+
+        let offers = match target {
+            Target::Valid => &self.first_offers,
+            Target::NoWorse => &self.offers,
+        };
+        // A domain may have as many replicas as it has of these places, even above its cap.
+        let tolerated: &[Place] = match target {
+            Target::Valid => &[],
+            Target::NoWorse => &row.places,
+        };
+        let is_new = |offer: &&Priced| !replicas.own.contains(&offer.place);
+        let mut offers = offers.iter().filter(is_new).peekable();
         let mut own = self.own.iter().peekable();
-        let mut offers = offers.iter().filter(|it| !replicas.own.contains(&it.place)).peekable();
-        while costs.len() <= most {
-            let next = own.next_if(|own| offers.peek().is_none_or(|offer| own.cost <= offer.cost));
-            let is_useful = |next: &&Priced| costs.len() <= needed || next.cost < 0;
-            let Some(next) = next.or_else(|| offers.next()).filter(is_useful) else { break };
+
+        // `costs` has one element more than the base has placed services.
+        while costs.len() <= max_placed {
+            let cheaper_own =
+                own.next_if(|service| offers.peek().is_none_or(|offer| service.cost <= offer.cost));
+            let Some(cheapest) = cheaper_own.or_else(|| offers.next()) else { break };
+            let has_needed = costs.len() > needed;
+            if has_needed && cheapest.cost >= 0 {
+                break;
+            }
             *steps += taken.len() + 1;
-            if terms.caps.allows_as_before(taken, had, next.place) {
-                taken.push(next.place);
-                costs.push(costs[costs.len() - 1] + next.cost);
+            if terms.caps.allows_as_before(taken, tolerated, cheapest.place) {
+                let cost_so_far = costs[costs.len() - 1];
+                taken.push(cheapest.place);
+                costs.push(cost_so_far + cheapest.cost);
             }
         }
     }

@@ -8,9 +8,9 @@
 //!
 //! # The bound
 //!
-//! Give each limit `low..=high` a *multiplier* `m`. Let `use` be the amount that a plan uses of this
-//! limit: a sum over its bases. Then `m * use` is at most `m * high` if `m` is positive, and at most
-//! `m * low` if it is negative. So for every plan that keeps the limits,
+//! Give each limit `low..=high` a *multiplier* `m`. Let `use` be the amount that a plan uses of
+//! this limit: a sum over its bases. Then `m * use` is at most `m * high` if `m` is positive, and
+//! at most `m * low` if it is negative. So for every plan that keeps the limits,
 //!
 //! ```text
 //! value <= sum over bases of  the maximum over its choices of  value - sum of m * use
@@ -18,8 +18,8 @@
 //! ```
 //!
 //! This is a Lagrangian relaxation. It holds for any multipliers, so it needs no trust in the
-//! [`search`] that finds them. The best multipliers give the optimum of the linear program in which a
-//! base can mix its choices.
+//! [`search`] that finds them. The best multipliers give the optimum of the linear program in which
+//! a base can mix its choices.
 
 mod choice;
 mod limits;
@@ -41,20 +41,26 @@ const MAX_STEPS: usize = 1 << 24;
 impl Terms<'_> {
     /// The maximum number of bases for which a plan within these limits reaches the aim. `None` if
     /// this takes too many steps. The search ends early at `reached`, the number of a known plan.
-    pub(super) fn most_within(&self, limits: &Limits, aim: Aim, reached: usize) -> Option<usize> {
+    pub(super) fn max_within(&self, limits: &Limits, aim: Aim, reached: usize) -> Option<usize> {
         let groups = groups(self);
-        let multipliers = Search::new(self, limits, aim, &sample(self, &groups)).run(reached);
+        let sample = sample(self, &groups);
+        let multipliers = Search::new(self, limits, aim, &sample).run(reached);
+
+        // The search has seen only the sample. A true bound needs the sum over all bases.
         let mut chooser = Chooser::new(self, aim);
         chooser.set_prices(limits.prices(&multipliers));
-        let (mut row, mut choice) = (Row::default(), Choice::default());
-        let mut bound = limits.worth(&multipliers);
+        let mut row = Row::default();
+        let mut choice = Choice::default();
+        let mut bound = limits.max_payment(&multipliers);
         for group in groups {
             row.read(self, group.base);
-            bound += i128::from(group.count) * i128::from(chooser.choose(&row, &mut choice));
+            let gain = chooser.choose(&row, &mut choice);
+            bound += i128::from(group.count) * i128::from(gain);
             if chooser.steps > MAX_STEPS {
                 return None;
             }
         }
+        // A number of bases is whole, so the bound can be rounded down.
         usize::try_from(bound / i128::from(ONE)).ok()
     }
 }

@@ -1,11 +1,12 @@
 //! Looks for multipliers that give a low bound. Nothing here affects whether the bound is true.
 //!
 //! The search is a method of multipliers. Each base has a current choice. One base after the other
-//! changes to its best choice, and the prices follow at once: the multiplier of a limit changes by a
-//! *rate* for each unit by which the choices exceed it. The mean multipliers of a pass are the start
-//! of the next one. The passes form stages, and each stage halves the rate.
+//! changes to its best choice, and the prices follow at once: the multiplier of a limit changes by
+//! a *rate* for each unit by which the choices exceed it. The mean multipliers of a pass are the
+//! start of the next one. The passes form stages, and each stage halves the rate.
 //!
-//! A plain subgradient method needs far more passes, since all bases take the same cheapest service.
+//! A plain subgradient method needs far more passes, since all bases take the same cheapest
+//! service.
 //!
 //! The work is bounded: the search sees only a sample of the bases, and makes fewer passes if each
 //! one takes longer.
@@ -28,8 +29,8 @@ const MAX_PASSES: usize = 32;
 /// A stage starts no further pass after this number of steps.
 const STAGE_STEPS: usize = 1 << 19;
 
-/// The search starts no further stage after this number of steps. Only bases with very many replicas
-/// reach it.
+/// The search starts no further stage after this number of steps. Only bases with very many
+/// replicas reach it.
 const MAX_STEPS: usize = 4 * STAGES * STAGE_STEPS;
 
 /// The maximum number of times that the prices change in a pass.
@@ -49,6 +50,14 @@ struct Member {
     /// The number of bases that it stands for.
     count: i64,
     choice: Choice,
+}
+
+/// Multipliers that the search has tried. The lowest bound wins.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Candidate {
+    /// The bound for the sample, in the unit of prices.
+    bound: i128,
+    multipliers: Vec<i64>,
 }
 
 /// The state of a search.
@@ -86,48 +95,59 @@ impl<'a> Search<'a> {
     /// Returns the multipliers with the lowest bound for the sample. Ends early if this bound is
     /// `reached`.
     pub(super) fn run(mut self, reached: usize) -> Vec<i64> {
-        let bases: i64 = self.sample.iter().map(|it| it.count).sum();
+        let bases: i64 = self.sample.iter().map(|member| member.count).sum();
         let first_rate = FIRST_RATE / bases.max(1);
-        let mut best = (i128::MAX, Vec::new());
+        let mut best = Candidate { bound: i128::MAX, multipliers: Vec::new() };
         for stage in 0..STAGES {
             self.stage(first_rate >> stage);
-            let round = |it: &i64| (it + GRID / 2).div_euclid(GRID) * GRID;
-            for candidate in
-                [self.multipliers.iter().map(round).collect(), self.multipliers.clone()]
-            {
-                best = best.min((self.estimate(&candidate), candidate));
+
+            let rounded = self.multipliers.iter().copied().map(round_to_grid).collect();
+            for multipliers in [rounded, self.multipliers.clone()] {
+                let bound = self.estimate(&multipliers);
+                best = best.min(Candidate { bound, multipliers });
             }
-            if best.0 / i128::from(ONE) == reached as i128 || self.chooser.steps > MAX_STEPS {
+
+            // No true bound is below the result of a known plan.
+            let is_tight = best.bound / i128::from(ONE) == reached as i128;
+            if is_tight || self.chooser.steps > MAX_STEPS {
                 break;
             }
         }
-        best.1
+        best.multipliers
     }
 
+    /// Makes passes at one rate.
     fn stage(&mut self, rate: i64) {
-        let end = self.chooser.steps + STAGE_STEPS;
+        let max_steps = self.chooser.steps + STAGE_STEPS;
         for _ in 0..MAX_PASSES {
-            if self.chooser.steps < end {
-                self.pass(rate);
+            if self.chooser.steps >= max_steps {
+                break;
             }
+            self.pass(rate);
         }
     }
 
     /// Lets each base change its choice, and moves the multipliers to their mean during this pass.
     fn pass(&mut self, rate: i64) {
-        let batch = self.sample.len().div_ceil(UPDATES).max(1);
-        let (mut sums, mut updates) = (vec![0; self.multipliers.len()], 0);
-        let mut now = Vec::new();
-        for members in self.sample.chunks_mut(batch) {
-            let limits = self.limits.all.iter().zip(self.limits.used(&self.used));
-            now.clear();
-            for ((&limit, used), &start) in limits.zip(&self.multipliers) {
-                now.push(adjusted(start, limit, used, rate));
+        // New prices take a sort of all offers, so a batch of bases shares them.
+        let batch_size = self.sample.len().div_ceil(UPDATES).max(1);
+        let mut sums = vec![0; self.multipliers.len()];
+        let mut updates = 0;
+        let mut current = Vec::new();
+        for batch in self.sample.chunks_mut(batch_size) {
+            let uses = self.limits.all.iter().zip(self.limits.used(&self.used));
+            current.clear();
+            for ((&limit, used), &initial) in uses.zip(&self.multipliers) {
+                current.push(adjusted(initial, limit, used, rate));
             }
-            sums.iter_mut().zip(&now).for_each(|(sum, now)| *sum += now);
+            for (sum, multiplier) in sums.iter_mut().zip(&current) {
+                *sum += multiplier;
+            }
             updates += 1;
-            self.chooser.set_prices(self.limits.prices(&now));
-            for Member { row, count, choice } in members {
+
+            self.chooser.set_prices(self.limits.prices(&current));
+            for Member { row, count, choice } in batch {
+                // The new choice replaces the old one in the used amounts.
                 row.add_use(choice, -*count, &mut self.used);
                 self.chooser.choose(row, choice);
                 row.add_use(choice, *count, &mut self.used);
@@ -139,16 +159,24 @@ impl<'a> Search<'a> {
     /// The bound for these multipliers, if all bases were like those of the sample.
     fn estimate(&mut self, multipliers: &[i64]) -> i128 {
         self.chooser.set_prices(self.limits.prices(multipliers));
+        let mut bound = self.limits.max_payment(multipliers);
+        // An estimate must not change the current choices of the members.
         let mut choice = Choice::default();
-        let gain = |it: &Member| {
-            i128::from(it.count) * i128::from(self.chooser.choose(&it.row, &mut choice))
-        };
-        self.sample.iter().map(gain).sum::<i128>() + self.limits.worth(multipliers)
+        for member in &self.sample {
+            let gain = self.chooser.choose(&member.row, &mut choice);
+            bound += i128::from(member.count) * i128::from(gain);
+        }
+        bound
     }
 }
 
-/// A multiplier after it has followed the use of its limit. It rises above the limit and falls below
-/// it. Within the limit, it approaches 0.
+/// The nearest multiple of [`GRID`].
+fn round_to_grid(multiplier: i64) -> i64 {
+    (multiplier + GRID / 2).div_euclid(GRID) * GRID
+}
+
+/// A multiplier after it has followed the use of its limit. It rises above the limit and falls
+/// below it. Within the limit, it approaches 0.
 fn adjusted(multiplier: i64, limit: Limit, used: i64, rate: i64) -> i64 {
     let above = (multiplier + rate * (used - limit.high)).clamp(0, MAX_MULTIPLIER);
     let below = (multiplier + rate * (used - limit.low)).clamp(-MAX_MULTIPLIER, 0);
