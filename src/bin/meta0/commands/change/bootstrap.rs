@@ -13,6 +13,7 @@ use crate::live::Namespace;
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
 use crate::report::{Assessment, Snapshot, Verdict};
+use crate::text::note::Note;
 use crate::text::words::escaped;
 
 const EVERYDAY: &str = "services namespace proxy rules digits replicas min-dist level degradation \
@@ -69,23 +70,13 @@ pub(crate) struct BootstrapArgs {
 }
 
 pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
-    let typed = [
-        ("--tolerance", args.rules.tolerance.is_some()),
-        ("--hold-base", !args.rules.hold_base.is_empty()),
-    ];
-    args.rules.read_file()?;
-    // These rules have no effect on a new mapping, so the report leaves them out.
-    (args.rules.tolerance, args.rules.hold_base) = (None, Vec::new());
-    let [html, svg] = args.page.outputs();
-    let outputs = [("--output", args.output.as_ref()), html, svg];
-    reject_overwrites(&[args.cluster.input(), args.rules.input()], &outputs)?;
-    args.cluster.reject_outputs([("--output", args.output.as_ref())])?;
-    let mut namespace = args.upload.then(|| connect(&mut args.rules, &args.cluster)).transpose()?;
-    args.rules.fetch(Some(args.cluster.services_mut()), None)?;
-    let cluster = args.cluster.read(&args.rules)?;
-    let obsolete = args.rules.obsolete_note(Naming { cluster: &cluster.topology, mapping: None });
-    let cluster = Cluster { topology: args.rules.weigh(&cluster, None)?, obsolete, ..cluster };
+    let ignored = args.read_rules()?;
+    args.reject_outputs()?;
+    let mut namespace =
+        if args.upload { Some(connect(&mut args.rules, &args.cluster)?) } else { None };
+    let cluster = args.read_cluster()?;
     let topology = &args.rules.restrict(&cluster.topology, None)?;
+
     let empty = PrefixMapping::new(args.rules.digits());
     let setup = args.rules.setup(cluster.topology.clone(), empty)?;
     let review = &setup
@@ -96,31 +87,69 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), setup.options.get_rules());
-    notes.extend(ignored_note("a new mapping", &typed));
+    notes.extend(ignored);
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));
     let assessment = Assessment::of_mapping("bootstrap", review, subject, &args.rules);
     let assessment = Assessment { notes, warnings: &cluster.warnings, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;
-    report.outcome = match &mut namespace {
-        Some(namespace) => {
-            namespace.upload(mapping)?;
-            let name = escaped(&namespace.name);
-            let uploaded = format!("mapping uploaded to {name}, and read back");
-            vec![uploaded, FIRST_CONTAINER.to_owned(), files.describe("")]
-        }
-        None if args.cluster.has_added() => {
-            vec![
-                files.describe("no file written: planned services have no addresses"),
-                GO_ON.into(),
-            ]
-        }
-        None if args.rules.live.namespace.is_some() => {
-            vec![files.describe("nothing changed: --upload gives the mapping to the namespace")]
-        }
-        None => vec![files.describe("no file written: --output FILE writes the mapping")],
-    };
+
+    // All files are staged first, so that a file that can't be written prevents the upload.
+    if let Some(namespace) = &mut namespace {
+        namespace.upload(mapping)?;
+    }
+    report.outcome = args.outcome(namespace.as_ref(), &files);
     report.print_and_commit(&assessment.json(), args.report.format, files)
+}
+
+impl BootstrapArgs {
+    /// Reads the rules file. Returns a note about the given options that have no effect.
+    fn read_rules(&mut self) -> Result<Option<Note>, Failure> {
+        // Only the command line counts: a rules file also serves other commands.
+        let typed = [
+            ("--tolerance", self.rules.tolerance.is_some()),
+            ("--hold-base", !self.rules.hold_base.is_empty()),
+        ];
+        self.rules.read_file()?;
+        // These rules have no effect on a new mapping, so the report leaves them out.
+        self.rules.tolerance = None;
+        self.rules.hold_base.clear();
+        Ok(ignored_note("a new mapping", &typed))
+    }
+
+    /// Fails if an output would overwrite another file of the command, or name planned services.
+    fn reject_outputs(&self) -> Result<(), Failure> {
+        let mapping = ("--output", self.output.as_ref());
+        let [html, svg] = self.page.outputs();
+        reject_overwrites(&[self.cluster.input(), self.rules.input()], &[mapping, html, svg])?;
+        self.cluster.reject_outputs([mapping])
+    }
+
+    /// The services of the file or the namespace, with their weights.
+    fn read_cluster(&mut self) -> Result<Cluster, Failure> {
+        self.rules.fetch(Some(self.cluster.services_mut()), None)?;
+        let cluster = self.cluster.read(&self.rules)?;
+        let obsolete =
+            self.rules.obsolete_note(Naming { cluster: &cluster.topology, mapping: None });
+        let topology = self.rules.weigh(&cluster, None)?;
+        Ok(Cluster { topology, obsolete, ..cluster })
+    }
+
+    /// The last lines of the report: where the mapping is, or how to write it.
+    fn outcome(&self, uploaded_to: Option<&Namespace>, files: &Staged<'_>) -> Vec<String> {
+        if let Some(namespace) = uploaded_to {
+            let uploaded =
+                format!("mapping uploaded to {}, and read back", escaped(&namespace.name));
+            vec![uploaded, FIRST_CONTAINER.to_owned(), files.describe("")]
+        } else if self.cluster.has_added() {
+            let written = files.describe("no file written: planned services have no addresses");
+            vec![written, GO_ON.to_owned()]
+        } else if self.rules.live.namespace.is_some() {
+            vec![files.describe("nothing changed: --upload gives the mapping to the namespace")]
+        } else {
+            vec![files.describe("no file written: --output FILE writes the mapping")]
+        }
+    }
 }
 
 /// The namespace of `--upload`, if it can take the mapping.

@@ -70,9 +70,11 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     let wish = Wish::decommission(&args.leavers).strategy(args.strategy);
     let review = match &args.base {
         Some(names) => {
-            context.review(wish.bases(bases("--base", names, args.input.rules.digits())?), &[])
+            let bases = bases("--base", names, args.input.rules.digits())?;
+            // The services keep their other bases, so they don't count as leavers.
+            context.review(wish.bases(bases), &[])?
         }
-        None => context.review(wish, &args.leavers),
+        None => context.review(wish, &args.leavers)?,
     };
-    context.deliver("decommission", review?)
+    context.deliver("decommission", review)
 }

@@ -1,7 +1,6 @@
 //! `meta0 rebalance`: the fewest moves that make a mapping valid and balanced.
 
 use clap::Args;
-use meta0::RebalanceOptions;
 use meta0::proof::Goal;
 use meta0::questions::{Curve, CurvePoint};
 use meta0::review::{Review, Wish};
@@ -71,9 +70,13 @@ pub(crate) struct RebalanceArgs {
 pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     let mut context = PlanContext::new(&args.input, &args.plan)?;
-    let (most, per_base) = (args.max_moves.into_iter(), args.max_moves_per_base.into_iter());
-    let options = most.fold(context.setup.options, RebalanceOptions::max_moves);
-    context.setup.options = per_base.fold(options, RebalanceOptions::max_moves_per_base);
+    if let Some(max_moves) = args.max_moves {
+        context.setup.options = context.setup.options.max_moves(max_moves);
+    }
+    if let Some(max_moves) = args.max_moves_per_base {
+        context.setup.options = context.setup.options.max_moves_per_base(max_moves);
+    }
+
     let review = context.review(Wish::rebalance(), &[])?;
     if args.curve {
         return report_curve(&review, &context, &args.plan);
@@ -93,10 +96,13 @@ fn report_curve(
         #[serde(flatten)]
         curve: &'a Curve,
     }
+
     let curve = context.setup.mapping.rebalance_curve(&review.topology, &review.options);
     let curve = &curve.map_err(|error| Failure::because("no plan", &error))?;
-    let (moves, is_held) = (curve.moves(), review.plan.goal().is_some_and(Goal::may_miss_bands));
-    let head = match moves {
+    let moves = curve.moves();
+    let is_held = review.plan.goal().is_some_and(Goal::may_miss_bands);
+
+    let result = match moves {
         0 if is_held => "no move improves the mapping".to_owned(),
         0 => "no move is needed".to_owned(),
         _ if is_held => format!("{} in all", plural(moves, "move")),
@@ -107,8 +113,9 @@ fn report_curve(
     } else {
         "proven: no plan with as many moves leaves less to repair"
     };
-    let full_head = format!("{STRONG}{head}{STRONG:#}\n{claim}\n");
-    let head = if moves == 0 { head + "\n" } else { full_head.clone() };
+    let full_head = format!("{STRONG}{result}{STRONG:#}\n{claim}\n");
+    let head = if moves == 0 { result + "\n" } else { full_head.clone() };
+
     let mut report = Report::new("rebalance", Verdict::DONE, head)
         .warnings(context.cluster.obsolete.as_slice())
         .warnings(&context.warnings);
@@ -118,15 +125,16 @@ fn report_curve(
 }
 
 fn curve_section(curve: &Curve) -> Section {
-    let words = "Invalid bases are repaired first. Then misplaced replicas move, until every load is in \
-                 its band.";
+    let explanation = "Invalid bases are repaired first. Then misplaced replicas move, until every \
+                       load is in its band.";
     let legend = "misplaced  replicas that have to move until every load is in its band";
     let table = Table::new([">moves", ">invalid bases", ">misplaced", ">moves per improvement"]);
-    let row =
-        |it: &CurvePoint| [it.moves(), it.to_mend(), it.misplaced(), it.price()].map(Cell::new);
-    Section::new("Result for each number of moves", words)
+    let rows = curve.points().iter().map(|point| {
+        [point.moves(), point.to_mend(), point.misplaced(), point.price()].map(Cell::new)
+    });
+    Section::new("Result for each number of moves", explanation)
         .figure("", &Chart::new(curve, "invalid bases", CurvePoint::to_mend))
         .figure("", &Chart::new(curve, "misplaced replicas", CurvePoint::misplaced))
-        .table("Results", table.rows(curve.points().iter().map(row)))
+        .table("Results", table.rows(rows))
         .text(if_any(curve.moves(), |_| format!("{curve}\n{legend}\n")))
 }

@@ -71,65 +71,94 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
     if args.no_copy {
         return readdress(&args, &pairs);
     }
-    let old: Vec<_> = pairs.iter().map(|[old, _]| old.clone()).collect();
+
+    let leavers: Vec<_> = pairs.iter().map(|pair| pair.old.clone()).collect();
     let mut context = PlanContext::new(&args.input, &args.plan)?;
     let naming = Naming { cluster: &context.setup.topology, mapping: Some(&context.setup.mapping) };
-    naming.all("", &old)?;
-    for [_, new] in &pairs {
-        if naming.find(new)?.is_empty() {
-            let rejected = RejectedName::Service { option: String::new(), name: new.clone() };
-            return Err(Failure::new(format!("no service or location is named {new:?}"))
-                .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
-                .caused_by(rejected));
-        }
+    naming.all("", &leavers)?;
+    for pair in &pairs {
+        reject_unknown(&pair.new, naming)?;
     }
-    let review = context.review(Wish::replace(pairs, args.only), &old)?;
+
+    let pairs = pairs.into_iter().map(|pair| [pair.old, pair.new]);
+    let review = context.review(Wish::replace(pairs, args.only), &leavers)?;
     context.notes.extend(weight_note(&context.setup, &review));
     context.deliver("replace", review)
 }
 
+/// An old name or address, and the one that replaces it.
+struct Pair {
+    old: String,
+    new: String,
+}
+
+/// Fails if no service or location has the name of a new service.
+fn reject_unknown(name: &str, naming: Naming<'_>) -> Result<(), Failure> {
+    if !naming.find(name)?.is_empty() {
+        return Ok(());
+    }
+    let rejected = RejectedName::Service { option: String::new(), name: name.to_owned() };
+    Err(Failure::new(format!("no service or location is named {name:?}"))
+        .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
+        .caused_by(rejected))
+}
+
 impl ReplaceArgs {
-    /// The old and the new name of each pair.
-    fn pairs(&self) -> Result<Vec<[String; 2]>, Failure> {
+    /// All pairs of the command line. Fails if a name has no partner.
+    fn pairs(&self) -> Result<Vec<Pair>, Failure> {
         let (more, []) = self.more.as_chunks() else {
             return Err(Failure::new(format!("{} names are not pairs", self.more.len() + 2))
                 .hint("name an old and a new address for each server: OLD NEW OLD NEW"));
         };
-        Ok([&[[self.old.clone(), self.new.clone()]], more].concat())
+        let mut pairs = vec![Pair { old: self.old.clone(), new: self.new.clone() }];
+        for [old, new] in more {
+            pairs.push(Pair { old: old.clone(), new: new.clone() });
+        }
+        Ok(pairs)
     }
 }
 
 /// Plans the change of addresses for `--no-copy`. The input isn't checked for dead bases and
 /// unknown services, since all old addresses are unknown.
-fn readdress(args: &ReplaceArgs, pairs: &[[String; 2]]) -> Result<Verdict, Failure> {
+fn readdress(args: &ReplaceArgs, named: &[Pair]) -> Result<Verdict, Failure> {
     let files = PlanFiles::from_args(&args.plan, &args.input)?;
     let (cluster, before) = args.input.read()?;
-    let pairs = pairs.iter().map(|[old, new]| addresses(&before, old, new));
-    let pairs = pairs.collect::<Result<Vec<_>, _>>()?.concat();
-    reject_absent(&pairs, &cluster.topology)?;
-    let warnings = still_up(&pairs, &cluster.topology).into_iter().chain(cluster.obsolete);
-    let warnings: Vec<_> = warnings.collect();
-    let plan = before.readdress(pairs).map_err(|error| {
-        let failure = Failure::because("no plan", &error);
-        match error {
-            ReaddressError::Unknown { .. } => {
-                failure.hint("name addresses that are in the mapping")
-            }
-            _ => failure,
-        }
-    })?;
-    let cluster = &cluster.topology;
-    let plan = files.waves.arrange(plan, (&before, cluster));
+    let topology = &cluster.topology;
+
+    let mut pairs = Vec::new();
+    for pair in named {
+        pairs.extend(address_pairs(&before, &pair.old, &pair.new)?);
+    }
+    reject_absent(&pairs, topology)?;
+    let warnings: Vec<_> =
+        still_up_note(&pairs, topology).into_iter().chain(cluster.obsolete).collect();
+
+    let pairs = pairs.into_iter().map(|pair| (pair.old, pair.new));
+    let plan = before.readdress(pairs).map_err(|error| readdress_failure(&error))?;
+    let plan = files.waves.arrange(plan, (&before, topology));
     let after = before.apply(&plan)?;
-    let (old, new, plan) = (&before, &after, &plan);
-    let report = Difference { old, new, cluster: Some(cluster), plan, warnings: &warnings };
-    report.deliver(files, cluster, args.plan.report)
+    let report = Difference {
+        old: &before,
+        new: &after,
+        cluster: Some(topology),
+        plan: &plan,
+        warnings: &warnings,
+    };
+    report.deliver(files, topology, args.plan.report)
+}
+
+fn readdress_failure(error: &ReaddressError) -> Failure {
+    let failure = Failure::because("no plan", error);
+    match error {
+        ReaddressError::Unknown { .. } => failure.hint("name addresses that are in the mapping"),
+        _ => failure,
+    }
 }
 
 /// Fails unless a service is up at each new address. With a wrong address, bases would lose a
 /// replica.
-fn reject_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), Failure> {
-    for (old, new) in pairs {
+fn reject_absent(pairs: &[Pair], cluster: &Topology) -> Result<(), Failure> {
+    for Pair { old, new } in pairs {
         let problem = match find_service(cluster, new) {
             Some(service) if service.is_up() => continue,
             Some(_) => "is down",
@@ -143,9 +172,11 @@ fn reject_absent(pairs: &[(String, String)], cluster: &Topology) -> Result<(), F
 
 /// A note if a service is up at an old address. Then the new address may be another server, which
 /// has none of the data.
-fn still_up(pairs: &[(String, String)], cluster: &Topology) -> Option<Note> {
-    let is_new = |old: &str| pairs.iter().any(|(_, new)| new == old);
-    let (old, new) = pairs.iter().find(|(old, _)| is_up(cluster, old) && !is_new(old))?;
+fn still_up_note(pairs: &[Pair], cluster: &Topology) -> Option<Note> {
+    // One server can take over the address of another. A service is then up there for a reason.
+    let is_reused = |address: &str| pairs.iter().any(|pair| pair.new == address);
+    let Pair { old, new } =
+        pairs.iter().find(|pair| is_up(cluster, &pair.old) && !is_reused(&pair.old))?;
     let text =
         format!("service {old} is still up. If {new} is another server, it has none of the data");
     Some(Note::with_hint("address", text, "leave out --no-copy to copy the data"))
@@ -153,24 +184,24 @@ fn still_up(pairs: &[(String, String)], cluster: &Topology) -> Option<Note> {
 
 /// The pairs of addresses that two arguments stand for. Two IP addresses stand for all services on
 /// the old one.
-fn addresses(
-    mapping: &PrefixMapping,
-    old: &str,
-    new: &str,
-) -> Result<Vec<(String, String)>, Failure> {
+fn address_pairs(mapping: &PrefixMapping, old: &str, new: &str) -> Result<Vec<Pair>, Failure> {
     let Ok(old_ip) = old.parse::<IpAddr>() else {
-        return Ok(vec![(old.to_owned(), new.to_owned())]);
+        return Ok(vec![Pair { old: old.to_owned(), new: new.to_owned() }]);
     };
     let new_ip: IpAddr = new.parse().map_err(|_| {
         Failure::new(format!("{old} is an IP address, but {new} is not"))
             .hint("name two IP addresses, or two addresses with ports")
     })?;
-    let services = mapping.names().filter_map(|name| name.parse::<SocketAddr>().ok());
-    let services = services.filter(|service| service.ip() == old_ip);
-    let pair = |service: SocketAddr| {
-        (service.to_string(), SocketAddr::new(new_ip, service.port()).to_string())
-    };
-    let pairs: Vec<_> = services.map(pair).collect();
+
+    let mut pairs = Vec::new();
+    for name in mapping.names() {
+        if let Ok(old_address) = name.parse::<SocketAddr>()
+            && old_address.ip() == old_ip
+        {
+            let new_address = SocketAddr::new(new_ip, old_address.port());
+            pairs.push(Pair { old: old_address.to_string(), new: new_address.to_string() });
+        }
+    }
     if pairs.is_empty() {
         return Err(Failure::new(format!("no base is on {old}"))
             .hint("name addresses that are in the mapping"));
