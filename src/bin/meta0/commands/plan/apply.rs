@@ -48,15 +48,18 @@ pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
     let files = PlanFiles::new(args.file.mapping()?, Some(&args.output), args.partial, &no_plan);
     let files = files.checked_against(&args.file.inputs())?;
     let (plan, before) = args.file.read_to_apply()?;
-    let all = plan.waves().len();
-    let waves = args.waves.unwrap_or(all);
-    if waves > all {
-        return Err(Failure::new(format!("--waves {waves}: the plan has only {all}")));
+
+    let total = plan.waves().len();
+    let waves = args.waves.unwrap_or(total);
+    if waves > total {
+        return Err(Failure::new(format!("--waves {waves}: the plan has only {total}")));
     }
-    let (first, _) = plan.split_at(&before, waves)?;
-    let after = before.apply(&first)?;
-    let up = assumed_cluster(&before, &after)?;
-    let staged = files.stage(&first, (&before, &up), &after)?;
-    let title = &format!("{waves} of {all} wave{}", if all == 1 { "" } else { "s" });
-    finish("plan apply", title, &first, &[], staged, args.report.format)
+    let (applied, _) = plan.split_at(&before, waves)?;
+    let after = before.apply(&applied)?;
+
+    let cluster = assumed_cluster(&before, &after)?;
+    let staged = files.stage(&applied, (&before, &cluster), &after)?;
+    let noun = if total == 1 { "wave" } else { "waves" };
+    let title = format!("{waves} of {total} {noun}");
+    finish("plan apply", &title, &applied, &[], staged, args.report.format)
 }

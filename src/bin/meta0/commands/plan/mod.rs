@@ -15,6 +15,7 @@ use clap::{Arg, Args, Subcommand, ValueHint};
 use meta0::{Base, Change, Location, Plan, PrefixMapping, Service, Topology};
 use serde::Serialize;
 
+use self::rest_undo::Direction;
 use crate::args::{Format, Hidden, RuleArgs, missing_input};
 use crate::failure::Failure;
 use crate::input::{FileKind, Input};
@@ -67,8 +68,8 @@ pub(crate) fn run(args: PlanCommandArgs) -> Result<Verdict, Failure> {
         PlanCommand::Run(args) => run::run(&args),
         PlanCommand::Status(args) => status::run(args),
         PlanCommand::Apply(args) => apply::run(args),
-        PlanCommand::Rest(args) => rest_undo::run(args, false),
-        PlanCommand::Undo(args) => rest_undo::run(args, true),
+        PlanCommand::Rest(args) => rest_undo::run(args, Direction::Rest),
+        PlanCommand::Undo(args) => rest_undo::run(args, Direction::Undo),
         PlanCommand::Waves(args) => waves::run(args),
         PlanCommand::Runner(args) => runner::run(&args),
     }
@@ -119,9 +120,10 @@ impl PlanFileArgs {
     pub(super) fn read(&self) -> Result<(Plan, PrefixMapping), Failure> {
         reject_shared_stdin(&self.inputs())?;
         let plan = self.plan.read_plan()?;
-        let now = self.mapping()?.read_mapping(plan.digits(), known_services(&plan).as_ref())?;
-        reject_other_mapping(&plan, self.mapping()?, &now)?;
-        Ok((plan, now))
+        let file = self.mapping()?;
+        let mapping = file.read_mapping(plan.digits(), known_services(&plan).as_ref())?;
+        reject_other_mapping(&plan, file, &mapping)?;
+        Ok((plan, mapping))
     }
 
     /// Reads the files for a command that applies the plan. Fails if somebody edited its changes.
@@ -154,20 +156,26 @@ pub(super) fn reject_other_mapping(
     mapping: &PrefixMapping,
 ) -> Result<(), Failure> {
     reject_other_cluster(plan, file, mapping.names())?;
-    let is_missing = |change: &Change<'_>| {
-        change.from.is_some() && change.to.is_some() && mapping.services_of(change.base).len() == 0
-    };
-    let missing = plan.changes().filter(is_missing).map(|change| change.base);
-    let missing: Vec<_> = missing.collect::<BTreeSet<_>>().into_iter().collect();
+
+    let mut missing = BTreeSet::new();
+    for change in plan.changes() {
+        if is_move(&change) && mapping.services_of(change.base).len() == 0 {
+            missing.insert(change.base);
+        }
+    }
     if missing.is_empty() {
         return Ok(());
     }
-    let are_missing = agree(missing.len(), "base of the plan is", "bases of the plan are");
-    let some = first_bases(&missing);
-    Err(Failure::new(format!(
-        "{are_missing} missing from {file} ({some}): is it a truncated dump?"
-    ))
-    .hint("dump the mapping again"))
+    let missing = Vec::from_iter(missing);
+    let are = agree(missing.len(), "base of the plan is", "bases of the plan are");
+    let examples = first_bases(&missing);
+    let text = format!("{are} missing from {file} ({examples}): is it a truncated dump?");
+    Err(Failure::new(text).hint("dump the mapping again"))
+}
+
+/// Whether a change is neither an addition nor a removal.
+const fn is_move(change: &Change<'_>) -> bool {
+    change.from.is_some() && change.to.is_some()
 }
 
 /// Fails if a file has none of the services of a plan. `names` are the services of the file.
@@ -180,9 +188,9 @@ pub(super) fn reject_other_cluster<'a>(
     let is_known = |name: Option<&str>| name.is_some_and(|name| names.contains(name));
     // Only moves count. The file may lack the service of an addition or a removal for a good
     // reason.
-    let has_both = |change: &Change<'_>| change.from.is_some() && change.to.is_some();
-    let mut moves = plan.changes().filter(has_both).peekable();
-    if moves.peek().is_none() || moves.any(|it| is_known(it.from) || is_known(it.to)) {
+    let mut moves = plan.changes().filter(is_move).peekable();
+    let has_moves = moves.peek().is_some();
+    if !has_moves || moves.any(|change| is_known(change.from) || is_known(change.to)) {
         return Ok(());
     }
     Err(Failure::new(format!("{file} has none of the services of the plan"))
@@ -190,14 +198,14 @@ pub(super) fn reject_other_cluster<'a>(
 }
 
 /// A hint with the command that lists all changes since the plan was made.
-pub(super) fn diff_hint(plan: &Plan, now: &Input) -> String {
-    let now = match now {
+pub(super) fn diff_hint(plan: &Plan, mapping: &Input) -> String {
+    let file = match mapping {
         Input::File(path) => quoted_path(path),
         _ => "NOW".to_owned(),
     };
     format!(
-        "`meta0 diff OLD {now} --digits {} --plan -` lists all changes since the plan was made. OLD \
-         is the mapping that it was made for",
+        "`meta0 diff OLD {file} --digits {} --plan -` lists all changes since the plan was made. \
+         OLD is the mapping that it was made for",
         plan.digits()
     )
 }
@@ -223,11 +231,11 @@ pub(super) fn finish(
     staged: Staged<'_>,
     format: Format,
 ) -> Result<Verdict, Failure> {
-    let files = staged.files().map(|(kind, output)| {
+    let mut files = Vec::new();
+    for (kind, output) in staged.files() {
         let emptied = if kind == "mapping" { staged.emptied.clone() } else { Vec::new() };
-        WrittenFile { kind, path: output.to_string(), emptied }
-    });
-    let files: Vec<_> = files.collect();
+        files.push(WrittenFile { kind, path: output.to_string(), emptied });
+    }
     let json = Json { plan: PlanCounts::new(plan), files: &files, foreign };
     let mut report = Report::new(command, Verdict::DONE, format!("{title}: {plan}\n"));
     report.outcome.push(staged.describe(NO_FILE_WRITTEN));

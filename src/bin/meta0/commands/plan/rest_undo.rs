@@ -64,77 +64,124 @@ pub(crate) struct RestUndoArgs {
     report: FormatArgs,
 }
 
-pub(super) fn run(mut args: RestUndoArgs, is_undo: bool) -> Result<Verdict, Failure> {
+/// Which plan is derived from an old plan.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Direction {
+    /// The changes that are left.
+    Rest,
+    /// The way back.
+    Undo,
+}
+
+/// An old plan, and the current state of its namespace.
+struct Situation {
+    old: Plan,
+    mapping: PrefixMapping,
+    /// The services, if they are given.
+    cluster: Option<Topology>,
+}
+
+pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdict, Failure> {
     args.file.fetch(Some(&mut args.services))?;
-    let [plan, mapping] = args.file.inputs();
-    let inputs = [plan, mapping, ("--services", args.services.as_ref())];
-    let files =
-        PlanFiles::new(args.file.mapping()?, args.output.as_ref(), args.partial, &args.waves);
-    let files = files.named_by(args.file.rules.0.as_ref()).checked_against(&inputs)?;
-    reject_shared_stdin(&inputs)?;
-    args.reject_steps_without_services()?;
-    let old = args.file.plan.read_plan()?;
-    let cluster = args.services.as_ref().map(Input::read_topology).transpose()?;
-    let known = cluster.clone().or_else(|| known_services(&old));
-    let now = args.file.mapping()?.read_mapping(old.digits(), known.as_ref())?;
-    reject_other_mapping(&old, args.file.mapping()?, &now)?;
-    let derive = |cluster| {
-        let derived = match (cluster, is_undo) {
-            (None, true) => old.undo_around(&now),
-            (None, false) => old.rest_around(&now),
-            (Some(cluster), true) => old.undo_on(&now, cluster),
-            (Some(cluster), false) => old.rest_on(&now, cluster),
-        };
-        derived.map_err(|error| Failure::impossible("no plan", &error))
-    };
-    let (mut plan, left_out) = derive(None)?;
-    let progress = old.progress(&now);
-    let mut notes = args.state_notes(&old, &progress, left_out)?;
-    if let Some(cluster) = &cluster {
-        notes.extend(blocked_notes(&plan, (&now, cluster))?);
-        (plan, _) = derive(Some(cluster))?;
+    let files = args.checked_files()?;
+    let situation = args.read()?;
+    let Situation { old, mapping, cluster } = &situation;
+
+    // The notes come from a plan that ignores the services, since it still has the blocked bases.
+    let (mut plan, left_out) = situation.derive(direction, None)?;
+    let progress = old.progress(mapping);
+    let mut notes = args.state_notes(old, &progress, left_out)?;
+    if let Some(cluster) = cluster {
+        notes.extend(blocked_notes(&plan, (mapping, cluster))?);
+        (plan, _) = situation.derive(direction, Some(cluster))?;
     }
-    let after = now.apply(&plan)?;
-    let up = cluster.clone().map_or_else(|| assumed_cluster(&now, &after), Ok)?;
-    let harmed = match (progress.is_elsewhere_changed(), old.goal()) {
-        (Some(false), _) | (_, None) => Vec::new(),
-        // On the way back, drained services get their replicas again.
-        (_, Some(goal)) if is_undo => harmed_bases(goal.rules(), [&now, &after], &up),
-        (_, Some(goal)) => harmed_bases(goal.rules(), [&now, &after], &old.target(&up)),
+
+    let unchecked = mapping.apply(&plan)?;
+    let topology = match cluster {
+        Some(cluster) => cluster.clone(),
+        None => assumed_cluster(mapping, &unchecked)?,
     };
-    if is_undo {
-        notes.extend(harmed_note(&harmed));
-    } else {
-        notes.extend(left_out_note(&harmed, "the rest of the plan would break a rule there"));
-        plan = plan.without_bases(&now, &harmed)?;
+    let harmed = situation.harmed_bases(direction, &progress, (&unchecked, &topology));
+    match direction {
+        Direction::Undo => notes.extend(harmed_note(&harmed)),
+        Direction::Rest => {
+            notes.extend(left_out_note(&harmed, "the rest of the plan would break a rule there"));
+            plan = plan.without_bases(mapping, &harmed)?;
+        }
     }
-    let after = now.apply(&plan)?;
+
+    let after = mapping.apply(&plan)?;
     let plan = plan.with_namespace(old.namespace().unwrap_or_default());
-    let plan = files.waves.arrange(plan, (&now, &up));
-    let mut staged = files.stage(&plan, (&now, &up), &after)?;
+    let plan = files.waves.arrange(plan, (mapping, &topology));
+    let mut staged = files.stage(&plan, (mapping, &topology), &after)?;
     staged.notes.extend(notes);
-    staged.notes.extend(match &cluster {
-        Some(cluster) => locked_targets(&plan, cluster),
-        None if is_undo => empty_targets(&plan, &now),
-        None => None,
-    });
-    let (command, title) =
-        if is_undo { ("plan undo", "way back") } else { ("plan rest", "remaining") };
+    staged.notes.extend(situation.receivers_note(direction, &plan));
+    let (command, title) = match direction {
+        Direction::Rest => ("plan rest", "remaining"),
+        Direction::Undo => ("plan undo", "way back"),
+    };
     finish(command, title, &plan, progress.foreign(), staged, args.report.format)
 }
 
-/// The bases that keep some rule in the first mapping, and break it in the second one.
-fn harmed_bases(rules: Rules, mappings: [&PrefixMapping; 2], cluster: &Topology) -> Vec<Base> {
-    let options = CheckOptions::new(rules).examples(usize::MAX);
-    let [now, after] = mappings.map(|mapping| {
-        let report = mapping.check(cluster, &options);
-        // Replicas on unavailable services have a note of their own.
-        let kinds = BreachKind::ALL.iter().filter(|kind| **kind != BreachKind::Unavailable);
-        let breaches = kinds.flat_map(|&kind| report.examples(kind));
-        breaches.map(|breach| (breach.base(), breach.kind())).collect::<BTreeSet<_>>()
-    });
-    let harmed: BTreeSet<_> = after.difference(&now).map(|(base, _)| *base).collect();
-    harmed.into_iter().collect()
+impl Situation {
+    /// The new plan, and the bases that it leaves out. Without a `cluster`, it ignores which
+    /// services are up.
+    fn derive(
+        &self,
+        direction: Direction,
+        cluster: Option<&Topology>,
+    ) -> Result<(Plan, Vec<Base>), Failure> {
+        let Self { old, mapping, .. } = self;
+        let derived = match (direction, cluster) {
+            (Direction::Rest, None) => old.rest_around(mapping),
+            (Direction::Rest, Some(cluster)) => old.rest_on(mapping, cluster),
+            (Direction::Undo, None) => old.undo_around(mapping),
+            (Direction::Undo, Some(cluster)) => old.undo_on(mapping, cluster),
+        };
+        derived.map_err(|error| Failure::impossible("no plan", &error))
+    }
+
+    /// The bases that keep some rule now, and break it in the mapping `after` the new plan. They
+    /// are searched only if somebody else may have changed the mapping.
+    fn harmed_bases(
+        &self,
+        direction: Direction,
+        progress: &Progress,
+        (after, topology): Placement<'_>,
+    ) -> Vec<Base> {
+        if progress.is_elsewhere_changed() == Some(false) {
+            return Vec::new();
+        }
+        let Some(goal) = self.old.goal() else { return Vec::new() };
+        let topology = match direction {
+            Direction::Rest => &self.old.target(topology),
+            // On the way back, drained services get their replicas again.
+            Direction::Undo => topology,
+        };
+        let old_breaches = breaches((&self.mapping, topology), goal.rules());
+        let new_breaches = breaches((after, topology), goal.rules());
+        let harmed: BTreeSet<_> =
+            new_breaches.difference(&old_breaches).map(|(base, _)| *base).collect();
+        harmed.into_iter().collect()
+    }
+
+    /// A note about the receivers of the new plan that may be unable to take replicas.
+    fn receivers_note(&self, direction: Direction, plan: &Plan) -> Option<Note> {
+        match (&self.cluster, direction) {
+            (Some(cluster), _) => locked_receivers_note(plan, cluster),
+            (None, Direction::Undo) => empty_receivers_note(plan, &self.mapping),
+            (None, Direction::Rest) => None,
+        }
+    }
+}
+
+/// Each base with each kind of rule that it breaks.
+fn breaches((mapping, topology): Placement<'_>, rules: Rules) -> BTreeSet<(Base, BreachKind)> {
+    let report = mapping.check(topology, &CheckOptions::new(rules).examples(usize::MAX));
+    // Replicas on unavailable services have a note of their own.
+    let kinds = BreachKind::ALL.iter().filter(|kind| **kind != BreachKind::Unavailable);
+    let breaches = kinds.flat_map(|&kind| report.examples(kind));
+    breaches.map(|breach| (breach.base(), breach.kind())).collect()
 }
 
 /// A note about bases that break a rule after an undo. Either they broke it before the plan, or
@@ -146,6 +193,28 @@ fn harmed_note(bases: &[Base]) -> Option<Note> {
 }
 
 impl RestUndoArgs {
+    /// The files to write. Fails if the inputs, the outputs and the options don't fit together.
+    fn checked_files(&self) -> Result<PlanFiles<'_>, Failure> {
+        let [plan, mapping] = self.file.inputs();
+        let inputs = [plan, mapping, ("--services", self.services.as_ref())];
+        let files =
+            PlanFiles::new(self.file.mapping()?, self.output.as_ref(), self.partial, &self.waves);
+        let files = files.named_by(self.file.rules.0.as_ref()).checked_against(&inputs)?;
+        reject_shared_stdin(&inputs)?;
+        self.reject_steps_without_services()?;
+        Ok(files)
+    }
+
+    fn read(&self) -> Result<Situation, Failure> {
+        let old = self.file.plan.read_plan()?;
+        let cluster = self.services.as_ref().map(Input::read_topology).transpose()?;
+        let known = cluster.clone().or_else(|| known_services(&old));
+        let file = self.file.mapping()?;
+        let mapping = file.read_mapping(old.digits(), known.as_ref())?;
+        reject_other_mapping(&old, file, &mapping)?;
+        Ok(Situation { old, mapping, cluster })
+    }
+
     fn reject_steps_without_services(&self) -> Result<(), Failure> {
         if !self.waves.steps || self.services.is_some() {
             return Ok(());
@@ -164,10 +233,13 @@ impl RestUndoArgs {
     ) -> Result<Vec<Note>, Failure> {
         let foreign = progress.foreign();
         let mut notes = Vec::from_iter(interrupted_note(&self.file.plan));
-        if self.file.rules.0.iter().any(|rules| !rules.drain.is_empty() || !rules.hold.is_empty()) {
+        if let Some(rules) = &self.file.rules.0
+            && !(rules.drain.is_empty() && rules.hold.is_empty())
+        {
             let text = "--drain and --hold have no effect on a plan that is already made";
             notes.push(Note::with_hint(PLAN, text, "make a new plan with them"));
         }
+
         if progress.is_elsewhere_changed() != Some(false) {
             let changed = left_out_note(foreign, "somebody else made changes there")
                 .unwrap_or_else(|| {
@@ -175,9 +247,12 @@ impl RestUndoArgs {
                 });
             let diff = diff_hint(old, self.file.mapping()?);
             notes.push(changed.hint("check the resulting mapping").hint(diff));
-            let unchecked = "without --services, rules for racks and sites are not checked";
-            notes.extend(self.services.is_none().then(|| Note::new(PLAN, unchecked)));
+            if self.services.is_none() {
+                let text = "without --services, rules for racks and sites are not checked";
+                notes.push(Note::new(PLAN, text));
+            }
         }
+
         // The other bases that are left out have started empty.
         left_out.retain(|base| foreign.binary_search(base).is_err());
         let reason = "the way back would overwrite old copies that have data";
@@ -193,50 +268,64 @@ fn left_out_note(bases: &[Base], reason: &str) -> Option<Note> {
 }
 
 /// Notes about the bases that the current services don't allow to change.
-fn blocked_notes(plan: &Plan, (now, cluster): Placement<'_>) -> Result<Vec<Note>, Failure> {
-    let all = plan.bases_without_steps(now, cluster)?;
-    let intended: Vec<_> = plan.starting_empty().collect();
-    let today = plan.clone().starting_on(now, cluster);
-    let dead = today.starting_empty().filter(|base| intended.binary_search(base).is_err());
-    let dead: Vec<_> = dead.collect();
+fn blocked_notes(plan: &Plan, (mapping, cluster): Placement<'_>) -> Result<Vec<Note>, Failure> {
+    let without_steps = plan.bases_without_steps(mapping, cluster)?;
+
+    // A base that the plan was meant to start empty is not blocked by being dead.
+    let meant_empty: Vec<_> = plan.starting_empty().collect();
+    let current = plan.clone().starting_on(mapping, cluster);
+    let mut dead: Vec<_> = current.starting_empty().collect();
+    dead.retain(|base| meant_empty.binary_search(base).is_err());
+
     let mut down = BTreeMap::new();
-    for (base, reason) in &all {
+    for (base, reason) in &without_steps {
         if let WithoutSteps::Down { service } = reason {
             down.insert(*base, service.as_str());
         }
     }
     // A change of address may go to a service that is down, but not to one that the list lacks.
-    let targets = plan.changes().filter_map(|change| Some((change.base, change.to?)));
-    down.extend(targets.filter(|(_, name)| cluster.find(name).is_none()));
-    let bases: Vec<_> = down.keys().copied().collect();
-    let down = first_names(&down.into_values().collect::<BTreeSet<_>>());
-    let notes = [
-        left_out_note(&dead, "none of its services is up, so there is nothing to copy"),
-        left_out_note(&bases, &format!("a service in the plan is down: {down}")),
-    ];
-    Ok(notes.into_iter().flatten().chain(no_steps_notes(&all)).collect())
+    for change in plan.changes() {
+        if let Some(receiver) = change.to
+            && cluster.find(receiver).is_none()
+        {
+            down.insert(change.base, receiver);
+        }
+    }
+    let blocked: Vec<_> = down.keys().copied().collect();
+    let services: BTreeSet<_> = down.into_values().collect();
+    let is_down = format!("a service in the plan is down: {}", first_names(&services));
+
+    let mut notes = Vec::new();
+    notes.extend(left_out_note(&dead, "none of its services is up, so there is nothing to copy"));
+    notes.extend(left_out_note(&blocked, &is_down));
+    notes.extend(no_steps_notes(&without_steps));
+    Ok(notes)
 }
 
 /// A note about replicas that go to services that are locked or have score 0.
-fn locked_targets(plan: &Plan, cluster: &Topology) -> Option<Note> {
-    let is_locked = |name: &str| find_service(cluster, name).is_some_and(|it| !takes_replicas(it));
-    let (go, names) = targets(plan, is_locked)?;
-    let text = format!("{go} to locked services or ones with score 0 ({names})");
+fn locked_receivers_note(plan: &Plan, cluster: &Topology) -> Option<Note> {
+    let is_locked =
+        |name: &str| find_service(cluster, name).is_some_and(|service| !takes_replicas(service));
+    let text = receivers_text(plan, "locked services or ones with score 0", is_locked)?;
     Some(Note::with_hint(PLAN, text, "unlock them, or make a new plan"))
 }
 
 /// A note about replicas that return to services without bases. They may be down.
-fn empty_targets(plan: &Plan, now: &PrefixMapping) -> Option<Note> {
-    let (go, names) = targets(plan, |name| !now.names().any(|other| other == name))?;
-    let text = format!("{go} to services without bases ({names})");
+fn empty_receivers_note(plan: &Plan, mapping: &PrefixMapping) -> Option<Note> {
+    let is_empty = |name: &str| !mapping.names().any(|other| other == name);
+    let text = receivers_text(plan, "services without bases", is_empty)?;
     Some(Note::with_hint(PLAN, text, "add --services FILE to see whether they are up"))
 }
 
-/// Counts the replicas that go to the services that `counts` accepts. Returns a phrase such as `2
-/// replicas go`, and the names of these services.
-fn targets(plan: &Plan, counts: impl Fn(&str) -> bool) -> Option<(String, String)> {
-    let targets = plan.changes().filter_map(|change| change.to).filter(|name| counts(name));
-    let targets: Vec<_> = targets.collect();
-    let names = first_names(&targets.iter().copied().collect::<BTreeSet<_>>());
-    (!targets.is_empty()).then(|| (agree(targets.len(), "replica goes", "replicas go"), names))
+/// A sentence about the replicas that go to one kind of services, such as `2 replicas go to
+/// services without bases (a, b)`. `None` if there are none.
+fn receivers_text(plan: &Plan, kind: &str, is_of_kind: impl Fn(&str) -> bool) -> Option<String> {
+    let receivers = plan.changes().filter_map(|change| change.to);
+    let receivers: Vec<_> = receivers.filter(|name| is_of_kind(name)).collect();
+    if receivers.is_empty() {
+        return None;
+    }
+    let go = agree(receivers.len(), "replica goes", "replicas go");
+    let names: BTreeSet<_> = receivers.into_iter().collect();
+    Some(format!("{go} to {kind} ({})", first_names(&names)))
 }

@@ -23,9 +23,10 @@ Example: replace a carry-out.py of an earlier release, which can lose writes:
 pub(crate) struct RunnerArgs {}
 
 pub(super) fn run(_: &RunnerArgs) -> Result<Verdict, Failure> {
-    let program = env::current_exe().ok();
-    let program = Value::from(program.as_ref().and_then(|path| path.to_str()).unwrap_or("meta0"));
-    let line = format!("PROGRAM = {program}");
+    let executable = env::current_exe().ok();
+    let program = executable.as_ref().and_then(|path| path.to_str()).unwrap_or("meta0");
+    // A JSON string is also a Python string.
+    let line = format!("PROGRAM = {}", Value::from(program));
     let script = include_str!("carry-out.py").replacen("PROGRAM = \"meta0\"", &line, 1);
     print_with(|out| out.write_all(script.as_bytes()))?;
     Ok(Verdict::DONE)

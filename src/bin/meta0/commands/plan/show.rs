@@ -74,12 +74,19 @@ struct WaveChange<'a> {
 
 pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
     let plan = args.plan.read_plan()?;
-    let (services, changes) = (transfers(&plan), args.all.then(|| changes(&plan)));
-    let mut text = text(&plan, if args.all { usize::MAX } else { SHOWN });
+    let services = transfers(&plan);
+    let changes = args.all.then(|| changes(&plan));
+
+    let limit = if args.all { usize::MAX } else { SHOWN };
+    let mut text = overview(&plan, limit);
     if !plan.is_empty() {
-        text += &service_table(&services, if args.all { usize::MAX } else { WIDE });
-        text += &changes.as_deref().map(change_table).unwrap_or_default();
+        let max_services = if args.all { usize::MAX } else { WIDE };
+        text += &service_table(&services, max_services);
+        if let Some(changes) = &changes {
+            text += &change_table(changes);
+        }
     }
+
     let json = Json { plan: plan.summary(), services: &services, changes: changes.as_deref() };
     Report::new("plan show", Verdict::DONE, text).print(&json, args.report.format, false)
 }
@@ -96,107 +103,170 @@ fn transfers(plan: &Plan) -> Vec<Transfers<'_>> {
         }
     }
     let mut services: Vec<_> =
-        services.into_iter().map(|(addr, it)| Transfers { addr, ..it }).collect();
+        services.into_iter().map(|(addr, counts)| Transfers { addr, ..counts }).collect();
     services.sort_by_cached_key(|service| natural_key(service.addr));
     services
 }
 
 fn changes(plan: &Plan) -> Vec<WaveChange<'_>> {
-    let waves = plan.waves().zip(1..);
-    waves
-        .flat_map(|(it, wave)| it.changes().map(move |change| WaveChange { wave, change }))
-        .collect()
+    let mut changes = Vec::new();
+    for (place, wave) in plan.waves().enumerate() {
+        changes.extend(wave.changes().map(|change| WaveChange { wave: place + 1, change }));
+    }
+    changes
 }
 
-/// A table of up to `most` services. If there are more, it has those with the most changes.
-fn service_table(services: &[Transfers<'_>], most: usize) -> String {
+/// A table of up to `limit` services. If there are more, it has those with the most changes.
+fn service_table(services: &[Transfers<'_>], limit: usize) -> String {
     let mut shown: Vec<_> = services.iter().collect();
-    if shown.len() > most {
+    if shown.len() > limit {
         shown.sort_by_key(|service| Reverse(service.gives + service.gets));
-        shown.truncate(most);
+        shown.truncate(limit);
     }
-    let rows = shown.iter().map(|it| [Cell::new(it.addr), Cell::new(it.gives), Cell::new(it.gets)]);
+    let rows = shown.iter().map(|service| {
+        [Cell::new(service.addr), Cell::new(service.gives), Cell::new(service.gets)]
+    });
     let table = Table::new(["service", ">gives", ">gets"]).rows(rows);
-    let more = services.len() - shown.len();
-    let more = if_any(more, |more| format!("and {}{MORE}\n", plural(more, "more service")));
+    let hidden = services.len() - shown.len();
+    let more = if_any(hidden, |count| format!("and {}{MORE}\n", plural(count, "more service")));
     format!("\n{table}{more}")
 }
 
 fn change_table(changes: &[WaveChange<'_>]) -> String {
     let rows = changes.iter().map(|WaveChange { wave, change }| {
-        let [from, to] = [change.from, change.to].map(|name| Cell::new(name.unwrap_or("-")));
+        let from = Cell::new(change.from.unwrap_or("-"));
+        let to = Cell::new(change.to.unwrap_or("-"));
         [Cell::new(wave), Cell::new(change.base.first_prefix()), from, to]
     });
     format!("\n{}", Table::new([">wave", "base", "from", "to"]).rows(rows))
 }
 
-fn text(plan: &Plan, most: usize) -> String {
+/// The lines that describe a plan. Each has a title and a value.
+struct Overview {
+    lines: Vec<String>,
+    /// The maximum length of each list.
+    limit: usize,
+}
+
+/// The size and the claim of a plan, and then its settings and its waves.
+fn overview(plan: &Plan, limit: usize) -> String {
     let claim = match minimum(plan) {
         Some(minimum) => format!("claim: {minimum}"),
         None => "no claim about the minimum number of moves".to_owned(),
     };
-    let mut lines = vec![
-        ("namespace", names(plan.namespace(), most)),
-        ("from", format!("mapping {:016x}", plan.digest())),
-        ("to", format!("mapping {:016x}", plan.digest_afterwards())),
-        ("digits", plan.digits().to_string()),
-    ];
+
+    let mut overview = Overview { lines: Vec::new(), limit };
+    overview.add_names("namespace", plan.namespace());
+    overview.add("from", &format!("mapping {:016x}", plan.digest()));
+    overview.add("to", &format!("mapping {:016x}", plan.digest_afterwards()));
+    overview.add("digits", &plan.digits().to_string());
+
     // Only the summary says what made a plan without a goal, and names a custom strategy.
     let summary = serde_json::to_value(plan.summary()).unwrap_or_default();
-    let word = |key: &str| summary[key].as_str().unwrap_or_default();
     match plan.goal() {
-        Some(goal) => lines.extend(goal_lines(goal, most)),
-        None => lines.push(("made by", origin(word("command")).to_owned())),
+        Some(goal) => overview.add_goal(goal),
+        None => overview.add("made by", origin(summary["command"].as_str().unwrap_or_default())),
     }
-    lines.push(("strategy", word("strategy").to_owned()));
-    lines.extend(by_number("at most", plan.at_most(), most));
-    lines.extend(by_number("max load", plan.max_loads(), most));
-    lines.extend(by_number("weight", plan.weights(), most));
-    lines.extend(change_lines(plan, most));
-    let lines = lines.into_iter().map(|(name, value)| (name.to_owned(), value));
-    let waves = plan.waves().enumerate().take(most);
-    let waves =
-        waves.map(|(place, wave)| (format!("wave {}", place + 1), plural(wave.len(), "change")));
-    let more = plan.waves().len().saturating_sub(most);
-    let more = ("…".to_owned(), if_any(more, |more| plural(more, "more wave") + MORE));
-    let lines = lines.chain(waves).chain([more]).filter(|(_, value)| !value.is_empty());
-    let lines = lines.map(|(name, value)| format!("{name:<10} {value}\n"));
-    format!("{plan}\n{claim}\n\n{}", lines.collect::<String>())
+    overview.add("strategy", summary["strategy"].as_str().unwrap_or_default());
+
+    overview.add_by_number("at most", plan.at_most());
+    overview.add_by_number("max load", plan.max_loads());
+    overview.add_by_number("weight", plan.weights());
+    overview.add_special_changes(plan);
+    overview.add_waves(plan);
+    format!("{plan}\n{claim}\n\n{}", overview.lines.concat())
 }
 
-/// The names and values of a goal. A value can be empty.
-fn goal_lines(goal: &Goal, most: usize) -> Vec<(&'static str, String)> {
-    let moves =
-        |limit: Option<usize>, of| limit.map(|it| plural(it, "move") + of).unwrap_or_default();
-    let bases = |bases: &[Base]| names(bases.iter().map(|base| base.first_prefix()), most);
-    let (name, options) = match goal {
-        Goal::Rebalance(options) => {
-            let options = vec![
-                ("drained", names(options.get_drain(), most)),
-                ("held", names(options.get_hold(), most)),
-                ("held bases", bases(options.get_hold_bases())),
-                ("at most", moves(options.get_max_moves(), "")),
-                ("at most", moves(options.get_max_moves_per_base(), " of each base")),
-            ];
-            ("rebalance", options)
+impl Overview {
+    /// Adds a line, unless its value is empty.
+    fn add(&mut self, title: &str, value: &str) {
+        if !value.is_empty() {
+            self.lines.push(format!("{title:<10} {value}\n"));
         }
-        Goal::Decommission { services, options } => {
-            let options = vec![
-                ("leaving", names(services, most)),
-                ("drained", names(options.get_drain(), most)),
-                ("held", names(options.get_hold(), most)),
-                ("bases", bases(options.get_bases().unwrap_or_default())),
-            ];
-            ("decommission", options)
+    }
+
+    fn add_names(
+        &mut self,
+        title: &str,
+        list: impl IntoIterator<Item: Display, IntoIter: ExactSizeIterator>,
+    ) {
+        self.add(title, &names(list, self.limit));
+    }
+
+    fn add_bases(&mut self, title: &str, bases: &[Base]) {
+        self.add_names(title, bases.iter().map(|base| base.first_prefix()));
+    }
+
+    fn add_goal(&mut self, goal: &Goal) {
+        let name = if matches!(goal, Goal::Rebalance(_)) { "rebalance" } else { "decommission" };
+        self.add("goal", name);
+        self.add("rules", &goal.rules().to_string());
+        self.add("tolerance", &goal.tolerance().to_string());
+        match goal {
+            Goal::Rebalance(options) => {
+                self.add_names("drained", options.get_drain());
+                self.add_names("held", options.get_hold());
+                self.add_bases("held bases", options.get_hold_bases());
+                if let Some(moves) = options.get_max_moves() {
+                    self.add("at most", &plural(moves, "move"));
+                }
+                if let Some(moves) = options.get_max_moves_per_base() {
+                    self.add("at most", &format!("{} of each base", plural(moves, "move")));
+                }
+            }
+            Goal::Decommission { services, options } => {
+                self.add_names("leaving", services);
+                self.add_names("drained", options.get_drain());
+                self.add_names("held", options.get_hold());
+                self.add_bases("bases", options.get_bases().unwrap_or_default());
+            }
+            _ => {}
         }
-        _ => ("decommission", Vec::new()),
-    };
-    let rules = [
-        ("goal", name.to_owned()),
-        ("rules", goal.rules().to_string()),
-        ("tolerance", goal.tolerance().to_string()),
-    ];
-    rules.into_iter().chain(options).collect()
+    }
+
+    /// Adds a line for each number of a setting, with the services or domains that have it.
+    fn add_by_number<'a, T: Ord + Display>(
+        &mut self,
+        title: &str,
+        numbers: impl Iterator<Item = (&'a str, T)>,
+    ) {
+        let mut names_by_number = BTreeMap::<_, Vec<_>>::new();
+        for (name, number) in numbers {
+            names_by_number.entry(number).or_default().push(name);
+        }
+        let hidden = names_by_number.len().saturating_sub(self.limit);
+        for (number, list) in names_by_number.into_iter().take(self.limit) {
+            self.add(title, &format!("{number} for {}", names(list, self.limit)));
+        }
+        if hidden > 0 {
+            self.add(title, &format!("{}{MORE}", plural(hidden, "more number")));
+        }
+    }
+
+    /// Adds the lines about replaced IDs, changes without a copy, and dead bases.
+    fn add_special_changes(&mut self, plan: &Plan) {
+        let replaced = plan.replaced_names().map(|(name, address)| format!("{name} is {address}"));
+        self.add_names("IDs", replaced);
+        if !plan.has_copies() {
+            self.add("copies", "none: services only get new addresses");
+        }
+        let dead = plan.starting_empty();
+        if dead.len() > 0 {
+            let start = agree(dead.len(), "base starts", "bases start");
+            let bases = names(dead.map(Base::first_prefix), self.limit);
+            self.add("dead", &format!("{start} empty, without the old data: {bases}"));
+        }
+    }
+
+    fn add_waves(&mut self, plan: &Plan) {
+        for (place, wave) in plan.waves().enumerate().take(self.limit) {
+            self.add(&format!("wave {}", place + 1), &plural(wave.len(), "change"));
+        }
+        let hidden = plan.waves().len().saturating_sub(self.limit);
+        if hidden > 0 {
+            self.add("…", &format!("{}{MORE}", plural(hidden, "more wave")));
+        }
+    }
 }
 
 /// What made a plan without a goal, by the `command` of its file.
@@ -209,42 +279,12 @@ fn origin(command: &str) -> &str {
     }
 }
 
-/// A line for each number of a setting, with the services or domains that have it.
-fn by_number<'a, T: Ord + Display>(
-    title: &'static str,
-    numbers: impl Iterator<Item = (&'a str, T)>,
-    most: usize,
-) -> Vec<(&'static str, String)> {
-    let mut named = BTreeMap::<_, Vec<_>>::new();
-    for (name, number) in numbers {
-        named.entry(number).or_default().push(name);
-    }
-    let more = if_any(named.len().saturating_sub(most), |more| plural(more, "more number") + MORE);
-    let text = |(number, all)| format!("{number} for {}", names(all, most));
-    named.into_iter().take(most).map(text).chain([more]).map(|text| (title, text)).collect()
-}
-
-/// The lines about replaced IDs, copies and dead bases. A value can be empty.
-fn change_lines(plan: &Plan, most: usize) -> [(&'static str, String); 3] {
-    let renamed = plan.replaced_names().map(|(name, address)| format!("{name} is {address}"));
-    let copies = if plan.has_copies() { "" } else { "none: services only get new addresses" };
-    let empty = plan.starting_empty();
-    let empty = if_any(empty.len(), |count| {
-        let bases = names(empty.map(Base::first_prefix), most);
-        format!(
-            "{} empty, without the old data: {bases}",
-            agree(count, "base starts", "bases start")
-        )
-    });
-    [("IDs", names(renamed, most)), ("copies", copies.to_owned()), ("dead", empty)]
-}
-
-/// Up to `most` names of a list.
+/// Up to `limit` names of a list.
 fn names(
-    names: impl IntoIterator<Item: Display, IntoIter: ExactSizeIterator>,
-    most: usize,
+    list: impl IntoIterator<Item: Display, IntoIter: ExactSizeIterator>,
+    limit: usize,
 ) -> String {
-    let names = names.into_iter();
-    let more = if names.len() > most { MORE } else { "" };
-    first_n(most, names) + more
+    let list = list.into_iter();
+    let more = if list.len() > limit { MORE } else { "" };
+    first_n(limit, list) + more
 }

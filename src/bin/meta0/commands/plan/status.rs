@@ -36,13 +36,15 @@ pub(crate) struct StatusArgs {
 
 pub(super) fn run(mut args: StatusArgs) -> Result<Verdict, Failure> {
     args.file.fetch(None)?;
-    let (plan, now) = args.file.read()?;
-    let progress = plan.progress(&now);
+    let (plan, mapping) = args.file.read()?;
+    let progress = plan.progress(&mapping);
+
     let verdict = Verdict::for_progress(&progress);
     let mut report = Report::new("plan status", verdict, format!("{verdict}: {progress}\n"));
     if !progress.is_on_the_way() {
         let text = "somebody else has changed the mapping";
-        report.notes.push(Note::with_hint("foreign", text, diff_hint(&plan, args.file.mapping()?)));
+        let hint = diff_hint(&plan, args.file.mapping()?);
+        report.notes.push(Note::with_hint("foreign", text, hint));
     }
     let warning = interrupted_note(&args.file.plan);
     report.warnings(warning.as_slice()).print(&progress, args.report.format, false)

@@ -1,11 +1,11 @@
 //! `meta0 plan verify`: whether the claims of a plan are true.
 
 use clap::{Arg, Args};
-use meta0::RebalanceOptions;
 use meta0::parts::Naming;
 use meta0::plans::{Verified, VerifyError};
 use meta0::proof::Goal;
-use meta0::review::{Drawback, ToleranceDrop};
+use meta0::review::ToleranceDrop;
+use meta0::{Plan, PrefixMapping, RebalanceOptions, Topology};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs, Locations};
@@ -63,58 +63,82 @@ const OUTDATED: [&str; 2] = [
 pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     args.file.fetch(Some(args.cluster.services_mut()))?;
     let mut rules = args.file.rules.0.clone().unwrap_or_default();
-    let [plan, mapping] = args.file.inputs();
-    let services = args.cluster.input();
-    reject_shared_stdin(&[plan, services, mapping, rules.input()])?;
+    let [plan_input, mapping_input] = args.file.inputs();
+    let services_input = args.cluster.input();
+    reject_shared_stdin(&[plan_input, services_input, mapping_input, rules.input()])?;
     rules.read_file()?;
-    let (plan, text) = args.file.plan.read_plan_and_text()?;
+
+    let (plan, plan_text) = args.file.plan.read_plan_and_text()?;
     let (cluster, mapping) = args.cluster.read_with(&rules, args.file.mapping()?, plan.digits())?;
-    let cluster = &rules.weigh(&cluster, Some(&mapping))?;
-    let obsolete = rules.obsolete_note(Naming { cluster, mapping: Some(&mapping) });
-    let names = cluster.services().iter().flat_map(|it| it.id().into_iter().chain([it.address()]));
-    if let (_, Some(file)) = services {
-        reject_other_cluster(&plan, file, names)?;
+    let topology = &rules.weigh(&cluster, Some(&mapping))?;
+    let obsolete = rules.obsolete_note(Naming { cluster: topology, mapping: Some(&mapping) });
+    if let (_, Some(file)) = services_input {
+        reject_other_cluster(&plan, file, service_names(topology))?;
     }
-    let verified = plan.verify(&mapping, cluster).map_err(|error| {
-        let failure = Failure::impossible("not verified", &error);
-        match error {
-            VerifyError::Weight { .. } => {
-                failure.hint("use --weight, --weight-from and --rules as for the plan")
-            }
-            VerifyError::Closed { .. }
-            | VerifyError::Lacking { .. }
-            | VerifyError::Remains { .. }
-            | VerifyError::NotReached { .. }
-            | VerifyError::NotClosest => {
-                failure.hint("use the list of services that the plan was made for")
-            }
-            _ => failure,
-        }
-    })?;
-    let steps = match plan.verify_steps(text, &mapping, cluster) {
-        Err(error) if error.has_outdated_steps() => None,
-        steps => Some(steps.map_err(|error| {
-            let hint = "somebody edited the steps, or other services are up now. `meta0 plan \
-                rest` writes new steps";
-            Failure::impossible("steps not verified", &error).hint(hint)
-        })?),
-    };
+
+    let verified = plan.verify(&mapping, topology).map_err(|error| not_verified(&error))?;
+    let steps = verify_steps(&plan, plan_text, &mapping, topology)?;
     let options = RebalanceOptions::new(plan.goal().map(Goal::rules).unwrap_or_default());
-    let losses = plan.safety(&mapping, cluster, &options)?.losses;
-    let warnings = plan.warnings(&mapping, cluster)?;
-    let verdict = if warnings.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
-    let steps_line = if_any(steps.unwrap_or(0), |steps| {
-        format!("steps: all {} belong to the plan\n", grouped(steps))
-    });
-    let mut report = Report::new("plan verify", verdict, format!("{verified}\n{steps_line}"));
-    let warning =
-        |drawback: &Drawback| Note::new(drawback.concern.name(), &drawback.text).warning();
-    report.notes.extend(warnings.iter().map(warning));
-    let outdated = "the steps in the file are outdated, and can lose writes";
-    report.notes.extend(steps.is_none().then(|| Note::new("steps", outdated).hints(OUTDATED)));
+    let losses = plan.safety(&mapping, topology, &options)?.losses;
+    let warnings = plan.warnings(&mapping, topology)?;
     let json =
         Json { verified, steps: steps.unwrap_or(0), outdated_steps: steps.is_none(), losses };
+
+    let verdict = if warnings.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
+    let mut report = Report::new("plan verify", verdict, json.head());
+    for warning in &warnings {
+        report.notes.push(Note::new(warning.concern.name(), &warning.text).warning());
+    }
+    if json.outdated_steps {
+        let text = "the steps in the file are outdated, and can lose writes";
+        report.notes.push(Note::new("steps", text).hints(OUTDATED));
+    }
     report.warnings(obsolete.as_slice()).print(&json, args.report.format, false)
+}
+
+/// The IDs and the addresses of all services.
+fn service_names(topology: &Topology) -> impl Iterator<Item = &str> {
+    topology
+        .services()
+        .iter()
+        .flat_map(|service| service.id().into_iter().chain([service.address()]))
+}
+
+/// The failure for a claim that is not true. Its hint names the input that may have changed.
+fn not_verified(error: &VerifyError) -> Failure {
+    let failure = Failure::impossible("not verified", error);
+    match error {
+        VerifyError::Weight { .. } => {
+            failure.hint("use --weight, --weight-from and --rules as for the plan")
+        }
+        VerifyError::Closed { .. }
+        | VerifyError::Lacking { .. }
+        | VerifyError::Remains { .. }
+        | VerifyError::NotReached { .. }
+        | VerifyError::NotClosest => {
+            failure.hint("use the list of services that the plan was made for")
+        }
+        _ => failure,
+    }
+}
+
+/// Verifies the steps of a plan file, and returns their number. `None` if an earlier release wrote
+/// them.
+fn verify_steps(
+    plan: &Plan,
+    plan_text: String,
+    mapping: &PrefixMapping,
+    topology: &Topology,
+) -> Result<Option<usize>, Failure> {
+    match plan.verify_steps(plan_text, mapping, topology) {
+        Ok(count) => Ok(Some(count)),
+        Err(error) if error.has_outdated_steps() => Ok(None),
+        Err(error) => {
+            let hint = "somebody edited the steps, or other services are up now. `meta0 plan \
+                rest` writes new steps";
+            Err(Failure::impossible("steps not verified", &error).hint(hint))
+        }
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -127,4 +151,14 @@ struct Json {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     outdated_steps: bool,
     losses: Vec<ToleranceDrop>,
+}
+
+impl Json {
+    /// The first lines of the text.
+    fn head(&self) -> String {
+        let steps = if_any(self.steps, |count| {
+            format!("steps: all {} belong to the plan\n", grouped(count))
+        });
+        format!("{}\n{steps}", self.verified)
+    }
 }

@@ -41,31 +41,32 @@ pub(crate) struct WavesArgs {
 pub(super) fn run(mut args: WavesArgs) -> Result<Verdict, Failure> {
     args.file.fetch(None)?;
     let (plan, before) = args.file.read_to_apply()?;
-    let dir = escaped(&args.dir.to_string_lossy());
-    let (mut files, mut texts) = (Vec::new(), Vec::new());
-    let waves = plan.wave_partials(&before)?;
-    for (number, wave) in waves.enumerate() {
-        let name = format!("wave-{:04}", number + 1);
+
+    let mut files = Vec::new();
+    let mut contents = Vec::new();
+    for (place, wave) in plan.wave_partials(&before)?.enumerate() {
+        let name = format!("wave-{:04}", place + 1);
         for (kind, path, partial) in [
             ("wave", format!("{name}.json"), wave.forward),
             ("rollback", format!("{name}.rollback.json"), wave.rollback),
         ] {
-            files.push(WrittenFile {
-                kind,
-                path: path.clone(),
-                emptied: partial.unsaid().to_vec(),
-            });
-            texts.push((path, partial.into_json().unwrap_or_else(|| "{}".to_owned())));
+            let emptied = partial.unsaid().to_vec();
+            files.push(WrittenFile { kind, path: path.clone(), emptied });
+            contents.push((path, partial.into_json().unwrap_or_else(|| "{}".to_owned())));
         }
     }
-    write_folder("--dir", &args.dir, &texts)?;
-    let note = |file: &WrittenFile| {
-        let note = emptied_note(&file.emptied)?;
-        Some(Note { text: format!("{}: {}", file.path, note.text), ..note })
-    };
+    write_folder("--dir", &args.dir, &contents)?;
+
+    let dir = escaped(&args.dir.to_string_lossy());
     let text = format!("{plan}\n{} files written to {dir}\n", files.len());
     let report =
-        Report::new("plan waves", Verdict::DONE, text).notes(files.iter().filter_map(note));
+        Report::new("plan waves", Verdict::DONE, text).notes(files.iter().filter_map(file_note));
     let json = Json { plan: PlanCounts::new(&plan), files: &files, foreign: &[] };
     report.print(&json, args.report.format, false)
+}
+
+/// A note about the bases that lose their last replica, which the file can't express.
+fn file_note(file: &WrittenFile) -> Option<Note> {
+    let note = emptied_note(&file.emptied)?;
+    Some(Note { text: format!("{}: {}", file.path, note.text), ..note })
 }

@@ -1,0 +1,304 @@
+//! Prints the preview, the errors and the result of `meta0 plan run`.
+
+use std::fmt::Display;
+use std::io::{self, Write};
+use std::time::Duration;
+
+use meta0::proxy::{Step, StepKind};
+use meta0::run::{Preview, RunError, RunMark, RunReport};
+use serde::Serialize;
+
+use super::{COMMAND, RunArgs};
+use crate::args::Format;
+use crate::failure::Failure;
+use crate::live::running::{conf_note, mark_note, unflushed_notes};
+use crate::live::stale::stale_meta0_note;
+use crate::live::{Namespace, ONLY_FILE, Proxy, leftover_notes, rounded, stuck_notes};
+use crate::output::{is_quiet, print_text, print_with};
+use crate::report::{Report, Verdict};
+use crate::system::terminal::wrap;
+use crate::text::note::{LAST_COPIES, Note, to_text};
+use crate::text::words::{agree, escaped, first_bases, grouped, if_any, plural, some_bases};
+
+/// The requests that a dry run prints by default.
+const CHANGING: [StepKind; 5] =
+    [StepKind::Copy, StepKind::Fetch, StepKind::SetPeers, StepKind::Link, StepKind::Remove];
+
+/// The hints for a mapping that doesn't fit the plan any more.
+const NEW_PLAN_HINTS: [&str; 2] = [
+    "if the run of this plan was interrupted, run it with --settle",
+    "then `meta0 plan rest` plans what is left, and `meta0 plan undo` the way back",
+];
+
+/// What all messages about one run need to know.
+pub(super) struct Reporter<'a> {
+    pub(super) args: &'a RunArgs,
+    pub(super) namespace: &'a Namespace,
+    /// The number of waves of the plan.
+    pub(super) waves: usize,
+    /// The mark of this run.
+    pub(super) mark: RunMark,
+    /// Whether the run knows the sites of the services.
+    pub(super) has_sites: bool,
+}
+
+#[derive(Serialize)]
+struct Json<'a> {
+    namespace: &'a str,
+    back: bool,
+    dry_run: bool,
+    #[serde(flatten)]
+    preview: &'a Preview,
+    #[serde(flatten)]
+    report: Option<&'a RunReport>,
+    /// The number of requests of a dry run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    requests: Option<usize>,
+}
+
+impl Reporter<'_> {
+    fn json<'a>(&'a self, preview: &'a Preview, report: Option<&'a RunReport>) -> Json<'a> {
+        let RunArgs { back, dry_run, .. } = *self.args;
+        Json { namespace: &self.namespace.name, back, dry_run, preview, report, requests: None }
+    }
+
+    /// The failure for a run that did not begin.
+    pub(super) fn refusal(&self, error: &RunError) -> Failure {
+        match error {
+            RunError::Proxy { proxy, message } => self.proxy_refusal(*proxy, message),
+            RunError::Running { mark } => {
+                let expires = "the mark of a killed run expires after 5 minutes";
+                nothing_changed(error).hints(mark_note(mark).hint(expires).hints)
+            }
+            RunError::OtherDigits { namespace: digits, .. } => {
+                nothing_changed(error).hint(format!("make a new plan with --digits {digits}"))
+            }
+            RunError::OtherMapping { foreign } => {
+                let mut hints = NEW_PLAN_HINTS.to_vec();
+                if foreign.is_empty() {
+                    hints.insert(0, "--allow-changed goes on with this plan");
+                }
+                nothing_changed(error).hints(hints)
+            }
+            RunError::StaleMeta0 { services } => {
+                let hints = stale_meta0_note(services).map(|note| note.hints);
+                nothing_changed(error).hints(hints.unwrap_or_default())
+            }
+            RunError::WaveOrder { wave } => {
+                let number = wave + 1;
+                let text = format!("wave {} has to come first", grouped(number));
+                nothing_changed(text).hint(format!("use --wave {number}"))
+            }
+            _ => nothing_changed(error),
+        }
+    }
+
+    /// The failure for the proxy at this place of the list.
+    fn proxy_refusal(&self, place: usize, message: &str) -> Failure {
+        let Namespace { name, proxies, .. } = self.namespace;
+        let mut hints = vec![format!("check that this is a proxy of the namespace {name}")];
+        if proxies.len() > 1 {
+            let omit = "to go on without it, name only the others with --proxy. Restart the \
+                        omitted proxy before clients use it again";
+            hints.push(omit.to_owned());
+        }
+        nothing_changed(format!("{}: {message}", proxies[place])).hints(hints)
+    }
+
+    /// What the run will do, and its risks.
+    fn preview(&self, preview: &Preview) -> String {
+        let noun = if self.args.settle { "half-done change" } else { "change" };
+        let changes = plural(preview.changes, noun);
+        let of_wave = match self.args.wave {
+            Some(wave) => format!(" of wave {} of {}", grouped(wave), grouped(self.waves)),
+            None => String::new(),
+        };
+        let verb = if self.args.back { "take back" } else { "make" };
+        let name = escaped(&self.namespace.name);
+        let proxies = agree(self.namespace.proxies.len(), "proxy", "proxies");
+        let made_before = if self.args.back || preview.done_before == 0 {
+            String::new()
+        } else {
+            format!("; {} made before", grouped(preview.done_before))
+        };
+        let risks = to_text(&self.risks(preview));
+        format!(
+            "{changes}{of_wave} to {verb} in the namespace {name}, through {proxies}{made_before}\n\
+             {risks}"
+        )
+    }
+
+    /// The risks that the checks have found, and those of the options.
+    fn risks(&self, preview: &Preview) -> Vec<Note> {
+        let mut notes = Vec::new();
+        for (field, text) in preview.risks() {
+            notes.extend(self.risk_note(preview, field, text));
+        }
+        notes.extend(conf_note(self.namespace));
+        if !self.has_sites {
+            let text =
+                "the list of services can't be read, so lost replicas are copied from any site";
+            notes.push(Note::new("sites", text));
+        }
+        if self.args.remove_kept {
+            let text =
+                "--remove-kept removes old copies that may have data that exists nowhere else";
+            notes.push(Note::new(LAST_COPIES, text).warning());
+        }
+        notes
+    }
+
+    /// The note for the risk in one field of the preview.
+    fn risk_note(&self, preview: &Preview, field: &'static str, text: String) -> Option<Note> {
+        let note = match field {
+            "returning" | "single" if !self.args.clients_stopped => {
+                let hint = "these bases change only with --clients-stopped";
+                Note::with_hint(LAST_COPIES, text, hint).warning()
+            }
+            "restored" | "starting_empty" | "returning" | "single" => {
+                Note::new(LAST_COPIES, text).warning()
+            }
+            "only_file" => Note::new(LAST_COPIES, text).hints(ONLY_FILE).warning(),
+            "hanging" => {
+                let hint = "kill such a service, or make the conscience list it as down";
+                Note::with_hint(field, text, hint)
+            }
+            "mark" => {
+                let mark = preview.mark.as_ref()?;
+                // An earlier run of the same plan is no risk: this run continues it.
+                if mark.is_same_plan(&self.mark) {
+                    return None;
+                }
+                mark_note(mark)
+            }
+            _ => Note::new(field, text),
+        };
+        Some(note)
+    }
+
+    /// Prints the preview on standard error. With `--quiet` and no question to follow, prints only
+    /// the risks for data.
+    pub(super) fn print_preview(&self, preview: &Preview, asks: bool) -> Result<(), Failure> {
+        let text = if asks {
+            self.preview(preview)
+                + "the run will delete the files of the services that leave a base\n"
+        } else if is_quiet() {
+            to_text(self.risks(preview).iter().filter(|note| note.is_warning()))
+        } else {
+            self.preview(preview)
+        };
+        print_text(&wrap(text, true), true)
+    }
+
+    /// Prints the preview and the requests of a dry run. The JSON has only their number.
+    pub(super) fn print_dry_run(
+        &self,
+        preview: &Preview,
+        steps: impl Iterator<Item = Step>,
+    ) -> Result<Verdict, Failure> {
+        if self.args.report.format == Format::Json || is_quiet() {
+            let requests = steps.map(|step| self.proxies_for(&step).len()).sum();
+            let json = Json { requests: Some(requests), ..self.json(preview, None) };
+            let mut report = Report::new(COMMAND, Verdict::OK, String::new());
+            report.earlier_notes = self.risks(preview);
+            return report.print(&json, Format::Json, false);
+        }
+
+        let head = format!("dry run: {}", self.preview(preview));
+        print_text(&wrap(head, false), false)?;
+        print_with(|out| {
+            for step in steps {
+                if self.args.all || CHANGING.contains(&step.kind()) {
+                    self.write_step(out, &step)?;
+                }
+            }
+            if !self.args.all {
+                writeln!(out, "--all adds the other requests, and the prefixes of each link")?;
+            }
+            Ok(())
+        })?;
+        Ok(Verdict::OK)
+    }
+
+    /// The proxies that get a request. Each has its own cache, so a flush goes to all.
+    fn proxies_for(&self, step: &Step) -> &[Proxy] {
+        let proxies = &self.namespace.proxies;
+        if step.kind() == StepKind::Flush { proxies } else { &proxies[..1] }
+    }
+
+    /// Writes a line for each proxy that gets the request of a step.
+    fn write_step(&self, out: &mut dyn Write, step: &Step) -> io::Result<()> {
+        let query = step.query().map(|query| format!("?{query}")).unwrap_or_default();
+        let body = if step.kind() == StepKind::Link && !self.args.all {
+            format!(" ({}: {})", plural(step.bases().len(), "base"), first_bases(step.bases()))
+        } else {
+            step.body().map(|body| format!(" {}", escaped(body))).unwrap_or_default()
+        };
+        for proxy in self.proxies_for(step) {
+            writeln!(out, "{} {proxy}{}{query}{body}", step.method(), step.route())?;
+        }
+        Ok(())
+    }
+
+    /// Prints the result of a run that took this time.
+    pub(super) fn print_result(
+        &self,
+        preview: &Preview,
+        report: &RunReport,
+        time: Duration,
+    ) -> Result<Verdict, Failure> {
+        let verdict = if report.has_problems() {
+            Verdict::NOT_OK
+        } else if report.is_complete() {
+            Verdict::DONE
+        } else {
+            Verdict::OPEN
+        };
+        let done = self.done_text(report);
+        let stuck = if_any(report.stuck.len(), |count| {
+            format!("; {} stuck", agree(count, "base is", "bases are"))
+        });
+        let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
+        let head = format!("{verdict}: {done} in {}{stuck}{next}\n", rounded(time));
+
+        let problems = self.problems(report).into_iter().map(Note::problem);
+        let mut result =
+            Report::new(COMMAND, verdict, head).notes(problems).notes(leftover_notes(report));
+        result.earlier_notes = self.risks(preview);
+        result.insists = true;
+        result.print(&self.json(preview, Some(report)), self.args.report.format, false)
+    }
+
+    /// How many changes the run has made, or taken back.
+    fn done_text(&self, report: &RunReport) -> String {
+        let made = if self.args.back { "taken back" } else { "made" };
+        match report.done + report.left {
+            0 if report.stopped || report.has_problems() => "no change was left to make".to_owned(),
+            0 => "no change was left to make; the replicas were checked".to_owned(),
+            total if report.left == 0 => format!("{} {made}", plural(total, "change")),
+            total => format!("{} of {} {made}", grouped(report.done), plural(total, "change")),
+        }
+    }
+
+    fn problems(&self, report: &RunReport) -> Vec<Note> {
+        let mut notes = Vec::new();
+        if let Some(cause) = &report.failure {
+            let hint = "correct this, and repeat the command";
+            notes.push(Note::with_hint("failure", "the run gave up", hint).because(cause));
+        }
+        notes.extend(stuck_notes(&report.stuck, &report.down_in_directory));
+
+        let half_changed = report.stuck.iter().filter(|stuck| stuck.half_changed);
+        let bases: Vec<_> = half_changed.map(|stuck| stuck.base).collect();
+        if let Some(text) = some_bases(&bases, "base is half changed", "bases are half changed") {
+            let hint = "keep the plan file: only a run of this plan finishes these bases";
+            notes.push(Note::with_hint("half_changed", text, hint));
+        }
+        notes.extend(unflushed_notes(self.namespace, report));
+        notes
+    }
+}
+
+fn nothing_changed(reason: impl Display) -> Failure {
+    Failure::new(format!("{reason}. Nothing was changed"))
+}
