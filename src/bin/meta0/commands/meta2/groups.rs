@@ -23,7 +23,9 @@ const IN_COMMAND: usize = 50;
 #[derive(Default)]
 struct Group {
     count: usize,
+    /// The names or IDs of the first containers.
     first: Vec<String>,
+    /// The services to start or to restart.
     restart: BTreeSet<String>,
 }
 
@@ -31,10 +33,11 @@ impl Group {
     fn add(&mut self, handled: &Handled) {
         self.count += 1;
         self.restart.extend(handled.restart.iter().cloned());
-        // A command would read such a name as an option.
-        let name = handled.name.as_ref().filter(|name| !name.starts_with('-'));
-        self.first
-            .extend((self.count <= IN_COMMAND).then(|| name.unwrap_or(&handled.container).clone()));
+        if self.count <= IN_COMMAND {
+            // A command would read a name with a leading dash as an option.
+            let name = handled.name.as_ref().filter(|name| !name.starts_with('-'));
+            self.first.push(name.unwrap_or(&handled.container).clone());
+        }
     }
 
     /// A note that names the containers, and says a fact about them.
@@ -45,28 +48,32 @@ impl Group {
         Note::new(about, text).because(fact.to_string())
     }
 
-    /// The hint for containers that the directory lacks. It names only the mistakes that fit a name.
+    /// The hint for containers that the directory lacks. It names only the mistakes that fit a
+    /// name.
     fn unknown_hints(&self) -> Vec<String> {
-        let any = |fits: fn(&str) -> bool| self.first.iter().any(|it| it.contains('/') && fits(it));
-        let guesses = [
-            (any(|it| it != it.trim()), "spaces before and after a name count"),
-            (any(|it| it.to_lowercase() != it.to_uppercase()), "the letter case counts"),
-            (any(|it| it.matches('/').count() > 1), "another namespace is read as an account"),
-            (
-                any(|it| it.trim().contains(['#', ' ', '\t', ',', ';', '|'])),
-                "a comment or a further column becomes a part of a name",
-            ),
-        ];
-        let guesses = guesses.into_iter().filter(|(fits, _)| *fits);
-        let guesses = guesses.map(|(_, guess)| format!("otherwise check the names: {guess}"));
-        ["if they were deleted, leave them out".to_owned()].into_iter().chain(guesses).collect()
+        let mut hints = vec!["if they were deleted, leave them out".to_owned()];
+        let mut guess = |mistake: &str, fits: fn(&str) -> bool| {
+            // A name has a slash, and an ID has none.
+            if self.first.iter().any(|name| name.contains('/') && fits(name)) {
+                hints.push(format!("otherwise check the names: {mistake}"));
+            }
+        };
+        guess("spaces before and after a name count", |name| name != name.trim());
+        guess("the letter case counts", |name| name.to_lowercase() != name.to_uppercase());
+        guess("another namespace is read as an account", |name| name.matches('/').count() > 1);
+        guess("a comment or a further column becomes a part of a name", |name| {
+            name.trim().contains(['#', ' ', '\t', ',', ';', '|'])
+        });
+        hints
     }
 
+    /// The first containers, as the arguments of a command.
     fn arguments(&self) -> String {
         self.first.iter().map(quoted).collect::<Vec<_>>().join(" ")
     }
 }
 
+/// What the containers of a group have in common. The report lists the greatest problem first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Problem {
     /// Stands for all problems that the report has no room for.
@@ -78,62 +85,108 @@ enum Problem {
     Outcome(Outcome),
 }
 
+/// A service that may still have old files, and why.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct OldCopy {
+    service: String,
+    reason: Retention,
+    /// Whether the containers are deleted.
+    is_deleted: bool,
+}
+
+impl OldCopy {
+    fn hints(&self) -> [&'static str; 2] {
+        if self.is_deleted {
+            [
+                "these containers are deleted. If a name is used again on this service, the \
+                 deleted objects return",
+                "so delete the files: `meta0 meta2 index VOLUME` prints their paths",
+            ]
+        } else if self.reason == Retention::Kept {
+            [
+                "the files may have data that exists nowhere else, so save them before you \
+                 delete them",
+                "`meta0 meta2 index VOLUME` prints their paths",
+            ]
+        } else {
+            [
+                "a disk that is gone needs nothing more",
+                "otherwise run `meta0 meta2 index VOLUME` when all services are up: it prints \
+                 the command that removes the files",
+            ]
+        }
+    }
+}
+
+/// All groups of a report. A container can be in several of them.
 #[derive(Default)]
 pub(super) struct Groups {
     /// The options with which a command of a hint reaches the namespace.
     target: String,
     problems: BTreeMap<Problem, Group>,
     half_changed: Group,
-    /// With the first failure.
-    unindexed: Option<(String, Group)>,
-    /// By service, reason, and whether the container is deleted.
-    old_copies: BTreeMap<(String, Retention, bool), Group>,
+    /// The containers for which an index was not corrected.
+    unindexed: Group,
+    /// The reason for the first of these containers.
+    index_failure: Option<String>,
+    old_copies: BTreeMap<OldCopy, Group>,
     pub(super) index_faults: BTreeSet<IndexFault>,
     /// The meta1 services that did not answer.
     pub(super) down_meta1: BTreeSet<String>,
+    /// The containers with a damaged file, by the service that has renamed the file.
     renamed: BTreeMap<String, Group>,
 }
 
 impl Groups {
     pub(super) fn new(namespace: &Namespace) -> Self {
-        let proxies = namespace.proxies.iter().filter(|_| !namespace.is_from_conf);
         let mut options = vec![quoted_option("--namespace", &namespace.name)];
-        options.extend(proxies.map(|proxy| quoted_option("--proxy", &proxy.to_string())));
+        // The next command finds the proxies of `sds.conf` by itself.
+        if !namespace.is_from_conf {
+            for proxy in &namespace.proxies {
+                options.push(quoted_option("--proxy", &proxy.to_string()));
+            }
+        }
         Self { target: options.join(" "), ..Self::default() }
     }
 
     pub(super) fn add(&mut self, handled: &Handled, volume: Option<&Volume>) {
         let mut outcome = handled.outcome.clone();
-        if let Outcome::Stuck { half_changed: half_changed @ true, .. } = &mut outcome {
-            *half_changed = false;
+        if let Outcome::Stuck { half_changed, .. } = &mut outcome
+            && *half_changed
+        {
             self.half_changed.add(handled);
+            // Containers that are stuck for the same reason are one group, half changed or not.
+            *half_changed = false;
         }
         // The failures of indexes have a group of their own.
         if outcome.is_problem() && outcome != Outcome::Unindexed {
-            let key = match (outcome, volume) {
-                (Outcome::Stray, Some(it)) => {
-                    Problem::Stray { volume: it.name.clone(), service: it.service.clone() }
-                }
-                (outcome, _) => Problem::Outcome(outcome),
-            };
-            let has_room = self.problems.len() < PROBLEMS || self.problems.contains_key(&key);
-            self.problems
-                .entry(if has_room { key } else { Problem::Other })
-                .or_default()
-                .add(handled);
+            self.problem_group(outcome, volume).add(handled);
         }
         if let Some(failure) = &handled.index_failure {
-            let (_, group) =
-                self.unindexed.get_or_insert_with(|| (failure.clone(), Group::default()));
-            group.add(handled);
+            self.index_failure.get_or_insert_with(|| failure.clone());
+            self.unindexed.add(handled);
         }
         for service in &handled.renamed {
             self.renamed.entry(service.clone()).or_default().add(handled);
         }
         for (service, reason) in &handled.old_copies {
-            let key = (service.clone(), *reason, handled.outcome == Outcome::Deleted);
-            self.old_copies.entry(key).or_default().add(handled);
+            let is_deleted = handled.outcome == Outcome::Deleted;
+            let old_copy = OldCopy { service: service.clone(), reason: *reason, is_deleted };
+            self.old_copies.entry(old_copy).or_default().add(handled);
         }
+    }
+
+    /// The group for an outcome that is a problem.
+    fn problem_group(&mut self, outcome: Outcome, volume: Option<&Volume>) -> &mut Group {
+        let problem = match (outcome, volume) {
+            (Outcome::Stray, Some(volume)) => {
+                Problem::Stray { volume: volume.name.clone(), service: volume.service.clone() }
+            }
+            (outcome, _) => Problem::Outcome(outcome),
+        };
+        let has_room = self.problems.len() < PROBLEMS || self.problems.contains_key(&problem);
+        let key = if has_room { problem } else { Problem::Other };
+        self.problems.entry(key).or_default()
     }
 
     pub(super) fn problem_notes(&self) -> Vec<Note> {
@@ -155,8 +208,9 @@ impl Groups {
             let note = self.half_changed.note("half_changed", "may be half changed");
             notes.push(note.hint("the same command finishes them"));
         }
-        if let Some((failure, group)) = &self.unindexed {
-            let note = group.note("index", format!("an index was not corrected: {failure}"));
+        if let Some(failure) = &self.index_failure {
+            let note =
+                self.unindexed.note("index", format!("an index was not corrected: {failure}"));
             notes.push(note.hints(index_hints(&self.index_faults)));
         }
         notes
@@ -170,27 +224,9 @@ impl Groups {
     }
 
     pub(super) fn old_copy_notes(&self) -> impl Iterator<Item = Note> {
-        self.old_copies.iter().take(PROBLEMS).map(|((service, reason, is_deleted), group)| {
-            let hints = if *is_deleted {
-                [
-                    "these containers are deleted. If a name is used again on this service, the \
-                     deleted objects return",
-                    "so delete the files: `meta0 meta2 index VOLUME` prints their paths",
-                ]
-            } else if *reason == Retention::Kept {
-                [
-                    "the files may have data that exists nowhere else, so save them before you \
-                     delete them",
-                    "`meta0 meta2 index VOLUME` prints their paths",
-                ]
-            } else {
-                [
-                    "a disk that is gone needs nothing more",
-                    "otherwise run `meta0 meta2 index VOLUME` when all services are up: it prints \
-                     the command that removes the files",
-                ]
-            };
-            group.note("old_copies", format!("{service} may still have an old file")).hints(hints)
+        self.old_copies.iter().take(PROBLEMS).map(|(old_copy, group)| {
+            let fact = format!("{} may still have an old file", old_copy.service);
+            group.note("old_copies", fact).hints(old_copy.hints())
         })
     }
 
@@ -202,14 +238,15 @@ impl Groups {
         let command = if group.count <= IN_COMMAND {
             self.move_command(service, &group.arguments())
         } else {
-            let (volume, moving) =
-                (quoted_path(Path::new(volume)), self.move_command(service, "--list -"));
+            // The group lacks the further names, so a dry run has to list them.
+            let volume = quoted_path(Path::new(volume));
+            let moving = self.move_command(service, "--list -");
             format!("meta0 meta2 index {} --dry-run {volume} | {moving}", self.target)
         };
         [
             format!("unless they are moving there, `{command}` removes the files"),
-            "if it says \"not on the service\", the service doesn't read their paths: save or delete \
-             them yourself"
+            "if it says \"not on the service\", the service doesn't read their paths: save or \
+             delete them yourself"
                 .to_owned(),
         ]
     }
@@ -221,7 +258,8 @@ impl Groups {
                 "the files may be the only data. `meta0 meta2 index VOLUME` prints their paths",
                 "if the containers were deleted, a new container with such a name can get the \
                  deleted objects",
-                "in that case, delete the files, or move them to the folder orphans of their volume",
+                "in that case, delete the files, or move them to the folder orphans of \
+                 their volume",
             ],
             Outcome::Lost => &[
                 FIND_RENAMED,
@@ -230,12 +268,14 @@ impl Groups {
             Outcome::Sharded => &["repeat the command later, when the sharding has ended"],
             Outcome::ShardingStalled => &[
                 "for each, run `openio container-sharding abort --oio-account ACCOUNT NAME`",
-                "if it asks for `clean`, run that with the same arguments. In the state 129, `clean` needs --force",
+                "if it asks for `clean`, run that with the same arguments. In the state \
+                 129, `clean` needs --force",
                 "then repeat the command. --format json lists all names",
             ],
             Outcome::OtherSequence => &["use the tools of OpenIO for these"],
             Outcome::Uninitialized => &[
-                "repeat the command. If the result is the same, the container is empty, or has lost its files",
+                "repeat the command. If the result is the same, the container is empty, or \
+                 has lost its files",
                 FIND_RENAMED,
             ],
             Outcome::OnReceiver | Outcome::SharedHost { .. } => {
@@ -249,7 +289,8 @@ impl Groups {
             Outcome::Busy { from } => {
                 let command = self.move_command(from, &group.arguments());
                 return vec![format!(
-                    "if that move is not running, finish it with `{command}`. Then repeat the command"
+                    "if that move is not running, finish it with `{command}`. Then \
+                     repeat the command"
                 )];
             }
             Outcome::Stuck { reason, .. } => {
@@ -265,7 +306,8 @@ impl Groups {
 pub(super) fn index_hints(faults: &BTreeSet<IndexFault>) -> Vec<&'static str> {
     let remedies = faults.iter().filter_map(|fault| match fault {
         IndexFault::Failing => Some(
-            "start or repair the rdir service, or replace it with `openio rdir reassign meta2 RDIR`",
+            "start or repair the rdir service, or replace it with \
+             `openio rdir reassign meta2 RDIR`",
         ),
         IndexFault::Unassigned => Some(
             "assign rdir services with `openio rdir bootstrap meta2`, and fill the index with \
@@ -275,6 +317,7 @@ pub(super) fn index_hints(faults: &BTreeSet<IndexFault>) -> Vec<&'static str> {
         _ => None,
     });
     let mut hints: Vec<_> = remedies.collect();
-    hints.push(if hints.is_empty() { "repeat the command" } else { "then repeat the command" });
+    let repeat = if hints.is_empty() { "repeat the command" } else { "then repeat the command" };
+    hints.push(repeat);
     hints
 }

@@ -29,7 +29,7 @@ const TICK: Duration = Duration::from_millis(100);
 /// that the directory doesn't assign to that service. Symbolic links are followed. No file is
 /// changed.
 #[derive(Debug, Args)]
-#[command(mut_arg("rate", |it| it.default_value("3000")))]
+#[command(mut_arg("rate", |option| option.default_value("3000")))]
 pub(super) struct IndexArgs {
     /// Folders of meta2 services on this machine
     #[arg(value_name = "VOLUME", value_hint = ValueHint::DirPath, required = true)]
@@ -61,67 +61,93 @@ struct VolumeJson<'a> {
     leftovers: Leftovers,
 }
 
+/// A round of the command. Only --interval leads to later rounds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Round {
+    First,
+    Later,
+}
+
+impl Round {
+    /// Handles the failure of one volume. It ends the first round. In a later round the command is
+    /// a daemon, which goes on without this volume.
+    fn skip_volume(self, failure: Failure) -> Result<(), Failure> {
+        if self == Self::First {
+            return Err(failure);
+        }
+        failure.print();
+        Ok(())
+    }
+}
+
 pub(super) fn run(args: &IndexArgs) -> Result<Verdict, Failure> {
     let start = Instant::now();
-    let first = args.round(true, start)?;
-    let Some(interval) = args.interval else { return or_interrupted(first) };
+    let verdict = args.index_all(Round::First, start)?;
+    let Some(interval) = args.interval else { return or_interrupted(verdict) };
+
     let is_over =
-        || interrupt().is_some() || args.common.limit.is_some_and(|it| start.elapsed() >= it);
+        || interrupt().is_some() || args.common.limit.is_some_and(|limit| start.elapsed() >= limit);
     loop {
-        let end = Instant::now() + interval;
-        while !is_over() && Instant::now() < end {
+        let pause_end = Instant::now() + interval;
+        while !is_over() && Instant::now() < pause_end {
             thread::sleep(TICK);
         }
         if is_over() {
             return Ok(Verdict::DONE);
         }
-        if let Err(failure) = args.round(false, start) {
-            _ = failure.print();
+        if let Err(failure) = args.index_all(Round::Later, start) {
+            failure.print();
         }
     }
 }
 
 impl IndexArgs {
     /// Indexes all volumes once, and prints the report. `start` is that of the command.
-    fn round(&self, is_first: bool, start: Instant) -> Result<Verdict, Failure> {
-        let common = &self.common;
-        // A daemon goes on without a volume that fails.
-        let passes =
-            |failure: Failure| if is_first { Err(failure) } else { Ok(_ = failure.print()) };
+    fn index_all(&self, round: Round, start: Instant) -> Result<Verdict, Failure> {
         let mut volumes = Vec::new();
         for path in &self.volumes {
-            Volume::open(path).map(|volume| volumes.push(volume)).or_else(passes)?;
+            match Volume::open(path) {
+                Ok(volume) => volumes.push(volume),
+                Err(failure) => round.skip_volume(failure)?,
+            }
         }
         let namespace = self.namespace(&volumes)?;
-        let (mut runs, mut json) = (Vec::new(), Vec::new());
+
+        // All volumes are checked before any is indexed, so that one question covers them all.
+        let mut runs = Vec::new();
+        let mut summaries = Vec::new();
         for volume in &volumes {
-            let checked = self.check(volume, &namespace).map(|(checked, leftovers)| {
-                let workload = checked.workload.clone();
-                json.push(VolumeJson { volume: &volume.name, workload, leftovers });
-                runs.push((checked, volume));
-            });
-            checked.or_else(passes)?;
+            match self.check(volume, &namespace) {
+                Ok((checked, leftovers)) => {
+                    let workload = checked.workload.clone();
+                    summaries.push(VolumeJson { volume: &volume.name, workload, leftovers });
+                    runs.push((checked, volume));
+                }
+                Err(failure) => round.skip_volume(failure)?,
+            }
         }
-        let total: usize = json.iter().map(|it| it.workload.total).sum();
-        if is_first {
-            let what = format!(
-                "{} on {} to index",
-                plural(total, "container"),
-                plural(volumes.len(), "volume")
-            );
-            let entries = self.remove_stray.then_some("the index entries of stray files");
-            common.confirm(&what, entries, &namespace, &[])?;
+        if round == Round::First {
+            self.confirm(&summaries, &namespace)?;
         }
-        let mut tally = Tally::new(COMMAND, common, &namespace, Vec::new());
-        if !is_first {
+
+        let mut tally = Tally::new(COMMAND, &self.common, &namespace, Vec::new());
+        if round == Round::Later {
             tally.count_limit_from(start);
         }
         for (checked, volume) in runs {
             tally.carry_out(checked, Some(volume))?;
         }
-        tally.complain(json.iter().filter_map(VolumeJson::problem));
-        tally.advise(json.iter().flat_map(VolumeJson::notes));
-        tally.print(&Json { volumes: json })
+        tally.add_problems(summaries.iter().filter_map(VolumeJson::problem));
+        tally.add_advice(summaries.iter().flat_map(VolumeJson::notes));
+        tally.print(&Json { volumes: summaries })
+    }
+
+    fn confirm(&self, volumes: &[VolumeJson<'_>], namespace: &Namespace) -> Result<(), Failure> {
+        let total: usize = volumes.iter().map(|volume| volume.workload.total).sum();
+        let containers = plural(total, "container");
+        let work = format!("{containers} on {} to index", plural(volumes.len(), "volume"));
+        let deletes = self.remove_stray.then_some("the index entries of stray files");
+        self.common.confirm(&work, deletes, namespace, &[])
     }
 
     /// Counts the files of a volume, and begins a run on them.
@@ -130,11 +156,12 @@ impl IndexArgs {
         volume: &Volume,
         namespace: &Namespace,
     ) -> Result<(Checked, Leftovers), Failure> {
-        let (common, (containers, leftovers)) = (&self.common, volume.crawl()?);
+        let (containers, leftovers) = volume.crawl()?;
         let operation =
             Operation::Index { service: volume.service.clone(), remove_stray: self.remove_stray };
-        let run = common.maintenance(operation, &common.options(namespace));
-        Ok((common.check(run, Some(containers), namespace)?, leftovers))
+        let run = self.common.maintenance(operation, &self.common.options(namespace));
+        let checked = self.common.check(run, Some(containers), namespace)?;
+        Ok((checked, leftovers))
     }
 
     /// The namespace of all volumes. The arguments must not name another one.
@@ -143,11 +170,13 @@ impl IndexArgs {
         for Volume { name, namespace, .. } in volumes {
             let wanted = live.namespace.get_or_insert_with(|| namespace.clone());
             if wanted != namespace {
-                let [name, own, wanted] = [name, namespace, wanted].map(|it| escaped(it));
-                return Err(Failure::new(format!(
-                    "{name} belongs to the namespace {own}, not {wanted}"
-                ))
-                .hint("use one command for each namespace"));
+                let text = format!(
+                    "{} belongs to the namespace {}, not {}",
+                    escaped(name),
+                    escaped(namespace),
+                    escaped(wanted)
+                );
+                return Err(Failure::new(text).hint("use one command for each namespace"));
             }
         }
         live.find(COMMAND)
@@ -156,33 +185,44 @@ impl IndexArgs {
 
 impl VolumeJson<'_> {
     /// A sentence about some files of the volume, if there are any.
-    fn has(&self, Paths { count, first }: &Paths, one: &str, several: &str) -> Option<String> {
-        let (files, some) = (agree(*count, one, several), first_names(first.iter().take(2)));
-        (*count > 0).then(|| format!("{} has {files}, such as {some}", self.volume))
+    fn sentence(&self, paths: &Paths, one: &str, several: &str) -> Option<String> {
+        if paths.count == 0 {
+            return None;
+        }
+        let files = agree(paths.count, one, several);
+        let examples = first_names(paths.first.iter().take(2));
+        Some(format!("{} has {files}, such as {examples}", self.volume))
     }
 
     fn problem(&self) -> Option<Note> {
-        let text = self.has(&self.leftovers.broken_links, "broken link", "broken links")?;
+        let text = self.sentence(&self.leftovers.broken_links, "broken link", "broken links")?;
         let hint = "the targets may have containers: mount their disks, or delete the links";
         Some(Note::with_hint("broken_links", text, hint))
     }
 
-    fn notes(&self) -> impl Iterator<Item = Note> {
+    fn notes(&self) -> Vec<Note> {
         let Leftovers { other_files, set_aside, renamed, .. } = &self.leftovers;
-        let others =
-            self.has(other_files, "file that is no container", "files that are no containers");
-        let aside =
-            self.has(set_aside, "file in its folder orphans", "files in its folder orphans");
-        let hint = "no service uses these files, so they don't count. Save those that you need \
-                    before you wipe the disk";
-        let aside = aside.map(|text| Note::with_hint("set_aside", text, hint));
-        let renamed = self.has(renamed, "damaged file", "damaged files");
-        let hints = [
-            "their containers count while the directory names this service",
-            "`meta0 meta2 rebuild` fetches whole files. Save the damaged files of containers that it \
-             calls lost",
-        ];
-        let renamed = renamed.map(|text| Note::new("renamed", text).hints(hints));
-        renamed.into_iter().chain(aside).chain(others.map(|text| Note::new("other_files", text)))
+        let mut notes = Vec::new();
+        if let Some(text) = self.sentence(renamed, "damaged file", "damaged files") {
+            let hints = [
+                "their containers count while the directory names this service",
+                "`meta0 meta2 rebuild` fetches whole files. Save the damaged files of containers \
+                 that it calls lost",
+            ];
+            notes.push(Note::new("renamed", text).hints(hints));
+        }
+        if let Some(text) =
+            self.sentence(set_aside, "file in its folder orphans", "files in its folder orphans")
+        {
+            let hint = "no service uses these files, so they don't count. Save those that you need \
+                        before you wipe the disk";
+            notes.push(Note::with_hint("set_aside", text, hint));
+        }
+        if let Some(text) =
+            self.sentence(other_files, "file that is no container", "files that are no containers")
+        {
+            notes.push(Note::new("other_files", text));
+        }
+        notes
     }
 }

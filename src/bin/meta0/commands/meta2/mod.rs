@@ -94,21 +94,25 @@ struct NamedArgs {
 impl NamedArgs {
     /// `None` if no container is named. An empty file is an empty list, and doesn't stand for all.
     fn read(&self, namespace: &Namespace) -> Result<Option<Containers>, Failure> {
-        let is_given = !self.containers.is_empty() || self.list.is_some();
-        is_given
-            .then(|| Containers::read(&self.containers, self.list.as_ref(), &namespace.name))
-            .transpose()
+        if self.containers.is_empty() && self.list.is_none() {
+            return Ok(None);
+        }
+        Containers::read(&self.containers, self.list.as_ref(), &namespace.name).map(Some)
     }
 
+    /// A note if the file of --list has led to no container.
     fn empty_note(&self, workload: &Workload) -> Option<Note> {
-        let list = self.list.as_ref().filter(|_| workload.total == 0)?;
+        if workload.total > 0 {
+            return None;
+        }
+        let list = self.list.as_ref()?;
         let text = format!("the list is empty: {list} names no container");
         Some(Note::with_hint("list", text, "the command that wrote the list may have failed"))
     }
 }
 
 #[derive(Debug, Args)]
-#[command(mut_arg("namespace", |it| it.help(NAMESPACE).help_heading(None)))]
+#[command(mut_arg("namespace", |option| option.help(NAMESPACE).help_heading(None)))]
 struct CommonArgs {
     #[command(flatten)]
     target: TargetArgs,
@@ -131,7 +135,7 @@ struct CommonArgs {
 
     /// Maximum number of containers in a second
     #[arg(long, value_name = "N", help_heading = "Pace")]
-    #[arg(value_parser = |text: &str| whole::<NonZeroU32>(text).map_err(|_| "expected a whole number above 0"))]
+    #[arg(value_parser = parse_rate)]
     rate: Option<NonZeroU32>,
 
     /// How long to wait for a service that stops answering. A database without progress is stuck
@@ -142,6 +146,10 @@ struct CommonArgs {
 
     #[command(flatten)]
     report: FormatArgs,
+}
+
+fn parse_rate(text: &str) -> Result<NonZeroU32, &'static str> {
+    whole(text).map_err(|_| "expected a whole number above 0")
 }
 
 /// A run that has passed its checks.
@@ -159,19 +167,25 @@ impl CommonArgs {
 
     fn maintenance(&self, operation: Operation, options: &RunOptions) -> Maintenance {
         let run = Maintenance::new(operation, options, unix_time()).dry_run(self.dry_run);
-        self.rate.into_iter().fold(run, Maintenance::rate)
+        match self.rate {
+            Some(rate) => run.rate(rate),
+            None => run,
+        }
     }
 
     /// Begins a run on some containers, or else on those of an index.
     fn check(
         &self,
-        run: Maintenance,
+        mut run: Maintenance,
         containers: Option<Containers>,
         namespace: &Namespace,
     ) -> Result<Checked, Failure> {
-        let list_error = containers.as_ref().map(|it| Arc::clone(&it.error)).unwrap_or_default();
-        let mut driver =
-            Driver::new(containers.into_iter().fold(run, Maintenance::of), namespace, self.jobs);
+        let mut list_error = Arc::default();
+        if let Some(containers) = containers {
+            list_error = Arc::clone(&containers.error);
+            run = run.of(containers);
+        }
+        let mut driver = Driver::new(run, namespace, self.jobs);
         let workload = driver.check().map_err(|error| refusal(&error, &driver.run, namespace))?;
         Ok(Checked { driver, workload, list_error })
     }
@@ -180,21 +194,25 @@ impl CommonArgs {
     /// the run `deletes`, and asks.
     fn confirm(
         &self,
-        what: &str,
+        work: &str,
         deletes: Option<&str>,
         namespace: &Namespace,
         risks: &[Note],
     ) -> Result<(), Failure> {
-        let (name, proxies) =
-            (escaped(&namespace.name), agree(namespace.proxies.len(), "proxy", "proxies"));
-        let dry = if self.dry_run { "dry run: " } else { "" };
-        let text =
-            format!("{dry}{what} in the namespace {name}, through {proxies}\n{}", to_text(risks));
+        let name = escaped(&namespace.name);
+        let proxies = agree(namespace.proxies.len(), "proxy", "proxies");
+        let prefix = if self.dry_run { "dry run: " } else { "" };
+        let preview = format!(
+            "{prefix}{work} in the namespace {name}, through {proxies}\n{}",
+            to_text(risks)
+        );
         confirm(self.yes || self.dry_run, |asks| {
-            let deletes = deletes.filter(|_| asks).map(|it| format!("the run will delete {it}\n"));
-            let text = text + &deletes.unwrap_or_default();
-            let urgent = || to_text(risks.iter().filter(|note| note.is_warning()));
-            print_text(&wrap(if is_quiet() && !asks { urgent() } else { text }, true), true)
+            let text = match deletes {
+                Some(data) if asks => format!("{preview}the run will delete {data}\n"),
+                _ if is_quiet() && !asks => to_text(risks.iter().filter(|note| note.is_warning())),
+                _ => preview,
+            };
+            print_text(&wrap(text, true), true)
         })
     }
 }
@@ -213,29 +231,26 @@ fn warnings(workload: &Workload) -> Vec<Note> {
 }
 
 /// The failure for a run that did not begin.
-fn refusal(
-    error: &RunError,
-    run: &Maintenance,
-    Namespace { name, proxies, .. }: &Namespace,
-) -> Failure {
-    let all_containers = |first: &str| -> Vec<String> {
-        [first].into_iter().chain(ALL_CONTAINERS.lines()).map(str::to_owned).collect()
-    };
+fn refusal(error: &RunError, run: &Maintenance, namespace: &Namespace) -> Failure {
     let note = Note::new("", error.to_string());
-    Failure::before_any_change(match error {
+    let note = match error {
         RunError::Proxy { proxy, message } => {
-            let hint = format!("check that this is a proxy of the namespace {name}");
-            Note::with_hint("", format!("{}: {message}", proxies[*proxy]), hint)
+            let hint = format!("check that this is a proxy of the namespace {}", namespace.name);
+            Note::with_hint("", format!("{}: {message}", namespace.proxies[*proxy]), hint)
         }
-        RunError::NoSuchService { .. } => note.hint(SERVICES).hints(all_containers(
-            "to empty a dead service that was removed from the conscience, add `--list all.txt`",
-        )),
+        RunError::NoSuchService { .. } => {
+            let use_list = "to empty a dead service that was removed from the conscience, add \
+                            `--list all.txt`";
+            note.hint(SERVICES).hint(use_list).hints(ALL_CONTAINERS.lines())
+        }
         RunError::InvalidOperation { .. } => note.hint(SERVICES),
         RunError::NoIndex { .. } => {
-            note.hints(groups::index_hints(&run.index_faults())).hints(all_containers(
-                "with `--list all.txt`, a move or a rebuild reads no index and no volume",
-            ))
+            let remedies = groups::index_hints(&run.index_faults());
+            let use_list =
+                "with `--list all.txt`, a move or a rebuild reads no index and no volume";
+            note.hints(remedies).hint(use_list).hints(ALL_CONTAINERS.lines())
         }
         _ => note,
-    })
+    };
+    Failure::before_any_change(note)
 }

@@ -49,51 +49,66 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
     let MoveArgs { from, to, named, common, remove_kept, clients_stopped } = args;
     let namespace = common.target.read()?.find(COMMAND)?;
     let containers = named.read(&namespace)?;
-    let options =
-        common.options(&namespace).remove_kept(*remove_kept).clients_stopped(*clients_stopped);
-    let options = options.repaired(named.repaired);
+    let uses_index = containers.is_none();
+    let options = common
+        .options(&namespace)
+        .remove_kept(*remove_kept)
+        .clients_stopped(*clients_stopped)
+        .repaired(named.repaired);
     let run = common.maintenance(Operation::Move { from: from.clone(), to: to.clone() }, &options);
-    let is_whole = containers.is_none();
     let checked = common.check(run, containers, &namespace)?;
     let workload = checked.workload.clone();
-    let from = workload.service.as_ref().unwrap_or(from);
-    if let Some(to) = workload.receiver.as_ref().filter(|to| workload.down.contains(to)) {
-        let text = format!("the receiver {} is down. Nothing was changed", escaped(to));
+    if let Some(receiver) = &workload.receiver
+        && workload.down.contains(receiver)
+    {
+        let text = format!("the receiver {} is down. Nothing was changed", escaped(receiver));
         return Err(Failure::new(text).hint("name another receiver, or leave --to out"));
     }
-    let kept = "--remove-kept removes old copies that may have data that exists nowhere else";
-    let mut notes = warnings(&workload);
-    notes.extend(
-        conf_note(&namespace)
-            .into_iter()
-            .chain(remove_kept.then(|| Note::new(LAST_COPIES, kept).warning())),
-    );
-    let to = workload.receiver.iter().map(|to| format!(" to {}", escaped(to))).collect::<Vec<_>>();
-    let what = format!(
-        "{} to move off {}{}",
-        plural(workload.total, "container"),
-        escaped(from),
-        to.concat()
-    );
-    let files = format!("the files of the moved containers on {}", escaped(from));
-    common.confirm(&what, Some(&files), &namespace, &notes)?;
-    let mut tally = Tally::new(COMMAND, common, &namespace, notes);
+
+    let mut risks = warnings(&workload);
+    risks.extend(conf_note(&namespace));
+    if *remove_kept {
+        let text = "--remove-kept removes old copies that may have data that exists nowhere else";
+        risks.push(Note::new(LAST_COPIES, text).warning());
+    }
+    // --from can be a location, so the name that the run has found is preferred.
+    let source = workload.service.as_ref().unwrap_or(from);
+    let files = format!("the files of the moved containers on {}", escaped(source));
+    common.confirm(&work_text(source, &workload), Some(&files), &namespace, &risks)?;
+
+    let mut tally = Tally::new(COMMAND, common, &namespace, risks);
     tally.carry_out(checked, None)?;
-    tally.advise(is_whole.then(|| incomplete_note(from, &workload)));
-    tally.advise(named.empty_note(&workload));
+    if uses_index {
+        tally.add_advice([incomplete_note(source, &workload)]);
+    }
+    tally.add_advice(named.empty_note(&workload));
     tally.finish(&workload)
 }
 
+/// What is about to happen, such as `3 containers to move off A to B`.
+fn work_text(source: &str, workload: &Workload) -> String {
+    let containers = plural(workload.total, "container");
+    let text = format!("{containers} to move off {}", escaped(source));
+    match &workload.receiver {
+        Some(receiver) => format!("{text} to {}", escaped(receiver)),
+        None => text,
+    }
+}
+
+/// A note that the service may hold containers that its index lacks, and how to find them.
 fn incomplete_note(service: &String, workload: &Workload) -> Note {
     let text = format!(
         "the index of {service} can be incomplete, so the service may still hold containers"
     );
-    let note = Note::new("index", text);
+    let mut note = Note::new("index", text);
     if workload.down.contains(service) {
         return note.hint(LIST_ALL);
     }
-    let lock = format!("set its score to 0 with `openio cluster lock meta2 {}`", quoted(service));
-    let index = "before you wipe the disk, run `meta0 meta2 index VOLUME` there and this command in \
-                 turn, until the volume has 0 containers";
-    note.hints(workload.open_source.then_some(lock)).hint(index)
+    if workload.open_source {
+        let name = quoted(service);
+        note = note.hint(format!("set its score to 0 with `openio cluster lock meta2 {name}`"));
+    }
+    let index = "before you wipe the disk, run `meta0 meta2 index VOLUME` there and this command \
+                 in turn, until the volume has 0 containers";
+    note.hint(index)
 }

@@ -19,7 +19,7 @@ const COMMAND: &str = "meta2 rebuild";
 /// No file is removed. The report names the containers that have no file anywhere, and the
 /// moves that are half done.
 #[derive(Debug, Args)]
-#[command(group(ArgGroup::new("which").args(["service", "containers", "list"]).required(true).multiple(true)))]
+#[command(group(selection()))]
 #[command(after_long_help = list_help())]
 pub(super) struct RebuildArgs {
     /// Only the containers of the service with this address, ID or location
@@ -33,27 +33,30 @@ pub(super) struct RebuildArgs {
     common: CommonArgs,
 }
 
-pub(super) fn run(
-    RebuildArgs { service, named, common }: &RebuildArgs,
-) -> Result<Verdict, Failure> {
+/// A rebuild needs at least one argument that selects containers.
+fn selection() -> ArgGroup {
+    ArgGroup::new("which").args(["service", "containers", "list"]).required(true).multiple(true)
+}
+
+pub(super) fn run(args: &RebuildArgs) -> Result<Verdict, Failure> {
+    let RebuildArgs { service, named, common } = args;
     let namespace = common.target.read()?.find(COMMAND)?;
     let containers = named.read(&namespace)?;
-    let operation = Operation::Rebuild { service: service.clone() };
-    let run = common.maintenance(operation, &common.options(&namespace).repaired(named.repaired));
-    let incomplete = containers
-        .is_none()
-        .then(|| Note::with_hint("index", "an index can be incomplete", LIST_ALL));
+    let uses_index = containers.is_none();
+    let options = common.options(&namespace).repaired(named.repaired);
+    let run = common.maintenance(Operation::Rebuild { service: service.clone() }, &options);
     let checked = common.check(run, containers, &namespace)?;
-    let (workload, notes) = (checked.workload.clone(), warnings(&checked.workload));
-    common.confirm(
-        &format!("{} to check", plural(workload.total, "container")),
-        None,
-        &namespace,
-        &notes,
-    )?;
-    let mut tally = Tally::new(COMMAND, common, &namespace, notes);
+
+    let workload = checked.workload.clone();
+    let risks = warnings(&workload);
+    let work = format!("{} to check", plural(workload.total, "container"));
+    common.confirm(&work, None, &namespace, &risks)?;
+
+    let mut tally = Tally::new(COMMAND, common, &namespace, risks);
     tally.carry_out(checked, None)?;
-    tally.advise(incomplete);
-    tally.advise(named.empty_note(&workload));
+    if uses_index {
+        tally.add_advice([Note::with_hint("index", "an index can be incomplete", LIST_ALL)]);
+    }
+    tally.add_advice(named.empty_note(&workload));
     tally.finish(&workload)
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Seek, Write};
+use std::mem;
 use std::time::Instant;
 
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, Workload};
@@ -26,6 +27,18 @@ use crate::text::words::{agree, escaped, first_names, grouped, if_any};
 /// The number of bytes of a report that stay in memory.
 const IN_MEMORY: usize = 1 << 20;
 
+/// The outcomes in which a container has reached its goal: the name in the JSON, and the words in
+/// the first line of the report.
+const GOOD_OUTCOMES: [(&str, &str); 7] = [
+    ("moved", "moved"),
+    ("rebuilt", "rebuilt"),
+    ("indexed", "indexed"),
+    ("intact", "intact"),
+    ("cleared", "with an old file removed"),
+    ("elsewhere", "not on the service"),
+    ("deleted", "deleted by clients"),
+];
+
 /// The keys of the JSON report that all commands have.
 #[derive(Default, Serialize)]
 struct Counts {
@@ -40,6 +53,18 @@ struct Counts {
     skipped_indexes: BTreeMap<String, String>,
 }
 
+/// An entry of `containers` in the JSON report.
+#[derive(Serialize)]
+struct ContainerJson<'a> {
+    #[serde(flatten)]
+    handled: &'a Handled,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    volume: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    path: Option<String>,
+}
+
+/// The results of the runs of one command.
 pub(super) struct Tally<'a> {
     command: &'static str,
     args: &'a CommonArgs,
@@ -51,11 +76,14 @@ pub(super) struct Tally<'a> {
     /// The containers of the present run that are left, and don't count.
     uncounted: usize,
     groups: Groups,
-    /// The notes that were shown before the run, further problems, and the last notes of the report.
+    /// The notes that were shown before the run.
     risks: Vec<Note>,
-    troubles: Vec<Note>,
+    /// The problems that belong to no group of containers.
+    other_problems: Vec<Note>,
+    /// The last notes of the report.
     advice: Vec<Note>,
-    /// The end of the report: the JSON of each container after a comma, or a line for each stray file.
+    /// The end of the report: the JSON of each container after a comma, or a line for each stray
+    /// file.
     spool: BufWriter<SpooledTempFile>,
 }
 
@@ -80,7 +108,7 @@ impl<'a> Tally<'a> {
             uncounted: 0,
             groups: Groups::new(namespace),
             risks,
-            troubles: Vec::new(),
+            other_problems: Vec::new(),
             advice: Vec::new(),
             spool: BufWriter::new(tempfile::spooled_tempfile(IN_MEMORY)),
         }
@@ -90,12 +118,12 @@ impl<'a> Tally<'a> {
         self.limit_start = start;
     }
 
-    pub(super) fn advise(&mut self, notes: impl IntoIterator<Item = Note>) {
+    pub(super) fn add_advice(&mut self, notes: impl IntoIterator<Item = Note>) {
         self.advice.extend(notes);
     }
 
-    pub(super) fn complain(&mut self, problems: impl IntoIterator<Item = Note>) {
-        self.troubles.extend(problems);
+    pub(super) fn add_problems(&mut self, problems: impl IntoIterator<Item = Note>) {
+        self.other_problems.extend(problems);
     }
 
     /// Carries out a run, unless an earlier run was stopped. `volume` has its containers.
@@ -109,96 +137,110 @@ impl<'a> Tally<'a> {
             self.counts.left += workload.total;
             return Ok(());
         }
+
         let limit = self.args.limit.map(|limit| limit.saturating_sub(self.limit_start.elapsed()));
-        let mut unwritten = None;
+        let mut write_error = None;
         let report = driver.carry_out(limit, |handled| {
-            unwritten = unwritten.take().or(self.add(handled, volume).err());
-            unwritten.is_none()
+            if let Err(error) = self.add(handled, volume) {
+                write_error.get_or_insert(error);
+            }
+            // The run goes on only while its results can be printed.
+            write_error.is_none()
         });
         let report = report.map_err(|error| refusal(&error, &driver.run, self.namespace))?;
+
         self.groups.index_faults.extend(driver.run.index_faults());
-        self.groups.down_meta1.extend(report.down_in_directory.iter().cloned());
-        self.troubles.extend(unflushed_notes(self.namespace, &report));
-        self.troubles.extend(self.unknown_service(&workload).filter(|_| !report.stopped));
-        self.advice.extend(skipped_note(&report.skipped_indexes));
-        let RunReport { done, left, stopped, failure, skipped_indexes, .. } = report;
-        let unread = list_error.get().map(|error| format!("can't read the containers: {error}"));
-        let (counts, left) =
-            (&mut self.counts, left.saturating_sub(std::mem::take(&mut self.uncounted)));
-        (counts.done, counts.left, counts.stopped) =
-            (counts.done + done, counts.left + left, stopped);
-        counts.skipped_indexes.extend(skipped_indexes);
-        counts.failure = counts.failure.take().or(failure).or(unread).or(unwritten);
+        self.add_report(report, &workload);
+        // Only the first failure is reported.
+        let read_error =
+            list_error.get().map(|error| format!("can't read the containers: {error}"));
+        self.counts.failure = self.counts.failure.take().or(read_error).or(write_error);
         Ok(())
     }
 
-    /// Fails with the reason if the container can't be printed.
-    fn add(&mut self, handled: &Handled, volume: Option<&Volume>) -> Result<(), String> {
-        #[derive(Serialize)]
-        struct Json<'a> {
-            #[serde(flatten)]
-            handled: &'a Handled,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            volume: Option<&'a str>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            path: Option<String>,
+    /// Adds the notes and the numbers of a run that has ended.
+    fn add_report(&mut self, report: RunReport, workload: &Workload) {
+        self.groups.down_meta1.extend(report.down_in_directory.iter().cloned());
+        self.other_problems.extend(unflushed_notes(self.namespace, &report));
+        // A stopped run may not have reached the containers that name the service.
+        if !report.stopped {
+            self.other_problems.extend(self.unknown_service_note(workload));
         }
-        let (outcome, path) = (&handled.outcome, volume.and_then(|it| it.take_path(handled)));
+        self.advice.extend(skipped_note(&report.skipped_indexes));
+
+        let uncounted = mem::take(&mut self.uncounted);
+        let counts = &mut self.counts;
+        counts.done += report.done;
+        counts.left += report.left.saturating_sub(uncounted);
+        counts.stopped = report.stopped;
+        counts.skipped_indexes.extend(report.skipped_indexes);
+        counts.failure = counts.failure.take().or(report.failure);
+    }
+
+    /// Counts a container, and lists it if the report needs it. Fails with the reason if the
+    /// container can't be printed.
+    fn add(&mut self, handled: &Handled, volume: Option<&Volume>) -> Result<(), String> {
+        let outcome = &handled.outcome;
+        let path = volume.and_then(|volume| volume.take_path(handled));
+        let is_unassigned = matches!(outcome, Outcome::Stray | Outcome::Orphan);
         // No service uses a renamed file, so it counts only while the directory names its service.
         let is_renamed = path.as_ref().is_some_and(|path| path.ends_with(CORRUPTED));
-        if is_renamed && matches!(outcome, Outcome::Stray | Outcome::Orphan) {
+        if is_renamed && is_unassigned {
             self.uncounted += 1;
             return Ok(());
         }
+
+        // Outcomes are counted by their names in the JSON.
         let json = serde_json::to_value(outcome).unwrap_or_default();
-        let word = json["outcome"].as_str().unwrap_or("");
-        *self.counts.outcomes.entry(word.to_owned()).or_default() += 1;
+        let outcome_name = json["outcome"].as_str().unwrap_or("");
+        *self.counts.outcomes.entry(outcome_name.to_owned()).or_default() += 1;
         self.groups.add(handled, volume);
-        let volume = volume.map(|volume| volume.name.as_str());
-        let no_room = |error: io::Error| format!("can't write a temporary file: {error}");
-        if is_quiet()
-            || matches!(outcome, Outcome::Intact | Outcome::Indexed) && !handled.is_problem()
-        {
+
+        let is_routine =
+            matches!(outcome, Outcome::Intact | Outcome::Indexed) && !handled.is_problem();
+        let spool_error = |error: io::Error| format!("can't write a temporary file: {error}");
+        if is_quiet() || is_routine {
             Ok(())
         } else if self.args.report.format == Format::Json {
-            let written = self.spool.write_all(b",");
-            let written = written.and_then(|()| {
-                Ok(serde_json::to_writer(&mut self.spool, &Json { handled, volume, path })?)
-            });
-            written.map_err(no_room)
+            let volume = volume.map(|volume| volume.name.as_str());
+            self.spool_json(&ContainerJson { handled, volume, path }).map_err(spool_error)
         } else if self.args.dry_run {
-            // These lines are a list for --list.
-            let name = path
-                .iter()
-                .chain(&handled.name)
-                .map(|name| format!("{name}: "))
-                .collect::<Vec<_>>()
-                .concat();
-            let sequence = handled.sequence.map(|it| format!(".{it}")).unwrap_or_default();
-            let line =
-                to_line(&format!("{}{sequence}", handled.container), &format!("{name}{outcome}"));
+            let line = list_line(handled, path.as_deref());
             print_text(&line, false).map_err(|failure| failure.reason())
-        } else if let (Some(path), Outcome::Stray | Outcome::Orphan) = (path, outcome) {
-            writeln!(self.spool, "{word}: {}", escaped(&path)).map_err(no_room)
+        } else if let Some(path) = path
+            && is_unassigned
+        {
+            writeln!(self.spool, "{outcome_name}: {}", escaped(&path)).map_err(spool_error)
         } else {
             Ok(())
         }
     }
 
+    fn spool_json(&mut self, container: &ContainerJson<'_>) -> io::Result<()> {
+        self.spool.write_all(b",")?;
+        serde_json::to_writer(&mut self.spool, container)?;
+        Ok(())
+    }
+
     fn problem_notes(&self) -> Vec<Note> {
-        let failure = self.counts.failure.iter().map(|failure| {
+        let mut notes = Vec::new();
+        if let Some(cause) = &self.counts.failure {
             let hint = "correct this, and repeat the command";
-            Note::with_hint("failure", "the run gave up", hint).because(failure)
-        });
-        failure.chain(self.groups.problem_notes()).chain(self.troubles.clone()).collect()
+            notes.push(Note::with_hint("failure", "the run gave up", hint).because(cause));
+        }
+        notes.extend(self.groups.problem_notes());
+        notes.extend_from_slice(&self.other_problems);
+        notes
     }
 
     /// The problem if neither the namespace nor any container has known the service.
-    fn unknown_service(&self, workload: &Workload) -> Option<Note> {
-        let others = ["elsewhere", "unknown", "deleted"];
-        let is_unused = self.counts.outcomes.keys().all(|it| others.contains(&it.as_str()));
-        let service =
-            workload.service.as_ref().filter(|_| workload.unknown_service && is_unused)?;
+    fn unknown_service_note(&self, workload: &Workload) -> Option<Note> {
+        let is_on_service = |outcome: &str| !matches!(outcome, "elsewhere" | "unknown" | "deleted");
+        let has_containers = self.counts.outcomes.keys().any(|outcome| is_on_service(outcome));
+        if !workload.unknown_service || has_containers {
+            return None;
+        }
+        let service = workload.service.as_ref()?;
         let text = format!("neither the conscience nor any of the containers names {service}");
         let hint =
             "check its spelling. If the name is right, no container of the list is left there";
@@ -208,29 +250,28 @@ impl<'a> Tally<'a> {
     /// The first line of the report.
     fn head(&self, verdict: Verdict) -> String {
         let Counts { done, left, outcomes, dry_run, .. } = &self.counts;
-        let words = [
-            ("moved", "moved"),
-            ("rebuilt", "rebuilt"),
-            ("indexed", "indexed"),
-            ("intact", "intact"),
-            ("cleared", "with an old file removed"),
-            ("elsewhere", "not on the service"),
-            ("deleted", "deleted by clients"),
-        ];
-        let mut parts: Vec<_> =
-            words.iter().filter_map(|(key, word)| Some((*outcomes.get(*key)?, *word))).collect();
-        // A container whose only problem is an index counts by its outcome.
-        let reached: usize = parts.iter().map(|(count, _)| count).sum();
-        parts.extend(Some(((done + left).saturating_sub(reached), "left")).filter(|it| it.0 > 0));
-        let parts: Vec<_> =
-            parts.iter().map(|(count, word)| format!("{} {word}", grouped(*count))).collect();
-        let parts = if_any(parts.len(), |_| format!(": {}", parts.join(", ")));
+        let total = done + left;
+
+        let mut parts = Vec::new();
+        let mut reached = 0;
+        for (outcome, words) in GOOD_OUTCOMES {
+            if let Some(&count) = outcomes.get(outcome) {
+                reached += count;
+                parts.push(format!("{} {words}", grouped(count)));
+            }
+        }
+        // A container whose only problem is an index counts by its outcome, and not as left.
+        if total > reached {
+            parts.push(format!("{} left", grouped(total - reached)));
+        }
+        let details = if_any(parts.len(), |_| format!(": {}", parts.join(", ")));
         let unindexed = if_any(reached.saturating_sub(*done), |count| {
             format!("; an index was not corrected for {}", grouped(count))
         });
-        let all = agree(done + left, "container", "containers");
+
+        let containers = agree(total, "container", "containers");
         let time = if *dry_run { "a dry run".to_owned() } else { rounded(self.start.elapsed()) };
-        format!("{verdict}: {all} in {time}{parts}{unindexed}\n")
+        format!("{verdict}: {containers} in {time}{details}{unindexed}\n")
     }
 
     /// Prints the report, with these further `keys` if it is JSON.
@@ -242,37 +283,38 @@ impl<'a> Tally<'a> {
             #[serde(flatten)]
             keys: T,
         }
-        let (problems, format) = (self.problem_notes(), self.args.report.format);
-        let verdict = match () {
-            () if !problems.is_empty() => Verdict::NOT_OK,
-            () if self.counts.stopped => Verdict::OPEN,
-            () => Verdict::DONE,
+
+        let problems = self.problem_notes();
+        let verdict = if !problems.is_empty() {
+            Verdict::NOT_OK
+        } else if self.counts.stopped {
+            Verdict::OPEN
+        } else {
+            Verdict::DONE
         };
-        let notes = self.groups.renamed_notes().chain(self.groups.old_copy_notes());
-        let notes: Vec<_> = notes.chain(self.advice.clone()).collect();
-        let problems = problems.into_iter().map(Note::problem);
-        let mut report =
-            Report::new(self.command, verdict, self.head(verdict)).notes(problems).notes(notes);
+        let mut report = Report::new(self.command, verdict, self.head(verdict))
+            .notes(problems.into_iter().map(Note::problem))
+            .notes(self.groups.renamed_notes())
+            .notes(self.groups.old_copy_notes())
+            .notes(self.advice);
         report.earlier_notes = self.risks;
         report.insists = true;
-        let keys = Json { counts: &self.counts, keys };
+
+        let json = Json { counts: &self.counts, keys };
+        let format = self.args.report.format;
         let mut spool = self.spool;
-        if format != Format::Json || is_quiet() {
-            // The lines of a dry run are on standard output.
-            report.print(&keys, format, self.args.dry_run)?;
+        if format == Format::Json && !is_quiet() {
+            let object = report.json(&json);
+            print_with(|out| write_with_containers(out, &object, &mut spool))?;
+        } else {
+            // The lines of a dry run are on standard output, so its report goes to standard error.
+            report.print(&json, format, self.args.dry_run)?;
             print_with(|out| {
-                spool.rewind().and_then(|()| io::copy(spool.get_mut(), out)).map(drop)
+                spool.rewind()?;
+                io::copy(spool.get_mut(), out)?;
+                Ok(())
             })?;
-            return Ok(verdict);
         }
-        let head = report.json(&keys);
-        let head = head.trim_end().strip_suffix('}').unwrap_or(&head);
-        print_with(|out| {
-            spool.seek(io::SeekFrom::Start(1))?;
-            write!(out, r#"{head},"containers":["#)?;
-            io::copy(spool.get_mut(), out)?;
-            out.write_all(b"]}\n")
-        })?;
         Ok(verdict)
     }
 
@@ -282,14 +324,45 @@ impl<'a> Tally<'a> {
     }
 }
 
-/// The verdict, or the failure for an interrupt that has left containers.
-pub(super) fn or_interrupted(verdict: Verdict) -> Result<Verdict, Failure> {
-    let failure = |signal| Err(Failure::interrupted(signal, "interrupted: repeat the command"));
-    interrupt().filter(|_| !verdict.is_ok()).map_or(Ok(verdict), failure)
+/// The line of a container in a dry run. These lines are a list for --list.
+fn list_line(handled: &Handled, path: Option<&str>) -> String {
+    let path = path.map(|path| format!("{path}: ")).unwrap_or_default();
+    let name = handled.name.as_ref().map(|name| format!("{name}: ")).unwrap_or_default();
+    let sequence = handled.sequence.map(|number| format!(".{number}")).unwrap_or_default();
+    let container = format!("{}{sequence}", handled.container);
+    let comment = format!("{path}{name}{}", handled.outcome);
+    to_line(&container, &comment)
 }
 
+/// Writes a JSON object with the further key `containers`, whose entries are in the spool.
+fn write_with_containers(
+    out: &mut dyn Write,
+    object: &str,
+    spool: &mut BufWriter<SpooledTempFile>,
+) -> io::Result<()> {
+    let unclosed = object.trim_end().strip_suffix('}').unwrap_or(object);
+    // The first byte is the comma before the first entry.
+    spool.seek(io::SeekFrom::Start(1))?;
+    write!(out, r#"{unclosed},"containers":["#)?;
+    io::copy(spool.get_mut(), out)?;
+    out.write_all(b"]}\n")
+}
+
+/// The verdict, or the failure for an interrupt that has left containers.
+pub(super) fn or_interrupted(verdict: Verdict) -> Result<Verdict, Failure> {
+    if let Some(signal) = interrupt()
+        && !verdict.is_ok()
+    {
+        return Err(Failure::interrupted(signal, "interrupted: repeat the command"));
+    }
+    Ok(verdict)
+}
+
+/// A note about the indexes of which a replica was skipped. `failures` has the reason for each
+/// service.
 fn skipped_note(failures: &BTreeMap<String, String>) -> Option<Note> {
-    let (services, failure) = (first_names(failures.keys()), failures.values().next()?);
+    let failure = failures.values().next()?;
+    let services = first_names(failures.keys());
     let hints = [
         "a dead meta2 service needs no index",
         "for the others, start the rdir service, and run `meta0 meta2 index VOLUME`",
