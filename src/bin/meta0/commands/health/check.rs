@@ -8,7 +8,8 @@ use meta0::files::Setup;
 use meta0::parts::Naming;
 use meta0::reports::{Breach, BreachKind, ServiceLoad};
 use meta0::review::{Review, Wish};
-use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Topology};
+use meta0::run::Preview;
+use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, Topology};
 use serde::Serialize;
 
 use crate::args::no_effect::ignored_note;
@@ -16,13 +17,14 @@ use crate::args::{Format, InputArgs, PageArgs, RuleArgs, Unknown, hide, order};
 use crate::cluster::topology::named_levels;
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
+use crate::input::Placement;
 use crate::live::running::{proxy_notes, run_note};
 use crate::live::stale::unseen_meta0_note;
 use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Staged, print_text, reject_overwrites};
 use crate::report::{Assessment, Report, Snapshot, Verdict, to_line};
-use crate::text::note::{Severity, to_text};
+use crate::text::note::{Note, Severity, to_text};
 use crate::text::words::escaped;
 
 const HELP: &str = "\
@@ -87,16 +89,98 @@ pub(crate) struct CheckArgs {
 }
 
 impl CheckArgs {
-    /// Whether one of these problems gives status 1.
-    fn is_failed(&self, found: &[Finding]) -> bool {
-        found.iter().any(|finding| self.fail_on.is_empty() || self.fail_on.contains(finding))
+    /// A note about the options of the command line that have no effect on a check.
+    fn ignored_note(&self) -> Option<Note> {
+        let RuleArgs { hold, hold_base, .. } = &self.input.rules;
+        let typed = [("--hold", !hold.is_empty()), ("--hold-base", !hold_base.is_empty())];
+        ignored_note("a check", &typed)
+    }
+
+    /// Removes the holds from the rules, and returns the rules as they were. Holds have no effect
+    /// on a check, so the report leaves them out.
+    fn remove_holds(&mut self) -> RuleArgs {
+        let with_holds = self.input.rules.clone();
+        self.input.rules.hold.clear();
+        self.input.rules.hold_base.clear();
+        with_holds
+    }
+
+    /// The verdict on a mapping in this state, with these problems. Only the problems of --fail-on
+    /// give status 1.
+    fn verdict(&self, state: &CheckReport, found: &[Finding]) -> Verdict {
+        let counts = |finding| self.fail_on.is_empty() || self.fail_on.contains(finding);
+        if state.is_clean() && found.is_empty() {
+            Verdict::OK
+        } else if found.iter().any(counts) {
+            Verdict::NOT_OK
+        } else {
+            Verdict::OK_BUT
+        }
+    }
+
+    /// A note about the services that only the mapping names, unless --unknown or a warning already
+    /// deals with them.
+    fn unknown_note(&self, review: &Review, warnings: &[Note]) -> Option<Note> {
+        let is_confirmed = self.input.confirm.unknown == Unknown::Evacuate;
+        if is_confirmed || warnings.iter().any(|note| note.about == "unknown") {
+            return None;
+        }
+        unknown_services_note(&review.safety.check_after, review.options.get_drain())
     }
 
     /// The kinds to list, in the order of a report.
     fn listed_kinds(&self) -> Vec<BreachKind> {
-        let is_listed =
-            |kind: &BreachKind| self.list.iter().any(|listed| listed.is_none_or(|it| it == *kind));
+        let lists_all = self.list.contains(&None);
+        let is_listed = |kind: &BreachKind| lists_all || self.list.contains(&Some(*kind));
         BreachKind::ALL.into_iter().filter(is_listed).collect()
+    }
+
+    /// Checks the mapping again, with every breach as an example.
+    fn all_breaches(&self, (mapping, topology): Placement<'_>, rules: Rules) -> CheckReport {
+        let options = CheckOptions::new(rules).tolerance(self.input.rules.tolerance());
+        mapping.check(topology, &options.examples(usize::MAX))
+    }
+
+    /// Prints the report in the chosen format, writes its page, and prints the lines of --list.
+    fn publish(&self, assessment: &Assessment<'_>, is_running: bool) -> Result<Verdict, Failure> {
+        let mut report = assessment.report(self.all);
+        let mut files = Staged::default();
+        report.stage_page(&self.page, &mut files)?;
+        report.outcome.push(files.describe(""));
+
+        let kinds = self.listed_kinds();
+        let to_stderr = !kinds.is_empty() || files.use_stdout();
+        let verdict = match self.format {
+            MonitorFormat::Prometheus => {
+                metrics(assessment, is_running).print(assessment.verdict, to_stderr)?
+            }
+            MonitorFormat::Nagios => plugin_status(assessment).print(to_stderr)?,
+            _ if self.cron && assessment.verdict.is_ok() => assessment.verdict,
+            MonitorFormat::Text if self.cron => print_for_cron(assessment, to_stderr)?,
+            format => report.print(&assessment.json(), format.plain(), to_stderr)?,
+        };
+        files.commit()?;
+
+        if !kinds.is_empty() {
+            self.print_list(&kinds, assessment)?;
+        }
+        Ok(verdict)
+    }
+
+    /// Prints a line for each breach of these kinds.
+    fn print_list(&self, kinds: &[BreachKind], assessment: &Assessment<'_>) -> Result<(), Failure> {
+        let (mapping, topology) = assessment.subject.placement;
+        let rules = assessment.review.options.get_rules();
+        let breaches = self.all_breaches((mapping, topology), rules);
+        let mut text = String::new();
+        for breach in kinds.iter().flat_map(|&kind| breaches.examples(kind)) {
+            let line = Line::new(breach, topology, rules.get_level());
+            text += &match self.format.plain() {
+                Format::Text => line.text(),
+                Format::Json => to_line(&line),
+            };
+        }
+        print_text(&text, false)
     }
 }
 
@@ -127,50 +211,71 @@ enum Finding {
     Proxy,
 }
 
-/// The problems of a mapping. `is_changing` says that a run explains its loads, and its invalid bases.
-fn findings(state: &CheckReport, is_changing: bool) -> Vec<Finding> {
-    let has = |kind| state.count(kind) > 0 || state.count(BreachKind::Missing) > 0;
+/// The problems of a mapping. `is_changing` says that a run explains its loads, and its invalid
+/// bases.
+fn mapping_findings(state: &CheckReport, is_changing: bool) -> Vec<Finding> {
+    let mut found = Vec::new();
+    // A missing base has no replica at all.
+    let has_missing = state.count(BreachKind::Missing) > 0;
+    if has_missing || state.count(BreachKind::Dead) > 0 {
+        found.push(Finding::Dead);
+    }
+    if has_missing || state.count(BreachKind::WithoutQuorum) > 0 {
+        found.push(Finding::WithoutQuorum);
+    }
+    if (!state.is_valid() && !is_changing) || state.unsatisfiable().is_some() {
+        found.push(Finding::Rules);
+    }
     let is_uneven =
-        [state.outside_band(), state.domains_outside_band()].iter().any(|it| *it > Some(0));
-    let all = [
-        (Finding::Dead, has(BreachKind::Dead)),
-        (Finding::WithoutQuorum, has(BreachKind::WithoutQuorum)),
-        (Finding::Rules, !state.is_valid() && !is_changing || state.unsatisfiable().is_some()),
-        (Finding::Loads, is_uneven && !is_changing),
-    ];
-    all.into_iter().filter_map(|(finding, is_found)| is_found.then_some(finding)).collect()
+        state.outside_band().unwrap_or(0) > 0 || state.domains_outside_band().unwrap_or(0) > 0;
+    if is_uneven && !is_changing {
+        found.push(Finding::Loads);
+    }
+    found
 }
 
-/// Whether each breach is caused by the extra replica that a base has during a move. `all` has every
-/// breach as an example.
-fn are_moving(all: &CheckReport, mapping: &PrefixMapping, replicas: u16) -> bool {
+/// The problems of the meta0 services and the proxies of a running namespace.
+fn namespace_findings(meta0: &Preview, proxy_notes: &[Note]) -> Vec<Finding> {
+    let mut found = Vec::new();
+    if !meta0.stale_meta0.is_empty() || !meta0.down_meta0.is_empty() {
+        found.push(Finding::StaleMeta0);
+    }
+    if !proxy_notes.is_empty() {
+        found.push(Finding::Proxy);
+    }
+    found
+}
+
+/// Whether each breach is caused by the extra replica that a base has during a move. `report` has
+/// every breach as an example.
+fn are_moving(report: &CheckReport, mapping: &PrefixMapping, replicas: u16) -> bool {
     use BreachKind::{Crowded, Degradation, Excess, TooClose};
-    BreachKind::ALL.into_iter().flat_map(|kind| all.examples(kind)).all(|breach| {
+    let mut breaches = BreachKind::ALL.into_iter().flat_map(|kind| report.examples(kind));
+    breaches.all(|breach| {
         matches!(breach.kind(), Excess | TooClose | Crowded | Degradation)
             && mapping.services_of(breach.base()).len() == usize::from(replicas) + 1
     })
 }
 
-const OK: Gauge = Gauge("ok", "1 if the check passes.");
+const OK: Gauge = Gauge::new("ok", "1 if the check passes.");
 
 pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
     args.format.prepare(args.cron);
     let result = check(&mut args);
-    result.or_else(|it| args.format.fail(it, (OK, args.input.rules.live.namespace.as_deref())))
+    result.or_else(|failure| {
+        args.format.fail(failure, OK, args.input.rules.live.namespace.as_deref())
+    })
 }
 
 fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
-    let format = args.format.plain();
-    let RuleArgs { hold, hold_base, .. } = &args.input.rules;
-    let typed = [("--hold", !hold.is_empty()), ("--hold-base", !hold_base.is_empty())];
+    // This comes before the rules file is read: its holds are meant for other commands.
+    let ignored = args.ignored_note();
     args.input.open()?;
     let meta0 = args.input.rules.live.compare_meta0();
     let proxies = args.input.rules.live.contacted().map(proxy_notes).unwrap_or_default();
-    // Holds have no effect on a check, so the report leaves them out.
-    let with_holds = args.input.rules.clone();
-    args.input.rules.hold.clear();
-    args.input.rules.hold_base.clear();
+    let with_holds = args.remove_holds();
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+
     let rule_args = &args.input.rules;
     let (cluster, mut setup) = args.input.setup()?;
     if let Some(mark) = &meta0.mark {
@@ -179,31 +284,23 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let warnings = [cluster.warnings.clone(), args.input.confirm.inspect(&setup)].concat();
     let topology = &rule_args.restrict(&cluster.topology, Some(&setup.mapping))?;
     let review = &review(setup, &with_holds)?;
-    let Review { after: mapping, safety, options, .. } = review;
-    let state = &safety.check_after;
-    let rules = options.get_rules();
-    let options = CheckOptions::new(rules).tolerance(rule_args.tolerance());
-    let all = || mapping.check(topology, &options.examples(usize::MAX));
+    let mapping = &review.after;
+    let state = &review.safety.check_after;
+    let rules = review.options.get_rules();
+
     let is_running = meta0.mark.as_ref().is_some_and(|mark| mark.is_running(unix_time()));
-    let mut found = findings(state, is_running && are_moving(&all(), mapping, rules.replicas()));
-    let is_current = meta0.stale_meta0.is_empty() && meta0.down_meta0.is_empty();
-    found.extend((!is_current).then_some(Finding::StaleMeta0));
-    found.extend((!proxies.is_empty()).then_some(Finding::Proxy));
-    let verdict = match state.is_clean() && found.is_empty() {
-        false if !args.is_failed(&found) => Verdict::OK_BUT,
-        is_clean => Verdict::ok_if(is_clean),
-    };
+    let is_changing = is_running
+        && are_moving(&args.all_breaches((mapping, topology), rules), mapping, rules.replicas());
+    let mut found = mapping_findings(state, is_changing);
+    found.extend(namespace_findings(&meta0, &proxies));
+
     let mut notes = service_notes(&cluster, rule_args.at_most.as_ref(), rules);
-    let is_asked = args.input.confirm.unknown == Unknown::Evacuate
-        || warnings.iter().any(|note| note.about == "unknown");
-    if !is_asked {
-        notes.extend(unknown_services_note(state, review.options.get_drain()));
-    }
-    notes.extend(ignored_note("a check", &typed));
+    notes.extend(args.unknown_note(review, &warnings));
+    notes.extend(ignored);
     notes.extend(unseen_meta0_note(&meta0));
     let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {
-        verdict,
+        verdict: args.verdict(state, &found),
         warnings: &warnings,
         notes,
         stale_meta0: &meta0.stale_meta0,
@@ -212,30 +309,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
         run: run_note(meta0.mark.as_ref(), mapping, rules.replicas()),
         ..Assessment::of_mapping("check", review, subject, rule_args)
     };
-    let (mut report, mut files) = (assessment.report(args.all), Staged::default());
-    report.stage_page(&args.page, &mut files)?;
-    report.outcome.push(files.describe(""));
-    let kinds = args.listed_kinds();
-    let to_stderr = !kinds.is_empty() || files.use_stdout();
-    let verdict = match args.format {
-        MonitorFormat::Prometheus => metrics(&assessment, is_running).print(verdict, to_stderr)?,
-        MonitorFormat::Nagios => plugin_status(&assessment).print(to_stderr)?,
-        _ if args.cron && verdict.is_ok() => verdict,
-        _ if args.cron && format == Format::Text => print_for_cron(&assessment, to_stderr)?,
-        _ => report.print(&assessment.json(), format, to_stderr)?,
-    };
-    files.commit()?;
-    if !kinds.is_empty() {
-        let all = all();
-        let breaches = kinds.iter().flat_map(|&kind| all.examples(kind));
-        let lines = breaches.map(|breach| Line::new(breach, topology, rules.get_level()));
-        let lines = lines.map(|line| match format {
-            Format::Text => line.text(),
-            Format::Json => to_line(&line),
-        });
-        print_text(&lines.collect::<String>(), false)?;
-    }
-    Ok(verdict)
+    args.publish(&assessment, is_running)
 }
 
 /// The review of the mapping. Its advice is for a rebalance, to which the holds of the rules apply.
@@ -260,29 +334,30 @@ struct Line<'a> {
 
 impl<'a> Line<'a> {
     fn new(breach: &'a Breach, topology: &'a Topology, level: Level) -> Self {
-        let domains = breach.rule().over_cap().map_or_else(
-            || {
-                let services = breach.services().iter().filter_map(|name| topology.find(name));
-                let domains = services.filter_map(|service| topology.domain_of(level, service));
-                let domains: BTreeSet<_> = domains.collect();
-                domains.into_iter().map(|place| topology.domains(level)[place].name()).collect()
-            },
-            |over| vec![&*over.domain],
-        );
+        if let Some(over_cap) = breach.rule().over_cap() {
+            return Self { breach, domains: vec![&*over_cap.domain] };
+        }
+        let services = breach.services().iter().filter_map(|name| topology.find(name));
+        let places: BTreeSet<_> =
+            services.filter_map(|service| topology.domain_of(level, service)).collect();
+        let domains =
+            places.into_iter().map(|place| topology.domains(level)[place].name()).collect();
         Self { breach, domains }
     }
 
     /// The columns, separated by tabs: the prefix of the base, the kind, the services and the
     /// domains.
     fn text(&self) -> String {
-        let column = |names: Vec<&str>| match &names[..] {
-            [] => "-".to_owned(),
-            names => escaped(&names.join(",")),
-        };
-        let services = self.breach.services().iter().map(String::as_str).collect();
-        let (base, kind) = (self.breach.base().first_prefix(), self.breach.kind());
-        format!("{base}\t{kind}\t{}\t{}\n", column(services), column(self.domains.clone()))
+        let base = self.breach.base().first_prefix();
+        let kind = self.breach.kind();
+        let services: Vec<_> = self.breach.services().iter().map(String::as_str).collect();
+        format!("{base}\t{kind}\t{}\t{}\n", column(&services), column(&self.domains))
     }
+}
+
+/// Some names as a column of a line.
+fn column(names: &[&str]) -> String {
+    if names.is_empty() { "-".to_owned() } else { escaped(&names.join(",")) }
 }
 
 /// Prints the short report of `--cron`: the problems, the mistakes of the input, and the hints.
@@ -291,18 +366,23 @@ fn print_for_cron(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdic
     let is_found = |kind| assessment.subject.check.count(kind) > 0;
     let mistakes =
         assessment.warnings.iter().filter(|note| !note.about.parse().is_ok_and(is_found));
-    let mut text = lines(assessment).join("\n") + "\n" + &to_text(mistakes);
-    let problems = assessment.findings().into_iter();
-    let problems = problems.filter(|note| note.severity == Severity::Problem);
-    for hint in assessment.run.clone().into_iter().chain(problems).flat_map(|note| note.hints) {
-        let caveats = hint.caveats.iter().map(|caveat| format!("  {}\n", escaped(caveat)));
-        text.extend([format!("hint: {}\n", escaped(&hint.text))].into_iter().chain(caveats));
+    let problems = problem_lines(assessment).join("\n");
+
+    let mut hints = Vec::new();
+    let findings = assessment.findings();
+    let problem_notes = findings.iter().filter(|note| note.severity == Severity::Problem);
+    for hint in assessment.run.iter().chain(problem_notes).flat_map(|note| &note.hints) {
+        hints.push(format!("hint: {}\n", escaped(&hint.text)));
+        for caveat in &hint.caveats {
+            hints.push(format!("  {}\n", escaped(caveat)));
+        }
     }
+    let text = format!("{problems}\n{}{}", to_text(mistakes), hints.concat());
     Report::new("check", assessment.verdict, text).print(&(), Format::Text, to_stderr)
 }
 
 /// The problems, and the run that may explain them.
-fn lines(assessment: &Assessment<'_>) -> Vec<String> {
+fn problem_lines(assessment: &Assessment<'_>) -> Vec<String> {
     let run = assessment.run.iter().map(|note| escaped(&note.sentence()));
     assessment.monitor_lines().into_iter().chain(run).collect()
 }
@@ -316,7 +396,7 @@ fn plugin_status(assessment: &Assessment<'_>) -> PluginStatus {
         state.count(BreachKind::Unavailable),
         state.outside_band().unwrap_or(0),
     );
-    let mut lines = lines(assessment);
+    let mut lines = problem_lines(assessment);
     let hints = assessment.run.iter().flat_map(|note| &note.hints);
     lines.extend(hints.map(|hint| escaped(&hint.text)));
     PluginStatus { verdict: assessment.verdict, is_critical: stopped > 0, lines, figures }
@@ -328,40 +408,58 @@ fn metrics<'a>(assessment: &Assessment<'a>, is_running: bool) -> Metrics<'a> {
     let live = &assessment.rule_args.live;
     let mut metrics = Metrics::new(live.namespace.as_deref());
     metrics.gauge(OK).sample(&[], u8::from(assessment.verdict.is_ok()));
-    metrics.gauge(Gauge("bases", "Bases of the namespace.")).sample(&[], mapping.digits().count());
-    metrics.gauge(Gauge("crowded_bases", "Bases that are less spread than possible."));
+    metrics
+        .gauge(Gauge::new("bases", "Bases of the namespace."))
+        .sample(&[], mapping.digits().count());
+    metrics.gauge(Gauge::new("crowded_bases", "Bases that are less spread than possible."));
     metrics.sample(&[], assessment.review.safety.spread_after.crowded().len());
-    metrics.gauge(Gauge("replicas_outside_band", "Replicas above or below fair loads."));
-    metrics.sample(&[], check.outside_band().map_or("NaN".to_owned(), |it| it.to_string()));
-    metrics.gauge(Gauge("breaches", "Breaches of the rules, by kind."));
+    metrics.gauge(Gauge::new("replicas_outside_band", "Replicas above or below fair loads."));
+    match check.outside_band() {
+        Some(replicas) => metrics.sample(&[], replicas),
+        None => metrics.sample(&[], "NaN"),
+    }
+
+    metrics.gauge(Gauge::new("breaches", "Breaches of the rules, by kind."));
     for kind in BreachKind::ALL {
         metrics.sample(&[("kind", kind.name())], check.count(kind));
     }
-    metrics.gauge(Gauge(
+    metrics.gauge(Gauge::new(
         "tolerated_losses",
         "Domains that can fail while every base keeps its quorum.",
     ));
     for level in named_levels(topology) {
         metrics.sample(&[("level", &level.to_string())], check.tolerated(level).unwrap_or(0));
     }
-    let mut per_service = |gauge, value: fn(&ServiceLoad) -> u64| {
-        metrics.gauge(gauge);
-        for load in check.loads() {
-            let location = load.location().map(ToString::to_string).unwrap_or_default();
-            metrics.sample(&[("service", load.name()), ("location", &location)], value(load));
-        }
-    };
-    per_service(Gauge("service_replicas", "Replicas on a service."), ServiceLoad::load);
-    per_service(Gauge("service_up", "1 if a service is listed and up."), |it| it.is_up().into());
+
+    let replicas = Gauge::new("service_replicas", "Replicas on a service.");
+    add_service_gauge(&mut metrics, replicas, check, ServiceLoad::load);
+    let up = Gauge::new("service_up", "1 if a service is listed and up.");
+    add_service_gauge(&mut metrics, up, check, |service| service.is_up().into());
+
     if let Some(namespace) = live.contacted() {
-        metrics
-            .gauge(Gauge("running", "1 if a plan is running."))
-            .sample(&[], u8::from(is_running));
-        metrics.gauge(Gauge("proxy_up", "1 if a proxy answers."));
-        let silent = namespace.silent.iter().map(|it| (&it.proxy, 0));
-        for (proxy, is_up) in namespace.proxies.iter().map(|proxy| (proxy, 1)).chain(silent) {
-            metrics.sample(&[("proxy", &proxy.to_string())], is_up);
+        metrics.gauge(Gauge::new("running", "1 if a plan is running."));
+        metrics.sample(&[], u8::from(is_running));
+        metrics.gauge(Gauge::new("proxy_up", "1 if a proxy answers."));
+        for proxy in &namespace.proxies {
+            metrics.sample(&[("proxy", &proxy.to_string())], 1);
+        }
+        for silent in &namespace.silent {
+            metrics.sample(&[("proxy", &silent.proxy.to_string())], 0);
         }
     }
     metrics
+}
+
+/// Adds a gauge with a sample for each service.
+fn add_service_gauge(
+    metrics: &mut Metrics<'_>,
+    gauge: Gauge,
+    check: &CheckReport,
+    value: fn(&ServiceLoad) -> u64,
+) {
+    metrics.gauge(gauge);
+    for service in check.loads() {
+        let location = service.location().map(ToString::to_string).unwrap_or_default();
+        metrics.sample(&[("service", service.name()), ("location", &location)], value(service));
+    }
 }

@@ -1,6 +1,6 @@
 //! Reports for monitors: the lines of a Nagios plugin, and gauges for Prometheus.
 
-use std::fmt::{Display, Write as _};
+use std::fmt::Display;
 
 use anstream::adapter::strip_str;
 use clap::ValueEnum;
@@ -38,18 +38,21 @@ impl MonitorFormat {
         }
     }
 
-    /// Tells the monitor that a command has failed. `gauge` is the one that says whether all is well.
+    /// Tells the monitor that a command has failed. `gauge` is the one that says whether all is
+    /// well.
     pub(crate) fn fail(
         self,
         failure: Failure,
-        (gauge, namespace): (Gauge, Option<&str>),
+        gauge: Gauge,
+        namespace: Option<&str>,
     ) -> Result<Verdict, Failure> {
         match self {
             Self::Nagios => print_unknown(&failure.reason()),
             Self::Prometheus => {
                 let mut metrics = Metrics::new(namespace);
                 metrics.gauge(gauge).sample(&[], 0);
-                print(&metrics.text, false).and(Err(failure))
+                print(&metrics.text(), false)?;
+                Err(failure)
             }
             Self::Text | Self::Json => Err(failure),
         }
@@ -61,13 +64,13 @@ fn print(text: &str, to_stderr: bool) -> Result<(), Failure> {
 }
 
 /// Removes colours, and the `|` that Nagios takes for the start of the performance data.
-fn plain(text: &str) -> String {
+fn for_nagios(text: &str) -> String {
     strip_str(text).to_string().replace('|', "/")
 }
 
 /// Prints the line of a plugin that could not check. Returns a verdict with its exit status.
 pub(crate) fn print_unknown(reason: &str) -> Result<Verdict, Failure> {
-    print(&format!("META0 UNKNOWN - {}\n", plain(reason)), false)?;
+    print(&format!("META0 UNKNOWN - {}\n", for_nagios(reason)), false)?;
     Ok(Verdict::NOT_OK.with_status(3))
 }
 
@@ -84,12 +87,15 @@ pub(crate) struct PluginStatus {
 impl PluginStatus {
     /// Returns a verdict with the exit status of the plugin.
     pub(crate) fn print(&self, to_stderr: bool) -> Result<Verdict, Failure> {
-        let (word, status) = match () {
-            () if self.is_critical => ("CRITICAL", 2),
-            () if !self.verdict.is_ok() => ("WARNING", 1),
-            () => ("OK", 0),
+        let (word, status) = if self.is_critical {
+            ("CRITICAL", 2)
+        } else if self.verdict.is_ok() {
+            ("OK", 0)
+        } else {
+            ("WARNING", 1)
         };
-        let lines = plain(&self.lines.join("\n"));
+        // The performance data belongs at the end of the first line.
+        let lines = for_nagios(&self.lines.join("\n"));
         let (first, more) = lines.split_once('\n').unwrap_or((&lines, ""));
         let text = format!("META0 {word} - {first} | {}\n{more}", self.figures);
         print(&format!("{}\n", text.trim_end()), to_stderr)?;
@@ -97,43 +103,66 @@ impl PluginStatus {
     }
 }
 
-/// The name of a gauge, without `meta0_`, and its description.
+/// A metric of Prometheus.
 #[derive(Clone, Copy)]
-pub(crate) struct Gauge(pub(crate) &'static str, pub(crate) &'static str);
+pub(crate) struct Gauge {
+    /// The name, without `meta0_`.
+    name: &'static str,
+    help: &'static str,
+}
+
+impl Gauge {
+    pub(crate) const fn new(name: &'static str, help: &'static str) -> Self {
+        Self { name, help }
+    }
+}
 
 /// Gauges in the text format of Prometheus.
 pub(crate) struct Metrics<'a> {
     namespace: Option<&'a str>,
-    text: String,
+    /// Each line has its newline.
+    lines: Vec<String>,
     /// The name of the last gauge.
     name: &'static str,
 }
 
 impl<'a> Metrics<'a> {
     pub(crate) const fn new(namespace: Option<&'a str>) -> Self {
-        Self { namespace, text: String::new(), name: "" }
+        Self { namespace, lines: Vec::new(), name: "" }
     }
 
     /// Begins a gauge.
-    pub(crate) fn gauge(&mut self, Gauge(name, help): Gauge) -> &mut Self {
+    pub(crate) fn gauge(&mut self, Gauge { name, help }: Gauge) -> &mut Self {
         self.name = name;
-        _ = writeln!(self.text, "# HELP meta0_{name} {help}\n# TYPE meta0_{name} gauge");
+        self.lines.push(format!("# HELP meta0_{name} {help}\n"));
+        self.lines.push(format!("# TYPE meta0_{name} gauge\n"));
         self
     }
 
     /// Adds a sample to the last gauge.
     pub(crate) fn sample(&mut self, labels: &[(&str, &str)], value: impl Display) {
-        let escape = |it: &str| escaped(it).replace('\\', r"\\").replace('"', r#"\""#);
-        let namespace = self.namespace.map(|name| ("oio_namespace", name));
-        let labels =
-            namespace.iter().chain(labels).map(|(key, it)| format!("{key}=\"{}\"", escape(it)));
-        let labels = labels.collect::<Vec<_>>().join(",");
-        let labels = if_any(labels.len(), |_| format!("{{{labels}}}"));
-        _ = writeln!(self.text, "meta0_{}{labels} {value}", self.name);
+        let mut all_labels = Vec::new();
+        if let Some(namespace) = self.namespace {
+            all_labels.push(label("oio_namespace", namespace));
+        }
+        all_labels.extend(labels.iter().map(|(key, text)| label(key, text)));
+        let braces = if_any(all_labels.len(), |_| format!("{{{}}}", all_labels.join(",")));
+        self.lines.push(format!("meta0_{}{braces} {value}\n", self.name));
+    }
+
+    fn text(&self) -> String {
+        self.lines.concat()
     }
 
     /// Returns the verdict with status 0, so that a script always publishes the gauges.
     pub(crate) fn print(&self, verdict: Verdict, to_stderr: bool) -> Result<Verdict, Failure> {
-        print(&self.text, to_stderr).map(|()| verdict.with_status(0))
+        print(&self.text(), to_stderr)?;
+        Ok(verdict.with_status(0))
     }
+}
+
+/// A label of a sample: `key="text"`.
+fn label(key: &str, text: &str) -> String {
+    let text = escaped(text).replace('\\', r"\\").replace('"', r#"\""#);
+    format!("{key}=\"{text}\"")
 }
