@@ -1,7 +1,5 @@
 //! `meta0 grow`: the moves of several extensions.
 
-use std::iter;
-
 use clap::Args;
 use meta0::parts::Naming;
 use meta0::questions::{RoundFile, RoundRebalance};
@@ -43,27 +41,42 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     args.input.cluster.add(&args.steps);
+
     let InputArgs { rules, confirm, .. } = &args.input;
     let (cluster, mapping) =
         args.input.cluster.read_with(rules, args.input.mapping()?, rules.digits())?;
     // This checks the rules too, so that errors name the options and not the keys of a rules file.
     let setup = rules.setup(rules.weigh(&cluster, Some(&mapping))?, mapping.clone())?;
     rules.restrict(&cluster.topology, Some(&mapping))?;
+
+    let naming = Naming { cluster: &cluster.topology, mapping: Some(&mapping) };
     let mut warnings = cluster.warnings.clone();
     warnings.extend(confirm.inspect(&setup));
     warnings.extend(location_mistakes(&cluster.topology));
-    let steps = args.steps.iter().map(|step| (format!("+ {step}"), vec![step.to_string()]));
-    // The first round adds no services.
-    let rounds = iter::once(("now".to_owned(), Vec::new())).chain(steps).map(|(name, add)| {
-        let mut round = RoundFile::default();
-        (round.name, round.add, round.rebalance) = (name, add, Some(RoundRebalance::All(true)));
-        round
-    });
-    let naming = Naming { cluster: &cluster.topology, mapping: Some(&mapping) };
     warnings.extend(rules.obsolete_note(naming));
-    let file = rules.to_file_for(naming);
+
+    let rules_file = rules.to_file_for(naming);
+    let round_files = round_files(&args.steps);
     let (mut scenario, rounds) =
-        prepare(&file, &rounds.collect::<Vec<_>>(), &cluster, Some(mapping), confirm.dead)?;
+        prepare(&rules_file, &round_files, &cluster, Some(mapping), confirm.dead)?;
     let played = play(&mut scenario, rounds)?;
     played.report("grow", &warnings, &scenario, &args.page, args.report.format)
+}
+
+/// A round that rebalances the mapping as it is, and then a round for each step.
+fn round_files(steps: &[Locations]) -> Vec<RoundFile> {
+    let mut rounds = vec![rebalance_round("now".to_owned(), Vec::new())];
+    for step in steps {
+        rounds.push(rebalance_round(format!("+ {step}"), vec![step.to_string()]));
+    }
+    rounds
+}
+
+/// A round that adds services at these locations, and rebalances without a limit.
+fn rebalance_round(name: String, locations: Vec<String>) -> RoundFile {
+    let mut round = RoundFile::default();
+    round.name = name;
+    round.add = locations;
+    round.rebalance = Some(RoundRebalance::All(true));
+    round
 }

@@ -3,9 +3,6 @@
 pub(super) mod grow;
 pub(super) mod scenario;
 
-use std::fmt::Display;
-use std::iter;
-
 use meta0::files::RulesFile;
 use meta0::parts::InputError;
 use meta0::plans::Shortfall;
@@ -23,7 +20,11 @@ use crate::text::note::Note;
 use crate::text::words::{escaped, plural};
 
 /// A round with its name and its expected result.
-pub(crate) type NamedRound = (String, Round, ExpectedOutcome);
+pub(crate) struct NamedRound {
+    name: String,
+    round: Round,
+    expected: ExpectedOutcome,
+}
 
 /// A scenario with its rounds, as [`Scenario::of_files`] makes them.
 pub(crate) fn prepare(
@@ -33,25 +34,34 @@ pub(crate) fn prepare(
     mapping: Option<PrefixMapping>,
     dead: Dead,
 ) -> Result<(Scenario, Vec<NamedRound>), InputError> {
-    let (scenario, rounds) =
+    let (mut scenario, rounds) =
         Scenario::of_files(rules, files, &cluster.topology, &cluster.list, mapping)?;
-    let rounds = rounds.into_iter().zip(files).enumerate();
-    let rounds = rounds.map(|(at, (round, file))| (file.title(at), round, file.expect.clone()));
-    let scenario = if dead == Dead::Recreate { scenario.recreate_dead_bases() } else { scenario };
-    Ok((scenario, rounds.collect()))
+    if dead == Dead::Recreate {
+        scenario = scenario.recreate_dead_bases();
+    }
+    let mut named = Vec::new();
+    for (place, (round, file)) in rounds.into_iter().zip(files).enumerate() {
+        named.push(NamedRound { name: file.title(place), round, expected: file.expect.clone() });
+    }
+    Ok((scenario, named))
 }
 
+/// Plays the rounds in turn. If the rules can't be satisfied in a round, that is an unexpected
+/// result, and the next round still follows.
 pub(crate) fn play(
     scenario: &mut Scenario,
     rounds: Vec<NamedRound>,
 ) -> Result<PlayedRounds, Failure> {
     let levels = named_levels(scenario.topology()).collect();
     let mut played = Vec::new();
-    for (name, round, expected) in rounds {
+    for NamedRound { name, round, expected } in rounds {
         let failed = |error| Failure::because(&name, &error);
         let (outcome, refused) = scenario.play_or_skip_plans(&round).map_err(failed)?;
-        let refused = refused.map(|error| format!("the rules can't be satisfied: {error}"));
-        let missed = refused.into_iter().chain(expected.differences(&outcome)).collect();
+        let mut missed = Vec::new();
+        if let Some(error) = refused {
+            missed.push(format!("the rules can't be satisfied: {error}"));
+        }
+        missed.extend(expected.differences(&outcome));
         played.push(PlayedRound { name, outcome, missed });
     }
     Ok(PlayedRounds { levels, rounds: played })
@@ -74,9 +84,42 @@ pub(crate) struct PlayedRound {
     missed: Vec<String>,
 }
 
-/// What the last plan of a round leaves undone.
-fn shortfall(outcome: &Outcome) -> Option<&Shortfall> {
-    outcome.plans().last()?.shortfall()
+impl PlayedRound {
+    /// What the last plan of the round leaves undone, if the mapping still has problems.
+    fn shortfall(&self) -> Option<&Shortfall> {
+        if self.outcome.report().is_clean() {
+            return None;
+        }
+        self.outcome.plans().last()?.shortfall()
+    }
+
+    /// A note that names the round, and says a fact about it.
+    fn note(&self, about: &'static str, fact: impl Into<String>) -> Note {
+        // Alone, "now" would read as the state before any plan.
+        let name = if self.name == "now" { "after a rebalance now" } else { &self.name };
+        Note::new(about, name).because(fact)
+    }
+
+    /// The row of the table, with a column for each of these levels.
+    fn row(&self, levels: &[Level]) -> Vec<Cell> {
+        let Self { name, outcome, .. } = self;
+        let report = outcome.report();
+        let mut row = vec![
+            Cell::new(name),
+            Cell::new(outcome.moves()),
+            Cell::optional(outcome.lower_bound()),
+            Cell::positive(report.dead()).bad(),
+            Cell::positive(report.without_quorum()).bad(),
+        ];
+        for &level in levels {
+            row.push(match report.tolerated(level) {
+                Some(losses) => Cell::new(losses),
+                None => Cell::new("-").bad(),
+            });
+        }
+        row.push(Cell::new(Verdict::for_plan(outcome.verdict()).word));
+        row
+    }
 }
 
 impl PlayedRounds {
@@ -94,23 +137,9 @@ impl PlayedRounds {
         page: &PageArgs,
         format: Format,
     ) -> Result<Verdict, Failure> {
-        let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
-        let size = format!("{} and {}", plural(self.rounds.len(), "round"), plural(moves, "move"));
-        let verdict = self.verdict();
-        let end_line = match self.rounds.last() {
-            Some(last) => format!("after {size}, {}", self.end(last)),
-            None => format!("after {size}"),
-        };
-        let is_clean = self.rounds.last().is_none_or(|last| last.outcome.report().is_clean());
-        let head = match self.worst_warning() {
-            Some((name, warning)) if verdict.is_ok() => {
-                let first = fitting(format!("in the round \"{name}\", {warning}"), &warning.text);
-                format!("{verdict}, BUT {first}\n{end_line}\n")
-            }
-            _ if verdict.is_ok() && !is_clean => format!("{verdict}, BUT {end_line}\n"),
-            _ => format!("{verdict}: {end_line}\n"),
-        };
-        let mut report = Report::new(command, verdict, head).notes(self.notes()).warnings(warnings);
+        let mut report = Report::new(command, self.verdict(), self.head())
+            .notes(self.notes())
+            .warnings(warnings);
         report.sections.push(self.section());
         report.cluster = self.rounds.last().map(|last| {
             let placement = (end.mapping(), end.topology());
@@ -119,67 +148,83 @@ impl PlayedRounds {
         report.publish(self, format, page)
     }
 
-    /// What is most wrong after the `last` round.
-    fn end(&self, last: &PlayedRound) -> String {
-        let unexpected = self.rounds.iter().filter(|round| !round.missed.is_empty()).count();
-        match last.outcome.report() {
-            _ if unexpected > 0 => format!("{} ended unexpectedly", plural(unexpected, "round")),
-            end if end.without_quorum() > 0 => {
-                format!("{} can't reach a quorum", plural(end.without_quorum(), "base"))
+    /// The first lines of the report: the verdict, the worst warning, and the state at the end.
+    fn head(&self) -> String {
+        let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
+        let size = format!("{} and {}", plural(self.rounds.len(), "round"), plural(moves, "move"));
+        let end_line = match self.rounds.last() {
+            Some(last) => format!("after {size}, {}", self.end_text(last)),
+            None => format!("after {size}"),
+        };
+
+        let verdict = self.verdict();
+        let is_clean = self.rounds.last().is_none_or(|last| last.outcome.report().is_clean());
+        match self.worst_warning() {
+            Some((name, warning)) if verdict.is_ok() => {
+                let first = fitting(format!("in the round \"{name}\", {warning}"), &warning.text);
+                format!("{verdict}, BUT {first}\n{end_line}\n")
             }
-            end if !end.is_clean() => "the mapping has problems".to_owned(),
-            _ => "every base is valid, every load is in its band".to_owned(),
+            _ if verdict.is_ok() && !is_clean => format!("{verdict}, BUT {end_line}\n"),
+            _ => format!("{verdict}: {end_line}\n"),
         }
     }
 
-    /// The worst warning of all rounds, with the name of its round.
+    /// What is most wrong after the `last` round.
+    fn end_text(&self, last: &PlayedRound) -> String {
+        let unexpected = self.rounds.iter().filter(|round| !round.missed.is_empty()).count();
+        let state = last.outcome.report();
+        if unexpected > 0 {
+            format!("{} ended unexpectedly", plural(unexpected, "round"))
+        } else if state.without_quorum() > 0 {
+            format!("{} can't reach a quorum", plural(state.without_quorum(), "base"))
+        } else if state.is_clean() {
+            "every base is valid, every load is in its band".to_owned()
+        } else {
+            "the mapping has problems".to_owned()
+        }
+    }
+
+    /// The worst warning of all rounds, with the name of its round. Among equals, it is the first.
     fn worst_warning(&self) -> Option<(String, &Drawback)> {
-        let all = self.rounds.iter();
-        let all = all.flat_map(|round| iter::repeat(&round.name).zip(round.outcome.drawbacks()));
-        let (name, warning) = all.min_by_key(|(_, drawback)| drawback.concern)?;
-        Some((escaped(name), warning))
+        let warnings = self.rounds.iter().flat_map(|round| {
+            round.outcome.drawbacks().iter().map(move |drawback| (round, drawback))
+        });
+        let (round, warning) = warnings.min_by_key(|(_, drawback)| drawback.concern)?;
+        Some((escaped(&round.name), warning))
     }
 
     /// The differences from the expected results, the warnings, and the work that is left.
     fn notes(&self) -> Vec<Note> {
-        let mut missed = Vec::new();
+        let mut problems = Vec::new();
         let mut others = Vec::new();
-        for PlayedRound { name, outcome, missed: differences } in &self.rounds {
-            // Alone, "now" would read as the state before any plan.
-            let name = if name == "now" { "after a rebalance now" } else { name };
-            let note = |about, text: &dyn Display| Note::new(about, name).because(text.to_string());
-            missed.extend(differences.iter().map(|text| note("unexpected", text).problem()));
-            let warnings = outcome.drawbacks().iter();
-            others.extend(warnings.map(|warning| note(warning.concern.name(), warning).warning()));
-            let left = shortfall(outcome).filter(|_| !outcome.report().is_clean());
-            others.extend(left.map(|left| note("unfinished", left)));
+        for round in &self.rounds {
+            for difference in &round.missed {
+                problems.push(round.note("unexpected", difference).problem());
+            }
+            for warning in round.outcome.drawbacks() {
+                others.push(round.note(warning.concern.name(), warning.to_string()).warning());
+            }
+            if let Some(shortfall) = round.shortfall() {
+                others.push(round.note("unfinished", shortfall.to_string()));
+            }
         }
+        // The hint is the same for all warnings, so only the first warning gets it.
         if let Some(first) = others.iter_mut().find(|note| note.is_warning()) {
-            first.hints.push("`meta0 rebalance` plans a single round, with hints for its warnings. Name new services with --add".into());
+            let hint = "`meta0 rebalance` plans a single round, with hints for its warnings. Name \
+                        new services with --add";
+            first.hints.push(hint.into());
         }
-        [missed, others].concat()
+        [problems, others].concat()
     }
 
     /// A row for each round.
     fn table(&self) -> Table {
         let levels: Vec<_> = self.levels.iter().map(|level| format!(">{level}s")).collect();
-        let titles = ["round", ">moves", ">minimum", ">dead", ">no quorum"].into_iter();
-        let table = Table::new(titles.chain(levels.iter().map(String::as_str)).chain([""]));
-        table.rows(self.rounds.iter().map(|PlayedRound { name, outcome, .. }| {
-            let report = outcome.report();
-            let mut row = vec![
-                Cell::new(name),
-                Cell::new(outcome.moves()),
-                Cell::optional(outcome.lower_bound()),
-            ];
-            row.extend([report.dead(), report.without_quorum()].map(|it| Cell::positive(it).bad()));
-            let tolerated = self.levels.iter().map(|&level| report.tolerated(level));
-            row.extend(
-                tolerated.map(|losses| losses.map_or_else(|| Cell::new("-").bad(), Cell::new)),
-            );
-            row.push(Cell::new(Verdict::for_plan(outcome.verdict()).word));
-            row
-        }))
+        let mut titles = vec!["round", ">moves", ">minimum", ">dead", ">no quorum"];
+        titles.extend(levels.iter().map(String::as_str));
+        // The column of the verdict has no title.
+        titles.push("");
+        Table::new(titles).rows(self.rounds.iter().map(|round| round.row(&self.levels)))
     }
 
     fn text(&self) -> String {
@@ -196,17 +241,21 @@ impl PlayedRounds {
     }
 
     fn section(&self) -> Section {
-        let words = "Each picture shows the cluster after a round. The colours are explained below. A \
-                     complete plan has at least as many moves as the column minimum shows. The columns \
-                     from sites to volumes show how many can fail after the round without stopping a \
-                     base.";
+        let explanation = "Each picture shows the cluster after a round. The colours are explained \
+            below. A complete plan has at least as many moves as the column minimum shows. The \
+            columns from sites to volumes show how many can fail after the round without stopping \
+            a base.";
+        // Only the table of the page has this column.
         let mut table = self.table();
-        let off = self.rounds.iter().map(|it| Cell::optional(it.outcome.report().outside_band()));
-        table.push_column(">replicas outside bands", off);
-        let section = Section::new("Rounds", words).table("Rounds", table).text(self.text());
-        self.rounds.iter().fold(section, |section, PlayedRound { name, outcome, .. }| {
+        let outside_band = self.rounds.iter().map(|round| round.outcome.report().outside_band());
+        table.push_column(">replicas outside bands", outside_band.map(Cell::optional));
+
+        let mut section =
+            Section::new("Rounds", explanation).table("Rounds", table).text(self.text());
+        for PlayedRound { name, outcome, .. } in &self.rounds {
             let caption = format!("{name}: {}", plural(outcome.moves(), "move"));
-            section.figure(&caption, &Miniature::new(outcome.report()))
-        })
+            section = section.figure(&caption, &Miniature::new(outcome.report()));
+        }
+        section
     }
 }

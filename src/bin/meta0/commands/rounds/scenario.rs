@@ -77,9 +77,12 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
         reject(&warnings)?;
     }
     warnings.extend(args.unused_options_note());
+
     let played = play(&mut scenario, rounds)?;
-    let short = added.iter().filter_map(|added| added.warning(scenario.topology(), &rules));
-    warnings.splice(..0, short);
+    // The warnings about added locations come first.
+    let location_warnings =
+        added.iter().filter_map(|locations| locations.warning(scenario.topology(), &rules));
+    warnings.splice(..0, location_warnings);
     // The rules can name services that join in a round.
     let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
     warnings.extend(rules.obsolete_note(naming));
@@ -92,28 +95,30 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
 impl ScenarioArgs {
     /// A note about options that every command accepts, and that have no effect here.
     fn unused_options_note(&self) -> Option<Note> {
-        let has_rules = |rules: &RuleArgs| {
-            let unused = RuleArgs { location_from_address: None, ..rules.clone() };
-            unused.file.is_some() || unused.to_file() != RulesFile::default()
-        };
-        (self.services.0.as_ref().is_some_and(|it| it.services.is_some())
-            || self.rules.0.as_ref().is_some_and(has_rules))
-        .then(|| {
-            let text = format!(
-                "{} has its own services and rules: options for them have no effect",
-                self.file
-            );
-            Note::with_hint("options", text, "change the keys `services` and `rules` of the file")
-        })
+        let has_services = self.services.0.as_ref().is_some_and(|list| list.services.is_some());
+        let has_rules = self.rules.0.as_ref().is_some_and(has_unused_rules);
+        if !has_services && !has_rules {
+            return None;
+        }
+        let file = &self.file;
+        let text =
+            format!("{file} has its own services and rules: options for them have no effect");
+        Some(Note::with_hint("options", text, "change the keys `services` and `rules` of the file"))
     }
+}
+
+/// Whether any rule is given except --location-from-address, which does apply to a scenario.
+fn has_unused_rules(rules: &RuleArgs) -> bool {
+    let unused = RuleArgs { location_from_address: None, ..rules.clone() };
+    unused.file.is_some() || unused.to_file() != RulesFile::default()
 }
 
 /// The plans of each round with the names of their files, such as `round-01-1.json`.
 fn plan_files(played: &PlayedRounds) -> Vec<(String, String)> {
     let mut files = Vec::new();
-    for (round, played) in played.rounds.iter().enumerate() {
-        for (number, plan) in played.outcome.plans().iter().enumerate() {
-            files.push((format!("round-{:02}-{}.json", round + 1, number + 1), plan.to_json()));
+    for (round, round_number) in played.rounds.iter().zip(1..) {
+        for (plan, plan_number) in round.outcome.plans().iter().zip(1..) {
+            files.push((format!("round-{round_number:02}-{plan_number}.json"), plan.to_json()));
         }
     }
     files
@@ -130,40 +135,53 @@ struct Story {
     added: Vec<Locations>,
 }
 
+/// The input for one `key` of a scenario. A path is relative to the folder of the scenario.
+fn part_input(scenario: &Input, key: &str, part: &FilePart) -> Input {
+    let folder = match scenario {
+        Input::File(path) => path.parent().unwrap_or(Path::new("")),
+        _ => Path::new(""),
+    };
+    match part {
+        FilePart::Path(path) => Input::File(folder.join(path)),
+        FilePart::Json(text) => {
+            Input::Text { name: format!("{scenario}: {key}"), text: text.clone() }
+        }
+    }
+}
+
 /// Reads a scenario and the files that it names.
 fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     let input = &args.file;
     let file: ScenarioFile = input.read_object(FileKind::SCENARIO)?;
-    let folder = match input {
-        Input::File(path) => path.parent().unwrap_or(Path::new("")),
-        _ => Path::new(""),
-    };
-    let part = |key: &str, part: &FilePart| match part {
-        FilePart::Path(path) => Input::File(folder.join(path)),
-        FilePart::Json(text) => Input::Text { name: format!("{input}: {key}"), text: text.clone() },
-    };
-    let services = part("services", &file.services);
-    let mapping = file.mapping.as_ref().map(|mapping| part("mapping", mapping));
-    let rules = file.rules.as_ref().map(|rules| part("rules", rules));
+    let services_input = part_input(input, "services", &file.services);
+    let mapping_input = file.mapping.as_ref().map(|part| part_input(input, "mapping", part));
+    let rules_input = file.rules.as_ref().map(|part| part_input(input, "rules", part));
     let inputs = [
         ("the scenario", Some(input)),
-        ("the services of the scenario", Some(&services)),
-        ("its mapping", mapping.as_ref()),
-        ("its rules", rules.as_ref()),
+        ("the services of the scenario", Some(&services_input)),
+        ("its mapping", mapping_input.as_ref()),
+        ("its rules", rules_input.as_ref()),
     ];
     reject_overwrites(&inputs, &args.page.outputs())?;
-    let mut rules = rules.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
+
+    let mut rules = rules_input.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
     let typed = args.rules.0.as_ref().and_then(|options| options.location_from_address);
     rules.location_from_address = typed.or(rules.location_from_address);
-    let cluster = services.read_cluster(rules.missing_location())?;
-    let mapping = mapping.map(|it| it.read_mapping(rules.digits(), Some(&cluster.topology)));
-    let (has_mapping, dead) = (mapping.is_some(), args.confirm.dead);
+    let cluster = services_input.read_cluster(rules.missing_location())?;
+    let mapping = match &mapping_input {
+        Some(input) => Some(input.read_mapping(rules.digits(), Some(&cluster.topology))?),
+        None => None,
+    };
     let (scenario, rounds) =
-        prepare(&rules.to_file(), &file.rounds, &cluster, mapping.transpose()?, dead)
+        prepare(&rules.to_file(), &file.rounds, &cluster, mapping, args.confirm.dead)
             .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
-    let setup =
-        has_mapping.then(|| rules.setup(scenario.topology().clone(), scenario.mapping().clone()));
-    let warnings = setup.transpose()?.map(|it| args.confirm.inspect(&it)).unwrap_or_default();
+
+    // Only a mapping of the user can have mistakes. Otherwise the scenario has made a new one.
+    let mut warnings = Vec::new();
+    if mapping_input.is_some() {
+        let setup = rules.setup(scenario.topology().clone(), scenario.mapping().clone())?;
+        warnings = args.confirm.inspect(&setup);
+    }
     // `prepare` has rejected invalid patterns.
     let patterns = file.rounds.iter().flat_map(|round| &round.add);
     let added = patterns.filter_map(|pattern| pattern.parse().ok()).collect();
