@@ -54,12 +54,19 @@ pub(crate) struct CompareArgs {
 impl CompareArgs {
     /// The file with the old rules. Without --from-rules, they are the rules that are in force.
     fn old_rules_file(&self) -> Result<Input, Failure> {
-        let file = self.from_rules.clone().or_else(|| default_rules_file().map(Input::File));
-        file.or_else(|| self.input.rules.file.clone()).ok_or_else(|| {
-            Failure::new("the old rules are missing: --rules <FILE> or --from-rules <FILE>").of_kind(Kind::Usage).hints([
-                "`meta0 rules -o rules.json` stores the old rules, with the options of the bootstrap",
+        let file = self
+            .from_rules
+            .clone()
+            .or_else(|| default_rules_file().map(Input::File))
+            .or_else(|| self.input.rules.file.clone());
+        file.ok_or_else(|| {
+            let text = "the old rules are missing: --rules <FILE> or --from-rules <FILE>";
+            let hints = [
+                "`meta0 rules -o rules.json` stores the old rules, with the options of the \
+                 bootstrap",
                 "then add --rules rules.json, and the options that change",
-            ])
+            ];
+            Failure::new(text).of_kind(Kind::Usage).hints(hints)
         })
     }
 }
@@ -90,40 +97,49 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let mut inputs = args.input.inputs().to_vec();
     inputs.push(("--from-rules", Some(from_file)));
     reject_overwrites(&inputs, &args.page.outputs())?;
-    let rules = [from.to_rules()?, args.input.rules.to_rules()?];
+    let old_rules = from.to_rules()?;
+    let new_rules = args.input.rules.to_rules()?;
+
     // The cluster is read without the new weights, which the old rules must not get.
     let to = args.input.rules.clone();
-    (args.input.rules.weight, args.input.rules.weight_from) = (Vec::new(), None);
+    args.input.rules.weight.clear();
+    args.input.rules.weight_from = None;
     let (cluster, mapping) = args.input.read()?;
-    let naming = Naming { cluster: &cluster.topology, mapping: Some(&mapping) };
     let confirm = args.input.confirm;
-    let setup = |rules: &RuleArgs| {
-        rules
-            .setup(rules.weigh(&cluster, Some(&mapping))?, mapping.clone())
-            .map(|it| confirm.apply(it))
-    };
-    let (old, new) = (setup(&from)?, setup(&to)?);
-    let (old_cluster, new_cluster) = (&old.topology, &new.topology);
+    let old = confirm.apply(from.setup(from.weigh(&cluster, Some(&mapping))?, mapping.clone())?);
+    let new = confirm.apply(to.setup(to.weigh(&cluster, Some(&mapping))?, mapping.clone())?);
     let review = &args.input.rebalance(&new)?;
+
     let mut warnings = cluster.warnings.clone();
     warnings.extend(confirm.warnings(&new, &review.mistakes));
-    warnings.extend(from.obsolete_note(naming).into_iter().chain(cluster.obsolete.clone()));
+    warnings
+        .extend(from.obsolete_note(Naming { cluster: &cluster.topology, mapping: Some(&mapping) }));
+    warnings.extend(cluster.obsolete.clone());
     // Both sets of rules can be from one file.
     warnings.dedup_by(|one, other| one.text == other.text);
+    warnings.extend(restrictions_note(from_file, &from, &to));
+
     let comparison = &old.compare(review).map_err(|error| Failure::because("no answer", &error))?;
+    let planned = (&review.after, &new.topology);
     let compared = Compared {
         comparison,
         review,
-        risk: Risks::new((&mapping, old_cluster), (&review.after, new_cluster)),
-        from: Side { rule_args: &from, rules: rules[0], cluster: old_cluster },
-        to: Side { rule_args: &to, rules: rules[1], cluster: new_cluster },
+        risk: Risks::new((&mapping, &old.topology), planned),
+        from: Side { rule_args: &from, rules: old_rules, cluster: &old.topology },
+        to: Side { rule_args: &to, rules: new_rules, cluster: &new.topology },
     };
-    warnings.extend(restrictions_note(from_file, &from, &to));
     let mut report = compared.report(from_file).warnings(&warnings);
     let check = comparison.to().report();
-    report.cluster =
-        Some(Snapshot::new("with the new rules", check, (&review.after, new_cluster)).into());
+    report.cluster = Some(Snapshot::new("with the new rules", check, planned).into());
     report.publish(&compared, args.report.format, &args.page)
+}
+
+/// One rule of a set of rules.
+struct Setting {
+    name: &'static str,
+    /// Whether an option or a file gives the value. Otherwise it is the default.
+    is_given: bool,
+    value: String,
 }
 
 /// A set of rules, and the cluster with its weights.
@@ -138,34 +154,34 @@ impl Side<'_> {
     /// The rules and the weights in words.
     fn lines(self) -> Vec<String> {
         let mut lines = rules_lines(self.rules, self.cluster, self.rule_args.tolerance());
-        lines.extend(
-            weights_text(self.cluster, self.rule_args).map(|text| format!("weights {text}")),
-        );
+        if let Some(weights) = weights_text(self.cluster, self.rule_args) {
+            lines.push(format!("weights {weights}"));
+        }
         lines
     }
 
-    /// The name of each rule, whether it is given, and its value.
-    fn values(self) -> [(&'static str, bool, String); 9] {
+    /// All rules, in the same order for both sides.
+    fn settings(self) -> [Setting; 9] {
         let Self { rule_args, rules, cluster } = self;
         let level =
             if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
         let caps = caps_text(rules, cluster.at_most());
         let caps = if caps.is_empty() { "none".to_owned() } else { caps };
         let has_weights = !rule_args.weight.is_empty() || rule_args.weight_from.is_some();
+        let max_load = max_load_text(cluster).unwrap_or("none".to_owned());
+        let weights = weights_text(cluster, rule_args).unwrap_or("equal".to_owned());
+        let degradation = rules.get_degradation().to_string();
+        let setting = |name, is_given, value| Setting { name, is_given, value };
         [
-            ("replicas", rule_args.replicas.is_some(), rules.replicas().to_string()),
-            ("min_dist", rule_args.min_dist.is_some(), rules.get_min_dist().to_string()),
-            ("level", rule_args.level.is_some(), level),
-            ("degradation", rule_args.degradation.is_some(), rules.get_degradation().to_string()),
-            ("at_most", rule_args.at_most.is_some(), caps),
-            (
-                "max_load",
-                !rule_args.max_load.is_empty(),
-                max_load_text(cluster).unwrap_or("none".to_owned()),
-            ),
-            ("spread", rule_args.spread.is_some(), rules.is_spread().to_string()),
-            ("tolerance", rule_args.tolerance.is_some(), rule_args.tolerance().to_string()),
-            ("weight", has_weights, weights_text(cluster, rule_args).unwrap_or("equal".to_owned())),
+            setting("replicas", rule_args.replicas.is_some(), rules.replicas().to_string()),
+            setting("min_dist", rule_args.min_dist.is_some(), rules.get_min_dist().to_string()),
+            setting("level", rule_args.level.is_some(), level),
+            setting("degradation", rule_args.degradation.is_some(), degradation),
+            setting("at_most", rule_args.at_most.is_some(), caps),
+            setting("max_load", !rule_args.max_load.is_empty(), max_load),
+            setting("spread", rule_args.spread.is_some(), rules.is_spread().to_string()),
+            setting("tolerance", rule_args.tolerance.is_some(), rule_args.tolerance().to_string()),
+            setting("weight", has_weights, weights),
         ]
     }
 }
@@ -180,12 +196,14 @@ struct Risks {
 impl Risks {
     /// The risks at the coarsest level at which they differ. If they differ nowhere, those at the
     /// coarsest level with several domains.
-    fn new(now: Placement<'_>, to: Placement<'_>) -> Self {
-        let at = |level| Self { now: Risk::new(now, level, 1), to: Risk::new(to, level, 1) };
-        let levels = named_levels(now.1).filter(|&level| now.1.domains(level).len() > 1);
-        let all: Vec<_> = levels.map(at).collect();
-        let changed = all.iter().find(|risks| risks.now.stopped != risks.to.stopped);
-        changed.or(all.first()).copied().unwrap_or_else(|| at(Level::Volume))
+    fn new(current: Placement<'_>, planned: Placement<'_>) -> Self {
+        let risks_at =
+            |level| Self { now: Risk::new(current, level, 1), to: Risk::new(planned, level, 1) };
+        let (_, cluster) = current;
+        let levels = named_levels(cluster).filter(|&level| cluster.domains(level).len() > 1);
+        let by_level: Vec<_> = levels.map(risks_at).collect();
+        let changed = by_level.iter().find(|risks| risks.now.stopped != risks.to.stopped);
+        changed.or(by_level.first()).copied().unwrap_or_else(|| risks_at(Level::Volume))
     }
 }
 
@@ -215,7 +233,8 @@ impl Compared<'_> {
         if is_ok { Verdict::OK } else { Verdict::OK_BUT }
     }
 
-    /// The first lines of the report: what the cluster survives with the new rules, and their price.
+    /// The first lines of the report: what the cluster survives with the new rules, and their
+    /// price.
     fn head(&self) -> String {
         let verdict = self.verdict();
         let new = self.comparison.to();
@@ -233,6 +252,7 @@ impl Compared<'_> {
             }
             (_, None) => format!("{verdict}: the cluster survives the same losses"),
         };
+
         let plan = new.plan();
         let moves =
             if plan.is_empty() { "no move".to_owned() } else { plural(plan.moves(), "move") };
@@ -251,22 +271,25 @@ impl Compared<'_> {
 
     /// A note about the old rules that fall back to their defaults, since the new ones omit them.
     fn omissions_note(&self, from_file: &Input) -> Option<Note> {
-        let pairs = self.from.values().into_iter().zip(self.to.values());
-        let omitted = pairs.filter_map(|((name, was_given, old), (_, is_given, new))| {
-            (was_given && !is_given && old != new)
-                .then(|| format!("{name} is {new} instead of {old}"))
-        });
-        let omitted: Vec<_> = omitted.collect();
-        let them = if omitted.len() == 1 { "it" } else { "them" };
-        let reason = format!("the new rules don't repeat {them}");
-        let hint = match (from_file, &self.to.rule_args.file) {
-            (Input::File(path), None) => {
-                Some(format!("--rules {} starts from the old rules", quoted_path(path)))
+        let mut omitted = Vec::new();
+        for (old, new) in self.from.settings().into_iter().zip(self.to.settings()) {
+            if old.is_given && !new.is_given && old.value != new.value {
+                omitted.push(format!("{} is {} instead of {}", old.name, new.value, old.value));
             }
-            _ => None,
+        }
+        let reason = match omitted.len() {
+            0 => return None,
+            1 => "the new rules don't repeat it",
+            _ => "the new rules don't repeat them",
         };
-        let note = Note::new("rules", omitted.join(", ")).because(reason).hints(hint);
-        (!omitted.is_empty()).then_some(note)
+
+        let mut note = Note::new("rules", omitted.join(", ")).because(reason);
+        if let Input::File(path) = from_file
+            && self.to.rule_args.file.is_none()
+        {
+            note = note.hint(format!("--rules {} starts from the old rules", quoted_path(path)));
+        }
+        Some(note)
     }
 
     /// The report. `from_file` has the old rules.
@@ -274,6 +297,7 @@ impl Compared<'_> {
         let mut report = Report::new("compare", self.verdict().as_finding(), self.head());
         report.notes.extend(self.warnings().chain(self.omissions_note(from_file)));
         report.risks = vec![("now, ", self.risk.now), ("with the new rules, ", self.risk.to)];
+
         let mut survived: Vec<_> = self.changes().into_iter().map(|change| change.text).collect();
         if survived.is_empty() {
             survived.push("the same losses as with the old rules".to_owned());
@@ -284,20 +308,9 @@ impl Compared<'_> {
         facts.extend(Fact::list("new rules", self.to.lines()));
         facts.extend(Fact::list("costs", costs(self.comparison)));
         facts.extend(Fact::list("survives", survived));
-        facts.extend(Fact::list("risk", risks).into_iter().map(|it| it.only(Medium::Text)));
+        facts.extend(Fact::list("risk", risks).into_iter().map(|fact| fact.only(Medium::Text)));
 
-        let words = "0..1 means that the rules guarantee 0, and this mapping survives 1. A new mapping \
-                     is a bootstrap with the new rules, which ignores the current mapping.";
-        let checks = [self.comparison.now(), self.comparison.to().report()];
-        let has_stopped = checks.iter().any(|check| check.tolerated(Level::Volume).is_none());
-        let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
-        let legend = format!(
-            "0..1         the rules guarantee 0; this mapping survives 1\n{none}\
-             new mapping  a bootstrap with the new rules, which ignores the current mapping\n"
-        );
-        let results = table(self.comparison, self.to.cluster);
-        report.sections.push(Section::new("Costs and benefits", words).table("Results", results));
-        report.sections.push(Section::plain(legend));
+        report.sections.extend(result_sections(self.comparison, self.to.cluster));
         report
     }
 }
@@ -307,11 +320,12 @@ fn restrictions_note(from_file: &Input, from: &RuleArgs, to: &RuleArgs) -> Optio
     let has_any = |rules: &RuleArgs| {
         !rules.drain.is_empty() || !rules.hold.is_empty() || !rules.hold_base.is_empty()
     };
-    (has_any(from) && !has_any(to)).then(|| {
-        let text = format!("only the old rules, {from_file}, drain or hold services or bases");
-        let hint = "--drain, --hold and --hold-base do the same for the new rules";
-        Note::with_hint("rules", text, hint)
-    })
+    if !has_any(from) || has_any(to) {
+        return None;
+    }
+    let text = format!("only the old rules, {from_file}, drain or hold services or bases");
+    let hint = "--drain, --hold and --hold-base do the same for the new rules";
+    Some(Note::with_hint("rules", text, hint))
 }
 
 /// The plan for the new rules, and the moves that the old ones need too.
@@ -340,69 +354,128 @@ struct Survival {
     is_worse: bool,
 }
 
+/// The subjects of a [`Survival`].
+const BY_RULES: &str = "the new rules guarantee";
+const BY_MAPPING: &str = "the cluster survives";
+
 /// An entry for each level at which the new rules guarantee more or less than the old ones, or at
 /// which the mapping survives less than now.
 fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival> {
-    let (by_rules, by_mapping) = ("the new rules guarantee", "the cluster survives");
-    let mut losses = Vec::new();
+    let [old_rules, new_rules] = comparison.rules();
+    let can_satisfy_old = comparison.from().is_some();
+    let mut changes = Vec::new();
     for level in named_levels(cluster) {
-        let [old, new] = comparison.rules().map(|rules| u32::from(rules.tolerated(level)));
-        let Some(then) = comparison.to().report().tolerated(level) else {
+        let current = comparison.now().tolerated(level);
+        let Some(planned) = comparison.to().report().tolerated(level) else {
+            // A base without a quorum lacks it at every level, so one entry is enough.
             let text = "nothing: some bases have no quorum".to_owned();
-            let is_worse = comparison.now().tolerated(level).is_some();
-            losses.push(Survival { text, subject: by_mapping, is_worse });
+            changes.push(Survival { text, subject: BY_MAPPING, is_worse: current.is_some() });
             break;
         };
-        let now = comparison.now().tolerated(level).unwrap_or(0);
-        let (survived, subject, source, other) = match comparison.from() {
+        let current = current.unwrap_or(0);
+        let old_guarantee = u32::from(old_rules.tolerated(level));
+        let new_guarantee = u32::from(new_rules.tolerated(level));
+
+        if can_satisfy_old && old_guarantee != new_guarantee {
             // With held services, a plan may not reach what the rules guarantee.
-            Some(_) if old != new => (new.min(then), by_rules, "with the old rules", old),
-            None if then != now => (then, by_mapping, "now", now),
-            _ if then < now => (then, by_mapping, "now", now),
-            _ => continue,
-        };
-        let text = match survived {
-            0 if then > 0 => format!("no guarantee for the loss of one {level}"),
-            0 => format!("the loss of one {level} can stop bases"),
-            _ => format!("loss of any {}", plural(survived, level)),
-        };
-        let text = format!("{text} (survives {other} {source})");
-        losses.push(Survival { text, subject, is_worse: survived < other });
+            let guaranteed = new_guarantee.min(planned);
+            let loss = loss_text(level, guaranteed, planned);
+            let text = format!("{loss} (survives {old_guarantee} with the old rules)");
+            changes.push(Survival {
+                text,
+                subject: BY_RULES,
+                is_worse: guaranteed < old_guarantee,
+            });
+        } else if planned < current || (planned > current && !can_satisfy_old) {
+            let text = format!("{} (survives {current} now)", loss_text(level, planned, planned));
+            changes.push(Survival { text, subject: BY_MAPPING, is_worse: planned < current });
+        }
     }
-    losses
+    changes
 }
 
-/// A mapping with its rules, and the plan that leads to it.
-type Column<'a> = (Rules, Option<&'a Plan>, &'a CheckReport);
+/// A number of `survived` losses in words. The planned mapping survives `planned` losses, which can
+/// be more than the rules guarantee.
+fn loss_text(level: Level, survived: u32, planned: u32) -> String {
+    match survived {
+        0 if planned > 0 => format!("no guarantee for the loss of one {level}"),
+        0 => format!("the loss of one {level} can stop bases"),
+        _ => format!("loss of any {}", plural(survived, level)),
+    }
+}
+
+/// The table of the results, and its legend.
+fn result_sections(comparison: &Comparison, cluster: &Topology) -> [Section; 2] {
+    let explanation = "0..1 means that the rules guarantee 0, and this mapping survives 1. A new \
+                       mapping is a bootstrap with the new rules, which ignores the current \
+                       mapping.";
+    let checks = [comparison.now(), comparison.to().report()];
+    let has_stopped = checks.iter().any(|check| check.tolerated(Level::Volume).is_none());
+    let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
+    let legend = format!(
+        "0..1         the rules guarantee 0; this mapping survives 1\n{none}\
+         new mapping  a bootstrap with the new rules, which ignores the current mapping\n"
+    );
+    let results = Section::new("Costs and benefits", explanation)
+        .table("Results", table(comparison, cluster));
+    [results, Section::plain(legend)]
+}
+
+/// A mapping of the table.
+#[derive(Clone, Copy)]
+struct Column<'a> {
+    rules: Rules,
+    /// The plan that leads to the mapping. The current mapping has none.
+    plan: Option<&'a Plan>,
+    report: &'a CheckReport,
+}
+
+impl<'a> Column<'a> {
+    const fn of(outlook: &'a Outlook) -> Self {
+        Self { rules: outlook.rules(), plan: Some(outlook.plan()), report: outlook.report() }
+    }
+}
 
 /// A column for each mapping, and a row for each value.
 fn table(comparison: &Comparison, cluster: &Topology) -> Table {
-    fn column(outlook: &Outlook) -> Column<'_> {
-        (outlook.rules(), Some(outlook.plan()), outlook.report())
-    }
+    let [old_rules, _] = comparison.rules();
     let columns = [
-        Some((comparison.rules()[0], None, comparison.now())),
-        comparison.from().map(column),
-        Some(column(comparison.to())),
-        comparison.anew().map(column),
+        Some(Column { rules: old_rules, plan: None, report: comparison.now() }),
+        comparison.from().map(Column::of),
+        Some(Column::of(comparison.to())),
+        comparison.anew().map(Column::of),
     ];
-    let mut rows = Vec::<Vec<_>>::new();
-    let mut push = |title: &str, value: &dyn Fn(Column<'_>) -> String| {
-        let values = columns.map(|column| column.map(value).unwrap_or_default());
-        if values.iter().any(|value| !value.is_empty()) {
-            rows.push([title.to_owned()].into_iter().chain(values).map(Cell::new).collect());
-        }
-    };
-    let text = |number: Option<usize>| number.map(|it| it.to_string()).unwrap_or_default();
-    push("moves", &|(_, plan, _)| text(plan.map(Plan::moves)));
-    push("removals", &|(_, plan, _)| text(plan.map(Plan::removals).filter(|&it| it > 0)));
-    push("problems", &|(_, _, report)| report.breaches().to_string());
+
+    let mut rows = Vec::new();
+    rows.extend(row("moves", &columns, |column| Some(column.plan?.moves())));
+    rows.extend(row("removals", &columns, |column| {
+        column.plan.map(Plan::removals).filter(|&count| count > 0)
+    }));
+    rows.extend(row("problems", &columns, |column| Some(column.report.breaches())));
     for level in named_levels(cluster) {
-        let title = format!("{level}s that can fail");
-        push(&title, &|(rules, _, report)| tolerated(rules.tolerated(level), report, level));
+        rows.extend(row(&format!("{level}s that can fail"), &columns, |column| {
+            Some(tolerated(column.rules.tolerated(level), column.report, level))
+        }));
     }
-    push("bases per service", &|(_, _, report)| loads(report).to_string());
+    rows.extend(row("bases per service", &columns, |column| Some(loads(column.report))));
     Table::new(["", ">now", ">old rules", ">new rules", ">new mapping"]).rows(rows)
+}
+
+/// A row with the value of each column. `None` if no column has a value.
+fn row<T: ToString>(
+    title: &str,
+    columns: &[Option<Column<'_>>; 4],
+    value: impl Fn(Column<'_>) -> Option<T>,
+) -> Option<Vec<Cell>> {
+    let values = columns.map(|column| value(column?));
+    if values.iter().all(Option::is_none) {
+        return None;
+    }
+    let mut cells = vec![Cell::new(title)];
+    for value in &values {
+        cells.push(Cell::new(value.as_ref().map(T::to_string).unwrap_or_default()));
+    }
+    Some(cells)
 }
 
 /// The number of domains that can fail: `0..1` if the rules guarantee 0 and the mapping survives 1.

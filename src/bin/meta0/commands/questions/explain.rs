@@ -8,7 +8,7 @@ use meta0::files::Setup;
 use meta0::parts::Naming;
 use meta0::questions::{Alternative, Cost, ExplainedBase, ExplainedLoad, Obstacle, Partner};
 use meta0::reports::Band;
-use meta0::{Base, Change, Digits, Plan, Prefix, PrefixMapping, RebalanceError, Topology};
+use meta0::{Base, Change, Digits, Prefix, PrefixMapping, RebalanceError, Topology};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
@@ -17,6 +17,7 @@ use crate::cluster::topology::{has_level, take_domains};
 use crate::failure::Failure;
 use crate::report::{Cell, Fact, Report, Section, Table, Verdict, WIDE};
 use crate::system::terminal::{BAD, PLAIN};
+use crate::text::note::Note;
 use crate::text::words::{escaped, first_bases, if_any, plural};
 
 const HELP: &str = "\
@@ -67,50 +68,85 @@ fn container_id(text: &str) -> Result<String, &'static str> {
     Ok(hash.iter().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().concat())
 }
 
+/// The number of hex digits of a container ID.
 const ID_DIGITS: usize = 64;
 
 pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
-    let (setup, warnings) = &args.input.setup_for_question()?;
-    let (Setup { topology, mapping, options, .. }, ReportArgs { format, all }) =
-        (setup, args.report);
-    let refused = |error: RebalanceError| {
-        args.input.rebalance(setup).err().unwrap_or_else(|| Failure::because("no answer", &error))
-    };
-    let container = args.container.as_deref();
-    let what = container.or(args.what.as_deref()).unwrap_or_default();
-    let naming = Naming { cluster: topology, mapping: Some(mapping) };
-    if let Some(base) = find_base(what, naming, mapping.digits())? {
-        let refused = |error| {
-            let services = mapping.services_of(base).collect::<Vec<_>>();
-            let on = if services.is_empty() {
-                "missing"
-            } else {
-                &format!("on {}", services.join(", "))
-            };
-            match refused(error) {
-                failure if failure.is_impossible() => {
-                    failure.with_fact(format_args!("base {} is {on}", base.first_prefix()))
-                }
-                failure => failure,
-            }
-        };
+    let (setup, warnings) = args.input.setup_for_question()?;
+    let name = args.container.as_deref().or(args.what.as_deref()).unwrap_or_default();
+    let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
+    match find_base(name, naming, setup.mapping.digits())? {
+        Some(base) => args.explain_base(base, &setup, &warnings),
+        None => args.explain_load(name, &setup, &warnings),
+    }
+}
+
+impl ExplainArgs {
+    fn explain_base(
+        &self,
+        base: Base,
+        setup: &Setup,
+        warnings: &[Note],
+    ) -> Result<Verdict, Failure> {
+        let Setup { topology, mapping, options, .. } = setup;
+        let refused = |error| with_services(self.refusal(setup, &error), base, mapping);
         let explained = mapping.explain_base(topology, base, options).map_err(refused)?;
+
+        // Only a base with a problem gets the lines about a rebalance.
         let plan =
-            (!explained.is_sound()).then(|| setup.rebalance()).transpose().map_err(refused)?;
-        let changes = plan.iter().flat_map(Plan::changes).filter(|it| it.base == base).collect();
-        let found = FoundBase { container, explained: &explained, changes };
-        base_report(&found, topology, all).warnings(warnings).print(&found, format, false)
-    } else {
-        let what = &naming.one(what)?;
-        let explained = mapping.explain_load(topology, what, options);
-        let explained = explained.map_err(|error| match error {
-            RebalanceError::UnknownService { service } if service == *what => {
-                not_found(what, naming)
+            if explained.is_sound() { None } else { Some(setup.rebalance().map_err(refused)?) };
+        let changes = match &plan {
+            Some(plan) => plan.changes().filter(|change| change.base == base).collect(),
+            None => Vec::new(),
+        };
+
+        let found =
+            FoundBase { container: self.container.as_deref(), explained: &explained, changes };
+        let report = base_report(&found, topology, self.report.all).warnings(warnings);
+        report.print(&found, self.report.format, false)
+    }
+
+    fn explain_load(
+        &self,
+        name: &str,
+        setup: &Setup,
+        warnings: &[Note],
+    ) -> Result<Verdict, Failure> {
+        let Setup { topology, mapping, options, .. } = setup;
+        let naming = Naming { cluster: topology, mapping: Some(mapping) };
+        let name = naming.one(name)?;
+        let explained = match mapping.explain_load(topology, &name, options) {
+            Ok(explained) => explained,
+            Err(RebalanceError::UnknownService { service }) if service == name => {
+                return Err(not_found(&name, naming));
             }
-            error => refused(error),
-        })?;
-        load_report(&explained, topology, all).warnings(warnings).print(&explained, format, false)
+            Err(error) => return Err(self.refusal(setup, &error)),
+        };
+        let report = load_report(&explained, topology, self.report.all).warnings(warnings);
+        report.print(&explained, self.report.format, false)
+    }
+
+    /// The failure for an error. If a rebalance fails too, its failure is used, since it has hints.
+    fn refusal(&self, setup: &Setup, error: &RebalanceError) -> Failure {
+        match self.input.rebalance(setup) {
+            Err(failure) => failure,
+            Ok(_) => Failure::because("no answer", error),
+        }
+    }
+}
+
+/// Adds the services of a base to a failure of the rules, so that the user still learns them.
+fn with_services(failure: Failure, base: Base, mapping: &PrefixMapping) -> Failure {
+    if !failure.is_impossible() {
+        return failure;
+    }
+    let prefix = base.first_prefix();
+    let services: Vec<_> = mapping.services_of(base).collect();
+    if services.is_empty() {
+        failure.with_fact(format_args!("base {prefix} is missing"))
+    } else {
+        failure.with_fact(format_args!("base {prefix} is on {}", services.join(", ")))
     }
 }
 
@@ -118,9 +154,10 @@ pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
 fn find_base(name: &str, naming: Naming<'_>, digits: Digits) -> Result<Option<Base>, Failure> {
     if let Some(stem) = database_stem(name) {
         // A location can have this form too, such as the volume `cafe.meta1`.
-        let is_unknown = naming.find(name)?.is_empty();
-        return Ok(parse_base(stem, digits).filter(|_| is_unknown));
+        let is_location = !naming.find(name)?.is_empty();
+        return Ok(if is_location { None } else { parse_base(stem, digits) });
     }
+
     let Some(base) = parse_base(name, digits) else { return Ok(None) };
     // A site can have the name of a base, such as `cafe`.
     let mut mapped = naming.mapping.into_iter().flat_map(PrefixMapping::names);
@@ -142,14 +179,21 @@ fn database_stem(name: &str) -> Option<&str> {
 
 /// Parses a base from its digits, one of its prefixes, or a container ID.
 fn parse_base(text: &str, digits: Digits) -> Option<Base> {
-    let is_length = [digits.get().into(), 4, ID_DIGITS].contains(&text.len());
-    let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let has_valid_length = [digits.get().into(), 4, ID_DIGITS].contains(&text.len());
+    if !has_valid_length || !is_hex(text) {
+        return None;
+    }
+    // A prefix has 4 digits: zeros fill a shorter text, and a container ID is cut.
     let prefix: Prefix = format!("{text:0<4}").get(..4)?.parse().ok()?;
-    (is_length && is_hex).then(|| Base::of(prefix, digits))
+    Some(Base::of(prefix, digits))
+}
+
+fn is_hex(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 fn not_found(name: &String, naming: Naming<'_>) -> Failure {
-    let is_base = (1..4).contains(&name.len()) && name.bytes().all(|it| it.is_ascii_hexdigit());
+    let is_base = (1..4).contains(&name.len()) && is_hex(name);
     let failure = Failure::new(format!("no base, service or location is named {name:?}"));
     match naming.all("", slice::from_ref(name)) {
         Err(error) if !error.similar.is_empty() => error.into(),
@@ -180,37 +224,52 @@ struct FoundBase<'a> {
 /// The report about a base: its services, and why it is on no other service.
 fn base_report<'a>(found: &FoundBase<'_>, topology: &Topology, all: bool) -> Report<'a> {
     let explained = found.explained;
-    let (replicas, up, quorum) = (explained.replicas(), explained.up(), explained.quorum());
-    let state = match up {
-        _ if replicas.is_empty() => format!("{BAD}missing{BAD:#}"),
-        _ if up < quorum => format!("{BAD}no quorum{BAD:#}, {quorum} needed"),
-        _ => "it has a quorum".to_owned(),
-    };
-    let (prefix, count) = (explained.base().first_prefix(), plural(replicas.len(), "replica"));
-    let mut facts = Vec::from_iter(found.container.map(|id| Fact::new("container", id)));
-    facts.push(Fact::new("base", format_args!("{prefix}, {count}, {up} up: {state}")));
-    facts.extend(Fact::list(
-        "rebalance",
-        found.changes.iter().map(|change| {
-            escaped(&match (change.from, change.to) {
-                (Some(from), Some(to)) => format!("moves the replica on {from} to {to}"),
-                (Some(from), None) => format!("removes the replica on {from}"),
-                (None, to) => format!("adds a replica on {}", to.unwrap_or_default()),
-            })
-        }),
-    ));
+    let mut facts = Vec::new();
+    if let Some(id) = found.container {
+        facts.push(Fact::new("container", id));
+    }
+    facts.push(Fact::new("base", state_text(explained)));
+    facts.extend(Fact::list("rebalance", found.changes.iter().map(change_text)));
+
+    let replicas = if_any(explained.replicas().len(), |_| replicas_table(explained).to_string());
     let others = if all || topology.services().len() <= WIDE {
         alternatives_table(explained)
     } else {
         reasons_table(explained, topology)
     };
-    let on = if_any(replicas.len(), |_| replicas_table(explained).to_string());
-    report(facts, [on, others.to_string()])
+    report(facts, [replicas, others.to_string()])
+}
+
+/// The prefix of a base, its replicas and its quorum.
+fn state_text(explained: &ExplainedBase) -> String {
+    let replicas = explained.replicas().len();
+    let up = explained.up();
+    let quorum = explained.quorum();
+    let state = if replicas == 0 {
+        format!("{BAD}missing{BAD:#}")
+    } else if up < quorum {
+        format!("{BAD}no quorum{BAD:#}, {quorum} needed")
+    } else {
+        "it has a quorum".to_owned()
+    };
+    let prefix = explained.base().first_prefix();
+    format!("{prefix}, {}, {up} up: {state}", plural(replicas, "replica"))
+}
+
+/// What a change of a rebalance does to its base.
+fn change_text(change: &Change<'_>) -> String {
+    let text = match (change.from, change.to) {
+        (Some(from), Some(to)) => format!("moves the replica on {from} to {to}"),
+        (Some(from), None) => format!("removes the replica on {from}"),
+        (None, to) => format!("adds a replica on {}", to.unwrap_or_default()),
+    };
+    escaped(&text)
 }
 
 fn report<'a>(facts: Vec<Fact>, tables: impl IntoIterator<Item = String>) -> Report<'a> {
     let mut report = Report::new("explain", Verdict::DONE, String::new());
-    (report.facts, report.sections) = (facts, tables.into_iter().map(Section::plain).collect());
+    report.facts = facts;
+    report.sections = tables.into_iter().map(Section::plain).collect();
     report
 }
 
@@ -227,7 +286,8 @@ fn replicas_table(explained: &ExplainedBase) -> Table {
 /// A row for each other service.
 fn alternatives_table(explained: &ExplainedBase) -> Table {
     let rows = explained.alternatives().iter().map(|other| {
-        let (reason, cost) = (Cell::optional(other.obstacle()), Cell::new(other.cost()));
+        let reason = Cell::optional(other.obstacle());
+        let cost = Cell::new(other.cost());
         [Cell::new(other.address()), Cell::new(other.location()), reason, cost]
     });
     Table::new(["not on", "location", "reason", "cost"]).rows(rows)
@@ -235,6 +295,7 @@ fn alternatives_table(explained: &ExplainedBase) -> Table {
 
 /// A row for each reason, with the number of services.
 fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
+    // The reasons stay in the order of their first services.
     let mut reasons: Vec<(Option<&Obstacle>, Vec<&Alternative>)> = Vec::new();
     for other in explained.alternatives() {
         match reasons.iter_mut().find(|(obstacle, _)| *obstacle == other.obstacle()) {
@@ -243,15 +304,15 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
         }
     }
     let rows = reasons.into_iter().map(|(obstacle, others)| {
-        let count = |is: fn(&Cost) -> bool| {
-            Cell::positive(others.iter().filter(|it| is(it.cost())).count())
-        };
+        let costs = || others.iter().map(|other| other.cost());
+        let one_move = costs().filter(|cost| matches!(cost, Cost::OneMove { .. })).count();
+        let more_moves = costs().filter(|cost| matches!(cost, Cost::TwoMovesOrMore)).count();
         [
             Cell::new(others.len()),
             Cell::new(filled_domains(&others, explained, topology)),
             obstacle.map_or_else(|| Cell::new("none: the base could be here"), Cell::new),
-            count(|cost| matches!(cost, Cost::OneMove { .. })),
-            count(|cost| matches!(cost, Cost::TwoMovesOrMore)),
+            Cell::positive(one_move),
+            Cell::positive(more_moves),
         ]
     });
     Table::new([">services", "in", "reason", ">1 move", ">2 or more"]).rows(rows)
@@ -282,23 +343,18 @@ fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) ->
         None if explained.band() == Some(Band::default()) => ", can't get replicas".to_owned(),
         None => String::new(),
     };
-    let band = explained.band().map(|band| {
-        let available = explained.load() - explained.unavailable();
-        let style = if band.distance(available) == 0 { PLAIN } else { BAD };
-        format!(", band {style}{band}{style:#}")
-    });
-    let load = plural(explained.load() - explained.unavailable(), "replica");
-    let unavailable =
-        if_any(explained.unavailable(), |count| format!(", and {count} on unavailable services"));
     let name = escaped(explained.name());
     let mut facts = vec![
         Fact::new(noun, format_args!("{name}{state}")),
-        Fact::new("load", format_args!("{load}{}{unavailable}", band.unwrap_or_default())),
+        Fact::new("load", load_text(explained)),
     ];
+
     // Levels that the locations lack have no effect on the share.
     let is_named = |level| has_level(topology, level);
-    let portions = explained.portions().iter().filter(|it| it.level().is_none_or(is_named));
+    let portions =
+        explained.portions().iter().filter(|portion| portion.level().is_none_or(is_named));
     facts.extend(Fact::list("share", portions));
+
     let bases = explained.bases();
     if !bases.is_empty() {
         let names = bases.iter().map(|base| base.first_prefix().to_string());
@@ -306,16 +362,37 @@ fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) ->
         let count = plural(bases.len(), "base");
         facts.push(Fact::new("holds", format_args!("{count}: {names}")));
     }
-    report(facts, [partners(explained.partners(), all)])
+    report(facts, [partners_text(explained.partners(), all)])
 }
 
-/// The services with most bases in common.
-fn partners(partners: &[Partner], all: bool) -> String {
+/// The replicas on available services with their band, and the other replicas.
+fn load_text(explained: &ExplainedLoad) -> String {
+    let available = explained.load() - explained.unavailable();
+    let band = match explained.band() {
+        Some(band) => {
+            let style = if band.distance(available) == 0 { PLAIN } else { BAD };
+            format!(", band {style}{band}{style:#}")
+        }
+        None => String::new(),
+    };
+    let unavailable =
+        if_any(explained.unavailable(), |count| format!(", and {count} on unavailable services"));
+    format!("{}{band}{unavailable}", plural(available, "replica"))
+}
+
+/// A table of the services with most bases in common.
+fn partners_text(partners: &[Partner], all: bool) -> String {
+    if partners.is_empty() {
+        return String::new();
+    }
     let count = partners.len();
     let shown = if all { count } else { PARTNERS.min(count) };
-    let rows = partners[..shown].iter().map(|it| [Cell::new(it.name()), Cell::new(it.bases())]);
-    let rest = if_any(count - shown, |_| {
-        format!("{shown} of {count} services are shown (--all shows all)\n")
-    });
-    if_any(shown, |_| format!("{}{rest}", Table::new(["partner", ">bases in common"]).rows(rows)))
+    let rows = partners[..shown]
+        .iter()
+        .map(|partner| [Cell::new(partner.name()), Cell::new(partner.bases())]);
+    let table = Table::new(["partner", ">bases in common"]).rows(rows);
+    if shown == count {
+        return table.to_string();
+    }
+    format!("{table}{shown} of {count} services are shown (--all shows all)\n")
 }

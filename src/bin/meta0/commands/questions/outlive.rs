@@ -3,7 +3,7 @@
 use clap::Args;
 use meta0::files::Setup;
 use meta0::questions::Way;
-use meta0::{CheckOptions, CheckReport, Level, Rules, Topology};
+use meta0::{CheckOptions, CheckReport, Level, RebalanceOptions, Rules, Topology};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -52,32 +52,41 @@ pub(crate) struct OutliveArgs {
 pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
-    let (rule_args, level, losses) = (&args.input.rules, args.lost, args.losses);
     let (setup, warnings) = args.input.setup_for_question()?;
-    let (Setup { topology: cluster, mapping, options, .. }, rules) =
-        (&setup, rule_args.to_rules()?);
-    require_level(cluster, level)?;
+    let Setup { topology: cluster, mapping, options, .. } = &setup;
+    let rule_args = &args.input.rules;
+    let rules = rule_args.to_rules()?;
+    require_level(cluster, args.lost)?;
+
     let ways = setup
-        .ways_to_outlive(level, losses)
+        .ways_to_outlive(args.lost, args.losses)
         .map_err(|error| Failure::because("no answer", &error))?;
     let target = rule_args.restrict(cluster, Some(mapping))?;
-    let holds = !options.get_hold().is_empty() || !options.get_hold_bases().is_empty();
-    let obstacle = if target.available() < losses.into() {
-        "even twice the services are too few"
-    } else if holds || target.put_locked().next().is_some() {
-        "too many services or bases are held or put-locked"
-    } else {
-        "the maximum loads leave no room"
-    };
-    let risk = Risk::new((mapping, cluster), level, losses);
+    let obstacle = obstacle(&target, options, args.losses);
+    let risk = Risk::new((mapping, cluster), args.lost, args.losses);
     let outlived = Outlived { risk, ways: &ways, cluster, obstacle };
-    let check = CheckOptions::new(rules).tolerance(rule_args.tolerance());
-    let check = mapping.check(cluster, &check);
+
+    let check_options = CheckOptions::new(rules).tolerance(rule_args.tolerance());
+    let check = mapping.check(cluster, &check_options);
     let mut report = outlived.report(rules, &check).warnings(&warnings);
     report.cluster = Some(Snapshot::new("now", &check, (mapping, cluster)).into());
     report.publish(&outlived, args.report.format, &args.page)
 }
 
+/// The reason to give if no change survives the loss. `target` is the cluster with its drains and
+/// holds.
+fn obstacle(target: &Topology, options: &RebalanceOptions, losses: u16) -> &'static str {
+    let has_holds = !options.get_hold().is_empty() || !options.get_hold_bases().is_empty();
+    if target.available() < losses.into() {
+        "even twice the services are too few"
+    } else if has_holds || target.put_locked().next().is_some() {
+        "too many services or bases are held or put-locked"
+    } else {
+        "the maximum loads leave no room"
+    }
+}
+
+/// What the command reports.
 #[derive(Debug, Serialize)]
 struct Outlived<'a> {
     /// The worst loss now.
@@ -92,11 +101,18 @@ struct Outlived<'a> {
 }
 
 impl Outlived<'_> {
+    /// Whether every base has a quorum now, and keeps it after the loss.
+    const fn is_safe(&self) -> bool {
+        self.risk.stopped == 0 && self.risk.without_quorum == 0
+    }
+
     const fn verdict(&self) -> Verdict {
-        match self.risk {
-            _ if self.ways.is_empty() => Verdict::NOT_OK,
-            Risk { stopped: 0, without_quorum: 0, .. } => Verdict::OK,
-            _ => Verdict::AT_RISK,
+        if self.ways.is_empty() {
+            Verdict::NOT_OK
+        } else if self.is_safe() {
+            Verdict::OK
+        } else {
+            Verdict::AT_RISK
         }
     }
 
@@ -120,93 +136,101 @@ impl Outlived<'_> {
         }
     }
 
-    /// The first lines of the text and of the page: the risk, and whether a change prevents it. The
-    /// page names a change, since it has no hints.
-    fn heads(&self, rules: Rules) -> [String; 2] {
+    /// The first lines of the report: the risk, and whether a change prevents it.
+    fn head(&self, rules: Rules, medium: Medium) -> String {
         let effect = if self.risk.stopped == 0 { "keeps it so" } else { "prevents this" };
-        let none = format!("no change was found that {effect}: {}", self.obstacle);
-        let lines = match self.ways.first() {
-            None => [none.clone(), none],
-            Some(first) => [
-                format!("each change below {effect}; proven: no plan for it has fewer moves"),
-                format!("the smallest change that {effect}: {}", changes_in_words(first, rules)),
-            ],
+        let remedy = match self.ways.first() {
+            None => format!("no change was found that {effect}: {}", self.obstacle),
+            // A page has no hints, so it names a change here.
+            Some(way) if matches!(medium, Medium::Page) => {
+                format!("the smallest change that {effect}: {}", changes_in_words(way, rules))
+            }
+            Some(_) => {
+                format!("each change below {effect}; proven: no plan for it has fewer moves")
+            }
         };
-        lines.map(|line| format!("{}: {}\n{line}\n", self.verdict(), self.risk_text()))
+        format!("{}: {}\n{remedy}\n", self.verdict(), self.risk_text())
     }
 
     /// Two facts of the page for each way: the change, and its price in load.
-    fn facts(&self, rules: Rules, now: &CheckReport) -> impl Iterator<Item = Fact> {
-        let facts = self.ways.iter().zip(1..).flat_map(move |(way, number)| {
+    fn page_facts(&self, rules: Rules, current: &CheckReport) -> Vec<Fact> {
+        let mut facts = Vec::new();
+        for (way, number) in self.ways.iter().zip(1..) {
             let moves = plural(way.outlook().plan().moves(), "move");
             let change = format!("{}, with {moves}", changes_in_words(way, rules));
-            let loads = load_change(now, way.outlook().report());
-            let loads = loads.map(|text| Fact::new("  loads", text));
-            [Fact::new(format!("change {number}"), change)].into_iter().chain(loads)
-        });
-        facts.map(|fact| fact.only(Medium::Page))
+            facts.push(Fact::new(format!("change {number}"), change).only(Medium::Page));
+            if let Some(loads) = load_change(current, way.outlook().report()) {
+                facts.push(Fact::new("  loads", loads).only(Medium::Page));
+            }
+        }
+        facts
     }
 
     /// A way with its moves, its risks, and its price in load.
-    fn hint(&self, way: &Way, rules: Rules, now: &CheckReport) -> Hint {
+    fn hint(&self, way: &Way, rules: Rules, current: &CheckReport) -> Hint {
         let outlook = way.outlook();
         let plan = outlook.plan();
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
-        let changes = changes(way, rules, self.cluster);
+        let changes = changes_as_options(way, rules, self.cluster);
         let mut caveats: Vec<_> = outlook.warnings().iter().map(risk_text).collect();
-        caveats.extend(load_change(now, outlook.report()));
+        caveats.extend(load_change(current, outlook.report()));
         Hint {
             text: format!("{changes}, with {}{removals}", plural(plan.moves(), "move")),
             caveats,
         }
     }
 
-    /// The report. `rules` are the current ones, and `now` is the check with them.
-    fn report<'a>(&self, rules: Rules, now: &CheckReport) -> Report<'a> {
-        let [head, page_head] = self.heads(rules);
+    /// The report. `rules` are the current ones, and `current` is the check with them.
+    fn report<'a>(&self, rules: Rules, current: &CheckReport) -> Report<'a> {
+        let head = self.head(rules, Medium::Text);
         let mut report = Report::new("outlive", self.verdict().as_finding(), head);
-        report.page_head = Some(page_head);
-        report.facts.extend(self.facts(rules, now));
+        report.page_head = Some(self.head(rules, Medium::Page));
+        report.facts = self.page_facts(rules, current);
         report.risks.push(("", self.risk));
-        let hints = self.ways.iter().map(|way| self.hint(way, rules, now));
+
+        let hints = self.ways.iter().map(|way| self.hint(way, rules, current));
         let risk = Note::new("loss", self.risk_text()).hints(hints);
-        let is_safe = self.risk.stopped == 0 && self.risk.without_quorum == 0;
-        report.notes.push(if is_safe { risk } else { risk.problem() });
+        report.notes.push(if self.is_safe() { risk } else { risk.problem() });
+        // If the loss stops no further base, the text of the risk has this number already.
         if self.risk.stopped > 0 && self.risk.without_quorum > 0 {
             let text =
                 agree(self.risk.without_quorum, "base has", "bases have") + " stopped already";
             report.notes.push(Note::new("not_counted", text).problem());
         }
         if !self.ways.is_empty() {
-            let words = "After each of these changes, the loss stops no base. No plan for these \
-                         changes has fewer moves.";
-            let table =
-                Table::new([">moves", ">removals", "change"]).rows(self.ways.iter().map(|way| {
-                    let plan = way.outlook().plan();
-                    [
-                        Cell::new(plan.moves()),
-                        Cell::positive(plan.removals()),
-                        Cell::new(changes(way, rules, self.cluster)),
-                    ]
-                }));
-            let section = Section::new("Changes", words).table("Rules and services", table);
-            // The text has the same in its hints.
-            report.sections.push(section.text(String::new()));
+            report.sections.push(self.page_section(rules));
         }
         report
+    }
+
+    /// A table of the ways. The section has no text, since the text has the same in its hints.
+    fn page_section(&self, rules: Rules) -> Section {
+        let explanation = "After each of these changes, the loss stops no base. No plan for these \
+                           changes has fewer moves.";
+        let rows = self.ways.iter().map(|way| {
+            let plan = way.outlook().plan();
+            let changes = changes_as_options(way, rules, self.cluster);
+            [Cell::new(plan.moves()), Cell::positive(plan.removals()), Cell::new(changes)]
+        });
+        let table = Table::new([">moves", ">removals", "change"]).rows(rows);
+        Section::new("Changes", explanation).table("Rules and services", table).text(String::new())
     }
 }
 
 /// The new services of a way, and the options that differ from the current rules.
-fn changes(way: &Way, old: Rules, cluster: &Topology) -> String {
+fn changes_as_options(way: &Way, old: Rules, cluster: &Topology) -> String {
     let new = way.outlook().rules();
-    let (new_keys, old_keys) = (json!(new), json!(old));
-    // A way never changes the level, but its default depends on the minimum distance.
-    let keys = new_keys.as_object().into_iter().flatten().rev();
-    let differing = keys.filter(|&(key, value)| key != "level" && old_keys.get(key) != Some(value));
-    let option = |(key, value): (&String, &Value)| {
-        let value = match value {
+    // Each key of the JSON of the rules is the name of an option.
+    let old_keys = json!(old);
+    let new_keys = json!(new);
+    let mut options = Vec::new();
+    for (key, value) in new_keys.as_object().into_iter().flatten().rev() {
+        // A way never changes the level, but its default depends on the minimum distance.
+        if key == "level" || old_keys.get(key) == Some(value) {
+            continue;
+        }
+        let argument = match value {
             // This cap allows everything. It only overrides the caps of a rules file.
             Value::Object(caps) if caps.is_empty() && cluster.at_most().next().is_none() => {
                 format!("{}={}", Level::Site, new.replicas())
@@ -214,35 +238,36 @@ fn changes(way: &Way, old: Rules, cluster: &Topology) -> String {
             Value::Object(_) => caps_text(new, cluster.at_most()),
             value => value.to_string(),
         };
-        format!("--{} {value}", key.replace('_', "-"))
-    };
-    let options: Vec<_> = differing.map(option).collect();
+        options.push(format!("--{} {argument}", key.replace('_', "-")));
+    }
     with_additions(way, (!options.is_empty()).then(|| options.join(" ")))
 }
 
-/// Like [`changes`], for readers who don't know the options.
+/// Like [`changes_as_options`], for readers who don't know the options.
 fn changes_in_words(way: &Way, old: Rules) -> String {
     let new = way.outlook().rules();
-    let (apart, lost) =
-        (new.get_min_dist().level(), plural(new.get_degradation(), new.get_level()));
-    let degradation = match new.get_degradation() {
-        0 => "no rule for degradation".to_owned(),
-        _ => format!("a quorum after the loss of {lost}"),
-    };
-    let rules = [
-        (new.replicas() != old.replicas(), plural(new.replicas(), "replica") + " of each base"),
-        (new.get_min_dist() != old.get_min_dist(), format!("replicas on different {apart}s")),
-        (new.get_degradation() != old.get_degradation(), degradation),
-    ];
-    let caps = Level::ALL.map(|level| {
-        let text = match new.get_at_most(level) {
-            Some(cap) => format!("at most {} of a base in a {level}", plural(cap, "replica")),
-            None => format!("any number of replicas of a base in a {level}"),
-        };
-        (new.get_at_most(level) != old.get_at_most(level), text)
-    });
-    let changed = rules.into_iter().chain(caps).filter(|(is_changed, _)| *is_changed);
-    with_additions(way, changed.map(|(_, text)| text))
+    let mut changes = Vec::new();
+    if new.replicas() != old.replicas() {
+        changes.push(plural(new.replicas(), "replica") + " of each base");
+    }
+    if new.get_min_dist() != old.get_min_dist() {
+        changes.push(format!("replicas on different {}s", new.get_min_dist().level()));
+    }
+    if new.get_degradation() != old.get_degradation() {
+        changes.push(match new.get_degradation() {
+            0 => "no rule for degradation".to_owned(),
+            losses => format!("a quorum after the loss of {}", plural(losses, new.get_level())),
+        });
+    }
+    for level in Level::ALL {
+        if new.get_at_most(level) != old.get_at_most(level) {
+            changes.push(match new.get_at_most(level) {
+                Some(cap) => format!("at most {} of a base in a {level}", plural(cap, "replica")),
+                None => format!("any number of replicas of a base in a {level}"),
+            });
+        }
+    }
+    with_additions(way, changes)
 }
 
 /// The new services of a way, followed by its changes of rules.

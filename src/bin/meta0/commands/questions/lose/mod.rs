@@ -1,0 +1,426 @@
+//! `meta0 lose`: the effects of losing services, the worst losses, and rolling restarts.
+
+mod restart;
+
+use clap::Args;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use meta0::files::Setup;
+use meta0::parts::{Naming, ServiceIndex};
+use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
+use meta0::review::{self, Review, Wish};
+use meta0::{CheckOptions, Level, PrefixMapping, Topology};
+use serde::Serialize;
+
+use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level};
+use crate::cluster::topology::with_changed;
+use crate::failure::Failure;
+use crate::input::Placement;
+use crate::output::reject_overwrites;
+use crate::report::{
+    Assessment, ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section,
+    Snapshot, Verdict, Worst, fitting, outlive_hint, survived_losses,
+};
+use crate::text::note::Note;
+use crate::text::words::{agree, first_names, if_any, plural};
+
+/// The help of `--level`. In this command, the option also chooses the domains that fail.
+const LEVEL: &str =
+    "Level of --any and --temporary [default: host], and of equal loads after the repair";
+
+const HELP: &str = "\
+Example: what happens if a rack fails? Which 2 hosts would be the worst loss?
+  meta0 lose par1.r01 --services services.json --mapping mapping.json --min-dist 2
+  meta0 lose --any 2 --services services.json --mapping mapping.json
+
+Example: in which order can the hosts of a site restart, so that no base stops?
+  meta0 lose par1 --temporary --services services.json --mapping mapping.json
+
+Services that are already down are counted as if they failed now.
+
+The exit status is 1 if a base can lose its quorum.";
+
+/// Show which bases stop if services fail, and what repairs the mapping.
+///
+/// No file is written, except by --html and --svg.
+#[derive(Debug, Args)]
+#[command(after_long_help = HELP)]
+#[command(mut_args(|option| order(option, "any temporary INPUT level html format")))]
+#[command(mut_arg("level", |level| level.help(LEVEL).long_help(LEVEL)))]
+pub(crate) struct LoseArgs {
+    /// Services that fail: addresses, IDs or locations
+    #[arg(value_name = "SERVICE", required_unless_present_any = ["any", "temporary"])]
+    #[arg(value_parser = name())]
+    what: Vec<String>,
+
+    /// Find the N hosts whose loss stops most bases. --level chooses racks, sites or volumes
+    /// instead
+    #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
+    #[arg(conflicts_with_all = ["what", "temporary", "all"])]
+    any: Option<usize>,
+
+    /// Which damage counts with --any
+    #[arg(long, value_parser = harm(), default_value = "without-quorum", requires = "any")]
+    harm: Harm,
+
+    /// Plan a restart: which hosts can restart together while every base keeps its quorum
+    #[arg(long)]
+    temporary: bool,
+
+    #[command(flatten)]
+    input: InputArgs,
+
+    /// List every base that loses replicas
+    #[arg(long, help_heading = "Output", conflicts_with = "any")]
+    list: bool,
+
+    #[command(flatten)]
+    page: PageArgs,
+
+    #[command(flatten)]
+    report: ReportArgs,
+}
+
+fn harm() -> impl TypedValueParser<Value = Harm> {
+    PossibleValuesParser::new([
+        PossibleValue::new("without-quorum").help("Bases that lose their quorum"),
+        PossibleValue::new("dead").help("Bases that lose all replicas"),
+    ])
+    .try_map(|text| text.parse::<Harm>())
+}
+
+/// The keys of the JSON for a loss or a restart.
+#[derive(Default, Serialize)]
+struct Json<'a> {
+    #[serde(flatten)]
+    loss: Option<&'a Loss>,
+    #[serde(flatten)]
+    plan: Option<PlanCounts>,
+    #[serde(flatten)]
+    copies: Option<Copies>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    repair: Option<review::Verdict>,
+    #[serde(flatten)]
+    review: Option<ReviewKeys<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    restart: Option<&'a RollingRestart>,
+}
+
+/// A loss, with the mapping and the cluster that it happens to.
+struct Outage<'a> {
+    loss: &'a Loss,
+    mapping: &'a PrefixMapping,
+    before: &'a Topology,
+    /// The cluster in which the lost services are down.
+    after: &'a Topology,
+    /// The number of lost services that are down already.
+    already_down: usize,
+}
+
+impl Outage<'_> {
+    fn verdict(&self) -> Verdict {
+        if self.loss.hurt(Harm::WithoutQuorum) > 0 || self.loss.hurt(Harm::Dead) > 0 {
+            Verdict::NOT_OK
+        } else if self.already_down > 0 && !self.loss.bases().is_empty() {
+            // The loss is real, at least in part: bases run with fewer replicas now.
+            Verdict::AT_RISK
+        } else {
+            Verdict::OK
+        }
+    }
+}
+
+pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
+    args.input.open()?;
+    reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
+    let unreachable = args.input.add_unreachable()?;
+    let (Setup { topology, mapping, .. }, mut warnings) = args.input.setup_for_question()?;
+    warnings.extend(unreachable);
+
+    let restricted = args.input.rules.restrict(&topology, Some(&mapping))?;
+    let placement = (&mapping, &restricted);
+    match args.any {
+        Some(count) => args.lose_any(placement, &warnings, count),
+        None if args.temporary => args.restart(placement, &warnings),
+        None => args.lose(placement, &topology, &warnings),
+    }
+}
+
+impl LoseArgs {
+    /// The level of --any and --temporary.
+    fn level(&self, topology: &Topology) -> Result<Level, Failure> {
+        let level = self.input.rules.typed_level.unwrap_or(Level::Host);
+        require_level(topology, level)?;
+        Ok(level)
+    }
+
+    /// Reports the worst losses of `count` domains.
+    fn lose_any(
+        &self,
+        (mapping, topology): Placement<'_>,
+        warnings: &[Note],
+        count: usize,
+    ) -> Result<Verdict, Failure> {
+        let level = self.level(topology)?;
+        let domains = topology.domains(level).len();
+        if count > domains {
+            let domains = plural(domains, level);
+            return Err(Failure::new(format!("--any {count}: the cluster has only {domains}")));
+        }
+
+        // Only the picture of a page needs the check.
+        let options = CheckOptions::new(self.input.rules.to_rules()?);
+        let check = self.page.is_requested().then(|| mapping.check(topology, &options));
+        let losses =
+            mapping.worst_losses(topology, &WorstOptions::new(level, count).harm(self.harm));
+        let worst = Worst::new((mapping, topology), losses);
+        let mut report = worst.report();
+        report.cluster =
+            check.as_ref().map(|check| Snapshot::new("now", check, (mapping, topology)).into());
+        report.warnings(warnings).publish(&worst, self.report.format, &self.page)
+    }
+
+    /// Reports the loss of the named services, and its repair. `listed` is the cluster without
+    /// drains and holds.
+    fn lose(
+        &self,
+        (mapping, topology): Placement<'_>,
+        listed: &Topology,
+        warnings: &[Note],
+    ) -> Result<Verdict, Failure> {
+        let InputArgs { rules, confirm, .. } = &self.input;
+        let services = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
+        // Services that are already down count as if they failed now.
+        let is_down = |service: &&ServiceIndex| !topology.services()[service.index()].is_up();
+        let already_down = services.iter().filter(is_down).count();
+        let before = &with_changed(topology, &services, |service| service.with_up(true));
+        let after = &before.with_down(&services);
+        let loss = &self.loss((mapping, before), &services)?;
+        let outage = Outage { loss, mapping, before, after, already_down };
+
+        let mut setup = rules.setup(listed.with_down(&services), mapping.clone())?;
+        if confirm.dead != Dead::Leave {
+            setup = setup.recreate_dead_bases();
+        }
+        let repair = setup.review(&Wish::rebalance());
+        let mut report = self.loss_report(&outage).warnings(warnings);
+        match &repair {
+            Ok(review) => self.publish_with_repair(report, &outage, review),
+            // If the remaining services can satisfy the rules, the refusal is an error.
+            Err(refusal) if loss.meanwhile().unsatisfiable().is_none() => {
+                Err(Failure::impossible("no repair is possible", refusal))
+            }
+            Err(refusal) => {
+                let hints = Failure::refused(refusal, &setup, &[], &rules.max_load).into_hints();
+                let note =
+                    Note::new("repair", "no repair is possible").because(refusal.to_string());
+                report.notes.push(note.hints(hints).problem());
+                let json = Json { loss: Some(loss), ..Json::default() };
+                report.publish(&json, self.report.format, &self.page)
+            }
+        }
+    }
+
+    /// Adds the repair to the report of a loss, and publishes the report.
+    fn publish_with_repair<'a>(
+        &'a self,
+        mut report: Report<'a>,
+        outage: &Outage<'a>,
+        repair: &'a Review,
+    ) -> Result<Verdict, Failure> {
+        let Outage { loss, mapping, before: topology, .. } = *outage;
+        let repaired = &repair.safety.check_after;
+        let survived = survived_losses(repaired, topology);
+        report.facts.push(Fact::new("", format!("after the repair: {survived}")));
+        let assessment = Assessment {
+            before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
+            subject: Snapshot::new("after the repair", repaired, (&repair.after, topology)),
+            ..Assessment::of_plan("lose", repair, mapping, &self.input.rules)
+        };
+        add_repair(&mut report, &assessment, self.report.all);
+
+        let repaired_loss = loss.clone().repaired_by(repair);
+        let json = Json {
+            loss: Some(&repaired_loss),
+            plan: Some(PlanCounts::new(&repair.plan)),
+            copies: assessment.copies,
+            repair: Some(repair.verdict),
+            review: Some(ReviewKeys::new(repair)),
+            restart: None,
+        };
+        report.publish(&json, self.report.format, &self.page)
+    }
+
+    /// Reports the rounds in which the named services, or all, can restart.
+    fn restart(
+        &self,
+        (mapping, topology): Placement<'_>,
+        warnings: &[Note],
+    ) -> Result<Verdict, Failure> {
+        let level = self.level(topology)?;
+        let named = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
+        let loss =
+            if self.what.is_empty() { None } else { Some(self.loss((mapping, topology), &named)?) };
+        let services = if self.what.is_empty() { topology.by_location() } else { &named };
+        let restart = mapping.rolling_restart(topology, services, level);
+
+        let verdict = Verdict::ok_if(restart.never().is_empty());
+        let stopped = mapping.bases_without_quorum(topology).len();
+        let head = format!("{verdict}: {}\n", restart::head(&restart, &self.what, stopped));
+        let mut report = Report::new("lose", verdict, head);
+
+        // For comparison, the report shows what happens if the named services all stop at once.
+        let after = &topology.with_down(&named);
+        if let Some(loss) = &loss {
+            let outage = Outage { loss, mapping, before: topology, after, already_down: 0 };
+            self.add_outage(&mut report, &outage);
+            report.facts.extend(Fact::list("at once", effects(loss)));
+            report.facts.extend(no_repair_fact(loss));
+        }
+        report.sections.push(restart::section(&restart, self.report.all));
+        let json = Json { loss: loss.as_ref(), restart: Some(&restart), ..Json::default() };
+        report.warnings(warnings).publish(&json, self.report.format, &self.page)
+    }
+
+    /// The report of a loss, without its repair.
+    fn loss_report<'a>(&self, outage: &Outage<'a>) -> Report<'a> {
+        let Outage { loss, before: topology, already_down, .. } = *outage;
+        let verdict = outage.verdict();
+        let effects = effects(loss);
+        let names = fitting_names(&self.what, loss.services().len());
+        let worst_effect = format!("without {names}, {}", effects[0]);
+        let already = if_any(already_down, |count| {
+            agree(count, "of these services is", "of these services are") + " down already; "
+        });
+        let head = format!("{verdict}: {}\n", fitting(already + &worst_effect, worst_effect));
+        let mut report = Report::new("lose", verdict, head);
+
+        if !verdict.is_ok() {
+            // Only the first problem, which is the worst, gets the hint.
+            let mut hint = lost_level(topology, loss).map(|level| outlive_hint(1, level));
+            for effect in effects {
+                report.notes.push(Note::new("loss", effect).hints(hint.take()).problem());
+            }
+        }
+
+        self.add_outage(&mut report, outage);
+        for (lacking, bases) in loss.short() {
+            let lack = agree(bases, "base lacks", "bases lack");
+            report.facts.push(Fact::new("short", format!("{lack} {}", plural(lacking, "replica"))));
+        }
+        let survived = [
+            format!("before the loss: {}", survived_losses(loss.before(), topology)),
+            format!("after the loss: {}", survived_losses(loss.meanwhile(), topology)),
+        ];
+        report.facts.extend(Fact::list("survives", survived));
+        report
+    }
+
+    /// Adds the lost services, the bases of --list, and the pictures before and after the loss.
+    fn add_outage<'a>(&self, report: &mut Report<'a>, outage: &Outage<'a>) {
+        let Outage { loss, mapping, before, after, already_down } = *outage;
+        let already = match already_down {
+            0 => String::new(),
+            count if count == loss.services().len() => ", already down".to_owned(),
+            count => format!(", {count} of them already down"),
+        };
+        let services = plural(loss.services().len(), "service");
+        let bases = plural(loss.bases().len(), "base");
+        let lost = format!("{services} with replicas of {bases}{already}");
+        report.facts.push(Fact::new("lost", lost));
+
+        if self.list {
+            let lines = loss.bases().iter().map(|base| format!("{base}\n"));
+            report.sections.push(Section::plain(lines.collect::<String>()));
+        }
+        report.cluster = Some(ClusterView {
+            earlier: vec![Snapshot::new("before", loss.before(), (mapping, before))],
+            latest: Snapshot::new("after the loss", loss.meanwhile(), (mapping, after)),
+            details: None,
+        });
+    }
+
+    /// The effects of losing these services, without a repair.
+    fn loss(
+        &self,
+        (mapping, topology): Placement<'_>,
+        services: &[ServiceIndex],
+    ) -> Result<Loss, Failure> {
+        let options = LossOptions::new(self.input.rules.to_rules()?).temporary();
+        mapping
+            .lose(topology, services, &options.tolerance(self.input.rules.tolerance()))
+            .map_err(|error| Failure::impossible("no repair is possible", &error))
+    }
+}
+
+/// Sums up the repair in the report of its loss: its size, its findings, and its table.
+fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, all: bool) {
+    if let Some(line) = repair.plan_line() {
+        report.head = format!("{}repair: {line}\n", report.head);
+    }
+
+    let mut repair_report = repair.report(all);
+    let prefixed = |note: Note| Note { text: format!("with the repair, {}", note.text), ..note };
+    report.notes.extend(repair_report.notes.into_iter().map(prefixed));
+    report.facts.extend(Fact::list("traffic", repair.copies.filter(Copies::are_any)));
+    if all {
+        // The loss has its own lines about what the cluster survives, and about the traffic.
+        repair_report
+            .facts
+            .retain(|fact| !["survives", "  before", "traffic"].contains(&fact.title()));
+        report.facts.extend(repair_report.facts.into_iter().map(|fact| fact.only(Medium::Text)));
+    }
+    if let (Some(lost), Some(repaired)) = (&mut report.cluster, repair_report.cluster) {
+        lost.earlier.push(lost.latest);
+        lost.latest = repaired.latest;
+        lost.details = repaired.details;
+    }
+}
+
+/// The names of the lost services, or their number if the names are too long for the first line.
+fn fitting_names(names: &[String], services: usize) -> String {
+    const ROOM: usize = 40;
+    let names = first_names(names);
+    if names.chars().count() <= ROOM { names } else { plural(services, "service") }
+}
+
+/// The finest level at which the lost services are all in one domain, unless this is the only one.
+fn lost_level(topology: &Topology, loss: &Loss) -> Option<Level> {
+    let services: Vec<_> = loss.services().filter_map(|name| topology.find(name)).collect();
+    let is_one_domain = |&level: &Level| {
+        let domain = |service| topology.domain_of(level, service);
+        services.windows(2).all(|pair| domain(pair[0]) == domain(pair[1]))
+    };
+    let finest = Level::ALL.into_iter().rev().find(is_one_domain)?;
+    (topology.domains(finest).len() > 1).then_some(finest)
+}
+
+/// The fact of a page that says why no repair is possible.
+fn no_repair_fact(loss: &Loss) -> Option<Fact> {
+    let proof = loss.meanwhile().unsatisfiable()?;
+    Some(Fact::new("repair", format!("not possible: {proof}")).only(Medium::Page))
+}
+
+/// The numbers of bases that lose all replicas or their quorum: at least one sentence, the worst
+/// first.
+fn effects(loss: &Loss) -> Vec<String> {
+    let stopped = loss.hurt(Harm::WithoutQuorum);
+    let dead = loss.hurt(Harm::Dead);
+    let mut effects = Vec::new();
+    if dead > 0 {
+        effects.push(agree(dead, "base loses", "bases lose") + " all replicas");
+    }
+    if stopped > 0 {
+        let text = agree(stopped, "base loses its quorum", "bases lose their quorum");
+        effects.push(if dead == 0 { text + "; each keeps a replica" } else { text });
+    }
+    if effects.is_empty() {
+        effects.push(match loss.before().without_quorum() {
+            0 => "every base keeps its quorum".to_owned(),
+            already => {
+                let have = agree(already, "base has", "bases have");
+                format!("no base loses its quorum; {have} none already")
+            }
+        });
+    }
+    effects
+}
