@@ -21,5 +21,6 @@ pub(crate) fn run(args: &CompletionsArgs, mut program: Command) -> Result<Verdic
     // The generator panics if it can't write, so it writes to memory.
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut program, "meta0", &mut script);
-    print_with(|out| out.write_all(&script)).map(|()| Verdict::DONE)
+    print_with(|out| out.write_all(&script))?;
+    Ok(Verdict::DONE)
 }

@@ -1,8 +1,6 @@
 //! The lists of commands in the help. clap has only one heading for all commands, so these lists
 //! replace its own. Manual pages and completions still have every command.
 
-use std::fmt::Write;
-
 use clap::Command;
 
 /// Commands under a heading.
@@ -56,35 +54,49 @@ const FOR_OLD_SCRIPTS: [&str; 2] = ["waves", "runner"];
 
 /// Gives the program and `meta0 plan` their lists, with the commands that are defined.
 pub(crate) fn with_groups(program: Command) -> Command {
-    let list_plan = |it: Command| if it.get_name() == "plan" { listing(it, &PLAN) } else { it };
-    listing(program.mut_subcommands(list_plan), &PROGRAM)
+    let program = program.mut_subcommands(|command| {
+        if command.get_name() == "plan" { with_lists(command, &PLAN) } else { command }
+    });
+    with_lists(program, &PROGRAM)
 }
 
-fn listing(parent: Command, groups: &[Group]) -> Command {
+/// Replaces clap's list of the commands of `parent` by these groups.
+fn with_lists(parent: Command, groups: &[Group]) -> Command {
     let style = *parent.get_styles().get_header();
     let template = format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{{before-help}}\
          {style}Options:{style:#}\n{{options}}{{after-help}}"
     );
-    let (short, long) = (list(&parent, groups, &FOR_OLD_SCRIPTS), list(&parent, groups, &[]));
+    let short = list(&parent, groups, &FOR_OLD_SCRIPTS);
+    let long = list(&parent, groups, &[]);
+    // The text "before the help" is free, and the template puts it where the commands belong.
     parent.help_template(template).before_help(short).before_long_help(long)
 }
 
 /// The groups, with a line for each command except those with a `hidden` name.
 fn list(parent: &Command, groups: &[Group], hidden: &[&str]) -> String {
-    let (header, literal) = (parent.get_styles().get_header(), parent.get_styles().get_literal());
+    let header = parent.get_styles().get_header();
+    let literal = parent.get_styles().get_literal();
     let paths = groups.iter().flat_map(|group| group.commands);
     let width = paths.map(|path| path.len()).max().unwrap_or(0);
-    let mut text = String::new();
+
+    let mut lines = Vec::new();
     for Group { heading, commands } in groups {
-        _ = writeln!(text, "\n{header}{heading}:{header:#}");
+        lines.push(format!("\n{header}{heading}:{header:#}"));
         for path in *commands {
-            let command = path.split(' ').try_fold(parent, |it, name| it.find_subcommand(name));
-            let shown = command.filter(|command| !hidden.contains(&command.get_name()));
-            if let Some(about) = shown.and_then(Command::get_about) {
-                _ = writeln!(text, "  {literal}{path:width$}{literal:#}  {about}");
+            // The program may have only the command that the user has named.
+            if let Some(command) = find_command(parent, path)
+                && !hidden.contains(&command.get_name())
+                && let Some(about) = command.get_about()
+            {
+                lines.push(format!("  {literal}{path:width$}{literal:#}  {about}"));
             }
         }
     }
-    text.trim().to_owned()
+    lines.join("\n").trim().to_owned()
+}
+
+/// The command at a path such as `plan run`.
+fn find_command<'a>(parent: &'a Command, path: &str) -> Option<&'a Command> {
+    path.split(' ').try_fold(parent, |command, name| command.find_subcommand(name))
 }

@@ -12,24 +12,33 @@ use crate::text::words::quoted_option;
 
 /// The hint for an error of the argument parser.
 pub(crate) fn usage_hint(error: &clap::Error, arguments: &[OsString]) -> Option<String> {
-    let text = |kind| match error.get(kind) {
-        Some(ContextValue::String(text)) => Some(text.as_str()),
-        _ => None,
-    };
+    let invalid_argument = context(error, ContextKind::InvalidArg);
     if matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument) {
-        let word = text(ContextKind::InvalidSubcommand).or(text(ContextKind::InvalidArg))?;
-        let known = || unknown_word_hint(word, arguments).map(Into::into);
+        let word = context(error, ContextKind::InvalidSubcommand).or(invalid_argument)?;
         return dashed_name_hint(word, arguments)
             .or_else(|| expanded_pattern_hint(word, arguments))
-            .or_else(known);
+            .or_else(|| unknown_word_hint(word, arguments).map(str::to_owned));
     }
-    let option = text(ContextKind::InvalidArg)?.split([' ', '[']).next()?;
-    let value = text(ContextKind::InvalidValue).filter(|value| !value.is_empty())?;
+
+    // clap names an option together with its value, as in `--digits <N>`.
+    let option = invalid_argument?.split([' ', '[']).next()?;
+    let value = context(error, ContextKind::InvalidValue)?;
+    if value.is_empty() {
+        return None;
+    }
     if value.starts_with("--") {
         return Some(format!("the value of {option} is missing"));
     }
     rule_hint(option, value)
-        .or_else(|| value_hint(command(arguments), option, value).map(Into::into))
+        .or_else(|| value_hint(command(arguments), option, value).map(str::to_owned))
+}
+
+/// A detail of an error of the parser, if it is a single text.
+fn context(error: &clap::Error, kind: ContextKind) -> Option<&str> {
+    match error.get(kind)? {
+        ContextValue::String(text) => Some(text),
+        _ => None,
+    }
 }
 
 /// The options whose values begin with the name of a service or location.
@@ -61,14 +70,15 @@ fn rule_hint(option: &str, value: &str) -> Option<String> {
     let number = value.parse::<u16>().ok().filter(|number| *number > 0);
     let level = parse_level(value).ok();
     Some(match (option, level, number) {
-        ("--min-dist", Some(level), _) => apart(level),
+        ("--min-dist", Some(level), _) => min_dist_hint(level),
         ("--min-dist", ..) => {
             "--min-dist puts replicas on different volumes (1), hosts (2), racks (3) or sites (4)"
                 .to_owned()
         }
         ("--level", _, Some(number)) => {
+            // The number is meant as a distance, which counts from the finest level.
             let level = *Level::ALL.iter().rev().nth(usize::from(number) - 1)?;
-            format!("{}\n`--level {level}` gives all {level}s equal loads", apart(level))
+            format!("{}\n`--level {level}` gives all {level}s equal loads", min_dist_hint(level))
         }
         ("--degradation" | "--tolerance", Some(level), _) => format!(
             "`--level {level} --degradation 1` keeps the quorum of every base if one {level} fails"
@@ -82,23 +92,25 @@ fn rule_hint(option: &str, value: &str) -> Option<String> {
         ("--at-most", _, Some(cap)) => format!(
             "name the level, as in `--at-most site={cap}`\n`--max-moves {cap}` limits a rebalance"
         ),
-        ("--weight", ..)
-            if (value.starts_with("tag.") || value.starts_with("stat."))
-                && !value.contains('=') =>
-        {
-            let option = quoted_option("--weight-from", value);
-            format!("`{option}` takes the weights from the list of services")
-        }
-        ("--weight", ..) => {
-            let (name, _) = value.rsplit_once('=').filter(|(name, weight)| {
-                !name.is_empty()
-                    && weight.contains('0')
-                    && weight.trim_matches(['0', '.']).is_empty()
-            })?;
-            format!("`{}` empties it", quoted_option("--drain", name))
-        }
+        ("--weight", ..) => weight_hint(value)?,
         _ => return None,
     })
+}
+
+/// The hint for a value of --weight that is the name of a tag or a statistic, or has the weight 0.
+fn weight_hint(value: &str) -> Option<String> {
+    let is_key = value.starts_with("tag.") || value.starts_with("stat.");
+    if is_key && !value.contains('=') {
+        let option = quoted_option("--weight-from", value);
+        return Some(format!("`{option}` takes the weights from the list of services"));
+    }
+
+    let (name, weight) = value.rsplit_once('=')?;
+    let is_zero = weight.contains('0') && weight.trim_matches(['0', '.']).is_empty();
+    if name.is_empty() || !is_zero {
+        return None;
+    }
+    Some(format!("`{}` empties it", quoted_option("--drain", name)))
 }
 
 /// The hint for an invalid value of any other option or argument.
@@ -131,20 +143,25 @@ fn value_hint(command: &str, option: &str, value: &str) -> Option<&'static str> 
 
 /// The hint for a name of the wrong kind, such as a base in place of a service.
 pub(crate) fn name_hint(rejected: &RejectedName, arguments: &[OsString]) -> Option<String> {
-    let hint = match rejected {
-        RejectedName::Service { option, name } => {
-            return service_name_hint(arguments, option, name);
-        }
-        RejectedName::Base { name, .. } if is_hex(name) => return None,
-        RejectedName::Base { option, .. } => match option.as_str() {
-            "--hold-base" => "--hold takes a service or a location",
-            "--base" => "name services and locations without --base",
-            _ => return None,
-        },
-    };
-    Some(hint.to_owned())
+    match rejected {
+        RejectedName::Service { option, name } => service_name_hint(arguments, option, name),
+        RejectedName::Base { option, name } => base_name_hint(option, name).map(str::to_owned),
+    }
 }
 
+/// The hint for a name that is given as a base, and may be a service or a location.
+fn base_name_hint(option: &str, name: &str) -> Option<&'static str> {
+    if is_hex(name) {
+        return None;
+    }
+    match option {
+        "--hold-base" => Some("--hold takes a service or a location"),
+        "--base" => Some("name services and locations without --base"),
+        _ => None,
+    }
+}
+
+/// The hint for a name that is given as a service. `option` is empty for a positional argument.
 fn service_name_hint(arguments: &[OsString], option: &str, name: &str) -> Option<String> {
     const NAMES: &str = "the list of services has the addresses, IDs and locations";
     let command = command(arguments);
@@ -154,7 +171,8 @@ fn service_name_hint(arguments: &[OsString], option: &str, name: &str) -> Option
         None => name.len() <= 4 && is_hex(name),
     };
     let is_count = name.len() <= 2 && name.parse::<u8>().is_ok();
-    let is_loss = option == "--down" || (command, option) == ("lose", "");
+    let is_loss = option == "--down" || (command == "lose" && option.is_empty());
+
     Some(match option {
         "--drain" | "--hold" | "--down" if name.contains(',') => {
             format!("repeat {option} for each name")
@@ -179,7 +197,7 @@ fn service_name_hint(arguments: &[OsString], option: &str, name: &str) -> Option
 }
 
 /// The --min-dist that puts replicas on different domains of a level, as a sentence.
-fn apart(level: Level) -> String {
+fn min_dist_hint(level: Level) -> String {
     let distance = Level::ALL.into_iter().filter(|other| *other >= level).count();
     format!("`--min-dist {distance}` puts replicas on different {level}s")
 }
@@ -190,14 +208,22 @@ fn is_hex(name: &str) -> bool {
 
 /// The value of the option with these names. Unlike clap, this finds it among invalid arguments.
 pub(crate) fn last_value<'a>(arguments: &'a [OsString], names: &[&str]) -> Option<&'a str> {
-    let options = arguments.iter().take_while(|word| *word != "--");
-    let values = options.enumerate().filter_map(|(place, word)| {
-        match names.iter().find_map(|name| word.to_str()?.strip_prefix(name))? {
-            "" => arguments.get(place + 1)?.to_str(),
-            attached => Some(attached.trim_start_matches('=')),
-        }
-    });
-    values.last()
+    // No word after `--` is an option.
+    let words = arguments.iter().take_while(|word| *word != "--");
+    let mut last = None;
+    for (place, word) in words.enumerate() {
+        let Some(word) = word.to_str() else { continue };
+        let Some(attached) = names.iter().find_map(|name| word.strip_prefix(name)) else {
+            continue;
+        };
+        let value = if attached.is_empty() {
+            arguments.get(place + 1).and_then(|next| next.to_str())
+        } else {
+            Some(attached.trim_start_matches('='))
+        };
+        last = value.or(last);
+    }
+    last
 }
 
 /// The name of the command. It is the first word without a dash, since no option before it takes a
@@ -228,7 +254,8 @@ const WORDS: [(&str, &str); 11] = [
     (
         "restore",
         "`meta0 plan undo` undoes a plan and copies the databases back\n\
-         `openio directory restore` copies nothing, and uploads a mapping only with --I-know-what-I-am-doing",
+         `openio directory restore` copies nothing, and uploads a mapping only with \
+         --I-know-what-I-am-doing",
     ),
     ("warmup", "`meta0 plan run` carries out a plan and starts the elections"),
     (
@@ -245,10 +272,11 @@ fn unknown_word_hint(word: &str, arguments: &[OsString]) -> Option<&'static str>
     if !name.starts_with('-') && name != command && command != "help" {
         return None;
     }
-    if name == "--force" && arguments.iter().any(|it| it == "--upload") {
+    if name == "--force" && arguments.iter().any(|argument| argument == "--upload") {
         return Some(
             "leave it out: --upload never replaces a mapping\n`meta0 rebalance` changes a mapping",
         );
     }
-    WORDS.iter().find(|(words, _)| words.split(' ').any(|word| word == name)).map(|it| it.1)
+    let (_, hint) = WORDS.iter().find(|(words, _)| words.split(' ').any(|known| known == name))?;
+    Some(hint)
 }

@@ -24,5 +24,6 @@ pub(crate) struct ManArgs {
 
 pub(crate) fn run(ManArgs { dir }: &ManArgs, program: Command) -> Result<Verdict, Failure> {
     let written = fs::create_dir_all(dir).and_then(|()| clap_mangen::generate_to(program, dir));
-    written.map(|()| Verdict::DONE).map_err(|error| cant_write(dir.display(), &error))
+    written.map_err(|error| cant_write(dir.display(), &error))?;
+    Ok(Verdict::DONE)
 }
