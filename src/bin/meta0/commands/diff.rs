@@ -1,7 +1,7 @@
 //! `meta0 diff`: the changes from one mapping to another.
 
 use clap::{Arg, Args, ValueHint};
-use meta0::{PrefixMapping, Topology};
+use meta0::{Base, PrefixMapping, Topology};
 
 use crate::args::{ConfirmArgs, Dead, Inspector, ReportArgs, RuleArgs, WaveArgs, order, reject};
 use crate::failure::Failure;
@@ -70,6 +70,14 @@ fn hide_rules(option: Arg) -> Arg {
     }
 }
 
+/// The content of the input files.
+struct Content {
+    old: PrefixMapping,
+    new: PrefixMapping,
+    /// The services of --services.
+    cluster: Option<Topology>,
+}
+
 impl DiffArgs {
     fn inputs(&self) -> [Named<'_, Input>; 4] {
         [
@@ -80,11 +88,12 @@ impl DiffArgs {
         ]
     }
 
-    fn read(&self) -> Result<(PrefixMapping, PrefixMapping, Option<Topology>), Failure> {
+    fn read(&self) -> Result<Content, Failure> {
         reject_shared_stdin(&self.inputs())?;
         let cluster = self.services.as_ref().map(Input::read_topology).transpose()?;
-        let mapping = |input: &Input| input.read_mapping(self.rules.digits(), cluster.as_ref());
-        Ok((mapping(&self.old)?, mapping(&self.new)?, cluster))
+        let old = self.old.read_mapping(self.rules.digits(), cluster.as_ref())?;
+        let new = self.new.read_mapping(self.rules.digits(), cluster.as_ref())?;
+        Ok(Content { old, new, cluster })
     }
 }
 
@@ -92,9 +101,9 @@ impl DiffArgs {
 /// from a service to itself.
 fn ids_note(old: &PrefixMapping, new: &PrefixMapping) -> Option<Note> {
     let is_id = |name: &&str| !name.contains(':');
-    let (name, id) = match [old, new].map(|mapping| mapping.names().find(is_id)) {
-        [Some(id), None] => ("OLD", id),
-        [None, Some(id)] => ("NEW", id),
+    let (name, id) = match (old.names().find(is_id), new.names().find(is_id)) {
+        (Some(id), None) => ("OLD", id),
+        (None, Some(id)) => ("NEW", id),
         _ => return None,
     };
     let text = format!("only {name} has service IDs, such as {id}: equal services look different");
@@ -105,28 +114,40 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     let files = PlanFiles::new(&args.old, args.output.as_ref(), true, &args.waves);
     let files = files.named_by(Some(&args.rules)).checked_against(&args.inputs())?;
-    let (old, mut new, cluster) = args.read()?;
-    let up = cluster.clone().map_or_else(|| assumed_cluster(&old, &new), Ok)?;
-    let mut plan = old.diff_on(&new, &up).map_err(|error| Failure::because("no plan", &error))?;
-    let confirm = args.confirm;
-    let inspector = Inspector { confirm, cluster: &up, mapping: &old };
+    let Content { old, mut new, cluster } = args.read()?;
+    let topology = match &cluster {
+        Some(cluster) => cluster.clone(),
+        None => assumed_cluster(&old, &new)?,
+    };
+    let mut plan =
+        old.diff_on(&new, &topology).map_err(|error| Failure::because("no plan", &error))?;
+
     let changed: Vec<_> = plan.changed_bases().collect();
-    let (dead, unchanged): (Vec<_>, _) =
-        old.dead_bases(&up).iter().partition(|base| changed.binary_search(base).is_ok());
-    let mut warnings = inspector.inspect_pair(&new, unchanged, args.rules.digits.is_some());
+    let (changed_dead, unchanged_dead): (Vec<Base>, Vec<Base>) =
+        old.dead_bases(&topology).iter().partition(|base| changed.binary_search(base).is_ok());
+    let inspector = Inspector { confirm: args.confirm, cluster: &topology, mapping: &old };
+    let mut warnings = inspector.inspect_pair(&new, unchanged_dead, args.rules.digits.is_some());
     if cluster.is_none() {
         warnings.extend(ids_note(&old, &new));
     }
+
     // The warnings matter only for a plan: the mapping of --output is the same for any digits.
     if args.waves.plan.is_some() {
         reject(&warnings)?;
+        // A dead base has no replica to copy, so a change would start it empty.
+        if args.confirm.dead != Dead::Recreate && !changed_dead.is_empty() {
+            plan = plan.without_bases(&old, &changed_dead)?;
+            new = old.apply(&plan)?;
+        }
     }
-    if args.waves.plan.is_some() && confirm.dead != Dead::Recreate && !dead.is_empty() {
-        plan = plan.without_bases(&old, &dead)?;
-        new = old.apply(&plan)?;
-    }
-    let plan = files.waves.arrange(plan.starting_on(&old, &up), (&old, &up));
-    let (cluster, warnings) = (cluster.as_ref(), &warnings);
-    let report = Difference { old: &old, new: &new, cluster, plan: &plan, warnings };
-    report.deliver(files, &up, args.report)
+
+    let plan = files.waves.arrange(plan.starting_on(&old, &topology), (&old, &topology));
+    let report = Difference {
+        old: &old,
+        new: &new,
+        cluster: cluster.as_ref(),
+        plan: &plan,
+        warnings: &warnings,
+    };
+    report.deliver(files, &topology, args.report)
 }

@@ -41,9 +41,14 @@ struct Json<'a> {
 pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     args.rules.live.require("dump")?;
+    // Invalid rules fail here, before any request.
     args.rules.to_rules()?;
-    let (mut services, mut mapping) = (None, None);
+
+    let mut services = None;
+    let mut mapping = None;
     args.rules.fetch(Some(&mut services), Some(&mut mapping))?;
+
+    // The saved rules are for work on files, so they get no proxies.
     args.rules.live.proxy.clear();
     let mut files = vec![("rules.json".to_owned(), args.rules.to_text())];
     for (name, input) in [("services.json", services), ("mapping.json", mapping)] {
@@ -52,8 +57,10 @@ pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
         }
     }
     write_folder("dump", &args.dir, &files)?;
+
     let dir = args.dir.to_string_lossy();
-    let json = Json { dir: &dir, files: files.iter().map(|(name, _)| &**name).collect() };
+    let names = files.iter().map(|(name, _)| name.as_str()).collect();
+    let json = Json { dir: &dir, files: names };
     let text = format!("{} written to {}\n", json.files.join(", "), escaped(&dir));
     Report::new("dump", Verdict::DONE, text).print(&json, args.report.format, false)
 }

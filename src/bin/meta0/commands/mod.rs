@@ -83,8 +83,10 @@ pub(crate) struct Cli {
 /// A command with its arguments.
 pub(crate) type Run = Box<dyn FnOnce() -> Result<Verdict, Failure>>;
 
+/// Reads the arguments of a command, and returns the command with them.
 type Parse = dyn Fn(&mut ArgMatches) -> Result<Run, Error>;
 
+/// A command of the program. Its options are added only when they are needed.
 struct Definition {
     name: &'static str,
     add_options: fn(Command) -> Command,
@@ -130,9 +132,14 @@ fn commands() -> impl Iterator<Item = Definition> {
 
 /// The definition of one command, or of all. Defining all options takes half as long as a plan.
 fn program(only: Option<&str>) -> Command {
-    let commands = commands().filter(|it| only.is_none_or(|name| it.name == name));
-    let commands = commands.map(|it| ignore_case((it.add_options)(Command::new(it.name))));
-    with_groups(Cli::command().subcommands(commands))
+    let mut program = Cli::command();
+    for definition in commands() {
+        if only.is_none_or(|name| definition.name == name) {
+            let command = (definition.add_options)(Command::new(definition.name));
+            program = program.subcommand(ignore_case(command));
+        }
+    }
+    with_groups(program)
 }
 
 /// Lets all options with a list of words accept them in any letter case.
@@ -146,9 +153,15 @@ fn ignore_case(command: Command) -> Command {
 
 /// Returns the options of the program, and the command that the arguments name.
 pub(crate) fn parse(arguments: &[OsString]) -> Result<(Cli, Run), Error> {
-    let first = commands().find(|it| arguments.get(1).is_some_and(|word| word == it.name));
-    let mut matches = program(first.map(|it| it.name)).try_get_matches_from(arguments)?;
+    // If the first argument names a command, the parser needs no other command.
+    let mut names = commands().map(|command| command.name);
+    let only = names.find(|&name| arguments.get(1).is_some_and(|word| word == name));
+    let mut matches = program(only).try_get_matches_from(arguments)?;
+
     let (name, mut command_matches) = matches.remove_subcommand().expect("a command is required");
-    let command = commands().find(|it| it.name == name).expect("the program has no others");
-    Ok((Cli::from_arg_matches(&matches)?, (command.parse)(&mut command_matches)?))
+    let command =
+        commands().find(|command| command.name == name).expect("the program has no others");
+    let cli = Cli::from_arg_matches(&matches)?;
+    let run = (command.parse)(&mut command_matches)?;
+    Ok((cli, run))
 }

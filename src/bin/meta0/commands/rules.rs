@@ -59,6 +59,8 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     // Reports invalid rules and bases now, not when the file is used.
     args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;
+
+    // The note about dropped values reads the old file, so it comes before the new file.
     let notes = [args.unstored_note(), args.dropped_note()];
     let mut file = Staged::default();
     file.add("rules", Some(&args.output), |out| out.write_all(args.rules.to_text().as_bytes()))?;
@@ -85,42 +87,60 @@ impl RulesArgs {
 
     /// A note about the values that the new file lacks, although --remove doesn't name them.
     fn dropped_note(&self) -> Option<Note> {
-        let (old, hint) = match (&self.rules.loaded, &self.output) {
-            (Some(loaded), _) => {
-                let mut old = loaded.untyped.clone();
-                // Only an explicit `=false` removes this key.
-                old.location_from_address = false;
-                (
-                    old,
-                    "an option replaces the whole list. To keep these values, name them too, as in A,B",
-                )
-            }
-            (None, Output::File(path)) if path.is_file() => (
-                RuleArgs::read(&Input::File(path.clone())).ok()?.to_file(),
-                "-o replaces a file. To change a file, name it with --rules too",
-            ),
-            _ => return None,
-        };
-        let dropped = dropped(old, &self.rules.to_file());
+        if let Some(loaded) = &self.rules.loaded {
+            let mut old = loaded.untyped.clone();
+            // Only an explicit `=false` removes this key.
+            old.location_from_address = false;
+            let hint = "an option replaces the whole list. To keep these values, name them too, \
+                        as in A,B";
+            return self.dropped_from(old, hint);
+        }
+
+        let Output::File(path) = &self.output else { return None };
+        if !path.is_file() {
+            return None;
+        }
+        let overwritten = RuleArgs::read(&Input::File(path.clone())).ok()?;
+        let hint = "-o replaces a file. To change a file, name it with --rules too";
+        self.dropped_from(overwritten.to_file(), hint)
+    }
+
+    /// A note about the values of the `old` file that the new file lacks.
+    fn dropped_from(&self, old: RulesFile, hint: &str) -> Option<Note> {
+        let dropped = dropped_values(old, &self.rules.to_file());
+        if dropped.is_empty() {
+            return None;
+        }
         let text = format!("dropped from the rules: {}", dropped.join("; "));
-        (!dropped.is_empty()).then(|| Note::with_hint("dropped", text, hint))
+        Some(Note::with_hint("dropped", text, hint))
     }
 }
 
 /// The keys, and the entries of lists, that only the old file has.
-fn dropped(mut old: RulesFile, new: &RulesFile) -> Vec<String> {
+fn dropped_values(mut old: RulesFile, new: &RulesFile) -> Vec<String> {
     // A proxy has several spellings.
-    old.proxies
-        .retain(|it| !it.parse().is_ok_and(|it: Proxy| new.proxies.contains(&it.to_string())));
-    let (Value::Object(old), new) = (json!(old), json!(new)) else { return Vec::new() };
-    let lost = old.into_iter().filter_map(|(key, mut value)| {
-        match (&mut value, &new[&key]) {
-            (Value::Array(old), Value::Array(new)) => old.retain(|it| !new.contains(it)),
-            (Value::Object(old), Value::Object(new)) => old.retain(|it, _| !new.contains_key(it)),
+    let is_kept = |proxy: Proxy| new.proxies.contains(&proxy.to_string());
+    old.proxies.retain(|spelling| !spelling.parse().is_ok_and(is_kept));
+
+    let Value::Object(old_values) = json!(old) else { return Vec::new() };
+    let new_values = json!(new);
+    let mut dropped = Vec::new();
+    for (key, mut value) in old_values {
+        match (&mut value, &new_values[&key]) {
+            (Value::Array(entries), Value::Array(kept)) => {
+                entries.retain(|entry| !kept.contains(entry));
+            }
+            (Value::Object(entries), Value::Object(kept)) => {
+                entries.retain(|name, _| !kept.contains_key(name));
+            }
+            // The new file lacks the key, so the whole value is dropped.
             (_, Value::Null) => {}
-            _ => return None,
+            // A value that is replaced doesn't count as dropped.
+            _ => continue,
         }
-        (value != json!([]) && value != json!({})).then(|| format!("{key} {value}"))
-    });
-    lost.collect()
+        if value != json!([]) && value != json!({}) {
+            dropped.push(format!("{key} {value}"));
+        }
+    }
+    dropped
 }
