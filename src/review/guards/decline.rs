@@ -38,7 +38,7 @@ pub(crate) enum Baseline {
 
 impl Baseline {
     /// The end of a sentence, with the number of bases that the baseline has.
-    fn had(self, bases: u32) -> String {
+    fn comparison(self, bases: u32) -> String {
         let bases = if bases == 0 { "none".to_owned() } else { grouped(bases.into()) };
         match self {
             Self::Before => format!("({bases} before)"),
@@ -49,7 +49,7 @@ impl Baseline {
 
 /// The ways in which a state is less safe than an earlier one. The fields are those of
 /// [`Safety`](super::Safety).
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub(crate) struct Decline {
     pub(crate) losses: Vec<ToleranceDrop>,
     pub(crate) confined: Vec<Confined>,
@@ -58,19 +58,23 @@ pub(crate) struct Decline {
 
 impl Decline {
     pub(crate) fn new(before: &Exposure, after: State<'_>) -> Self {
-        let mut decline = Self::default();
+        let mut levels = Vec::new();
         for level in Level::ALL {
             let pair = Pair { level, before: before.at(level), after: after.exposure.at(level) };
             // A mapping without an intact base has nothing to lose.
-            if pair.before.tolerated.is_none() {
-                continue;
+            if pair.before.tolerated.is_some() {
+                levels.push(pair);
             }
-            decline.losses.extend(pair.tolerance_drop(after));
-            decline.confined.extend(pair.confined());
-            decline.grown.extend(Harm::ALL.into_iter().filter_map(|harm| pair.grown(harm)));
         }
-        decline.grown.sort_by_key(|loss| loss.harm != Harm::Dead);
-        decline
+
+        let losses = levels.iter().filter_map(|pair| pair.tolerance_drop(after)).collect();
+        let confined = levels.iter().filter_map(|pair| pair.confined()).collect();
+        let mut grown = Vec::new();
+        // The worse harm comes first.
+        for harm in [Harm::Dead, Harm::WithoutQuorum] {
+            grown.extend(levels.iter().filter_map(|pair| pair.grown(harm)));
+        }
+        Self { losses, confined, grown }
     }
 }
 
@@ -80,7 +84,10 @@ impl Exposure {
     pub(crate) fn worst_loss(&self, before: &Self, level: Level, harm: Harm) -> Option<WorstLoss> {
         let pair = Pair { level, before: before.at(level), after: self.at(level) };
         let worst = pair.after.worst(harm)?;
-        (worst.is_named() && pair.after.domains.len() > 1).then(|| pair.loss(worst, harm))
+        if !worst.is_named() || pair.after.domains.len() <= 1 {
+            return None;
+        }
+        Some(pair.loss(worst, harm))
     }
 }
 
@@ -93,32 +100,42 @@ struct Pair<'a> {
 }
 
 impl<'a> Pair<'a> {
+    /// The losses that stop bases only in the later state, which is `state`.
     fn tolerance_drop(self, state: State<'_>) -> Option<ToleranceDrop> {
         let before = self.before.tolerated?;
         let after = self.after.tolerated;
-        let (domains, worst) = if after < Some(before) {
-            (Vec::new(), self.worst_of(before, state))
+        let tolerates_fewer = after.is_none_or(|after| after < before);
+        let mut domains = Vec::new();
+        let worst = if tolerates_fewer {
+            self.worst_of(before, state)
         } else {
+            // A tolerance of 0 can't drop, but the loss of further domains can stop bases.
             let vital = self.newly_vital(Harm::WithoutQuorum);
             let bases = vital.first()?.intact.by(Harm::WithoutQuorum);
-            let names = vital.iter().map(|domain| domain.name.to_string());
-            (names.collect(), Count { domains: 1, bases, is_exact: true })
+            domains.extend(vital.iter().map(|domain| domain.name.to_string()));
+            Count { domains: 1, bases, is_exact: true }
         };
-        let bases = worst.bases;
+
+        // If the tolerance drops by more than 1, a loss of fewer domains already stops bases.
         let smallest = match after {
             Some(after) if after + 1 < before => self.worst_of(after + 1, state),
             _ => worst,
         };
+        let bases = worst.bases;
         Some(ToleranceDrop { level: self.level, before, after, domains, bases, smallest })
     }
 
-    /// The number of intact bases that the worst loss of `domains` domains stops in the later state.
+    /// The number of intact bases that the worst loss of `domains` domains stops in the later
+    /// state.
     fn worst_of(self, domains: u32, state: State<'_>) -> Count {
         if domains == 1 {
             let worst = self.after.worst(Harm::WithoutQuorum);
             let bases = worst.map_or(0, |domain| domain.intact.by(Harm::WithoutQuorum));
             return Count { domains, bases, is_exact: true };
         }
+
+        // The exposure has only single losses. The search has to count as the exposure does: all
+        // services are up, and damaged bases are left out.
         let services = state.topology.by_location();
         let all_up = state.topology.with_each(services, |service| service.with_up(true));
         let count = self.after.domains.len().min(domains as usize);
@@ -128,6 +145,8 @@ impl<'a> Pair<'a> {
         Count { domains, bases, is_exact: losses.is_exact() }
     }
 
+    /// The bases that have all replicas in one domain, if the level or this domain had no such
+    /// base in the earlier state.
     fn confined(self) -> Option<Confined> {
         let level = self.level;
         let bases = self.after.exposed.by(Harm::Dead);
@@ -143,11 +162,12 @@ impl<'a> Pair<'a> {
     /// comes first.
     fn newly_vital(self, harm: Harm) -> Vec<&'a DomainExposure> {
         let mut vital: Vec<_> = self.harmful(harm).collect();
-        if !vital.is_empty() {
-            let harmless: BTreeSet<_> = self.before.harmless(harm).collect();
-            vital.retain(|domain| harmless.contains(&*domain.name));
-            vital.sort_by_key(|domain| Reverse(domain.intact.by(harm)));
+        if vital.is_empty() {
+            return vital;
         }
+        let harmless_before: BTreeSet<_> = self.before.harmless(harm).collect();
+        vital.retain(|domain| harmless_before.contains(&*domain.name));
+        vital.sort_by_key(|domain| Reverse(domain.intact.by(harm)));
         vital
     }
 
@@ -162,26 +182,41 @@ impl<'a> Pair<'a> {
     /// With two sites, each base is stopped by one of them, so any change adds to one site. This
     /// counts only if the worst loss grows, or if more bases depend on a single domain.
     fn grown(self, harm: Harm) -> Option<WorstLoss> {
-        self.before.worst(harm)?;
-        let worst = self.after.worst(harm).filter(|domain| domain.is_named())?;
-        let new = self.newly_vital(harm);
-        let worst_before = self.before.domains.iter().map(|domain| domain.all(harm)).max()?;
-        if worst.intact.by(harm) > worst_before {
-            let is_new = new.iter().any(|domain| domain.name == worst.name);
-            return (!is_new).then(|| self.loss(worst, harm));
-        }
-        // A new loss is reported anyway, and explains why more bases are exposed.
-        let exposed_before = self.before.exposed.by(harm) + self.before.damaged.by(harm);
-        if !new.is_empty() || self.after.exposed.by(harm) <= exposed_before {
+        let was_harmless = self.before.worst(harm).is_none();
+        if was_harmless {
             return None;
         }
-        let earlier = self.before.domains.iter().map(|domain| (&domain.name, domain.all(harm)));
-        let earlier: BTreeMap<_, _> = earlier.collect();
-        let growth = |domain: &&DomainExposure| {
-            domain.intact.by(harm).saturating_sub(earlier.get(&domain.name).copied().unwrap_or(0))
+        let worst = self.after.worst(harm).filter(|domain| domain.is_named())?;
+        let newly_vital = self.newly_vital(harm);
+
+        // The earlier numbers include the damaged bases. Otherwise a plan that repairs such bases
+        // would seem to expose them.
+        let worst_before = self.before.domains.iter().map(|domain| domain.all(harm)).max()?;
+        if worst.intact.by(harm) > worst_before {
+            // A new loss is reported anyway.
+            let is_new = newly_vital.iter().any(|domain| domain.name == worst.name);
+            return if is_new { None } else { Some(self.loss(worst, harm)) };
+        }
+
+        // A new loss also explains why more bases are exposed.
+        let exposed_before = self.before.exposed.by(harm) + self.before.damaged.by(harm);
+        if !newly_vital.is_empty() || self.after.exposed.by(harm) <= exposed_before {
+            return None;
+        }
+        let domain = self.most_grown(harm)?;
+        Some(self.loss(domain, harm))
+    }
+
+    /// The named domain whose harm has grown the most. `None` if no harm has grown.
+    fn most_grown(self, harm: Harm) -> Option<&'a DomainExposure> {
+        let harmed_before: BTreeMap<_, _> =
+            self.before.domains.iter().map(|domain| (&domain.name, domain.all(harm))).collect();
+        let growth = |domain: &DomainExposure| {
+            let before = harmed_before.get(&domain.name).copied().unwrap_or(0);
+            domain.intact.by(harm).saturating_sub(before)
         };
-        let most = self.harmful(harm).max_by_key(growth).filter(|domain| growth(domain) > 0)?;
-        Some(self.loss(most, harm))
+        let domain = self.harmful(harm).max_by_key(|domain| growth(domain))?;
+        (growth(domain) > 0).then_some(domain)
     }
 
     /// The loss of a domain of the later state.
@@ -202,6 +237,7 @@ impl<'a> Pair<'a> {
 struct Count {
     /// The number of domains that fail.
     domains: u32,
+    /// The number of bases that the loss stops.
     bases: u32,
     /// Whether no loss stops more bases.
     is_exact: bool,
@@ -254,6 +290,7 @@ impl ToleranceDrop {
         self.smallest.bases
     }
 
+    /// The words for the loss of `count` domains, or for the worst domain if some are named.
     fn described(&self, count: u32) -> String {
         let level = self.level;
         match self.domains.first() {
@@ -269,12 +306,13 @@ impl ToleranceDrop {
         let bases = plural(self.smallest.bases.into(), "base");
         let others = match self.domains.len() {
             0 | 1 => String::new(),
-            all => {
-                format!(", the worst of {}", plural(all as u64, &format!("such {}", self.level)))
+            count => {
+                let noun = format!("such {}", self.level);
+                format!(", the worst of {}", plural(count as u64, &noun))
             }
         };
-        let had = baseline.had(0);
-        format!("the loss of {lost} would stop {at_least}{bases} {had}{others}")
+        let comparison = baseline.comparison(0);
+        format!("the loss of {lost} would stop {at_least}{bases} {comparison}{others}")
     }
 }
 
@@ -310,9 +348,9 @@ impl Confined {
 
     pub(crate) fn sentence(&self, baseline: Baseline) -> String {
         let bases = plural(self.bases, "base");
-        let had = baseline.had(0);
+        let comparison = baseline.comparison(0);
         format!(
-            "{bases} {had} would have all replicas in {}, whose loss destroys data",
+            "{bases} {comparison} would have all replicas in {}, whose loss destroys data",
             self.lost()
         )
     }
@@ -334,8 +372,8 @@ pub struct WorstLoss {
     pub level: Level,
     /// Whether the loss stops or destroys the bases.
     pub harm: Harm,
-    /// The domain whose loss harms the most bases. If that loss has not grown, the domain whose loss
-    /// has grown the most.
+    /// The domain whose loss harms the most bases. If that loss has not grown, the domain whose
+    /// loss has grown the most.
     pub domain: String,
     /// The number of bases after the plan.
     pub bases: u32,
@@ -355,7 +393,7 @@ impl WorstLoss {
     }
 
     pub(crate) fn sentence(&self, baseline: Baseline) -> String {
-        format!("{} {}", self.effect(), baseline.had(self.before))
+        format!("{} {}", self.effect(), baseline.comparison(self.before))
     }
 }
 

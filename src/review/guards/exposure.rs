@@ -4,8 +4,8 @@
 //! before or after the plan, and a plain check would miss that the plan harms other bases. So
 //! services that are down count as up here.
 //!
-//! A base is *intact* if it has services, and all of them are listed. The other bases are *damaged*.
-//! They are counted apart, since any loss may harm them, wherever their replicas are.
+//! A base is *intact* if it has services, and all of them are listed. The other bases are
+//! *damaged*. They are counted apart, since any loss may harm them, wherever their replicas are.
 
 use std::mem;
 use std::sync::Arc;
@@ -52,6 +52,7 @@ pub(super) struct Harmed {
 impl Harmed {
     /// One base with `replicas` replicas, of which `left` survive.
     fn base(replicas: usize, left: usize) -> Self {
+        // This runs for each replica, so the conditions become counts without a branch.
         Self { stopped: (left <= replicas / 2).into(), destroyed: (left == 0).into() }
     }
 
@@ -73,7 +74,8 @@ impl Harmed {
 }
 
 impl DomainExposure {
-    /// Whether locations have this domain. Services that lack a level share a domain without a name.
+    /// Whether locations have this domain. Services that lack a level share a domain without a
+    /// name.
     pub(super) fn is_named(&self) -> bool {
         &*self.name != "-"
     }
@@ -87,6 +89,7 @@ impl DomainExposure {
 impl LevelExposure {
     /// The first domain whose loss harms the most intact bases. `None` if no loss harms one.
     pub(super) fn worst(&self, harm: Harm) -> Option<&DomainExposure> {
+        // `max_by_key` takes the last of equals.
         let worst = self.domains.iter().rev().max_by_key(|domain| domain.intact.by(harm))?;
         (worst.intact.by(harm) > 0).then_some(worst)
     }
@@ -107,6 +110,7 @@ impl Exposure {
             Some(Level::ALL.map(|level| topology.domain_at(level, service)))
         };
         let domains_of_names: Vec<_> = places.iter().map(domains_of).collect();
+
         let mut is_used = vec![false; places.len()];
         let mut tallies = Level::ALL.map(|level| Tally::new(topology.domains(level).len()));
         let mut listed = Vec::new();
@@ -116,12 +120,20 @@ impl Exposure {
             for name in distinct(row) {
                 replicas += 1;
                 is_used[name.index()] = true;
-                listed.extend(domains_of_names[name.index()]);
+                if let Some(domains) = domains_of_names[name.index()] {
+                    listed.push(domains);
+                }
             }
             add_base(&mut tallies, replicas, &listed);
         }
-        let used = domains_of_names.iter().zip(is_used).filter(|(_, is_used)| *is_used);
-        let used: Vec<_> = used.filter_map(|(domains, _)| *domains).collect();
+
+        // A mapping can have names that no base uses.
+        let mut used = Vec::new();
+        for (domains, is_used) in domains_of_names.iter().zip(is_used) {
+            if is_used && let Some(domains) = domains {
+                used.push(*domains);
+            }
+        }
         Self(Level::ALL.map(|level| tallies[level.index()].finish(topology, level, &used)))
     }
 
@@ -146,16 +158,20 @@ type Domains = [usize; 4];
 
 /// Counts a base with `replicas` replicas at all levels. `listed` has those on listed services.
 fn add_base(tallies: &mut [Tally; 4], replicas: usize, listed: &[Domains]) {
-    if replicas == 0 || listed.len() < replicas {
+    let is_damaged = replicas == 0 || listed.len() < replicas;
+    if is_damaged {
         for (level, tally) in tallies.iter_mut().enumerate() {
             tally.add_damaged(replicas, listed.iter().map(|domains| domains[level]));
         }
         return;
     }
+
+    // The number of replicas that the base can lose and keep its quorum.
     let spare = u32::try_from((replicas - 1) / 2).unwrap_or(u32::MAX);
     let mut are_apart = false;
     for (level, tally) in tallies.iter_mut().enumerate() {
-        // Replicas in different domains are in different finer domains too. Most bases end here.
+        // Replicas in different domains are in different finer domains too. If the base can spare
+        // a replica, no single loss harms it, and there is nothing to count. Most bases end here.
         if are_apart && spare > 0 {
             tally.lower_tolerated(spare);
         } else {
@@ -166,12 +182,15 @@ fn add_base(tallies: &mut [Tally; 4], replicas: usize, listed: &[Domains]) {
 
 /// The counts for one level, while the bases are added.
 struct Tally {
+    /// See [`LevelExposure::tolerated`].
     tolerated: Option<u32>,
+    /// See [`LevelExposure::exposed`].
     exposed: Harmed,
+    /// See [`LevelExposure::damaged`].
     exposed_damaged: Harmed,
-    /// By domain.
+    /// For each domain, the intact bases that its loss harms.
     intact: Vec<Harmed>,
-    /// By domain, without the bases of `harmed_already`.
+    /// The same for the damaged bases, without those of `harmed_already`.
     damaged: Vec<Harmed>,
     /// The damaged bases that are harmed without any loss.
     harmed_already: Harmed,
@@ -196,7 +215,7 @@ impl Tally {
     }
 
     fn lower_tolerated(&mut self, losses: u32) {
-        self.tolerated = Some(self.tolerated.map_or(losses, |least| least.min(losses)));
+        self.tolerated = Some(self.tolerated.map_or(losses, |fewest| fewest.min(losses)));
     }
 
     /// Adds a base with a replica in each of these domains. Returns whether they all differ.
@@ -205,9 +224,11 @@ impl Tally {
         for domain in domains.clone() {
             self.replicas[domain] += 1;
         }
+
         self.sizes.clear();
         let mut largest = 0;
         for domain in domains {
+            // Taking the count resets it for the next base, and counts a shared domain only once.
             let size = mem::take(&mut self.replicas[domain]);
             if size > 0 {
                 self.intact[domain].add(Harmed::base(replicas, replicas - size));
@@ -216,6 +237,8 @@ impl Tally {
             }
         }
         self.exposed.add(Harmed::base(replicas, replicas - largest));
+
+        // No base can lower a tolerance of 0, so the sort in `withstands` is skipped then.
         if self.tolerated != Some(0) {
             let losses = withstands(&mut self.sizes, replicas / 2 + 1);
             self.lower_tolerated(losses.expect("an intact base has its quorum"));
@@ -235,8 +258,10 @@ impl Tally {
         for domain in domains.clone() {
             self.replicas[domain] += 1;
         }
+
         let mut largest = 0;
         for domain in domains {
+            // A domain that comes again has the size 0, and adds nothing.
             let size = mem::take(&mut self.replicas[domain]);
             self.damaged[domain].add(Harmed::base(replicas, listed - size).without(already));
             largest = largest.max(size);
@@ -246,16 +271,17 @@ impl Tally {
 
     /// `used` has the domains of each service that holds a replica.
     fn finish(&self, topology: &Topology, level: Level, used: &[Domains]) -> LevelExposure {
-        let mut used: Vec<_> = used.iter().map(|domains| domains[level.index()]).collect();
-        used.sort_unstable();
-        used.dedup();
+        let mut used_domains: Vec<_> = used.iter().map(|domains| domains[level.index()]).collect();
+        used_domains.sort_unstable();
+        used_domains.dedup();
+
         let exposure = |domain: usize| {
             let mut damaged = self.damaged[domain];
             damaged.add(self.harmed_already);
             let name = topology.domains(level)[domain].shared_name();
             DomainExposure { name, intact: self.intact[domain], damaged }
         };
-        let domains = used.into_iter().map(exposure).collect();
+        let domains = used_domains.into_iter().map(exposure).collect();
         LevelExposure {
             tolerated: self.tolerated,
             domains,

@@ -9,8 +9,8 @@ use crate::impact::Harm;
 use crate::mapping::PrefixMapping;
 
 impl PrefixMapping {
-    /// Adds caps, so that a plan keeps the losses of a level as harmless as they are now. Returns the
-    /// rules and the topology to plan with.
+    /// Adds caps, so that a plan keeps the losses of a level as harmless as they are now. Returns
+    /// the rules and the topology to plan with.
     ///
     /// If any domain can fail without this harm, the rules get a cap for the level. If only certain
     /// ones can, the topology gets a cap for each of these. Services that are down count as up.
@@ -38,11 +38,15 @@ impl Exposure {
         level: Level,
         harm: Harm,
     ) -> Result<(Rules, Topology), RulesError> {
+        // A mapping without an intact base has no tolerance to keep.
         let Some(tolerated) = self.tolerated(level) else { return Ok((rules, topology.clone())) };
         // The maximum number of replicas that a base can lose without this harm.
         let cap = rules.replicas() - harm.needed(rules.replicas());
-        let mut around = Level::ALL.into_iter().filter(|&coarser| coarser <= level);
-        let is_capped = around.any(|coarser| rules.cap(coarser) <= cap);
+        // The cap of a domain also limits each of its parts.
+        let is_capped =
+            Level::ALL.into_iter().any(|outer| outer <= level && rules.cap(outer) <= cap);
+
+        // If all losses of the level are harmless, one rule keeps them so.
         if self.exposed(level, harm) == 0 {
             let rules = match harm {
                 Harm::WithoutQuorum => {
@@ -54,6 +58,8 @@ impl Exposure {
             };
             return Ok((rules, topology.clone()));
         }
+
+        // Otherwise each harmless domain needs a cap of its own.
         if is_capped {
             return Ok((rules, topology.clone()));
         }
@@ -66,15 +72,17 @@ impl Exposure {
     }
 }
 
-/// The topology with a cap for some domains of a level. A domain gets none if one around it, or its
-/// few services, already ensure this.
+/// The topology with a cap for some domains of a level. A domain gets no cap if it has too few
+/// services to exceed the cap, or if it or a domain around it has a cap that is as strict.
 fn with_caps(topology: &Topology, level: Level, names: &BTreeSet<&str>, cap: u16) -> Topology {
     let Some(cap) = NonZeroU16::new(cap) else { return topology.clone() };
     let mut caps = topology.named_caps().clone();
     for domain in topology.domains(level).iter().filter(|domain| names.contains(domain.name())) {
         let name = domain.name();
-        let mut around = name.match_indices('.').map(|(at, _)| &name[..at]).chain([name]);
-        let is_capped = around.any(|outer| caps.get(outer).is_some_and(|&other| other <= cap));
+        // The name of a domain begins with the names of the domains around it.
+        let mut enclosing = name.match_indices('.').map(|(dot, _)| &name[..dot]).chain([name]);
+        let is_capped =
+            enclosing.any(|outer| caps.get(outer).is_some_and(|&outer_cap| outer_cap <= cap));
         if !is_capped && domain.members().len() > cap.get().into() {
             caps.insert(name.into(), cap);
         }

@@ -1,5 +1,5 @@
-//! Valid input that looks like a mistake. A plan for a truncated dump, or with forgotten digits, can
-//! lose data.
+//! Valid input that looks like a mistake. A plan for a truncated dump, or with forgotten digits,
+//! can lose data.
 
 use std::fmt;
 
@@ -69,7 +69,8 @@ pub enum Mistake {
         /// The first such base.
         base: Base,
     },
-    /// The operation ignores a setting, as a decommission does `max_moves`. Only a review finds this.
+    /// The operation ignores a setting, as a decommission does `max_moves`. Only a review finds
+    /// this.
     #[non_exhaustive]
     IgnoredSetting {
         /// The name of the method that has set it.
@@ -88,77 +89,109 @@ impl PrefixMapping {
     /// Unknown services that the options drain or hold are no mistake, nor are held dead bases.
     #[must_use]
     pub fn mistakes(&self, topology: &Topology, options: &RebalanceOptions) -> Vec<Mistake> {
-        let missing: Vec<_> = self.missing_bases().collect();
-        let missing = (!missing.is_empty()).then(|| Mistake::MissingBases {
-            bases: missing,
-            complete_with: self.complete_digits(),
-        });
-        let fits = self.coarser_digits().filter(|_| self.names().len() > 0);
-        let mut held = options.get_hold_bases().to_vec();
-        held.sort_unstable();
-        let mut dead = self.dead_bases(topology);
-        dead.retain(|base| held.binary_search(base).is_err());
         let found = [
-            missing,
-            fits.map(|fits| Mistake::FewerDigits { fits, digits: self.digits() }),
-            self.other_replicas(options.get_rules().replicas().into()),
-            self.unknown_services(topology, options),
-            (!dead.is_empty()).then_some(Mistake::DeadBases { bases: dead }),
+            self.missing_bases_mistake(),
+            self.fewer_digits_mistake(),
+            self.other_replicas_mistake(options.get_rules().replicas().into()),
+            self.unknown_services_mistake(topology, options),
+            self.dead_bases_mistake(topology, options),
         ];
         found.into_iter().flatten().collect()
+    }
+
+    fn missing_bases_mistake(&self) -> Option<Mistake> {
+        let bases: Vec<_> = self.missing_bases().collect();
+        if bases.is_empty() {
+            return None;
+        }
+        Some(Mistake::MissingBases { bases, complete_with: self.complete_digits() })
     }
 
     /// A smaller number of digits with which the mapping is complete, if there is one.
     fn complete_digits(&self) -> Option<Digits> {
         let present = self.iter().filter(|(_, services)| services.len() > 0);
-        let present = present.map(|(base, _)| base.first_prefix());
-        let mut fewer = (0..self.digits().get()).filter_map(Digits::new);
-        fewer.find(|&digits| present.clone().eq(generate_prefixes(digits)))
+        let prefixes = present.map(|(base, _)| base.first_prefix());
+        let mut fewer_digits = (0..self.digits().get()).filter_map(Digits::new);
+        fewer_digits.find(|&digits| prefixes.clone().eq(generate_prefixes(digits)))
     }
 
-    fn other_replicas(&self, wanted: usize) -> Option<Mistake> {
-        // The number of bases by their number of replicas.
-        let mut counts = vec![0; self.width() + 1];
-        self.rows().for_each(|row| counts[row.len()] += 1);
-        let all = self.num_bases() - counts[0];
-        let mut counts = counts.into_iter().enumerate().skip(1);
-        let (replicas, bases) = counts.find(|&(it, bases)| it != wanted && bases * 2 > all)?;
-        Some(Mistake::OtherReplicas { replicas, bases, all })
+    fn fewer_digits_mistake(&self) -> Option<Mistake> {
+        // An empty mapping fits any digits.
+        if self.names().len() == 0 {
+            return None;
+        }
+        let fits = self.coarser_digits()?;
+        Some(Mistake::FewerDigits { fits, digits: self.digits() })
     }
 
-    fn unknown_services(&self, topology: &Topology, options: &RebalanceOptions) -> Option<Mistake> {
-        let named = || options.get_drain().iter().chain(options.get_hold());
-        let is_unknown = |name: &str| topology.find(name).is_none() && named().all(|it| it != name);
-        self.names().find(|name| is_unknown(name))?;
-        let (mut services, mut replicas, mut all) = (Vec::new(), 0, 0);
-        for (name, bases) in self.count_bases_by_service() {
-            all += bases;
-            if bases > 0 && is_unknown(name) {
+    fn other_replicas_mistake(&self, wanted: usize) -> Option<Mistake> {
+        let mut bases_by_replicas = vec![0; self.width() + 1];
+        self.rows().for_each(|row| bases_by_replicas[row.len()] += 1);
+        // The bases without replicas are missing, which is a mistake of its own.
+        let all = self.num_bases() - bases_by_replicas[0];
+        for (replicas, bases) in bases_by_replicas.into_iter().enumerate().skip(1) {
+            let is_majority = bases * 2 > all;
+            if replicas != wanted && is_majority {
+                return Some(Mistake::OtherReplicas { replicas, bases, all });
+            }
+        }
+        None
+    }
+
+    fn unknown_services_mistake(
+        &self,
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Option<Mistake> {
+        let is_drained_or_held = |name: &str| {
+            options.get_drain().iter().chain(options.get_hold()).any(|named| named == name)
+        };
+        let is_unknown = |name: &str| topology.find(name).is_none() && !is_drained_or_held(name);
+        // The usual input needs no pass over the table.
+        if !self.names().any(is_unknown) {
+            return None;
+        }
+
+        let mut services = Vec::new();
+        let mut replicas = 0;
+        let mut all = 0;
+        for (name, load) in self.count_bases_by_service() {
+            all += load;
+            if load > 0 && is_unknown(name) {
                 services.push(name.to_owned());
-                replicas += bases;
+                replicas += load;
             }
         }
         (replicas * 10 > all).then_some(Mistake::UnknownServices { services, replicas, all })
+    }
+
+    fn dead_bases_mistake(
+        &self,
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Option<Mistake> {
+        let mut held = options.get_hold_bases().to_vec();
+        held.sort_unstable();
+        let mut bases = self.dead_bases(topology);
+        bases.retain(|base| held.binary_search(base).is_err());
+        (!bases.is_empty()).then_some(Mistake::DeadBases { bases })
     }
 }
 
 impl fmt::Display for Mistake {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let count = |number: usize, noun| plural(number as u64, noun);
-        let first = |bases: &[Base]| first_few(bases.iter().map(|it| it.first_prefix()), SHOWN);
         match self {
             Self::MissingBases { bases, complete_with } => {
-                let all = bases.first().map_or(0, |base| base.digits().count());
-                let [some, all] = [bases.len(), all].map(|it| grouped(it as u64));
-                write!(
-                    f,
-                    "{some} of {all} bases are missing from the mapping ({}): ",
-                    first(bases)
-                )?;
+                let missing = grouped(bases.len() as u64);
+                let all = grouped(bases.first().map_or(0, |base| base.digits().count()) as u64);
+                let examples = first_bases(bases);
+                write!(f, "{missing} of {all} bases are missing from the mapping ({examples}): ")?;
                 f.write_str("is it a truncated dump?")?;
-                complete_with.iter().try_for_each(|digits| {
-                    write!(f, " It is complete with {}", count(digits.get().into(), "digit"))
-                })
+                if let Some(digits) = complete_with {
+                    write!(f, " It is complete with {}", count(digits.get().into(), "digit"))?;
+                }
+                Ok(())
             }
             Self::FewerDigits { fits, .. } if fits.get() == 0 => {
                 f.write_str("all bases have the same services, so the digits can't be checked")
@@ -168,7 +201,8 @@ impl fmt::Display for Mistake {
                 write!(f, "the mapping looks like one with {fits}, not {digits}")
             }
             Self::OtherReplicas { replicas, bases, all } => {
-                let (bases, all) = (grouped(*bases as u64), count(*all, "base"));
+                let bases = grouped(*bases as u64);
+                let all = count(*all, "base");
                 write!(f, "{bases} of {all} have {}", count(*replicas, "replica"))
             }
             Self::UnknownServices { services, replicas, all } => write!(
@@ -178,7 +212,7 @@ impl fmt::Display for Mistake {
                 grouped(*replicas as u64),
                 count(*all, "replica"),
                 count(services.len(), "service"),
-                first_few(services.iter().map(|it| Shown(it)), SHOWN)
+                first_few(services.iter().map(|name| Shown(name)), SHOWN)
             ),
             Self::HeldBase { base } => {
                 write!(f, "base {} is held, but has to move", base.first_prefix())
@@ -187,11 +221,16 @@ impl fmt::Display for Mistake {
                 write!(f, "{setting} is set, but this operation ignores it")
             }
             Self::DeadBases { bases } => {
-                let (some, are) =
-                    (count(bases.len(), "base"), if bases.len() == 1 { "is" } else { "are" });
-                write!(f, "{some} {are} dead ({}): ", first(bases))?;
+                let dead = count(bases.len(), "base");
+                let are = if bases.len() == 1 { "is" } else { "are" };
+                write!(f, "{dead} {are} dead ({}): ", first_bases(bases))?;
                 f.write_str("none of their services is up, so nothing can be copied")
             }
         }
     }
+}
+
+/// The first few bases, for a message.
+fn first_bases(bases: &[Base]) -> String {
+    first_few(bases.iter().map(|base| base.first_prefix()), SHOWN)
 }

@@ -69,8 +69,9 @@ pub struct Safety {
 }
 
 impl Plan {
-    /// Finds out whether the plan makes the cluster less safe. A plan can do this and keep all rules.
-    /// [`PrefixMapping::keep_tolerance`] and [`Rules::spread`](crate::Rules::spread) prevent it.
+    /// Finds out whether the plan makes the cluster less safe. A plan can do this and keep all
+    /// rules. [`PrefixMapping::keep_tolerance`] and [`Rules::spread`](crate::Rules::spread) prevent
+    /// it.
     ///
     /// `mapping` and `topology` are those before the plan. Of the options, the rules, the tolerance
     /// and the drained services count. Services that are down count as up, since people rebalance
@@ -89,8 +90,9 @@ impl Plan {
         let drained: Vec<_> = options.drain.iter().flat_map(|name| topology.select(name)).collect();
         let target = self.target(topology).drained(&drained);
         let before = State { mapping, topology, exposure: &Exposure::new(mapping, topology) };
-        let exposure = &Exposure::new(&after, &target);
-        Ok(Safety::new(before, State { mapping: &after, topology: &target, exposure }, options))
+        let exposure = Exposure::new(&after, &target);
+        let result = State { mapping: &after, topology: &target, exposure: &exposure };
+        Ok(Safety::new(before, result, options))
     }
 }
 
@@ -100,18 +102,25 @@ impl Safety {
         let check = CheckOptions::new(rules).tolerance(options.tolerance).examples(EXAMPLES);
         let check_before = before.mapping.check(before.topology, &check);
         let spread_before = before.mapping.spread(before.topology, rules);
+
+        // An unchanged state needs no further passes over the table.
         let is_same = before.mapping == after.mapping && before.topology == after.topology;
-        let (check_after, spread_after) = if is_same {
-            (check_before.clone(), spread_before.clone())
+        let check_after = if is_same {
+            check_before.clone()
         } else {
-            let check_after = after.mapping.check(after.topology, &check);
-            (check_after, after.mapping.spread(after.topology, rules))
+            after.mapping.check(after.topology, &check)
+        };
+        let spread_after = if is_same {
+            spread_before.clone()
+        } else {
+            after.mapping.spread(after.topology, rules)
         };
         let crowded = if is_same || spread_after.crowded().is_empty() {
             0
         } else {
             after.mapping.bases_more_crowded_than(before.mapping, after.topology, rules).len()
         };
+
         let Decline { losses, confined, grown } = Decline::new(before.exposure, after);
         Self {
             losses,
@@ -145,9 +154,11 @@ impl Safety {
 
     /// The sentence about the crowded bases, if there are any.
     pub(crate) fn crowding(&self) -> Option<String> {
+        if self.crowded == 0 {
+            return None;
+        }
         let bases = plural(self.crowded as u64, "base");
-        let text = format!("this plan crowds {bases}: more replicas share a domain than necessary");
-        (self.crowded > 0).then_some(text)
+        Some(format!("this plan crowds {bases}: more replicas share a domain than necessary"))
     }
 }
 
@@ -159,7 +170,9 @@ impl fmt::Display for Safety {
         let mut lines: Vec<_> = self.confined.iter().map(ToString::to_string).collect();
         lines.extend(self.losses.iter().map(ToString::to_string));
         lines.extend(self.grown.iter().map(ToString::to_string));
-        lines.extend(self.crowding());
+        if let Some(crowding) = self.crowding() {
+            lines.push(crowding);
+        }
         f.write_str(&lines.join("\n"))
     }
 }
