@@ -1,7 +1,7 @@
 //! One input of a review, and the same input with other settings.
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU16;
 use std::rc::Rc;
 
@@ -16,7 +16,7 @@ use crate::operations::ReplaceError;
 use crate::options::{RebalanceOptions, Strategy};
 use crate::plan::Plan;
 
-/// An input with exact names.
+/// The input of a review. All its names of services are exact.
 #[derive(Debug, Clone)]
 pub(super) struct Case<'a> {
     pub(super) mapping: &'a PrefixMapping,
@@ -24,6 +24,7 @@ pub(super) struct Case<'a> {
     pub(super) topology: Rc<Topology>,
     pub(super) options: RebalanceOptions,
     pub(super) wish: Wish,
+    /// Whether the user has chosen the number of replicas.
     pub(super) states_replicas: bool,
     /// Whether the topology takes locked services as unlocked.
     pub(super) needs_unlocking: bool,
@@ -38,8 +39,15 @@ pub(super) struct Shared {
     pub(super) run: Option<SeenRun>,
     /// The effects of losses before any plan.
     pub(super) exposure: OnceCell<Exposure>,
-    /// The search for a safer plan and the advice ask for the same plans.
-    pub(super) plans: RefCell<Vec<(PlanInput, Result<Plan, ReplaceError>)>>,
+    /// The plans so far. The search for a safer plan and the advice ask for the same plans.
+    pub(super) plans: RefCell<Vec<CachedPlan>>,
+}
+
+/// The result of a plain operation, with its input.
+#[derive(Debug)]
+pub(super) struct CachedPlan {
+    pub(super) input: PlanInput,
+    pub(super) result: Result<Plan, ReplaceError>,
 }
 
 /// All that a plain operation depends on, except the mapping.
@@ -61,33 +69,15 @@ impl Case<'_> {
         Some(case)
     }
 
+    /// Applies one setting. `None` if it contradicts the rules.
     fn set(&mut self, setting: &Setting) -> Option<()> {
-        let Self { topology, options, wish, shared, .. } = self;
+        let Self { topology, options, wish, .. } = self;
         let rules = &mut options.rules;
         match setting {
-            Setting::Rebalance(drained) => {
-                options.drain.retain(|name| !drained.contains(name));
-                options.drain.extend_from_slice(drained);
-                *wish = Wish::rebalance().keep_tolerance(wish.keeps_tolerance);
-                // Only a replacement passes weights on.
-                for listed in &shared.heirs {
-                    let heir = Vec::from_iter(topology.find(listed.address()));
-                    *topology = topology
-                        .with_each(&heir, |heir| heir.with_default_weight(listed.weight()))
-                        .into();
-                }
-            }
+            Setting::Rebalance(drained) => self.switch_to_rebalance(drained),
             Setting::Hold(names) => options.hold.extend_from_slice(names),
             Setting::NoHold => options.hold.clear(),
-            Setting::AtMost(levels, domains) => {
-                for level in Level::ALL {
-                    let cap = levels.get(&level).copied().unwrap_or(u16::MAX);
-                    *rules = rules.at_most(level, cap).ok()?;
-                }
-                let caps = domains.iter();
-                let caps = caps.filter_map(|(name, &cap)| Some((name, NonZeroU16::new(cap)?)));
-                *topology = topology.with_at_most(caps).ok()?.into();
-            }
+            Setting::AtMost(levels, domains) => self.replace_caps(levels, domains)?,
             Setting::Spread(spread) => *rules = rules.spread(*spread),
             Setting::MinDist(min_dist) => *rules = rules.min_dist(*min_dist),
             Setting::Level(Some(level)) => *rules = rules.level(*level),
@@ -97,9 +87,9 @@ impl Case<'_> {
                 *rules = rules.with_replicas(*replicas).ok()?;
                 self.states_replicas = true;
             }
-            Setting::MaxLoad(least) => *topology = topology.with_max_loads_raised(*least).into(),
-            Setting::MaxMoves(most) => options.max_moves = Some(*most),
-            Setting::MaxMovesPerBase(most) => options.max_moves_per_base = Some(*most),
+            Setting::MaxLoad(load) => *topology = topology.with_max_loads_raised(*load).into(),
+            Setting::MaxMoves(moves) => options.max_moves = Some(*moves),
+            Setting::MaxMovesPerBase(moves) => options.max_moves_per_base = Some(*moves),
             Setting::NoLimit => {
                 options.max_moves = None;
                 options.max_moves_per_base = None;
@@ -117,10 +107,41 @@ impl Case<'_> {
             }
             Setting::UnlockScore(names) => {
                 let unlock = |service: Service| service.with_score(Service::DEFAULT_SCORE);
-                *topology = topology.with_each(&topology.select_all(names).ok()?, unlock).into();
+                let locked = topology.select_all(names).ok()?;
+                *topology = topology.with_each(&locked, unlock).into();
             }
             Setting::Add(additions) => *topology = topology.with_additions(additions)?.into(),
         }
+        Some(())
+    }
+
+    /// Replaces the wish by a rebalance that also drains the services `drained`.
+    fn switch_to_rebalance(&mut self, drained: &[String]) {
+        self.options.drain.retain(|name| !drained.contains(name));
+        self.options.drain.extend_from_slice(drained);
+        self.wish = Wish::rebalance().keep_tolerance(self.wish.keeps_tolerance);
+
+        // Only a replacement passes weights on, so the heirs get their listed weights back.
+        for listed in &self.shared.heirs {
+            let Some(heir) = self.topology.find(listed.address()) else { continue };
+            let restore = |service: Service| service.with_default_weight(listed.weight());
+            self.topology = self.topology.with_each(&[heir], restore).into();
+        }
+    }
+
+    /// Replaces all caps of levels and of single domains. `None` if a cap is invalid.
+    fn replace_caps(
+        &mut self,
+        levels: &BTreeMap<Level, u16>,
+        domains: &BTreeMap<String, u16>,
+    ) -> Option<()> {
+        for level in Level::ALL {
+            // A cap above the number of replicas removes the cap of the level.
+            let cap = levels.get(&level).copied().unwrap_or(u16::MAX);
+            self.options.rules = self.options.rules.at_most(level, cap).ok()?;
+        }
+        let caps = domains.iter().filter_map(|(name, &cap)| Some((name, NonZeroU16::new(cap)?)));
+        self.topology = self.topology.with_at_most(caps).ok()?.into();
         Some(())
     }
 
@@ -139,11 +160,14 @@ impl Case<'_> {
         if self.wish.is_check() {
             return Some(Setting::Rebalance(Vec::new()));
         }
+        // A rebalance can't empty services of only some bases.
+        if !self.wish.moves_nothing_else() || self.wish.bases.is_some() {
+            return None;
+        }
         let mut names = self.wish.leaving().to_vec();
         names.retain(|name| !self.options.drain.contains(name));
         names.extend_from_slice(&self.options.drain);
-        (self.wish.moves_nothing_else() && self.wish.bases.is_none())
-            .then_some(Setting::Rebalance(names))
+        Some(Setting::Rebalance(names))
     }
 
     /// The names of the services that the wish takes replicas from, and of the drained ones.
@@ -151,8 +175,13 @@ impl Case<'_> {
         [self.wish.leaving(), &self.options.drain].concat()
     }
 
-    /// The topology in which the services that may get no replicas are unavailable. Other operations
-    /// than a bootstrap count the replicas on held services, so these stay available.
+    /// The names of the [leaving](Self::leaving) services, and of the held services.
+    pub(super) fn leaving_or_held(&self) -> Vec<String> {
+        [self.wish.leaving(), &self.options.drain, &self.options.hold].concat()
+    }
+
+    /// The topology in which the services that may get no replicas are unavailable. Held services
+    /// stay available, since their replicas count. Exception: they have none in a bootstrap.
     pub(super) fn open_topology(&self) -> Topology {
         let mut closed = self.select(&[self.wish.emptied(), &self.options.drain].concat());
         if self.wish.is_bootstrap() {
@@ -165,28 +194,29 @@ impl Case<'_> {
     /// Tells whether the wish may change a base.
     pub(super) fn may_change(&self) -> impl Fn(&Base) -> bool {
         let leaving = self.addresses(self.wish.leaving());
-        let named = self.wish.bases.as_ref().map(BTreeSet::from_iter);
+        let named_bases = self.wish.bases.as_ref().map(BTreeSet::from_iter);
         move |base| {
             if !self.wish.is_decommission() {
                 return true;
             }
-            let is_named = named.as_ref().is_none_or(|named| named.contains(base));
+            let is_named = named_bases.as_ref().is_none_or(|bases| bases.contains(base));
             is_named && self.mapping.services_of(*base).any(|name| leaving.contains(name))
         }
     }
 
-    /// The largest domains down to a level that are down, and neither held nor drained.
+    /// The domains whose services are all down, and neither held nor leaving. Looks at the levels
+    /// from sites to `finest`, and leaves out the parts of a domain that it names.
     pub(super) fn down_domains(&self, finest: Level) -> Vec<String> {
         let topology = &*self.topology;
-        let excepted = [self.leaving(), self.options.hold.clone()].concat();
-        let mut taken = BTreeSet::from_iter(self.select(&excepted));
+        let mut excluded = BTreeSet::from_iter(self.select(&self.leaving_or_held()));
         let mut names = Vec::new();
         for &level in &Level::ALL[..=finest.index()] {
+            // The services that lack this level share the domain "-", which can't be named.
             for domain in topology.domains(level).iter().filter(|domain| domain.name() != "-") {
                 let members = topology.members(domain);
-                let is_down = |member| !topology.at(member).is_up() && !taken.contains(&member);
+                let is_down = |member| !topology.at(member).is_up() && !excluded.contains(&member);
                 if members.iter().copied().all(is_down) {
-                    taken.extend(members);
+                    excluded.extend(members);
                     names.push(domain.name().to_owned());
                 }
             }
@@ -194,21 +224,22 @@ impl Case<'_> {
         names
     }
 
+    /// The listed services that some names stand for.
     pub(super) fn select(&self, names: &[String]) -> Vec<ServiceIndex> {
         names.iter().flat_map(|name| self.topology.select(name)).collect()
     }
 
     /// The names that the mapping can have for some services, listed or not.
     pub(super) fn addresses<'n>(&'n self, names: &'n [String]) -> BTreeSet<&'n str> {
-        let listed = self.select(names).into_iter();
-        let listed = listed.map(|service| self.topology.at(service).address());
-        listed.chain(names.iter().map(String::as_str)).collect()
+        let listed = self.select(names);
+        let addresses = listed.into_iter().map(|service| self.topology.at(service).address());
+        addresses.chain(names.iter().map(String::as_str)).collect()
     }
 
     /// The number of replicas on some services.
     pub(super) fn load(&self, check: &CheckReport, names: &[String]) -> u64 {
-        let names = self.addresses(names);
-        let loads = check.loads().iter().filter(|load| names.contains(load.name()));
+        let addresses = self.addresses(names);
+        let loads = check.loads().iter().filter(|load| addresses.contains(load.name()));
         loads.map(ServiceLoad::load).sum()
     }
 

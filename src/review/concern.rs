@@ -105,7 +105,8 @@ impl Concern {
         }
     }
 
-    /// Whether this is a loss or a delay. These are the worst [warnings](super::Drawback::is_warning).
+    /// Whether this is a loss or a delay. These are the worst
+    /// [warnings](super::Drawback::is_warning).
     #[must_use]
     pub fn is_grave(self) -> bool {
         self <= Self::Waiting

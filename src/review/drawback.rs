@@ -18,8 +18,8 @@ const SHOWN_BASES: usize = 3;
 pub struct Drawback {
     /// The kind.
     pub concern: Concern,
-    /// Whether a person has to accept it, since the plan can leave the cluster worse off. A plan with
-    /// a warning is never [`Ok`](super::Verdict::Ok). The other drawbacks are notes.
+    /// Whether a person has to accept it, since the plan can leave the cluster worse off. A plan
+    /// with a warning is never [`Ok`](super::Verdict::Ok). The other drawbacks are notes.
     pub is_warning: bool,
     /// The number of bases that its text names; 0 if it names none.
     pub bases: u64,
@@ -86,8 +86,8 @@ impl Drawback {
             return None;
         }
         let count = prefixes.len() as u64;
-        let first = first_few(prefixes.iter(), SHOWN_BASES);
-        let text = format!("{} {predicate} ({first})", plural(count, "base"));
+        let examples = first_few(prefixes.iter(), SHOWN_BASES);
+        let text = format!("{} {predicate} ({examples})", plural(count, "base"));
         Some(Self::warning(concern, text).with_bases(count))
     }
 

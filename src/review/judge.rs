@@ -10,7 +10,8 @@ use crate::cluster::Level;
 use crate::impact::Harm;
 use crate::operations::ReplaceError;
 
-/// A way in which a plan is less safe than the mapping before it, whatever its size.
+/// A way in which a plan is less safe than the mapping before it. A flaw doesn't say how many
+/// bases it affects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Flaw {
     Destroys(Level),
@@ -22,14 +23,17 @@ enum Flaw {
 
 impl Flaw {
     fn all(safety: &Safety) -> BTreeSet<Self> {
-        let destroys = safety.confined.iter().map(|loss| Self::Destroys(loss.level));
-        let stops = safety.losses.iter().map(|loss| Self::Stops(loss.level));
-        let grown = safety.grown.iter().map(|loss| match loss.harm {
+        let mut flaws = BTreeSet::new();
+        flaws.extend(safety.confined.iter().map(|loss| Self::Destroys(loss.level)));
+        flaws.extend(safety.losses.iter().map(|loss| Self::Stops(loss.level)));
+        flaws.extend(safety.grown.iter().map(|loss| match loss.harm {
             Harm::Dead => Self::DestroysMore(loss.level),
             Harm::WithoutQuorum => Self::StopsMore(loss.level),
-        });
-        let crowds = (safety.crowded > 0).then_some(Self::Crowds);
-        destroys.chain(stops).chain(grown).chain(crowds).collect()
+        }));
+        if safety.crowded > 0 {
+            flaws.insert(Self::Crowds);
+        }
+        flaws
     }
 }
 
@@ -43,8 +47,8 @@ impl Case<'_> {
         }
     }
 
-    /// Plans, and takes safer plans while they cost nothing. Each has fewer flaws, or the same and
-    /// fewer vital sites, so this ends.
+    /// Plans, and takes safer plans while they cost nothing. The loop ends, since each safer plan
+    /// has fewer flaws, or the same flaws and fewer vital sites.
     pub(super) fn settle(&self) -> Result<Review, ReplaceError> {
         let mut review = self.judge(self.feasible_plan()?);
         while let Some(safer) =
@@ -56,15 +60,19 @@ impl Case<'_> {
     }
 
     /// The review of a plan, with the drawbacks that decide on plan and verdict.
-    pub(super) fn judge(&self, Feasible { plan, immovable, blocked }: Feasible) -> Review {
+    pub(super) fn judge(&self, feasible: Feasible) -> Review {
+        let Feasible { plan, immovable, blocked } = feasible;
         let after = self.apply(&plan);
         let options = self.holding(&immovable).drain(self.wish.emptied());
         let target = plan.target(&self.open_topology());
+
         let before =
             State { mapping: self.mapping, topology: &self.topology, exposure: self.exposure() };
         let exposure =
             if plan.is_empty() { before.exposure.clone() } else { Exposure::new(&after, &target) };
         let result = State { mapping: &after, topology: &target, exposure: &exposure };
+
+        // The drawbacks and the verdict are derived from the other fields, so they are set last.
         let mut review = Review {
             safety: Safety::new(before, result, &options),
             plan: plan.with_namespace(&self.shared.namespace),
@@ -91,6 +99,8 @@ impl Case<'_> {
         if review.find(Concern::Unfinished).is_none() {
             return if review.warnings().next().is_some() { Verdict::OkBut } else { Verdict::Ok };
         }
+
+        // Problems remain. They are expected only if something has restricted the plan.
         let is_restricted = self.wish.moves_nothing_else()
             || self.is_limited()
             || self.has_holds()
@@ -106,8 +116,8 @@ impl Case<'_> {
         }
     }
 
-    /// A plan for the stricter rules that a drawback proposes, if it serves these rules as well, and
-    /// has fewer flaws.
+    /// The review of a plan for the stricter rules that a drawback proposes. `None` unless this
+    /// plan also reaches the original goal with as many moves, and is safer.
     fn safer(&self, review: &Review, drawback: &Drawback) -> Option<Review> {
         let is_harm = drawback.concern.is_loss()
             || matches!(drawback.concern, Concern::Crowding | Concern::VitalSite);
@@ -115,21 +125,30 @@ impl Case<'_> {
         if !is_harm || review.plan.lower_bound().is_none() {
             return None;
         }
-        let stricter = self.with(&drawback.proposals.first()?.settings)?;
+        let proposal = drawback.proposals.first()?;
+        let stricter = self.with(&proposal.settings)?;
         if !stricter.may_keep_loads_of(review) {
             return None;
         }
-        let changes = stricter.plan(&review.immovable).ok()?;
-        let plan = review.plan.with_changes_of(&changes, self.mapping, &self.topology)?;
+
+        let stricter_plan = stricter.plan(&review.immovable).ok()?;
+        let plan = review.plan.with_changes_of(&stricter_plan, self.mapping, &self.topology)?;
         let feasible = self.with_obstacles(plan, review.immovable.clone());
+        // The other changes are not free if a run can make fewer of them.
         if feasible.blocked.len() > review.blocked {
             return None;
         }
-        let other = self.judge(feasible);
+
+        let candidate = self.judge(feasible);
         let old_flaws = Flaw::all(&review.safety);
-        let new_flaws = Flaw::all(&other.safety);
-        let is_better = new_flaws != old_flaws || drawback.concern == Concern::VitalSite;
-        (is_better && new_flaws.is_subset(&old_flaws)).then_some(other)
+        let new_flaws = Flaw::all(&candidate.safety);
+        if !new_flaws.is_subset(&old_flaws) {
+            return None;
+        }
+        // A vital site is no flaw, since it was vital before the plan too. Its proposal has been
+        // planned already, and leaves fewer vital sites.
+        let is_safer = new_flaws != old_flaws || drawback.concern == Concern::VitalSite;
+        is_safer.then_some(candidate)
     }
 
     /// Whether the caps of this case leave room for the loads that a clean review has to keep. If
@@ -139,12 +158,15 @@ impl Case<'_> {
             return true;
         }
         let bases = self.mapping.num_bases() as u64;
-        Level::ALL.into_iter().all(|level| {
-            let cap = self.topology.caps(self.options.rules, level);
-            let mut loads = review.safety.check_after.domain_loads(level).iter().enumerate();
-            loads.all(|(domain, load)| {
-                load.band().is_none_or(|band| band.floor <= bases * u64::from(cap(domain)))
-            })
-        })
+        for level in Level::ALL {
+            let cap_of = self.topology.caps(self.options.rules, level);
+            for (domain, load) in review.safety.check_after.domain_loads(level).iter().enumerate() {
+                let capacity = bases * u64::from(cap_of(domain));
+                if load.band().is_some_and(|band| band.floor > capacity) {
+                    return false;
+                }
+            }
+        }
+        true
     }
 }

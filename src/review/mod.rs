@@ -99,8 +99,8 @@ pub struct Review {
     pub after: PrefixMapping,
     /// The wish of the plan, with exact names.
     pub wish: Wish,
-    /// The topology of the plan, with the caps of [`Wish::keep_tolerance`], and the weights that new
-    /// services have inherited.
+    /// The topology of the plan, with the caps of [`Wish::keep_tolerance`], and the weights that
+    /// new services have inherited.
     pub topology: Topology,
     /// The options of the plan, with these caps, the emptied services, and all bases that stay.
     pub options: RebalanceOptions,
@@ -127,9 +127,11 @@ impl Review {
         if let Some(mistake) = self.mistakes.first() {
             return Err(Objection::Mistake(mistake.clone()));
         }
-        if self.needs_unlocking || self.topology.services().iter().any(Service::is_imagined) {
+        let has_planned_services = self.topology.services().iter().any(Service::is_imagined);
+        if self.needs_unlocking || has_planned_services {
             return Err(Objection::OtherCluster);
         }
+        // Remaining problems are only a note, but they rule out the verdict `Ok` too.
         match self.warnings().next().or(self.find(Concern::Unfinished)) {
             Some(drawback) => Err(Objection::Drawback(Box::new(drawback.clone()))),
             None => Ok(&self.plan),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use super::case::{Case, PlanInput};
+use super::case::{CachedPlan, Case, PlanInput};
 use super::setting::Setting;
 use super::wish::Operation;
 use crate::cluster::Base;
@@ -32,15 +32,18 @@ impl Case<'_> {
     pub(super) fn feasible_plan(&self) -> Result<Feasible, ReplaceError> {
         let mut stopped = self.mapping.bases_without_quorum(&self.topology);
         let mut feasible = self.with_obstacles(self.plan(&[])?, Vec::new());
-        for tries in 1..=TRIES {
-            let blocked = self.without_master(&feasible, &stopped);
-            if blocked.is_empty() {
+        for attempt in 1..=TRIES {
+            let without_master = self.without_master(&feasible, &stopped);
+            if without_master.is_empty() {
                 break;
             }
-            let is_last = tries == TRIES;
+            // The last attempt leaves out all stopped bases, so none of them can block its plan.
+            let is_last = attempt == TRIES;
+            let left_out = stopped.extract_if(.., |base| is_last || without_master.contains(base));
             let mut immovable = feasible.immovable;
-            immovable.extend(stopped.extract_if(.., |base| is_last || blocked.contains(base)));
-            feasible = self.with_obstacles(self.plan(&immovable)?, immovable);
+            immovable.extend(left_out);
+            let plan = self.plan(&immovable)?;
+            feasible = self.with_obstacles(plan, immovable);
         }
         Ok(feasible)
     }
@@ -48,18 +51,22 @@ impl Case<'_> {
     /// The bases that have to be left out of a plan. Empty if all `stopped` bases that it changes
     /// get a master.
     fn without_master(&self, feasible: &Feasible, stopped: &[Base]) -> BTreeSet<Base> {
-        let Feasible { plan, blocked, .. } = feasible;
-        let blocked = blocked.iter();
-        let blocked = blocked.filter(|(_, reason)| *reason == WithoutSteps::NoElection);
-        let mut blocked: BTreeSet<_> = blocked.map(|(base, _)| *base).collect();
-        if !stopped.iter().any(|base| blocked.contains(base)) {
+        let mut bases = BTreeSet::new();
+        for (base, reason) in &feasible.blocked {
+            if *reason == WithoutSteps::NoElection {
+                bases.insert(*base);
+            }
+        }
+        if !stopped.iter().any(|base| bases.contains(base)) {
             return BTreeSet::new();
         }
-        // Otherwise the next base that gets no quorum would take over the moves.
+        // Leave out all bases that stay without a quorum. Otherwise the next plan would give the
+        // same moves to another of these bases.
         if !self.wish.moves_nothing_else() && !self.is_limited() {
-            blocked.extend(self.apply(plan).bases_without_quorum(&self.topology));
+            let after = self.apply(&feasible.plan);
+            bases.extend(after.bases_without_quorum(&self.topology));
         }
-        blocked
+        bases
     }
 
     /// The plain operation with other settings, in which further bases stay.
@@ -75,19 +82,20 @@ impl Case<'_> {
                 immovable: Uncompared::default(),
                 ..self.holding(immovable)
             },
+            // A plain operation ignores this setting, so it must not tell two inputs apart.
             wish: self.wish.clone().keep_tolerance(false),
             topology: Rc::clone(&self.topology),
         };
         let mut plans = self.shared.plans.borrow_mut();
-        if let Some((_, known)) = plans.iter().find(|(other, _)| *other == input) {
-            return known.clone();
+        if let Some(cached) = plans.iter().find(|cached| cached.input == input) {
+            return cached.result.clone();
         }
-        let result = self.operate(&input.options);
-        plans.push((input, result.clone()));
+        let result = self.run_operation(&input.options);
+        plans.push(CachedPlan { input, result: result.clone() });
         result
     }
 
-    fn operate(&self, options: &RebalanceOptions) -> Result<Plan, ReplaceError> {
+    fn run_operation(&self, options: &RebalanceOptions) -> Result<Plan, ReplaceError> {
         let Self { mapping, topology, .. } = self;
         match &self.wish.operation {
             Operation::Bootstrap { seed } => Ok(self.bootstrap(*seed)?),
@@ -107,9 +115,9 @@ impl Case<'_> {
     fn bootstrap(&self, seed: u64) -> Result<Plan, RebalanceError> {
         self.reject_held_and_leaving()?;
         let options = BootstrapOptions::new(self.options.rules).seed(seed);
-        let first =
+        let result =
             PrefixMapping::bootstrap(&self.open_topology(), self.mapping.digits(), &options);
-        let first = first.map_err(|error| match error {
+        let first = result.map_err(|error| match error {
             BootstrapError::Unsatisfiable(proof) => RebalanceError::Unsatisfiable(proof),
             BootstrapError::TooManyReplicas { replicas, digits } => {
                 RebalanceError::TooManyReplicas { replicas, digits }
@@ -125,33 +133,34 @@ impl Case<'_> {
         options: &RebalanceOptions,
     ) -> Result<Plan, ReplaceError> {
         self.reject_held_and_leaving()?;
-        let mut own = same_restrictions(options).drain(self.wish.emptied());
-        own.strategy = self.wish.strategy;
-        own.bases.clone_from(&self.wish.bases);
+        let mut decommission = same_restrictions(options).drain(self.wish.emptied());
+        decommission.strategy = self.wish.strategy;
+        decommission.bases.clone_from(&self.wish.bases);
         // A decommission can't hold bases, so it names the others.
         if !options.hold_bases.is_empty() {
-            let all = || self.mapping.digits().bases().filter(self.may_change()).collect();
-            let is_free = |base: &Base| options.hold_bases.binary_search(base).is_err();
-            own.bases.get_or_insert_with(all).retain(is_free);
+            let all_bases = || self.mapping.digits().bases().filter(self.may_change()).collect();
+            let bases = decommission.bases.get_or_insert_with(all_bases);
+            bases.retain(|base| options.hold_bases.binary_search(base).is_err());
         }
-        Ok(self.mapping.decommission(&self.topology, services, &own)?)
+        Ok(self.mapping.decommission(&self.topology, services, &decommission)?)
     }
 
     fn reject_held_and_leaving(&self) -> Result<(), RebalanceError> {
         let held = BTreeSet::from_iter(self.select(&self.options.hold));
-        match self.select(&self.leaving()).into_iter().find(|service| held.contains(service)) {
-            Some(both) => {
-                let service = self.topology.at(both).address().to_owned();
-                Err(RebalanceError::HeldAndDrained { service })
+        for service in self.select(&self.leaving()) {
+            if held.contains(&service) {
+                let service = self.topology.at(service).address().to_owned();
+                return Err(RebalanceError::HeldAndDrained { service });
             }
-            None => Ok(()),
         }
+        Ok(())
     }
 
-    /// The options with further held bases. They ascend, and lack those that wouldn't move anyway.
+    /// The options that also hold the bases `immovable`. The held bases ascend, and include only
+    /// bases that the wish may change.
     pub(super) fn holding(&self, immovable: &[Base]) -> RebalanceOptions {
-        let all = self.options.immovable.0.iter().chain(immovable).copied();
-        let mut options = self.options.with_immovable(all);
+        let all_immovable = self.options.immovable.0.iter().chain(immovable).copied();
+        let mut options = self.options.with_immovable(all_immovable);
         options.retain_holds(self.may_change());
         options
     }

@@ -8,7 +8,8 @@ use serde::Serialize;
 use crate::cluster::{Level, MinDist, Rules, Topology};
 use crate::placement::Addition;
 
-/// A change of one option, or of the cluster. Serializes under the name of the variant, such as `{"min_dist": 2}`.
+/// A change of one option, or of the cluster. Serializes under the name of the variant, such as
+/// `{"min_dist": 2}`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -56,23 +57,14 @@ pub enum Setting {
 impl Setting {
     /// The caps that some rules and a topology have.
     pub(super) fn caps(rules: Rules, topology: &Topology) -> Self {
-        Self::caps_with(rules, topology, [])
+        Self::AtMost(level_caps(rules), domain_caps(topology))
     }
 
-    /// The same with one cap for a named domain, which replaces its old one.
+    /// The same caps, with a new cap for one domain.
     pub(super) fn caps_and(rules: Rules, topology: &Topology, domain: &str, cap: u16) -> Self {
-        Self::caps_with(rules, topology, [(domain, cap)])
-    }
-
-    fn caps_with<'a>(
-        rules: Rules,
-        topology: &'a Topology,
-        more: impl IntoIterator<Item = (&'a str, u16)>,
-    ) -> Self {
-        let cap_of = |level| Some((level, rules.get_at_most(level)?));
-        let levels = Level::ALL.into_iter().filter_map(cap_of);
-        let domains = topology.at_most().map(|(name, cap)| (name, cap.get())).chain(more);
-        Self::AtMost(levels.collect(), domains.map(|(name, cap)| (name.into(), cap)).collect())
+        let mut domains = domain_caps(topology);
+        domains.insert(domain.to_owned(), cap);
+        Self::AtMost(level_caps(rules), domains)
     }
 
     pub(super) const fn unlocks(&self) -> bool {
@@ -87,18 +79,28 @@ impl Setting {
     /// Some settings followed by later ones. A later value replaces that of the same option, but
     /// lists of services add up.
     pub(super) fn merged(earlier: &[Self], later: &[Self]) -> Vec<Self> {
-        let mut all = earlier.to_vec();
+        let mut merged = earlier.to_vec();
         for setting in later {
-            let same = all.iter_mut().find(|other| discriminant(*other) == discriminant(setting));
-            match (same, setting) {
+            let option = discriminant(setting);
+            let existing = merged.iter_mut().find(|other| discriminant(*other) == option);
+            match (existing, setting) {
                 (Some(Self::Hold(names)), Self::Hold(more))
                 | (Some(Self::UnlockScore(names)), Self::UnlockScore(more)) => {
                     names.extend_from_slice(more);
                 }
-                (None, _) | (Some(_), Self::Add(_)) => all.push(setting.clone()),
-                (Some(same), _) => same.clone_from(setting),
+                // Later additions are for the cluster that already has the earlier ones.
+                (None, _) | (Some(_), Self::Add(_)) => merged.push(setting.clone()),
+                (Some(existing), _) => existing.clone_from(setting),
             }
         }
-        all
+        merged
     }
+}
+
+fn level_caps(rules: Rules) -> BTreeMap<Level, u16> {
+    Level::ALL.into_iter().filter_map(|level| Some((level, rules.get_at_most(level)?))).collect()
+}
+
+fn domain_caps(topology: &Topology) -> BTreeMap<String, u16> {
+    topology.at_most().map(|(name, cap)| (name.to_owned(), cap.get())).collect()
 }

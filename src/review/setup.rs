@@ -12,16 +12,17 @@ use crate::plan::Plan;
 use crate::planner::RebalanceError;
 
 impl RulesFile {
-    /// Makes the first mapping for the JSON of a list of services, as `meta0 bootstrap --rules` does.
-    /// It is [`Review::after`]. The [module](crate::review) has an example.
+    /// Makes the first mapping for the JSON of a list of services, as `meta0 bootstrap --rules`
+    /// does. It is [`Review::after`]. The [module](crate::review) has an example.
     ///
     /// # Errors
     ///
     /// A [`Refusal`] if an input is invalid, or if the cluster can't satisfy the rules.
     pub fn bootstrap(&self, services: &str) -> Result<Review, Box<Refusal>> {
         let cluster = self.read_cluster(services).map_err(Refusal::new)?;
-        let setup = self.setup(&cluster, services, PrefixMapping::new(self.digits()));
-        setup.map_err(Refusal::new)?.review(&Wish::bootstrap(0))
+        let empty = PrefixMapping::new(self.digits());
+        let setup = self.setup(&cluster, services, empty).map_err(Refusal::new)?;
+        setup.review(&Wish::bootstrap(0))
     }
 }
 
@@ -35,10 +36,15 @@ impl Setup {
             let resolved = self.resolve(wish).unwrap_or_default();
             mistakes = self.with_case(resolved, |case| self.suspicious_input(case));
         }
+
         let mut ignored = wish.ignored_settings();
         if ignores_limits(wish) {
-            ignored.extend(self.options.max_moves.map(|_| "max_moves"));
-            ignored.extend(self.options.max_moves_per_base.map(|_| "max_moves_per_base"));
+            if self.options.max_moves.is_some() {
+                ignored.push("max_moves");
+            }
+            if self.options.max_moves_per_base.is_some() {
+                ignored.push("max_moves_per_base");
+            }
         }
         mistakes.extend(ignored.into_iter().map(|setting| Mistake::IgnoredSetting { setting }));
         mistakes
@@ -47,15 +53,18 @@ impl Setup {
     fn suspicious_input(&self, case: &Case<'_>) -> Vec<Mistake> {
         let may_change = case.may_change();
         let held = self.options.asked_holds();
+        // A leaving service is no mistake if the list lacks it.
         let mut options = case.options.clone().drain(case.wish.leaving());
         // A dead base is no mistake if it stays as it is anyway.
         options.hold_bases = case.mapping.dead_bases(&case.topology);
         options.hold_bases.retain(|base| held.contains(base) || !may_change(base));
+
         let mut mistakes = case.mapping.mistakes(&case.topology, &options);
         mistakes.retain(|mistake| !self.explains(mistake));
-        if case.wish.is_decommission() {
-            let base = held.into_iter().find(may_change);
-            mistakes.extend(base.map(|base| Mistake::HeldBase { base }));
+        if case.wish.is_decommission()
+            && let Some(base) = held.into_iter().find(may_change)
+        {
+            mistakes.push(Mistake::HeldBase { base });
         }
         mistakes
     }
@@ -66,7 +75,7 @@ impl Setup {
             Mistake::OtherReplicas { replicas, .. } => {
                 // A half-changed base has one replica more.
                 let is_joined = *replicas == usize::from(self.options.rules.replicas()) + 1;
-                self.states_replicas || is_joined && self.run.is_some()
+                self.states_replicas || (is_joined && self.run.is_some())
             }
             // With as many services as replicas, all bases are alike for any digits.
             Mistake::FewerDigits { fits, .. } => self.states_digits && fits.get() == 0,
@@ -78,7 +87,8 @@ impl Setup {
     /// example.
     ///
     /// This takes one plan and a few checks, and a few more plans for each drawback with advice.
-    /// The plan has the name of the namespace, so a [`Run`](crate::run::Run) refuses it for any other.
+    /// The plan has the name of the namespace, so a [`Run`](crate::run::Run) refuses it for any
+    /// other.
     ///
     /// # Errors
     ///
@@ -127,7 +137,8 @@ impl Setup {
         self.with_case(wish.clone(), |case| case.settle())
     }
 
-    /// Derives the case of a wish with exact names from the current fields, and passes it to `work`.
+    /// Derives the case of a wish with exact names from the current fields, and passes it to
+    /// `work`.
     fn with_case<T>(&self, wish: Wish, work: impl FnOnce(&Case<'_>) -> T) -> T {
         let mut options = self.current_options();
         if ignores_limits(&wish) {
@@ -138,11 +149,16 @@ impl Setup {
             options.tolerance = Tolerance::ZERO;
             options.retain_holds(|_| false);
         }
+
         let topology = self.topology_for(&wish);
-        let services = self.topology.services().iter().zip(topology.services());
-        let heirs = services.filter(|(listed, now)| listed.weight() != now.weight());
+        let mut heirs = Vec::new();
+        for (listed, weighted) in self.topology.services().iter().zip(topology.services()) {
+            if listed.weight() != weighted.weight() {
+                heirs.push(listed.clone());
+            }
+        }
         let shared = Shared {
-            heirs: heirs.map(|(listed, _)| listed.clone()).collect(),
+            heirs,
             namespace: self.namespace.clone().unwrap_or_default(),
             run: self.run.clone(),
             ..Shared::default()
@@ -162,12 +178,14 @@ impl Setup {
     fn topology_for(&self, wish: &Wish) -> Topology {
         let mut topology = self.topology.clone();
         for (old, new) in wish.leaving().iter().zip(wish.joining()) {
-            let [old, new] = [old, new].map(|name| self.topology.select(name));
-            topology = topology.with_inherited_weights(&old, &new);
+            let old_services = self.topology.select(old);
+            let new_services = self.topology.select(new);
+            topology = topology.with_inherited_weights(&old_services, &new_services);
         }
         topology
     }
 
+    /// The wish with exact names. Fails if it doesn't fit the mapping or the cluster.
     fn resolve(&self, wish: &Wish) -> Result<Wish, InputError> {
         if wish.is_bootstrap() && self.mapping.missing_bases().count() < self.mapping.num_bases() {
             let error = InputError::new("a bootstrap needs an empty mapping");

@@ -9,8 +9,8 @@ use crate::plan::{ApplyError, Plan};
 use crate::proof::Goal;
 
 impl Plan {
-    /// The [warnings](Drawback::is_warning) that a review would have for this plan, the worst first.
-    /// Use it for a stored plan, since services can have gone down in the meantime.
+    /// The [warnings](Drawback::is_warning) that a review would have for this plan, the worst
+    /// first. Use it for a stored plan, since services can have gone down in the meantime.
     ///
     /// # Errors
     ///
@@ -21,7 +21,7 @@ impl Plan {
         topology: &Topology,
     ) -> Result<Vec<Drawback>, ApplyError> {
         let mapping = self.accept(mapping)?;
-        // A case relies on a plan whose changes fit.
+        // A case panics on a plan whose changes don't fit, so this is checked first.
         drop(mapping.apply(self)?);
         let rules = self.goal().map(Goal::rules);
         let case = Case {
@@ -34,11 +34,15 @@ impl Plan {
             states_replicas: true,
             needs_unlocking: false,
         };
-        let review = case.judge(case.with_obstacles(self.clone(), Vec::new()));
+        let feasible = case.with_obstacles(self.clone(), Vec::new());
+        let review = case.judge(feasible);
+
         let mut warnings: Vec<_> =
             review.warnings().cloned().map(Drawback::without_proposals).collect();
-        // Crowding is defined by rules.
-        warnings.retain(|warning| warning.concern != Concern::Crowding || rules.is_some());
+        if rules.is_none() {
+            // Crowding depends on the rules, and a plan without a goal has none.
+            warnings.retain(|warning| warning.concern != Concern::Crowding);
+        }
         Ok(warnings)
     }
 }

@@ -50,9 +50,8 @@ fn a_new_loss_is_a_warning_and_its_advice_removes_it() {
 
     let advice = &review.advice[0];
     assert_eq!(advice.drawback.as_ref(), Some(worst));
-    assert!(
-        matches!(advice.proposal.settings[..], [Setting::AtMost(..)]) && advice.risks.is_empty()
-    );
+    assert!(matches!(advice.proposal.settings[..], [Setting::AtMost(..)]));
+    assert!(advice.risks.is_empty());
     assert!(advice.review.approved_plan().is_ok());
 }
 
@@ -82,7 +81,8 @@ fn advice_has_the_mistakes_of_its_input() {
     let mut setup = three_racks();
     setup.topology = Topology::new(setup.topology.services()[1..].to_vec()).unwrap();
     let review = setup.review(&Wish::rebalance()).unwrap();
-    assert!(!review.mistakes.is_empty() && !review.advice.is_empty());
+    assert!(!review.mistakes.is_empty());
+    assert!(!review.advice.is_empty());
     for advice in &review.advice {
         assert_eq!(advice.review.mistakes, review.mistakes);
         assert!(advice.review.approved_plan().is_err());

@@ -41,17 +41,17 @@ impl Wish {
         Self { operation, ..Self::default() }
     }
 
-    /// A [first mapping](crate::PrefixMapping::bootstrap), for a setup whose mapping is empty. It is
-    /// the mapping after the plan.
+    /// A [first mapping](crate::PrefixMapping::bootstrap), for a setup whose mapping is empty. It
+    /// is the mapping after the plan.
     ///
-    /// Drained, held and put-locked services get no replicas. The tolerance and the held bases apply
-    /// only to later plans. Another seed changes which services have bases in common.
+    /// Drained, held and put-locked services get no replicas. The tolerance and the held bases
+    /// apply only to later plans. Another seed changes which services have bases in common.
     pub fn bootstrap(seed: u64) -> Self {
         Self::of(Operation::Bootstrap { seed })
     }
 
-    /// No change: the plan is empty, and the review is about the mapping as it is. Its advice is for
-    /// a rebalance, or names other rules that the mapping fits.
+    /// No change: the plan is empty, and the review is about the mapping as it is. Its advice is
+    /// for a rebalance, or names other rules that the mapping fits.
     pub fn check() -> Self {
         Self::of(Operation::Check)
     }
@@ -72,11 +72,11 @@ impl Wish {
     pub fn replace<N: Into<String>>(pairs: impl IntoIterator<Item = [N; 2]>, only: bool) -> Self {
         let pairs = pairs.into_iter().map(|[old, new]| (old.into(), new.into()));
         let (old, new): (Vec<_>, Vec<_>) = pairs.unzip();
-        match (old.is_empty(), only) {
-            (true, true) => Self::decommission(old),
-            (true, false) => Self::rebalance(),
-            (false, _) => Self::of(Operation::Replace { old, new, only }),
+        if !old.is_empty() {
+            return Self::of(Operation::Replace { old, new, only });
         }
+        // Without pairs, the wish is a rebalance, or with `only` a decommission of no service.
+        if only { Self::decommission(old) } else { Self::rebalance() }
     }
 
     /// Limits a decommission to some bases. Defaults to all.
@@ -136,16 +136,21 @@ impl Wish {
     /// The names of the settings that the operation ignores.
     pub(super) fn ignored_settings(&self) -> Vec<&'static str> {
         let mut ignored = Vec::new();
-        if !self.is_decommission() {
-            ignored.extend(self.bases.is_some().then_some("bases"));
-            ignored.extend((self.strategy != Strategy::default()).then_some("strategy"));
+        if self.is_decommission() {
+            return ignored;
+        }
+        if self.bases.is_some() {
+            ignored.push("bases");
+        }
+        if self.strategy != Strategy::default() {
+            ignored.push("strategy");
         }
         ignored
     }
 
     /// The same wish with exact names, and without the settings that its operation ignores.
     pub(super) fn resolved(&self, naming: Naming<'_>) -> Result<Self, InputError> {
-        let each = |names: &[String]| -> Result<Vec<String>, InputError> {
+        let exact_names = |names: &[String]| -> Result<Vec<String>, InputError> {
             names.iter().map(|name| naming.one(name)).collect()
         };
         let operation = match &self.operation {
@@ -154,9 +159,9 @@ impl Wish {
                 return Ok(Self { operation, ..self.clone() });
             }
             Operation::Replace { old, new, only } => {
-                // Unlike `one`, this rejects unknown names.
+                // `Naming::one` accepts unknown names, but an old service must be known.
                 naming.all("", old)?;
-                Operation::Replace { old: each(old)?, new: each(new)?, only: *only }
+                Operation::Replace { old: exact_names(old)?, new: exact_names(new)?, only: *only }
             }
             other => other.clone(),
         };
