@@ -15,9 +15,9 @@ impl RulesFile {
     /// [module](crate::review) has an example.
     ///
     /// Returns the settings that no rules file can have: another operation, limits on moves, and
-    /// changes of the cluster. If there are none, the same wish gives the plan of the advice with the
-    /// new rules. Otherwise, the review of the advice has its [wish](crate::review::Review::wish)
-    /// and its limits.
+    /// changes of the cluster. If there are none, the same wish gives the plan of the advice with
+    /// the new rules. Otherwise, the review of the advice has its
+    /// [wish](crate::review::Review::wish) and its limits.
     #[must_use = "the other settings are part of the advice too"]
     pub fn follow(&mut self, advice: &Advice) -> Vec<Setting> {
         let mut others = Vec::new();
@@ -31,9 +31,10 @@ impl RulesFile {
                 Setting::NoHold => self.held.clear(),
                 Setting::AtMost(levels, domains) => {
                     self.at_most = Some(levels.clone());
-                    let cap =
-                        |(name, &cap): (&String, _)| Some((name.clone(), NonZeroU16::new(cap)?));
-                    self.at_most_in = domains.iter().filter_map(cap).collect();
+                    self.at_most_in = domains
+                        .iter()
+                        .filter_map(|(name, &cap)| Some((name.clone(), NonZeroU16::new(cap)?)))
+                        .collect();
                 }
                 Setting::Spread(spread) => self.spread = Some(*spread),
                 Setting::MinDist(min_dist) => self.min_dist = Some(*min_dist),
@@ -43,7 +44,7 @@ impl RulesFile {
                 }
                 Setting::Degradation(lost) => self.degradation = Some(Degradation::Domains(*lost)),
                 Setting::Replicas(replicas) => self.replicas = Some(*replicas),
-                Setting::MaxLoad(least) => self.raise_max_loads(*least, &advice.review.topology),
+                Setting::MaxLoad(load) => self.raise_max_loads(*load, &advice.review.topology),
                 Setting::MaxMoves(_)
                 | Setting::MaxMovesPerBase(_)
                 | Setting::NoLimit
@@ -58,23 +59,28 @@ impl RulesFile {
         others
     }
 
-    /// Raises all lower maximum loads to `least`. `raised` is the topology that has them already.
-    fn raise_max_loads(&mut self, least: u64, raised: &Topology) {
-        let Some(least) = NonZeroU32::new(least.try_into().unwrap_or(u32::MAX)) else { return };
-        for most in self.max_load.values_mut() {
-            *most = least.max(*most);
+    /// Raises all lower maximum loads to `load`. `raised` is the topology that has them already.
+    fn raise_max_loads(&mut self, load: u64, raised: &Topology) {
+        let Some(load) = NonZeroU32::new(load.try_into().unwrap_or(u32::MAX)) else { return };
+        for max_load in self.max_load.values_mut() {
+            *max_load = load.max(*max_load);
         }
         if self.max_load.contains_key("*") {
             return;
         }
+
         // The other maximums are in the list of services, so the rules have to override them.
         let naming = Naming { cluster: raised, mapping: None };
-        let named = self.max_load.keys().map(|name| naming.services("", slice::from_ref(name)));
-        let named: BTreeSet<_> = named.flatten().flatten().collect();
-        for index in raised.by_location().iter().filter(|index| !named.contains(index)) {
+        let mut named = BTreeSet::new();
+        for name in self.max_load.keys() {
+            if let Ok(services) = naming.services("", slice::from_ref(name)) {
+                named.extend(services);
+            }
+        }
+        for index in raised.by_location().iter().filter(|index| !named.contains(*index)) {
             let service = raised.at(*index);
-            if service.max_load() == Some(least) && !service.is_imagined() {
-                self.max_load.insert(service.address().to_owned(), least);
+            if service.max_load() == Some(load) && !service.is_imagined() {
+                self.max_load.insert(service.address().to_owned(), load);
             }
         }
     }

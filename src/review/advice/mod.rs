@@ -75,6 +75,11 @@ struct Trial<'a> {
 }
 
 impl Trial<'_> {
+    /// Whether a loss harms more bases than without the advice.
+    fn has_loss(&self) -> bool {
+        self.risks.iter().any(|risk| risk.concern.is_loss())
+    }
+
     /// Adds the notes, which are worth their time only for advice that is given.
     fn into_advice(self, drawback: Option<&Drawback>) -> Advice {
         let mut review = self.case.with_notes(self.review);
@@ -98,11 +103,13 @@ impl<'a> Case<'a> {
         let mut drawbacks = review.drawbacks.clone();
         for drawback in &mut drawbacks {
             let proposals = mem::take(&mut drawback.proposals);
-            // Any rebalance also repairs a damaged mapping, and that price would hide the one of even loads.
+            // Any rebalance also repairs a damaged mapping. The moves of this repair would hide the
+            // price of even loads.
             let can_wait = self.wish.is_check()
                 && !review.is_clean()
                 && matches!(drawback.concern, Concern::Unequal | Concern::Weight);
-            if can_wait || review.advice.iter().any(|advice| advice.concern == drawback.concern) {
+            let has_advice = review.advice.iter().any(|advice| advice.concern == drawback.concern);
+            if can_wait || has_advice {
                 continue;
             }
             match self.safest_trial(&review, drawback, proposals) {
@@ -118,7 +125,8 @@ impl<'a> Case<'a> {
     }
 
     /// The first proposal that keeps its promise and is as safe as the `old` result. Otherwise the
-    /// first one that keeps its promise. Fails with the obstacle of the first one.
+    /// first proposal that keeps its promise. If no proposal does, fails with the obstacle of the
+    /// first proposal, or with `None` if there are no proposals.
     fn safest_trial(
         &self,
         old: &Review,
@@ -161,7 +169,8 @@ impl<'a> Case<'a> {
             return None;
         }
         proposal.settings = Setting::merged(&proposal.settings, &[caps]);
-        self.try_proposal(old, drawback, proposal).ok().filter(|capped| !capped.has_loss())
+        let capped = self.try_proposal(old, drawback, proposal).ok()?;
+        if capped.has_loss() { None } else { Some(capped) }
     }
 
     /// Plans a proposal. Fails with the reason why it is no advice.
@@ -174,16 +183,11 @@ impl<'a> Case<'a> {
         let case = self.with(&proposal.settings).ok_or("the settings contradict the rules")?;
         let review = case.assess().map_err(|error| error.to_string())?;
         let promise = promise::Promise { case: self, drawback, proposal: &proposal };
-        proposal.effect =
-            promise.kept(old, &review).ok_or_else(|| promise.obstacle(old, &review))?;
-        let risks = risks::beside(old, &review);
+        let Some(effect) = promise.achieved_effect(old, &review) else {
+            return Err(promise.obstacle(old, &review));
+        };
+        proposal.effect = effect;
+        let risks = risks::of_advice(old, &review);
         Ok(Trial { case, proposal, review, risks })
-    }
-}
-
-impl Trial<'_> {
-    /// Whether a loss harms more bases than without the advice.
-    fn has_loss(&self) -> bool {
-        self.risks.iter().any(|risk| risk.concern.is_loss())
     }
 }

@@ -14,15 +14,12 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     if new.wish.is_bootstrap() || new.wish.is_check() {
         return advice;
     }
-    // Stricter rules cost what their complete plan needs. A higher limit costs what it allows.
-    let cost = |plan: &Plan| match plan.lower_bound() {
-        Some(complete) if advice.concern != Concern::Limit => complete.max(plan.moves()),
-        _ => plan.moves(),
-    };
-    let old_moves = cost(&old.plan);
-    let new_moves = cost(&new.plan);
+
+    let old_moves = cost(&old.plan, advice.concern);
+    let new_moves = cost(&new.plan, advice.concern);
     let is_complete = new_moves == new.plan.moves();
-    let moves = plural(new_moves as u64, "move") + if is_complete { "" } else { " in all" };
+    let in_all = if is_complete { "" } else { " in all" };
+    let moves = plural(new_moves as u64, "move") + in_all;
     let price = if old.wish.is_check() {
         format!(", with {moves}")
     } else if new_moves == old_moves {
@@ -30,44 +27,63 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     } else {
         format!(", with {moves} instead of {}", grouped(old_moves as u64))
     };
-    let was = &old.safety.check_after;
-    let is = &new.safety.check_after;
-    let mut side_effect = if is_complete { uneven_loads(was, is) } else { None };
-    // Otherwise a cap looks free, and one wonders why the plan doesn't keep it anyway.
-    if side_effect.is_none() && new_moves == old_moves && advice.concern < Concern::Load {
-        side_effect = other_shares(was, is);
+
+    let old_check = &old.safety.check_after;
+    let new_check = &new.safety.check_after;
+    let mut side_effect = if is_complete { uneven_loads(old_check, new_check) } else { None };
+    // A cap without further moves looks free, and the reader wonders why the plan lacks it.
+    let looks_free = side_effect.is_none() && new_moves == old_moves;
+    if looks_free && advice.concern < Concern::Load {
+        side_effect = other_shares(old_check, new_check);
     }
     advice.proposal.effect += &price;
     Advice { side_effect, ..advice }
 }
 
-/// A sentence if the fair shares differ, with the highest one if that rises.
-fn other_shares(was: &CheckReport, is: &CheckReport) -> Option<String> {
+/// The moves that count as the price of a plan. Stricter rules cost what their complete plan needs.
+/// A higher limit costs what it allows.
+fn cost(plan: &Plan, concern: Concern) -> usize {
+    match plan.lower_bound() {
+        Some(complete) if concern != Concern::Limit => complete.max(plan.moves()),
+        _ => plan.moves(),
+    }
+}
+
+/// A sentence if the fair shares differ. It names the highest share if this rises.
+fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<String> {
     let shares = |check: &CheckReport| -> Vec<_> {
         check.loads().iter().filter_map(ServiceLoad::band).map(|band| band.ceil).collect()
     };
-    let old = shares(was);
-    let new = shares(is);
-    let old_most = *old.iter().max()?;
-    let new_most = *new.iter().max()?;
-    if new_most > old_most {
+    let old = shares(old_check);
+    let new = shares(new_check);
+    let old_highest = *old.iter().max()?;
+    let new_highest = *new.iter().max()?;
+    if new_highest > old_highest {
         return Some(format!(
             "the highest load is {} instead of {}",
-            plural(new_most, "base"),
-            grouped(old_most)
+            plural(new_highest, "base"),
+            grouped(old_highest)
         ));
     }
     (old != new).then(|| "the fair shares change".to_owned())
 }
 
 /// A sentence if the loads of services, or else those of domains, end further from their bands.
-fn uneven_loads(was: &CheckReport, is: &CheckReport) -> Option<String> {
-    let (loads, before, after) = if was.outside_band() == is.outside_band() {
-        ("the loads of domains", was.domains_outside_band()?, is.domains_outside_band()?)
+fn uneven_loads(old_check: &CheckReport, new_check: &CheckReport) -> Option<String> {
+    if old_check.outside_band() == new_check.outside_band() {
+        let old_miss = old_check.domains_outside_band()?;
+        let new_miss = new_check.domains_outside_band()?;
+        larger_miss("the loads of domains", old_miss, new_miss)
     } else {
-        ("loads", was.outside_band()?, is.outside_band()?)
-    };
-    let missed = plural(after, "replica");
-    (after > before)
-        .then(|| format!("{loads} miss their bands by {missed} instead of {}", grouped(before)))
+        larger_miss("loads", old_check.outside_band()?, new_check.outside_band()?)
+    }
+}
+
+/// A sentence if some loads miss their bands by more replicas than without the advice.
+fn larger_miss(loads: &str, old_miss: u64, new_miss: u64) -> Option<String> {
+    if new_miss <= old_miss {
+        return None;
+    }
+    let replicas = plural(new_miss, "replica");
+    Some(format!("{loads} miss their bands by {replicas} instead of {}", grouped(old_miss)))
 }

@@ -16,25 +16,26 @@ pub(super) struct Promise<'a> {
 
 impl Promise<'_> {
     /// The effect that the `new` result has. `None` if it doesn't remove or reduce the drawback.
-    pub(super) fn kept(&self, old: &Review, new: &Review) -> Option<String> {
-        match self.drawback.concern {
-            // Further caps can leave the loads less even than the proposal has expected.
-            Concern::Unequal | Concern::Weight if new.is_clean() => more_even_loads(
-                old.plan.digits(),
-                (&old.target, old.options.rules),
-                (&new.target, new.options.rules),
-            ),
-            Concern::Unfinished if old.wish.is_check() && !new.is_clean() => {
-                self.holds(old, new).then(|| "repairs a part of the mapping".to_owned())
-            }
-            _ => self.holds(old, new).then(|| self.proposal.effect.clone()),
+    pub(super) fn achieved_effect(&self, old: &Review, new: &Review) -> Option<String> {
+        let concern = self.drawback.concern;
+        // Further caps can leave the loads less even than the proposal has expected.
+        if matches!(concern, Concern::Unequal | Concern::Weight) && new.is_clean() {
+            return more_even_loads(old, new);
         }
+        if !self.is_kept(old, new) {
+            return None;
+        }
+        if concern == Concern::Unfinished && old.wish.is_check() && !new.is_clean() {
+            return Some("repairs a part of the mapping".to_owned());
+        }
+        Some(self.proposal.effect.clone())
     }
 
-    fn holds(&self, old: &Review, new: &Review) -> bool {
+    /// Whether the `new` result removes or reduces the drawback of the `old` result.
+    fn is_kept(&self, old: &Review, new: &Review) -> bool {
         let Self { case, drawback, proposal } = self;
-        let was = &old.safety.check_after;
-        let is = &new.safety.check_after;
+        let old_check = &old.safety.check_after;
+        let new_check = &new.safety.check_after;
         match drawback.concern {
             Concern::DataLoss => new.safety.confined.is_empty() && self.does_as_much(old, new),
             Concern::QuorumLoss => {
@@ -43,13 +44,16 @@ impl Promise<'_> {
             }
             Concern::Crowding => new.safety.crowded == 0 && self.does_as_much(old, new),
             Concern::VitalSite => self.does_as_much(old, new),
-            Concern::WithoutQuorum => is.without_quorum() + drawback.bases <= was.without_quorum(),
+            Concern::WithoutQuorum => {
+                new_check.without_quorum() + drawback.bases <= old_check.without_quorum()
+            }
             Concern::Removals => new.plan.removals() == 0,
             Concern::Absent => case.empties_services(new),
             Concern::Limit => !new.plan.is_empty(),
-            Concern::Unfinished => Problems::of(is) < Problems::of(was),
+            Concern::Unfinished => Problems::of(new_check) < Problems::of(old_check),
             Concern::Load => {
-                case.load(is, &drawback.names) < drawback.bases && self.does_as_much(old, new)
+                case.load(new_check, &drawback.names) < drawback.bases
+                    && self.does_as_much(old, new)
             }
             Concern::Balance => true,
             // The other promises follow from the rules, so they hold if the result keeps the rules.
@@ -63,9 +67,13 @@ impl Promise<'_> {
             return true;
         }
         let stalls = new.plan.is_empty() && !old.plan.is_empty();
-        // A limited plan may repair less in this round. The price says what the complete plan takes.
-        if stalls || self.case.is_limited() {
-            return !stalls;
+        if stalls {
+            return false;
+        }
+        // A limited plan may repair less in this round. The price says what the complete plan
+        // takes.
+        if self.case.is_limited() {
+            return true;
         }
         // Bases that break only the stricter rules don't count.
         let check = new.after.check(&old.target, &CheckOptions::new(old.options.rules));
@@ -74,12 +82,12 @@ impl Promise<'_> {
 
     /// Why a plan for stricter rules is no advice.
     pub(super) fn obstacle(&self, old: &Review, new: &Review) -> String {
-        let short = |review: &Review| review.safety.check_after.count(BreachKind::Short);
-        let reason = if self.does_as_much(old, new) && short(new) == 0 {
+        let lacks_replicas = new.safety.check_after.count(BreachKind::Short) > 0;
+        let reason = if self.does_as_much(old, new) && !lacks_replicas {
             "some of the replicas that cause this can't move"
         } else if new.plan.is_empty() {
             "the plan would be empty"
-        } else if short(new) > 0 {
+        } else if lacks_replicas {
             "some bases would lack replicas after the plan"
         } else {
             "the plan would leave more problems"
@@ -121,8 +129,11 @@ impl Case<'_> {
             &review.options.drain
         };
         let leaving = self.addresses(names);
+        if leaving.is_empty() {
+            return true;
+        }
         let held = BTreeSet::from_iter(&self.options.hold_bases);
         let mut movable = review.after.iter().filter(|(base, _)| !held.contains(base));
-        leaving.is_empty() || movable.all(|(_, mut row)| row.all(|name| !leaving.contains(name)))
+        movable.all(|(_, mut row)| row.all(|name| !leaving.contains(name)))
     }
 }

@@ -97,17 +97,24 @@ enum Kind {
 
 impl Kind {
     fn of(settings: &[Setting]) -> Self {
-        let has = |is_wanted: fn(&Setting) -> bool| settings.iter().any(is_wanted);
-        if has(Setting::unlocks) {
+        if settings.iter().any(Setting::unlocks) {
             Self::Unlock
-        } else if has(Setting::changes_cluster) {
+        } else if changes_cluster(settings) {
             Self::NewServices
-        } else if has(|setting| matches!(setting, Setting::Hold(_))) {
+        } else if holds_services(settings) {
             Self::Hold
         } else {
             Self::Options
         }
     }
+}
+
+fn changes_cluster(settings: &[Setting]) -> bool {
+    settings.iter().any(Setting::changes_cluster)
+}
+
+fn holds_services(settings: &[Setting]) -> bool {
+    settings.iter().any(|setting| matches!(setting, Setting::Hold(_)))
 }
 
 /// The place of a remedy in a list. The best sorts first.
@@ -130,6 +137,13 @@ impl Rank {
     }
 }
 
+/// A remedy that is yet to be planned.
+struct Candidate {
+    settings: Vec<Setting>,
+    /// Whether it adds settings to a remedy that was not enough.
+    is_combined: bool,
+}
+
 /// The remedies that give a plan.
 #[derive(Default)]
 struct Found<'a>(Vec<Trial<'a>>);
@@ -139,34 +153,39 @@ impl<'a> Found<'a> {
         self.0.iter().filter(move |trial| Kind::of(&trial.proposal.settings) == kind)
     }
 
-    /// Whether other settings can add something to the remedies so far.
-    fn needs(&self, settings: &[Setting], is_combined: bool) -> bool {
-        let contains = |trial: &Trial<'_>| {
-            trial.proposal.settings.iter().all(|setting| settings.contains(setting))
+    fn has(&self, kind: Kind) -> bool {
+        self.of_kind(kind).next().is_some()
+    }
+
+    /// Whether a candidate can add something to the remedies so far.
+    fn needs(&self, candidate: &Candidate) -> bool {
+        let is_part_of_candidate = |trial: &Trial<'_>| {
+            trial.proposal.settings.iter().all(|setting| candidate.settings.contains(setting))
         };
-        if self.0.iter().any(contains) {
+        // A part of its settings is already enough.
+        if self.0.iter().any(is_part_of_candidate) {
             return false;
         }
-        let has_settings =
-            || self.of_kind(Kind::Hold).chain(self.of_kind(Kind::Options)).count() > 0;
-        match Kind::of(settings) {
+        match Kind::of(&candidate.settings) {
             // One way to change the cluster is enough, if it is a safe one.
             kind @ (Kind::Unlock | Kind::NewServices) => self.of_kind(kind).all(Trial::has_loss),
-            _ if is_combined => !has_settings(),
-            Kind::Hold => self.of_kind(Kind::Hold).next().is_none(),
+            // A combination is needed only while all remedies change the cluster.
+            _ if candidate.is_combined => !self.has(Kind::Hold) && !self.has(Kind::Options),
+            Kind::Hold => !self.has(Kind::Hold),
             Kind::Options => true,
         }
     }
 
-    /// The best remedies in their order. Each kind has one, except for single options.
+    /// The best remedies in their order. Keeps all remedies of [`Kind::Options`], and the best
+    /// remedy of each other kind.
     fn into_best(self) -> Vec<Advice> {
         let mut trials = self.0;
         trials.sort_by_key(|trial| Rank::of(&trial.proposal, &trial.risks));
-        let mut kinds = Vec::new();
+        let mut seen_kinds = Vec::new();
         trials.retain(|trial| {
             let kind = Kind::of(&trial.proposal.settings);
-            let is_first = !kinds.contains(&kind);
-            kinds.push(kind);
+            let is_first = !seen_kinds.contains(&kind);
+            seen_kinds.push(kind);
             is_first || kind == Kind::Options
         });
         trials.into_iter().map(|trial| trial.into_advice(None)).collect()
@@ -174,60 +193,80 @@ impl<'a> Found<'a> {
 }
 
 impl Case<'_> {
-    /// Tries each remedy. If one is not enough, adds the remedies of the error that follows.
-    pub(super) fn refuse(&self, error: ReviewError) -> Box<Refusal> {
+    /// The refusal for an error, with the remedies that give a plan.
+    pub(super) fn refuse(&self, mut error: ReviewError) -> Box<Refusal> {
         // The caps that keep the tolerance are blamed only if there is a plan without them.
-        let without_caps = if self.wish.keeps_tolerance { self.plan(&[]).err() } else { None };
-        let mut refusal = Refusal::new(without_caps.map_or(error, Into::into));
-        let singles = self.remedies(&refusal.error).into_iter().map(|settings| (settings, false));
-        let mut queue: VecDeque<_> = singles.collect();
+        if self.wish.keeps_tolerance
+            && let Err(without_caps) = self.plan(&[])
+        {
+            error = without_caps.into();
+        }
+        let remedies = self.try_remedies(&error).into_best();
+
+        let mut refusal = Refusal::new(error);
+        for advice in remedies {
+            if changes_cluster(&advice.proposal.settings) {
+                refusal.cluster_changes.push(advice);
+            } else {
+                refusal.advice.push(advice);
+            }
+        }
+        refusal
+    }
+
+    /// Plans each remedy of an error. If a remedy ends in another error, tries it again together
+    /// with each remedy of that error. The queue puts these combinations after all single remedies.
+    fn try_remedies(&self, error: &ReviewError) -> Found<'_> {
+        let mut queue = VecDeque::new();
+        for settings in self.remedies(error) {
+            queue.push_back(Candidate { settings, is_combined: false });
+        }
+
         let mut found = Found::default();
         let mut tries = 0;
         while tries < TRIES
-            && let Some((settings, is_combined)) = queue.pop_front()
+            && let Some(candidate) = queue.pop_front()
         {
-            if !found.needs(&settings, is_combined) {
+            if !found.needs(&candidate) {
                 continue;
             }
+            let settings = candidate.settings;
             let Some(case) = self.with(&settings) else { continue };
             tries += 1;
             match case.assess() {
                 Ok(review) if case.is_way_out(&settings, &review) => {
-                    let risks = risks::instead_of(self.options.rules, &review);
+                    let risks = risks::of_remedy(self.options.rules, &review);
                     let proposal = Proposal::new(settings, "gives a plan");
                     found.0.push(Trial { case, proposal, review, risks });
                 }
                 Ok(_) => {}
-                Err(error) => {
-                    let combined = case.combined(&settings, &error);
-                    queue.extend(combined.into_iter().map(|settings| (settings, true)));
+                Err(next_error) => {
+                    for settings in case.combined(&settings, &next_error) {
+                        queue.push_back(Candidate { settings, is_combined: true });
+                    }
                 }
             }
         }
-        let changes_cluster =
-            |advice: &Advice| advice.proposal.settings.iter().any(Setting::changes_cluster);
-        (refusal.cluster_changes, refusal.advice) =
-            found.into_best().into_iter().partition(changes_cluster);
-        refusal
+        found
     }
 
     /// Whether the plan for some settings does what the wish is for.
     fn is_way_out(&self, settings: &[Setting], review: &Review) -> bool {
         // To hold services and then change nothing is the same as not to plan.
-        let holds = settings.iter().any(|setting| matches!(setting, Setting::Hold(_)));
-        !(holds && review.plan.is_empty()) && self.empties_services(review)
+        let only_holds = holds_services(settings) && review.plan.is_empty();
+        !only_holds && self.empties_services(review)
     }
 
     /// The settings that led to this case, each time with a remedy of its error.
     fn combined(&self, settings: &[Setting], error: &ReviewError) -> Vec<Vec<Setting>> {
-        // Whoever changes the cluster can change it further. Looser rules need no new services.
-        let changes_cluster = |settings: &[Setting]| settings.iter().any(Setting::changes_cluster);
-        let mut remedies = self.remedies(error);
-        if changes_cluster(settings) {
-            remedies.sort_by_key(|remedy| !changes_cluster(remedy));
-        } else {
-            remedies.retain(|remedy| !changes_cluster(remedy));
+        let (mut remedies, others): (Vec<_>, Vec<_>) =
+            self.remedies(error).into_iter().partition(|remedy| changes_cluster(remedy));
+        // A user who changes the cluster can change it further, so these remedies come first.
+        // Looser rules are not combined with changes of the cluster.
+        if !changes_cluster(settings) {
+            remedies.clear();
         }
+        remedies.extend(others);
         remedies.iter().map(|remedy| Setting::merged(settings, remedy)).collect()
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::refusal::ReviewError;
-use crate::cluster::{Level, MinDist, Rules, ServiceIndex, Topology};
+use crate::cluster::{Level, MinDist, Rules, Service, Topology};
 use crate::operations::{DecommissionError, ReplaceError};
 use crate::placement::{Addition, Remedy, Room, Unsatisfiable};
 use crate::planner::RebalanceError;
@@ -20,27 +20,31 @@ const FEW_SERVICES: usize = 64;
 impl Case<'_> {
     /// The alternatives that may end an error. Those that keep the rules come first.
     pub(super) fn remedies(&self, error: &ReviewError) -> Vec<Vec<Setting>> {
-        let mut remedies = Vec::new();
-        if let ReviewError::Operation(error) = error {
-            remedies = match error {
-                ReplaceError::Rebalance(RebalanceError::Unsatisfiable(proof))
-                | ReplaceError::Decommission(DecommissionError::Unsatisfiable(proof)) => {
-                    self.to_satisfy_rules(proof)
-                }
-                ReplaceError::Decommission(DecommissionError::NowhereToGo { .. }) => {
-                    singles(self.more_room())
-                }
-                ReplaceError::Decommission(DecommissionError::Stranded { .. }) => {
-                    singles([Setting::Optimal])
-                }
-                ReplaceError::Closed { .. } => singles(self.unlockings()),
-                _ => Vec::new(),
-            };
-        }
+        let mut remedies = match error {
+            ReviewError::Operation(error) => self.operation_remedies(error),
+            ReviewError::Input(_) => Vec::new(),
+        };
         if self.wish.keeps_tolerance {
             remedies.push(vec![Setting::DropTolerance]);
         }
         remedies
+    }
+
+    fn operation_remedies(&self, error: &ReplaceError) -> Vec<Vec<Setting>> {
+        match error {
+            ReplaceError::Rebalance(RebalanceError::Unsatisfiable(proof))
+            | ReplaceError::Decommission(DecommissionError::Unsatisfiable(proof)) => {
+                self.to_satisfy_rules(proof)
+            }
+            ReplaceError::Decommission(DecommissionError::NowhereToGo { .. }) => {
+                singles(self.more_room())
+            }
+            ReplaceError::Decommission(DecommissionError::Stranded { .. }) => {
+                singles([Setting::Optimal])
+            }
+            ReplaceError::Closed { .. } => singles(self.unlockings()),
+            _ => Vec::new(),
+        }
     }
 
     fn to_satisfy_rules(&self, proof: &Unsatisfiable) -> Vec<Vec<Setting>> {
@@ -49,31 +53,35 @@ impl Case<'_> {
             remedies.push(vec![Setting::NoHold]);
         }
         remedies.extend(singles(self.holds()));
-        remedies.extend(singles(proof.max_load.map(Setting::MaxLoad)));
+        if let Some(load) = proof.max_load {
+            remedies.push(vec![Setting::MaxLoad(load)]);
+        }
         remedies.extend(looser_rules(&self.open_topology(), self.options.rules));
         remedies.extend(singles(self.additions(proof)));
         remedies
     }
 
-    /// The services to unlock: the new ones of a replacement, all with the score 0, or the put-locked
-    /// ones. OpenIO registers a new service as locked, so this is the most likely remedy.
+    /// The services to unlock: the new ones of a replacement, all with the score 0, or the
+    /// put-locked ones. OpenIO registers a new service as locked, so this is the most likely
+    /// remedy.
     fn unlockings(&self) -> Vec<Setting> {
         let topology = &*self.topology;
-        let excepted = [self.leaving(), self.options.hold.clone()].concat();
-        let closed = BTreeSet::from_iter(self.select(&excepted));
-        let locked_among = |services: &[ServiceIndex]| {
+        // These services get no replicas, even if they are unlocked.
+        let closed = BTreeSet::from_iter(self.select(&self.leaving_or_held()));
+        let joining = self.select(self.wish.joining());
+
+        let mut unlockings = Vec::new();
+        for services in [joining.as_slice(), topology.by_location()] {
             let open = services.iter().filter(|service| !closed.contains(service));
-            let open = open.map(|&service| topology.at(service));
-            let locked = open.filter(|service| service.is_up() && !service.is_available());
-            let names: Vec<_> = locked.map(|service| service.address().to_owned()).collect();
-            (!names.is_empty()).then_some(Setting::UnlockScore(names))
-        };
-        let mut unlockings = Vec::from_iter(locked_among(&self.select(self.wish.joining())));
-        unlockings.extend(locked_among(topology.by_location()));
-        let is_put_locked =
-            |service| topology.at(service).is_put_locked() && !closed.contains(&service);
-        let has_put_locked = topology.by_location().iter().copied().any(is_put_locked);
-        unlockings.extend(has_put_locked.then_some(Setting::Unlock));
+            let names = locked_addresses(open.map(|&service| topology.at(service)));
+            if !names.is_empty() {
+                unlockings.push(Setting::UnlockScore(names));
+            }
+        }
+        if topology.put_locked().any(|service| !closed.contains(&service)) {
+            unlockings.push(Setting::Unlock);
+        }
+        // The new services may be the only locked services.
         unlockings.dedup();
         unlockings
     }
@@ -84,14 +92,15 @@ impl Case<'_> {
         if self.wish.moves_nothing_else() || self.wish.is_bootstrap() {
             return Vec::new();
         }
-        let named = [self.leaving(), self.options.hold.clone()].concat();
+        let named = self.leaving_or_held();
         let mut unlisted: Vec<_> = self.mapping.names().map(str::to_owned).collect();
         unlisted.retain(|name| self.topology.find(name).is_none() && !named.contains(name));
+
         let down = self.down_domains(Level::Volume);
-        let most = down.len().min(MAX_HOLDS);
-        let mut holds: Vec<_> = (1..=most).map(|count| down[..count].to_vec()).collect();
+        let max_domains = down.len().min(MAX_HOLDS);
+        let mut holds: Vec<_> = (1..=max_domains).map(|count| down[..count].to_vec()).collect();
         if !unlisted.is_empty() {
-            holds.extend((0..=most).map(|count| [&down[..count], &unlisted].concat()));
+            holds.extend((0..=max_domains).map(|count| [&down[..count], &unlisted].concat()));
         }
         holds.into_iter().map(Setting::Hold).collect()
     }
@@ -99,11 +108,35 @@ impl Case<'_> {
     /// New services. Those that keep the cluster as safe as it is come first, and then those that
     /// give each replica its own host. The fewest that the rules need come last.
     fn additions(&self, proof: &Unsatisfiable) -> Vec<Setting> {
-        let mut cases = Vec::from_iter(self.keeping_tolerance(self.exposure()).ok());
-        if has_level(&self.topology, Level::Host) {
-            for case in &mut cases {
-                case.keep_hosts_apart();
+        let max_services = self.topology.services().len().max(FEW_SERVICES);
+        let mut alternatives = Vec::new();
+        for case in self.cases_for_additions() {
+            let topology = case.open_topology();
+            let rules = case.options.rules;
+            let additions = if proof.max_load.is_some() {
+                topology.additions_for_loads(rules, self.mapping.num_bases())
+            } else {
+                topology.additions(rules)
+            };
+            if (1..=max_services).contains(&Addition::total(&additions)) {
+                alternatives.push(Setting::Add(additions));
             }
+        }
+        alternatives.dedup();
+        alternatives
+    }
+
+    /// The cases whose rules new services could satisfy, the safest first.
+    fn cases_for_additions(&self) -> Vec<Self> {
+        let has_hosts = has_level(&self.topology, Level::Host);
+        let mut cases = Vec::new();
+        if let Ok(mut tolerant) = self.keeping_tolerance(self.exposure()) {
+            if has_hosts {
+                tolerant.keep_hosts_apart();
+            }
+            cases.push(tolerant);
+        }
+        if has_hosts {
             let mut apart = self.clone();
             apart.keep_hosts_apart();
             cases.push(apart);
@@ -111,20 +144,7 @@ impl Case<'_> {
         if !self.wish.keeps_tolerance {
             cases.push(self.clone());
         }
-        let needed = |case: Case<'_>| {
-            let topology = case.open_topology();
-            match proof.max_load {
-                Some(_) => {
-                    topology.additions_for_loads(case.options.rules, self.mapping.num_bases())
-                }
-                None => topology.additions(case.options.rules),
-            }
-        };
-        let most = self.topology.services().len().max(FEW_SERVICES);
-        let mut all: Vec<_> = cases.into_iter().map(needed).collect();
-        all.retain(|additions| (1..=most).contains(&Addition::total(additions)));
-        all.dedup();
-        all.into_iter().map(Setting::Add).collect()
+        cases
     }
 
     fn keep_hosts_apart(&mut self) {
@@ -134,29 +154,47 @@ impl Case<'_> {
 
     /// What may give a freed replica a place. Each rule is loosened by one step.
     fn more_room(&self) -> Vec<Setting> {
-        let rules = self.options.rules;
         let mut settings = self.unlockings();
-        if self.wish.is_decommission() {
-            settings.extend(self.as_rebalance());
-        } else {
+        // Moves of other replicas can make room.
+        if !self.wish.is_decommission() {
             settings.push(Setting::Only(false));
+        } else if let Some(rebalance) = self.as_rebalance() {
+            settings.push(rebalance);
         }
-        settings.extend(rules.is_spread().then_some(Setting::Spread(false)));
+
+        let rules = self.options.rules;
+        if rules.is_spread() {
+            settings.push(Setting::Spread(false));
+        }
+        if let Some(caps) = self.caps_plus_one() {
+            settings.push(caps);
+        }
+        if let Some(min_dist) = MinDist::new(rules.get_min_dist().get() - 1) {
+            settings.push(Setting::MinDist(min_dist));
+        }
+        if let Some(degradation) = rules.get_degradation().checked_sub(1) {
+            settings.push(Setting::Degradation(degradation));
+        }
+
+        if let Some(hosts) = self.successors() {
+            settings.push(hosts);
+        }
+        settings
+    }
+
+    /// All caps, each raised by 1. `None` if this changes nothing.
+    fn caps_plus_one(&self) -> Option<Setting> {
         let mut caps = self.caps();
         if let Setting::AtMost(levels, domains) = &mut caps {
             for cap in levels.values_mut().chain(domains.values_mut()) {
                 *cap = cap.saturating_add(1);
             }
         }
-        settings.extend((caps != self.caps()).then_some(caps));
-        settings.extend(MinDist::new(rules.get_min_dist().get() - 1).map(Setting::MinDist));
-        settings.extend(rules.get_degradation().checked_sub(1).map(Setting::Degradation));
-        settings.extend(self.successors());
-        settings
+        (caps != self.caps()).then_some(caps)
     }
 
-    /// New hosts in the racks of the leaving services. A replica that kept the rules on its old host
-    /// keeps them there too.
+    /// New hosts in the racks of the leaving services. A replica that kept the rules on its old
+    /// host keeps them there too.
     fn successors(&self) -> Option<Setting> {
         let topology = &*self.topology;
         let mut hosts_by_rack = BTreeMap::<_, BTreeSet<_>>::new();
@@ -164,13 +202,22 @@ impl Case<'_> {
             let hosts = hosts_by_rack.entry(topology.domain_at(Level::Rack, service)).or_default();
             hosts.insert(topology.domain_at(Level::Host, service));
         }
-        let most = usize::from(self.options.rules.cap(Level::Rack));
-        let addition = |(rack, hosts): (usize, BTreeSet<_>)| {
-            Addition::hosts(hosts.len().min(most), topology.domains(Level::Rack)[rack].name())
-        };
-        let additions: Vec<_> = hosts_by_rack.into_iter().map(addition).collect();
+
+        // A base has at most this many replicas in a rack, so it can't use more new hosts.
+        let max_hosts = usize::from(self.options.rules.cap(Level::Rack));
+        let mut additions = Vec::new();
+        for (rack, hosts) in hosts_by_rack {
+            let name = topology.domains(Level::Rack)[rack].name();
+            additions.push(Addition::hosts(hosts.len().min(max_hosts), name));
+        }
         (!additions.is_empty()).then_some(Setting::Add(additions))
     }
+}
+
+/// The addresses of the services that are up, but have the score 0.
+fn locked_addresses<'a>(services: impl Iterator<Item = &'a Service>) -> Vec<String> {
+    let locked = services.filter(|service| service.is_up() && !service.is_available());
+    locked.map(|service| service.address().to_owned()).collect()
 }
 
 /// Each setting as an alternative of its own.
@@ -181,42 +228,52 @@ fn singles(settings: impl IntoIterator<Item = Setting>) -> Vec<Vec<Setting>> {
 /// The caps that are just loose enough for a cluster. Fewer replicas are left out, since a plan
 /// would then delete copies.
 fn looser_rules(topology: &Topology, rules: Rules) -> Vec<Vec<Setting>> {
+    let mut alternatives = Vec::new();
     if topology.can_keep(rules) {
-        return Vec::new();
+        return alternatives;
     }
-    let setting = |remedy| match remedy {
-        Remedy::AtMost { level, cap } => {
-            Some(Setting::caps(rules.at_most(level, cap).ok()?, topology))
-        }
-        Remedy::AtMostIn { domain, cap } => Some(Setting::caps_and(rules, topology, &domain, cap)),
-        Remedy::MinDist(min_dist) => Some(Setting::MinDist(min_dist)),
-        Remedy::Degradation(lost) => Some(Setting::Degradation(lost)),
-        Remedy::Replicas(_) | Remedy::Services(_) => None,
-    };
-    let mut all = Vec::from_iter(uneven_caps(topology, rules));
-    all.extend(singles(topology.higher_caps(rules).into_iter().filter_map(setting)));
-    all
+    if let Some(settings) = uneven_caps(topology, rules) {
+        alternatives.push(settings);
+    }
+    for remedy in topology.higher_caps(rules) {
+        let setting = match remedy {
+            Remedy::AtMost { level, cap } => {
+                let Ok(looser) = rules.at_most(level, cap) else { continue };
+                Setting::caps(looser, topology)
+            }
+            Remedy::AtMostIn { domain, cap } => Setting::caps_and(rules, topology, &domain, cap),
+            Remedy::MinDist(min_dist) => Setting::MinDist(min_dist),
+            Remedy::Degradation(lost) => Setting::Degradation(lost),
+            Remedy::Replicas(_) | Remedy::Services(_) => continue,
+        };
+        alternatives.push(vec![setting]);
+    }
+    alternatives
 }
 
-/// Caps that keep the promise of a degradation whose own cap is rounded down too far: some domains
-/// share the rest of the division.
+/// Caps of single domains that replace a degradation, and keep its promise. The cap of a
+/// degradation is a quotient that is rounded down, so some domains can share the remainder.
 fn uneven_caps(topology: &Topology, rules: Rules) -> Option<Vec<Setting>> {
     let level = rules.get_level();
-    let cap = rules.degradation_cap()?;
+    let common_cap = rules.degradation_cap()?;
     let loose = rules.degradation(0).ok()?;
     let room = Room::new(topology, loose);
-    let mut rest = rules.replicas() - rules.quorum() - cap * rules.get_degradation();
+    let other_cap_of = topology.caps(loose, level);
+
+    let mut remainder = rules.replicas() - rules.quorum() - common_cap * rules.get_degradation();
     let mut caps = topology.named_caps().clone();
     for (place, domain) in topology.domains(level).iter().enumerate() {
         // A domain without a name can't have a cap of its own.
         if domain.name() == "-" {
             return None;
         }
-        let more = rest.min(u16::try_from(room.of(level, place)).ok()?.saturating_sub(cap));
-        let own = (cap + more).min(topology.caps(loose, level)(place));
-        caps.insert(domain.name().into(), own.try_into().ok()?);
-        rest -= more;
+        let domain_room = u16::try_from(room.of(level, place)).ok()?;
+        let extra = remainder.min(domain_room.saturating_sub(common_cap));
+        let cap = (common_cap + extra).min(other_cap_of(place));
+        caps.insert(domain.name().into(), cap.try_into().ok()?);
+        remainder -= extra;
     }
+
     let capped = topology.clone().with_named_caps(caps);
     capped.can_keep(loose).then(|| vec![Setting::Degradation(0), Setting::caps(rules, &capped)])
 }

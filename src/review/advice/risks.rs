@@ -8,20 +8,26 @@ use crate::review::{Concern, Drawback, Review};
 use crate::util::plural;
 
 /// The risks of the `new` result that the `old` one doesn't have, the worst first.
-pub(super) fn beside(old: &Review, new: &Review) -> Vec<Drawback> {
+pub(super) fn of_advice(old: &Review, new: &Review) -> Vec<Drawback> {
     let decline = Decline::new(&old.exposure, new.state());
     let mut risks = loss_warnings(&decline, &new.target, Baseline::WithoutAdvice);
-    if risks.is_empty() {
-        risks.extend(while_services_are_down(old, new));
+    if risks.is_empty()
+        && let Some(risk) = while_services_are_down(old, new)
+    {
+        risks.push(risk);
     }
-    let is_news = |warning: &&Drawback| {
-        old.find(warning.concern).is_none_or(|known| known.bases < warning.bases)
-    };
-    // A check has no warning of a run, since it changes nothing. The advice doesn't cause the run.
-    let is_own =
-        |warning: &&Drawback| !warning.concern.is_loss() && warning.concern != Concern::Running;
-    let others = new.warnings().filter(is_own).filter(is_news);
-    risks.extend(others.cloned().map(Drawback::without_proposals));
+
+    for warning in new.warnings() {
+        // The losses are compared above. A run is no effect of the advice: the old result lacks
+        // this warning if it is a check, which changes nothing.
+        if warning.concern.is_loss() || warning.concern == Concern::Running {
+            continue;
+        }
+        let is_worse = old.find(warning.concern).is_none_or(|known| known.bases < warning.bases);
+        if is_worse {
+            risks.push(warning.clone().without_proposals());
+        }
+    }
     risks.sort_by_key(|risk| risk.concern);
     risks
 }
@@ -29,35 +35,49 @@ pub(super) fn beside(old: &Review, new: &Review) -> Vec<Drawback> {
 /// The comparison of states counts all services as up. But advice can leave replicas on services
 /// that are down, where the plan without it replaces them.
 fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
-    let was = &old.safety.check_after;
-    let is = &new.safety.check_after;
-    if is.without_quorum() > was.without_quorum() {
-        let more = is.without_quorum() - was.without_quorum();
+    let old_check = &old.safety.check_after;
+    let new_check = &new.safety.check_after;
+    if new_check.without_quorum() > old_check.without_quorum() {
+        let more = new_check.without_quorum() - old_check.without_quorum();
         let text = "more bases would stay without a quorum";
         return Some(Drawback::warning(Concern::WithoutQuorum, text).with_bases(more));
     }
-    let level = Level::ALL.into_iter().find(|&level| is.tolerated(level) < was.tolerated(level))?;
+    let level = Level::ALL
+        .into_iter()
+        .find(|&level| new_check.tolerated(level) < old_check.tolerated(level))?;
     let text = format!("while services are down, the cluster survives the loss of fewer {level}s");
     Some(Drawback::warning(Concern::QuorumLoss, text))
 }
 
 /// The risks of a way out of a refusal, the worst first: its own warnings, and the safety that the
 /// `refused` rules would have guaranteed.
-pub(super) fn instead_of(refused: Rules, new: &Review) -> Vec<Drawback> {
-    let own = new.drawbacks.iter().filter(|own| own.is_warning || own.concern.is_loss());
-    let mut risks: Vec<_> = own.cloned().map(Drawback::without_proposals).collect();
-    if !new.warnings().any(|warning| warning.concern.is_loss()) {
-        risks
-            .extend(Level::ALL.into_iter().find_map(|level| broken_guarantee(refused, new, level)));
+pub(super) fn of_remedy(refused: Rules, new: &Review) -> Vec<Drawback> {
+    let mut risks = Vec::new();
+    for drawback in &new.drawbacks {
+        if drawback.is_warning || drawback.concern.is_loss() {
+            risks.push(drawback.clone().without_proposals());
+        }
+    }
+    let warns_of_loss = new.warnings().any(|warning| warning.concern.is_loss());
+    if !warns_of_loss
+        && let Some(risk) =
+            Level::ALL.into_iter().find_map(|level| broken_guarantee(refused, new, level))
+    {
+        risks.push(risk);
     }
     // A first mapping has no state to compare with, but nobody expects one host to stop bases.
-    if risks.is_empty() && new.wish.is_bootstrap() {
-        risks.extend(vital_host(new));
+    if risks.is_empty()
+        && new.wish.is_bootstrap()
+        && let Some(risk) = vital_host(new)
+    {
+        risks.push(risk);
     }
     risks.sort_by_key(|risk| risk.concern);
     risks
 }
 
+/// A loss at one level that harms bases of the `new` result, and that the `refused` rules would
+/// have made harmless.
 fn broken_guarantee(refused: Rules, new: &Review, level: Level) -> Option<Drawback> {
     let guaranteed = u32::from(refused.tolerated(level));
     if new.exposure.tolerated(level)? < guaranteed {
@@ -67,13 +87,15 @@ fn broken_guarantee(refused: Rules, new: &Review, level: Level) -> Option<Drawba
     }
     let keeps_a_replica = refused.cap(level) < refused.replicas();
     let confined = new.exposure.exposed(level, Harm::Dead);
-    (keeps_a_replica && confined > 0).then(|| {
-        let text =
-            format!("some bases would have all replicas in one {level}, whose loss destroys data");
-        Drawback::warning(Concern::DataLoss, text).with_bases(confined)
-    })
+    if !keeps_a_replica || confined == 0 {
+        return None;
+    }
+    let text =
+        format!("some bases would have all replicas in one {level}, whose loss destroys data");
+    Some(Drawback::warning(Concern::DataLoss, text).with_bases(confined))
 }
 
+/// The loss of one host, if it harms bases although they have enough replicas to survive it.
 fn vital_host(new: &Review) -> Option<Drawback> {
     if !has_level(&new.target, Level::Host) {
         return None;
@@ -84,8 +106,12 @@ fn vital_host(new: &Review) -> Option<Drawback> {
         let text = format!("{bases} would have all replicas in one host, whose loss destroys data");
         return Some(Drawback::warning(Concern::DataLoss, text).with_bases(confined));
     }
-    let loss = new.exposure.worst_loss(&new.exposure, Level::Host, Harm::WithoutQuorum)?;
     // Two replicas need both hosts for a quorum, wherever they are.
-    let warning = Drawback::warning(Concern::QuorumLoss, loss.effect()).with_bases(loss.bases);
-    (new.options.rules.replicas() > 2).then(|| warning.with_names([loss.domain]))
+    if new.options.rules.replicas() <= 2 {
+        return None;
+    }
+    // The text has no earlier number, so the state is compared with itself.
+    let loss = new.exposure.worst_loss(&new.exposure, Level::Host, Harm::WithoutQuorum)?;
+    let warning = Drawback::warning(Concern::QuorumLoss, loss.effect());
+    Some(warning.with_bases(loss.bases).with_names([loss.domain]))
 }

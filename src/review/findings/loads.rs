@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::check::{BreachKind, ServiceLoad};
-use crate::cluster::Level;
-use crate::impact::WorstOptions;
+use crate::cluster::{Level, Topology};
+use crate::impact::{DomainsLost, WorstOptions};
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
 use crate::placement::Shares;
@@ -16,39 +16,33 @@ use crate::util::{Shown, grouped, plural};
 const MAX_RECEIVERS: usize = 8;
 
 /// A host that gets far more bases in common with another than any two hosts of a bootstrap have.
-pub(super) fn pair(review: &Review) -> Option<Drawback> {
+pub(super) fn host_pair(review: &Review) -> Option<Drawback> {
     let Review { plan, after, target, safety, options, .. } = review;
-    // Otherwise, the bases that two hosts stop are not those that they have in common.
+    // Only then does the loss of two hosts stop exactly the bases that they have in common.
     let check = &safety.check_after;
-    if check.tolerated(Level::Host) != Some(1)
-        || check.count(BreachKind::Short) > 0
-        || plan.moves() == 0
-    {
+    let stops_common_bases =
+        check.tolerated(Level::Host) == Some(1) && check.count(BreachKind::Short) == 0;
+    if !stops_common_bases || plan.moves() == 0 {
         return None;
     }
-    let hosts = target.domains(Level::Host);
-    let mut receivers = BTreeSet::new();
-    for service in plan.changes().filter_map(|change| target.find(change.to?)) {
-        receivers.insert(hosts[target.domain_at(Level::Host, service)].name());
-        if receivers.len() > MAX_RECEIVERS {
-            return None;
-        }
-    }
-    let search = WorstOptions::new(Level::Host, 2).examples(1).max_steps(SEARCH_STEPS);
-    let worst =
-        |mapping: &PrefixMapping| mapping.worst_losses(target, &search).worst().first().cloned();
-    let pair = worst(after)?;
+
+    let receivers = receiving_hosts(review)?;
+    let pair = worst_pair(after, target)?;
+    // The plan has not caused a pair whose hosts receive nothing.
     if !pair.domains().any(|host| receivers.contains(host)) {
         return None;
     }
+
     let options = BootstrapOptions::new(options.rules);
     let fresh = PrefixMapping::bootstrap(target, plan.digits(), &options).ok()?;
     let bases = u64::from(pair.hurt());
-    let usual = u64::from(worst(&fresh)?.hurt());
+    let usual = u64::from(worst_pair(&fresh, target)?.hurt());
     // Among few bases, chance alone makes a difference of some times the square root.
-    if bases <= usual + (usual / 2).max(3 * usual.isqrt() + 3) {
+    let margin = (usual / 2).max(3 * usual.isqrt() + 3);
+    if bases <= usual + margin {
         return None;
     }
+
     let names: Vec<_> = pair.domains().collect();
     let text = format!(
         "the loss of both {} would stop {} (at most {} after a bootstrap)",
@@ -59,8 +53,29 @@ pub(super) fn pair(review: &Review) -> Option<Drawback> {
     Some(Drawback::note(Concern::Pair, text).with_bases(bases).with_names(names))
 }
 
+/// The hosts that receive replicas. `None` if they are more than [`MAX_RECEIVERS`].
+fn receiving_hosts(review: &Review) -> Option<BTreeSet<&str>> {
+    let Review { plan, target, .. } = review;
+    let hosts = target.domains(Level::Host);
+    let mut receivers = BTreeSet::new();
+    for service in plan.changes().filter_map(|change| target.find(change.to?)) {
+        receivers.insert(hosts[target.domain_at(Level::Host, service)].name());
+        if receivers.len() > MAX_RECEIVERS {
+            return None;
+        }
+    }
+    Some(receivers)
+}
+
+/// The two hosts whose loss stops the most bases.
+fn worst_pair(mapping: &PrefixMapping, topology: &Topology) -> Option<DomainsLost> {
+    let search = WorstOptions::new(Level::Host, 2).examples(1).max_steps(SEARCH_STEPS);
+    mapping.worst_losses(topology, &search).worst().first().cloned()
+}
+
 /// The loads before and after a plan.
 struct Loads<'a> {
+    /// Ascending by name.
     before: &'a [ServiceLoad],
     /// The number of services that had replicas.
     holders: usize,
@@ -102,44 +117,61 @@ impl<'a> Loads<'a> {
 /// Services whose load rises by more than half, and to more than 1.5 times the old mean load. Both
 /// limits are scaled up if the plan adds replicas.
 pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
-    let Review { safety, target, .. } = review;
+    let safety = &review.safety;
     let after = safety.check_after.loads();
     let loads = Loads::new(safety.check_before.loads(), after);
     let has_risen =
         |load: &&ServiceLoad| loads.is_high(load, loads.holders) && loads.is_raised(load);
     let risen: Vec<_> = after.iter().filter(has_risen).collect();
-    let most = *risen.iter().rev().max_by_key(|load| load.load())?;
-    let small_domain = small_domain(review, most);
-    let available = target.available();
-    let reason = match (most.weight(), &small_domain) {
-        (Some(weight), _) if weight > target.usual_weight() => {
-            format!(", since its weight is {weight}")
-        }
-        (_, Some(reason)) => reason.clone(),
-        // Fewer services explain only a load near the new mean.
-        _ if available < loads.holders && !loads.is_high(most, available) => {
-            format!(", since only {available} of {} services are left", loads.holders)
-        }
-        _ => String::new(),
-    };
+    // `max_by_key` takes the last of equals.
+    let highest = *risen.iter().rev().max_by_key(|load| load.load())?;
+
+    let small_domain = small_domain(review, highest);
+    let reason = reason_for_rise(review, &loads, highest, small_domain.as_deref());
     let others = match risen.len() - 1 {
         0 => String::new(),
         others => format!(" (and {} too)", plural(others as u64, "other")),
     };
     let text = format!(
         "{} grows from {} to {}{others}{reason}",
-        Shown(most.name()),
-        grouped(loads.before(most)),
-        plural(most.load(), "base")
+        Shown(highest.name()),
+        grouped(loads.before(highest)),
+        plural(highest.load(), "base")
     );
+    let note =
+        Drawback::note(Concern::Load, text).with_bases(highest.load()).with_names([highest.name()]);
+    if small_domain.is_none() {
+        return Some(note);
+    }
     let effect = "divides the load among all services";
     let by_service = Proposal::new([Setting::Level(Some(Level::Volume))], effect);
-    let note =
-        Drawback::note(Concern::Load, text).with_bases(most.load()).with_names([most.name()]);
-    Some(note.with_proposals(small_domain.map(|_| by_service)))
+    Some(note.with_proposals([by_service]))
 }
 
-/// The reason for a high load, if domains get equal loads and that of the service is small.
+/// The end of the sentence about a risen load. Empty if no reason is known.
+fn reason_for_rise(
+    review: &Review,
+    loads: &Loads<'_>,
+    risen: &ServiceLoad,
+    small_domain: Option<&str>,
+) -> String {
+    if let Some(weight) = risen.weight()
+        && weight > review.target.usual_weight()
+    {
+        return format!(", since its weight is {weight}");
+    }
+    if let Some(reason) = small_domain {
+        return reason.to_owned();
+    }
+    // Fewer services explain only a load near the new mean.
+    let available = review.target.available();
+    if available < loads.holders && !loads.is_high(risen, available) {
+        return format!(", since only {available} of {} services are left", loads.holders);
+    }
+    String::new()
+}
+
+/// The reason for a high load, if domains get equal loads and the domain of the service is small.
 fn small_domain(review: &Review, load: &ServiceLoad) -> Option<String> {
     let Review { plan, target, options, .. } = review;
     let service = load.service()?;
@@ -149,13 +181,16 @@ fn small_domain(review: &Review, load: &ServiceLoad) -> Option<String> {
     // The level of volumes is no help if it is in effect already, or if it would weaken a cap.
     let is_in_effect = level == Level::Volume || rules.is_cluster_level();
     let weakens = by_volume.cap(level) > rules.cap(level);
-    if is_in_effect || weakens || load.weight() > Some(target.usual_weight()) {
+    let has_high_weight = load.weight().is_some_and(|weight| weight > target.usual_weight());
+    if is_in_effect || weakens || has_high_weight {
         return None;
     }
+    // The domain is the reason only if the service would get less at the level of volumes.
     let shares = Shares::new(target, plan.digits(), by_volume).ok()?;
     if shares.service_band(service).ceil >= load.load() {
         return None;
     }
+
     let domain = &target.domains(level)[target.domain_at(level, service)];
     let members = target.members(domain).iter();
     let available = members.filter(|&&member| target.at(member).is_available()).count();

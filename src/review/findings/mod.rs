@@ -18,18 +18,17 @@ use crate::cluster::Base;
 use crate::plan::WithoutSteps;
 
 impl Case<'_> {
-    /// The drawbacks that decide on plan and verdict: all warnings, whether problems are left, and a
-    /// vital site, which a safer plan may cure.
+    /// The drawbacks that decide on plan and verdict: all warnings, whether problems are left, and
+    /// a vital site, which a safer plan may cure.
     pub(super) fn decisive_drawbacks(
         &self,
         review: &Review,
         blocked: Vec<(Base, WithoutSteps)>,
     ) -> Vec<Drawback> {
         let mut drawbacks = self.losses(review);
-        drawbacks.extend(warnings::waiting(blocked));
         drawbacks.extend(self.warnings(review));
-        drawbacks.extend(self.vital_site(review));
-        drawbacks.extend(self.unfinished(review));
+        let others = [warnings::waiting(blocked), self.vital_site(review), self.unfinished(review)];
+        drawbacks.extend(others.into_iter().flatten());
         drawbacks.sort_by_key(|drawback| drawback.concern);
         drawbacks
     }
@@ -40,11 +39,21 @@ impl Case<'_> {
         let mut case = self.clone();
         case.options.rules = review.options.rules;
         case.topology = review.topology.clone().into();
+
         let mut notes = case.rule_notes(&review);
         notes.extend(case.plan_notes(&review));
-        notes.extend(loads::load_rise(&review));
-        notes.extend(loads::pair(&review).filter(|_| !self.wish.is_bootstrap()));
+        if let Some(note) = loads::load_rise(&review) {
+            notes.push(note);
+        }
+        // Pairs of hosts are compared with those of a bootstrap.
+        if !self.wish.is_bootstrap()
+            && let Some(note) = loads::host_pair(&review)
+        {
+            notes.push(note);
+        }
         review.drawbacks.extend(notes);
+
+        // These notes come last, since they leave out the losses that other drawbacks name.
         let worst_losses = case.worst_losses(&review);
         review.drawbacks.extend(worst_losses);
         review.drawbacks.sort_by_key(|drawback| drawback.concern);

@@ -23,71 +23,83 @@ impl Case<'_> {
         notes.into_iter().flatten().collect()
     }
 
+    /// The note that the result has problems, with a rebalance that may repair them.
     pub(super) fn unfinished(&self, review: &Review) -> Option<Drawback> {
         if review.is_clean() {
             return None;
         }
         if self.wish.is_check() {
-            let repair = self.as_rebalance().map(|all| Proposal::new([all], "repairs the mapping"));
             let note = Drawback::note(Concern::Unfinished, "the mapping has problems");
+            let repair =
+                self.as_rebalance().map(|setting| Proposal::new([setting], "repairs the mapping"));
             return Some(note.with_proposals(repair));
         }
-        // To empty an absent site is no repair.
-        let rebalance = self.as_rebalance().filter(|_| self.down_domains(Level::Site).is_empty());
-        let repair = rebalance.map(|rebalance| Proposal::new([rebalance], "repairs more"));
         let note = Drawback::note(Concern::Unfinished, "the mapping has problems after this plan");
-        Some(note.with_proposals(repair))
+        // A rebalance would empty a site that is down, and that is no repair.
+        if let Some(rebalance) = self.as_rebalance()
+            && self.down_domains(Level::Site).is_empty()
+        {
+            return Some(note.with_proposals([Proposal::new([rebalance], "repairs more")]));
+        }
+        Some(note)
     }
 
-    /// Sites that are down. Racks count too, if it is less safe to do without them.
-    fn absent(&self, Review { safety, .. }: &Review) -> Option<Drawback> {
-        let mut names = self.down_domains(if safety.is_kept() { Level::Site } else { Level::Rack });
+    /// Sites that are down and have replicas. Racks count too, if the plan is less safe.
+    fn absent(&self, review: &Review) -> Option<Drawback> {
+        let safety = &review.safety;
+        let finest = if safety.is_kept() { Level::Site } else { Level::Rack };
+        let mut names = self.down_domains(finest);
         names.retain(|name| self.load(&safety.check_before, slice::from_ref(name)) > 0);
         if names.is_empty() || self.wish.bases.is_some() {
             return None;
         }
-        let mut hold = Vec::from_iter(self.as_rebalance());
-        hold.push(Setting::Hold(names.clone()));
+
+        let absent = first_few(names.iter().map(|name| Shown(name)), 4);
+        let effect = format!("leaves the replicas of {absent} in place");
+        let hold = self.in_rebalance(Setting::Hold(names.clone()));
+        let mut proposals = Vec::new();
         // Without caps, the other domains still share all replicas.
-        let caps = self.keeping_tolerance(self.exposure()).ok().map(|case| case.caps());
-        let caps = caps.filter(|caps| *caps != self.caps());
-        let capped = caps.map(|caps| Setting::merged(&hold, &[caps]));
-        let some = first_few(names.iter().map(|name| Shown(name)), 4);
-        let effect = format!("leaves the replicas of {some} in place");
-        let ways = capped.into_iter().chain([hold]).map(|way| Proposal::new(way, &*effect));
-        let text = format!("a rebalance moves all replicas off {some}, where no service is up");
-        Some(Drawback::note(Concern::Absent, text).with_names(names).with_proposals(ways))
+        if let Ok(tolerant) = self.keeping_tolerance(self.exposure()) {
+            let caps = tolerant.caps();
+            if caps != self.caps() {
+                proposals.push(Proposal::new(Setting::merged(&hold, &[caps]), &effect));
+            }
+        }
+        proposals.push(Proposal::new(hold, effect));
+
+        let text = format!("a rebalance moves all replicas off {absent}, where no service is up");
+        Some(Drawback::note(Concern::Absent, text).with_names(names).with_proposals(proposals))
     }
 
-    /// Some moves are only possible together: otherwise a load gets worse, or a dead base gets only
-    /// some of its services.
+    /// A setting, after the [change to a rebalance](Self::as_rebalance) if the wish needs one.
+    fn in_rebalance(&self, setting: Setting) -> Vec<Setting> {
+        match self.as_rebalance() {
+            Some(rebalance) => vec![rebalance, setting],
+            None => vec![setting],
+        }
+    }
+
+    /// Limits above 0 that allow no move. Some moves are only possible together: otherwise a load
+    /// gets worse, or a dead base gets only some of its services.
     fn limit(&self, plan: &Plan) -> Option<Drawback> {
-        let left = plan.shortfall()?.moves();
-        let in_all = self.options.max_moves;
-        let per_base = self.options.max_moves_per_base;
-        if !plan.is_empty() || left == 0 || in_all == Some(0) || per_base == Some(0) {
+        let moves_left = plan.shortfall()?.moves();
+        let max_moves = self.options.max_moves;
+        let max_per_base = self.options.max_moves_per_base;
+        let forbids_moves = max_moves == Some(0) || max_per_base == Some(0);
+        if !plan.is_empty() || moves_left == 0 || forbids_moves {
             return None;
         }
+
         // A limit that allows the complete plan is not too low.
-        let in_all = in_all.filter(|&most| most < left);
-        let mut ways = Vec::new();
-        for raise in RAISES {
-            let in_all = in_all.map(|most| Setting::MaxMoves(most + raise));
-            let per_base =
-                per_base.map(|most| Setting::MaxMovesPerBase(most.saturating_add(raise)));
-            let raised: Vec<_> = in_all.into_iter().chain(per_base).collect();
-            ways.extend(raised.iter().map(|limit| vec![limit.clone()]));
-            ways.extend((raised.len() > 1).then_some(raised));
-        }
-        let raised = ways.into_iter().map(|way| Proposal::new(way, "allows the first ones"));
-        let unlimited = Proposal::new([Setting::NoLimit], "allows the remaining moves");
-        let text = if in_all.is_none() && per_base.is_none() {
+        let low_max_moves = max_moves.filter(|&limit| limit < moves_left);
+        let text = if low_max_moves.is_none() && max_per_base.is_none() {
             "only a plan without a limit gets further, since a limited plan makes no load worse"
         } else {
             "the remaining moves have to be made together"
         };
-        let note = Drawback::note(Concern::Limit, text);
-        Some(note.with_proposals(raised.chain([unlimited])))
+        let mut proposals = higher_limits(low_max_moves, max_per_base);
+        proposals.push(Proposal::new([Setting::NoLimit], "allows the remaining moves"));
+        Some(Drawback::note(Concern::Limit, text).with_proposals(proposals))
     }
 
     /// Bases that were crowded before a clean plan, and still are.
@@ -97,42 +109,42 @@ impl Case<'_> {
             return None;
         }
         let are = if bases == 1 { "is" } else { "are" };
-        let some = plural(bases, "base");
-        let text = format!("{some} {are} crowded: more replicas share a domain than necessary");
-        let mut settings = Vec::from_iter(self.as_rebalance());
-        settings.push(Setting::Spread(true));
-        let spread = Proposal::new(settings, "spreads them");
+        let subject = plural(bases, "base");
+        let text = format!("{subject} {are} crowded: more replicas share a domain than necessary");
+        let spread = Proposal::new(self.in_rebalance(Setting::Spread(true)), "spreads them");
         Some(Drawback::note(Concern::Crowded, text).with_bases(bases).with_proposals([spread]))
     }
 
     /// The moves of a replacement that don't go from an old service to a new one.
-    fn balance(&self, Review { plan, immovable, .. }: &Review) -> Option<Drawback> {
+    fn balance(&self, review: &Review) -> Option<Drawback> {
         if self.wish.joining().is_empty() || self.wish.moves_nothing_else() {
             return None;
         }
-        let only = self.plan_with(&[Setting::Only(true)], immovable)?;
-        let new = self.addresses(self.wish.joining());
-        let received = |plan: &Plan| {
-            plan.changes().filter(|change| change.to.is_some_and(|to| new.contains(to))).count()
+        let plan = &review.plan;
+        let bare_plan = self.plan_with(&[Setting::Only(true)], &review.immovable)?;
+        let new_services = self.addresses(self.wish.joining());
+        let moves_to_new = |plan: &Plan| {
+            let receivers = plan.changes().filter_map(|change| change.to);
+            receivers.filter(|receiver| new_services.contains(receiver)).count()
         };
-        let more = plan.moves().saturating_sub(only.moves()) as u64;
-        let diverted = received(&only).saturating_sub(received(plan)) as u64;
-        let all = plural(plan.moves() as u64, "move");
-        let text = if more > 0 {
-            format!("{} of {all} will only balance or repair", grouped(more))
+        let extra = plan.moves().saturating_sub(bare_plan.moves()) as u64;
+        let diverted = moves_to_new(&bare_plan).saturating_sub(moves_to_new(plan)) as u64;
+
+        let moves = plural(plan.moves() as u64, "move");
+        let text = if extra > 0 {
+            format!("{} of {moves} will only balance or repair", grouped(extra))
         } else if diverted > 0 {
-            format!(
-                "for balance, other services than the new ones get {} of {all}",
-                grouped(diverted)
-            )
+            let diverted = grouped(diverted);
+            format!("for balance, other services than the new ones get {diverted} of {moves}")
         } else {
             return None;
         };
         let effect = "replaces the old services and moves nothing else";
-        let only = Proposal::new([Setting::Only(true)], effect);
-        Some(Drawback::note(Concern::Balance, text).with_proposals([only]))
+        let proposal = Proposal::new([Setting::Only(true)], effect);
+        Some(Drawback::note(Concern::Balance, text).with_proposals([proposal]))
     }
 
+    /// Emptied services that can still get replicas.
     fn refill(&self) -> Option<Drawback> {
         let drained = self.addresses(&self.options.drain);
         let can_get_replicas = |service: &Service| {
@@ -145,8 +157,35 @@ impl Case<'_> {
             let services = self.topology.select(name);
             services.into_iter().any(|service| can_get_replicas(self.topology.at(service)))
         });
-        let them = if names.len() > 1 { "these services" } else { names.first()? };
-        let text = format!("the next rebalance fills {} again", Shown(them));
+        let refilled = match names.as_slice() {
+            [] => return None,
+            [name] => name.as_str(),
+            _ => "these services",
+        };
+        let text = format!("the next rebalance fills {} again", Shown(refilled));
         Some(Drawback::note(Concern::Refill, text).with_names(names))
     }
+}
+
+/// Proposals to raise the limits that are given, the smallest raise first. Each raise applies to
+/// each limit alone, and then to both.
+fn higher_limits(max_moves: Option<usize>, max_per_base: Option<usize>) -> Vec<Proposal> {
+    let effect = "allows the first ones";
+    let mut proposals = Vec::new();
+    for raise in RAISES {
+        let mut raised = Vec::new();
+        if let Some(limit) = max_moves {
+            raised.push(Setting::MaxMoves(limit + raise));
+        }
+        if let Some(limit) = max_per_base {
+            raised.push(Setting::MaxMovesPerBase(limit.saturating_add(raise)));
+        }
+        for limit in &raised {
+            proposals.push(Proposal::new([limit.clone()], effect));
+        }
+        if raised.len() > 1 {
+            proposals.push(Proposal::new(raised, effect));
+        }
+    }
+    proposals
 }

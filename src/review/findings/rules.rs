@@ -12,7 +12,8 @@ use crate::util::plural;
 
 impl Drawback {
     /// The drawbacks that rules have without any plan: unequal shares, and hosts whose loss harms
-    /// bases. Drained services must be unavailable in the topology, as for the check and the spread.
+    /// bases. Drained services must be unavailable in the topology, as for the check and the
+    /// spread.
     ///
     /// Their proposals are not planned, and can be less safe. A review of
     /// [`Wish::check`](crate::review::Wish::check) has the same drawbacks, with advice.
@@ -25,10 +26,12 @@ impl Drawback {
         spread: &Spread,
     ) -> Vec<Self> {
         let host = vital_host(topology, rules, check, spread);
-        host.into_iter().chain(unequal_loads(topology, digits, rules)).collect()
+        let loads = unequal_loads(topology, digits, rules);
+        [host, loads].into_iter().flatten().collect()
     }
 }
 
+/// The note that the rules let the loss of one host harm bases of a clean mapping.
 fn vital_host(
     topology: &Topology,
     rules: Rules,
@@ -44,9 +47,12 @@ fn vital_host(
     }
     let harm = if destroys { "destroy" } else { "stop" };
     let note = Drawback::note(Concern::VitalHost, format!("the loss of one host can {harm} bases"));
+    if !topology.can_keep(rules.min_dist(MinDist::HOST)) {
+        return Some(note);
+    }
     let effect = "puts the replicas of a base on different hosts";
     let apart = Proposal::new([Setting::MinDist(MinDist::HOST)], effect).at(Level::Host);
-    Some(note.with_proposals(topology.can_keep(rules.min_dist(MinDist::HOST)).then_some(apart)))
+    Some(note.with_proposals([apart]))
 }
 
 /// Whether some location has this level.
@@ -59,22 +65,35 @@ impl Case<'_> {
         let Review { target, safety, .. } = review;
         let rules = self.options.rules;
         let mut notes = Vec::new();
-        // Otherwise, a warning names the loss.
-        if safety.losses.iter().all(|loss| loss.level < Level::Host) {
-            let host = vital_host(target, rules, &safety.check_after, &safety.spread_after);
-            notes.extend(host.map(|note| self.with_worst_host(note, review)));
+        // A warning about hosts or volumes already names the loss.
+        let is_warned = safety.losses.iter().any(|loss| loss.level >= Level::Host);
+        if !is_warned
+            && let Some(note) = vital_host(target, rules, &safety.check_after, &safety.spread_after)
+        {
+            notes.push(self.with_worst_host(note, review));
         }
-        notes.extend(unequal_loads(target, self.mapping.digits(), rules));
+        if let Some(note) = unequal_loads(target, self.mapping.digits(), rules) {
+            notes.push(note);
+        }
+
         if self.wish.is_check() {
             // Other rules change nothing until a rebalance applies them.
-            let rebalance = Vec::from_iter(self.as_rebalance());
+            let rebalance = self.as_rebalance();
             for proposal in notes.iter_mut().flat_map(|note| &mut note.proposals) {
-                proposal.settings = Setting::merged(&rebalance, &proposal.settings);
+                proposal.settings = Setting::merged(rebalance.as_slice(), &proposal.settings);
             }
-            notes.extend(self.other_rules(review));
+            // This note comes afterwards, since its rules fit the mapping without a rebalance.
+            if let Some(note) = self.other_rules(review) {
+                notes.push(note);
+            }
         }
-        if self.wish.is_bootstrap() && notes.iter().all(|note| note.concern != Concern::VitalHost) {
-            notes.extend(degradation(review));
+
+        let has_vital_host = notes.iter().any(|note| note.concern == Concern::VitalHost);
+        if self.wish.is_bootstrap()
+            && !has_vital_host
+            && let Some(note) = degradation(review)
+        {
+            notes.push(note);
         }
         notes
     }
@@ -91,8 +110,8 @@ impl Case<'_> {
         }
     }
 
-    /// Rules with which a valid mapping is balanced too. Whoever forgets an option of the bootstrap
-    /// sees uneven loads, and no cause.
+    /// Rules with which a valid mapping is balanced too. A user who forgets an option of the
+    /// bootstrap sees uneven loads, and no cause.
     fn other_rules(&self, review: &Review) -> Option<Drawback> {
         if review.is_clean() || !review.safety.check_after.is_valid() {
             return None;
@@ -111,18 +130,27 @@ impl Case<'_> {
         let rules = self.options.rules;
         let larger = rules.get_min_dist().get() + 1..=MinDist::SITE.get();
         let distances: Vec<_> = larger.filter_map(MinDist::new).map(Setting::MinDist).collect();
-        let levels = Level::ALL.into_iter().rev().map(Some).chain([None]).map(Setting::Level);
+
+        let mut others = Vec::new();
         // A degradation is a cap for the level, so another level would move it.
-        let levels: Vec<_> = levels.filter(|_| rules.get_degradation() == 0).collect();
-        let sites = rules.tolerating(Level::Site, 1).ok().filter(|capped| *capped != rules);
-        let sites = sites.map(|capped| Setting::caps(capped, &self.topology));
-        let singles = distances.iter().chain(&levels).chain(&sites);
-        let mut all: Vec<_> = singles.map(|setting| vec![setting.clone()]).collect();
-        for distance in &distances {
-            let others = levels.iter().chain(&sites);
-            all.extend(others.map(|other| vec![distance.clone(), other.clone()]));
+        if rules.get_degradation() == 0 {
+            others.extend(Level::ALL.into_iter().rev().map(|level| Setting::Level(Some(level))));
+            others.push(Setting::Level(None));
         }
-        all
+        if let Ok(capped) = rules.tolerating(Level::Site, 1)
+            && capped != rules
+        {
+            others.push(Setting::caps(capped, &self.topology));
+        }
+
+        let singles = distances.iter().chain(&others);
+        let mut candidates: Vec<_> = singles.map(|setting| vec![setting.clone()]).collect();
+        for distance in &distances {
+            for other in &others {
+                candidates.push(vec![distance.clone(), other.clone()]);
+            }
+        }
+        candidates
     }
 }
 
@@ -139,9 +167,10 @@ fn is_clean_with(review: &Review, rules: Rules) -> bool {
         && after.check(target, &CheckOptions::new(rules).tolerance(options.tolerance)).is_clean()
 }
 
-/// A new mapping that survives fewer losses than its replicas allow. OpenIO's own bootstrap survives
-/// that many.
-fn degradation(Review { after, target, options, safety, .. }: &Review) -> Option<Drawback> {
+/// A new mapping that survives fewer losses than its replicas allow. OpenIO's own bootstrap
+/// survives that many.
+fn degradation(review: &Review) -> Option<Drawback> {
+    let Review { after, target, options, safety, .. } = review;
     let rules = options.rules;
     let level = rules.get_level();
     let losses = rules.replicas() - rules.quorum();
@@ -149,10 +178,12 @@ fn degradation(Review { after, target, options, safety, .. }: &Review) -> Option
     if survives || rules.get_degradation() > 0 || !has_level(target, level) {
         return None;
     }
+
     let count = target.domains(level).len().min(losses.into());
     let search = WorstOptions::new(level, count).examples(1).max_steps(SEARCH_STEPS);
     let worst = after.worst_losses(target, &search);
     let bases = worst.worst().first().map_or(0, DomainsLost::hurt);
+
     let at_least = if worst.is_exact() { "" } else { "at least " };
     let lost = if losses == 1 {
         format!("one {level}")

@@ -4,7 +4,7 @@ use std::num::NonZeroU16;
 
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Topology};
 use crate::placement::Shares;
-use crate::review::{Concern, Drawback, Proposal, Setting};
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, plural};
 
 /// The minimum ratio of two loads that is a drawback, in percent.
@@ -28,29 +28,42 @@ struct Imbalance {
     ignores_weights: bool,
 }
 
+/// The fair share of a service divided by its weight, as a fixed-point number.
+struct RelativeLoad {
+    service: ServiceIndex,
+    value: u128,
+}
+
+impl RelativeLoad {
+    /// `None` for a service whose low load is intended: it is unavailable, or at its maximum load.
+    fn new(cluster: &Topology, shares: &Shares, index: ServiceIndex) -> Option<Self> {
+        let service = cluster.at(index);
+        let share = shares.services()[index.index()];
+        let is_full =
+            service.max_load().is_some_and(|max_load| share == Ratio::whole(max_load.get().into()));
+        if is_full || !service.is_available() {
+            return None;
+        }
+        let (numerator, denominator) = share.parts();
+        let load = numerator.saturating_mul(1 << 48) / denominator;
+        Some(Self { service: index, value: load / u128::from(service.weight().get()) })
+    }
+}
+
 impl Imbalance {
     fn new(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Self> {
         let shares = Shares::new(cluster, digits, rules).ok()?;
-        let relative_load = |&index: &ServiceIndex| {
-            let service = cluster.at(index);
-            let share = shares.services()[index.index()];
-            // The user has asked for the low load of a service at its maximum.
-            let is_full =
-                service.max_load().is_some_and(|most| share == Ratio::whole(most.get().into()));
-            if is_full || !service.is_available() {
-                return None;
-            }
-            let (part, whole) = share.parts();
-            Some((part.saturating_mul(1 << 48) / whole / u128::from(service.weight().get()), index))
-        };
-        let loads: Vec<_> = cluster.by_location().iter().filter_map(relative_load).collect();
-        let &(most, high) = loads.iter().rev().max_by_key(|(relative_load, _)| *relative_load)?;
-        let &(least, low) = loads.iter().min_by_key(|(relative_load, _)| *relative_load)?;
+        let services = cluster.by_location().iter();
+        let loads: Vec<_> =
+            services.filter_map(|&service| RelativeLoad::new(cluster, &shares, service)).collect();
+        // Both searches take the first of equals by location.
+        let highest = loads.iter().rev().max_by_key(|load| load.value)?;
+        let lowest = loads.iter().min_by_key(|load| load.value)?;
         // The relative loads are rounded down, so the ratio is rounded to the nearest percent.
-        let percent = (200 * most / least.max(1)).div_ceil(2);
+        let percent = (200 * highest.value / lowest.value.max(1)).div_ceil(2);
         let ignores_weights =
-            cluster.has_weights() && !have_effect(cluster, digits, rules, &shares);
-        Some(Self { shares, high, low, percent, ignores_weights })
+            cluster.has_weights() && !weights_have_effect(cluster, digits, rules, &shares);
+        Some(Self { shares, high: highest.service, low: lowest.service, percent, ignores_weights })
     }
 
     /// The ratio, such as `2.4 times`.
@@ -61,10 +74,13 @@ impl Imbalance {
 
     /// What these shares promise, if they are clearly more even than the `old` ones.
     fn improvement_on(&self, old: &Self, has_weights: bool) -> Option<String> {
+        // The ratio has to fall by more than a tenth.
         let is_lower = 10 * self.percent < 9 * old.percent;
         let uses_weights = old.ignores_weights && !self.ignores_weights;
+        if !is_lower && !uses_weights {
+            return None;
+        }
         let promise = match self.percent {
-            _ if !is_lower && !uses_weights => return None,
             ..EQUAL if has_weights => "gives each service a load by its weight".to_owned(),
             ..EQUAL => "gives all services the same load".to_owned(),
             _ if is_lower => format!("lowers the difference in load to {}", self.times()),
@@ -74,15 +90,12 @@ impl Imbalance {
     }
 }
 
-/// What the `new` rules promise, if their shares are clearly more even. Each side has the topology
-/// with its caps.
-pub(in crate::review) fn more_even_loads(
-    digits: Digits,
-    (old_cluster, old): (&Topology, Rules),
-    (new_cluster, new): (&Topology, Rules),
-) -> Option<String> {
-    let old = Imbalance::new(old_cluster, digits, old)?;
-    Imbalance::new(new_cluster, digits, new)?.improvement_on(&old, new_cluster.has_weights())
+/// What the rules of the `new` review promise, if their shares are clearly more even.
+pub(in crate::review) fn more_even_loads(old: &Review, new: &Review) -> Option<String> {
+    let digits = old.plan.digits();
+    let old_imbalance = Imbalance::new(&old.target, digits, old.options.rules)?;
+    let new_imbalance = Imbalance::new(&new.target, digits, new.options.rules)?;
+    new_imbalance.improvement_on(&old_imbalance, new.target.has_weights())
 }
 
 /// The note about unequal shares.
@@ -90,74 +103,93 @@ pub(in crate::review) fn more_even_loads(
 /// Either domains of different sizes get equal loads, or a cap limits a large domain. The shares
 /// for the whole cluster show which, since only the caps affect them.
 pub(super) fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Drawback> {
-    let now = Imbalance::new(cluster, digits, rules)?;
+    let current = Imbalance::new(cluster, digits, rules)?;
     let has_weights = cluster.has_weights();
     let notable = if has_weights { NOTABLE_WITH_WEIGHTS } else { NOTABLE };
-    if now.percent < notable && !now.ignores_weights {
+    if current.percent < notable && !current.ignores_weights {
         return None;
     }
-    let (other, settings) = by_weight(rules, cluster)?;
-    let best = Imbalance::new(cluster, digits, other)?;
-    let promise = best.improvement_on(&now, has_weights);
+
+    let by_service = RulesByService::new(rules, cluster)?;
+    let best = Imbalance::new(cluster, digits, by_service.rules)?;
+    let promise = best.improvement_on(&current, has_weights);
     let cause = match promise {
         Some(_) => format!("all {}s get equal loads", rules.get_level()),
-        None => limit(cluster, digits, other, &best.shares, best.low),
+        None => limiting_cap(cluster, digits, by_service.rules, &best.shares, best.low),
     };
-    let high = Shown(cluster.at(now.high).address());
-    let low = Shown(cluster.at(now.low).address());
-    let fact = format!("{high} gets {} the load of {low}", now.times());
-    let note = if now.ignores_weights {
+
+    let high = Shown(cluster.at(current.high).address());
+    let low = Shown(cluster.at(current.low).address());
+    let fact = format!("{high} gets {} the load of {low}", current.times());
+    let note = if current.ignores_weights {
         Drawback::note(Concern::Weight, format!("weights have no effect: {cause}"))
     } else if has_weights {
         Drawback::note(Concern::Weight, format!("for its weight, {fact}: {cause}"))
     } else {
         Drawback::note(Concern::Unequal, format!("{fact}: {cause}"))
     };
-    Some(note.with_proposals(promise.map(|promise| Proposal::new(settings, promise))))
+    let proposal = promise.map(|promise| Proposal::new(by_service.settings, promise));
+    Some(note.with_proposals(proposal))
 }
 
-/// Rules that keep the caps but divide the load among services, and their settings.
-fn by_weight(rules: Rules, cluster: &Topology) -> Option<(Rules, Vec<Setting>)> {
-    let old_level = rules.get_level();
-    let new_level = (!cluster.has_weights()).then_some(Level::Volume);
-    let other = new_level.map_or(rules.cluster_level(), |level| rules.level(level));
-    if other.cap(old_level) <= rules.cap(old_level) {
-        return Some((other, vec![Setting::Level(new_level)]));
+/// Rules that divide the load among services instead of domains.
+struct RulesByService {
+    rules: Rules,
+    /// The settings that lead to these rules.
+    settings: Vec<Setting>,
+}
+
+impl RulesByService {
+    /// Changes the level of the `old` rules, and keeps their caps.
+    fn new(old: Rules, cluster: &Topology) -> Option<Self> {
+        let new_level = if cluster.has_weights() { None } else { Some(Level::Volume) };
+        let mut rules = match new_level {
+            Some(level) => old.level(level),
+            None => old.cluster_level(),
+        };
+        let mut settings = vec![Setting::Level(new_level)];
+
+        // A degradation sets a cap at the level of the rules. If the old level loses its cap, the
+        // settings have to state that cap.
+        let old_level = old.get_level();
+        let old_cap = old.cap(old_level);
+        if rules.cap(old_level) > old_cap {
+            rules = rules.at_most(old_level, old_cap).ok()?;
+            settings.push(Setting::caps(rules, cluster));
+        }
+        Some(Self { rules, settings })
     }
-    // With another level, the degradation doesn't set this cap.
-    let other = other.at_most(old_level, rules.cap(old_level)).ok()?;
-    Some((other, vec![Setting::Level(new_level), Setting::caps(other, cluster)]))
 }
 
-/// The cap that keeps a service from getting more.
-fn limit(
+/// The words for the cap that keeps a service from getting a larger share.
+fn limiting_cap(
     cluster: &Topology,
     digits: Digits,
     rules: Rules,
     shares: &Shares,
     service: ServiceIndex,
 ) -> String {
-    let full = Level::ALL.into_iter().find_map(|level| {
-        let place = cluster.domain_of(level, service)?;
+    for level in Level::ALL {
+        let Some(domain) = cluster.domain_of(level, service) else { continue };
         let cap = rules.cap(level);
-        let most = Ratio::whole(digits.count() as u64 * u64::from(cap));
-        let name = cluster.domains(level)[place].name();
-        (cap < rules.replicas() && shares.domains(level)[place] == most).then(|| {
-            let domain = match name {
+        let capacity = Ratio::whole(digits.count() as u64 * u64::from(cap));
+        let is_full = cap < rules.replicas() && shares.domains(level)[domain] == capacity;
+        if is_full {
+            let subject = match cluster.domains(level)[domain].name() {
                 "-" => format!("the services without a {level}"),
                 name => format!("{level} {}", Shown(name)),
             };
-            format!("{domain} can hold only {} of each base", plural(cap.into(), "replica"))
-        })
-    });
-    full.unwrap_or_else(|| "the rules leave no choice".to_owned())
+            let replicas = plural(cap.into(), "replica");
+            return format!("{subject} can hold only {replicas} of each base");
+        }
+    }
+    "the rules leave no choice".to_owned()
 }
 
 /// Whether the shares differ from those without weights.
-fn have_effect(cluster: &Topology, digits: Digits, rules: Rules, shares: &Shares) -> bool {
-    let equal =
+fn weights_have_effect(cluster: &Topology, digits: Digits, rules: Rules, shares: &Shares) -> bool {
+    let unweighted =
         cluster.with_each(cluster.by_location(), |service| service.with_weight(NonZeroU16::MIN));
-    Shares::new(&equal, digits, rules)
-        .ok()
-        .is_none_or(|equal| equal.services() != shares.services())
+    let Ok(unweighted_shares) = Shares::new(&unweighted, digits, rules) else { return true };
+    unweighted_shares.services() != shares.services()
 }

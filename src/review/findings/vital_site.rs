@@ -1,5 +1,7 @@
 //! A site whose loss stops bases, although a few more moves would prevent this.
 
+use std::slice;
+
 use crate::cluster::{Level, Topology};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::mapping::PrefixMapping;
@@ -13,6 +15,21 @@ const PART_OF_MOVES: usize = 10;
 /// They are also few if they are at most one in this many replicas.
 const PART_OF_REPLICAS: usize = 50;
 
+/// The moves that a plan may spend to make the loss of a site harmless.
+#[derive(Clone, Copy)]
+struct MoveBudget {
+    /// The maximum number of further moves.
+    extra: usize,
+    /// The maximum number of all moves.
+    total: usize,
+}
+
+/// Caps that may make the loss of a site harmless.
+struct SiteCaps<'a> {
+    caps: Setting,
+    site: &'a DomainsLost,
+}
+
 impl Case<'_> {
     /// A site whose loss stops bases before and after a clean plan, if a few moves prevent this.
     pub(super) fn vital_site(&self, review: &Review) -> Option<Drawback> {
@@ -25,54 +42,74 @@ impl Case<'_> {
         if !has_moves || !is_vital || is_warned || !review.is_clean() {
             return None;
         }
-        let rules = self.options.rules;
-        let replicas = self.mapping.num_bases() * usize::from(rules.replicas());
-        let few = (plan.moves() / PART_OF_MOVES).max(replicas.div_ceil(PART_OF_REPLICAS));
-        let most = plan.moves() + few;
+
+        let budget = self.move_budget(plan.moves());
         let vital = vital_sites(&review.after, &self.topology);
-        self.site_caps(&vital, few, most)?.into_iter().find_map(|(caps, site)| {
-            let name = site.domains().next()?;
-            let settings = [caps];
-            let other = self.plan_with(&settings, &review.immovable)?;
-            if other.moves() > most {
-                return None;
+        for SiteCaps { caps, site } in self.site_caps(&vital, budget)? {
+            let Some(name) = site.domains().next() else { continue };
+            let Some(capped) = self.plan_with(slice::from_ref(&caps), &review.immovable) else {
+                continue;
+            };
+            if capped.moves() > budget.total {
+                continue;
             }
-            let left = vital_sites(&self.apply(&other), &self.topology);
-            if left.len() >= vital.len() || left.iter().any(|other| other.domains().eq([name])) {
-                return None;
+            // A cap for one site can make another site vital instead.
+            let still_vital = vital_sites(&self.apply(&capped), &self.topology);
+            let is_harmless = !still_vital.iter().any(|other| other.domains().eq([name]));
+            if is_harmless && still_vital.len() < vital.len() {
+                return Some(site_note(name, site.hurt(), caps));
             }
-            let bases = plural(site.hurt().into(), "base");
-            let text = format!("the loss of site {} would stop {bases}", Shown(name));
-            let effect = format!("makes the loss of site {} harmless", Shown(name));
-            let note = Drawback::note(Concern::VitalSite, text).with_bases(site.hurt());
-            Some(note.with_names([name]).with_proposals([Proposal::new(settings, effect)]))
-        })
+        }
+        None
     }
 
-    /// The caps that may take at most `most` moves, each with the site that it is for: a cap for all
-    /// sites, and one for the site that stops the fewest bases, if these are `few`.
+    /// The budget for an alternative to a plan with this number of moves.
+    fn move_budget(&self, moves: usize) -> MoveBudget {
+        let replicas = self.mapping.num_bases() * usize::from(self.options.rules.replicas());
+        let extra = (moves / PART_OF_MOVES).max(replicas.div_ceil(PART_OF_REPLICAS));
+        MoveBudget { extra, total: moves + extra }
+    }
+
+    /// The caps that may fit the budget: a cap for all sites, and then a cap for the site that
+    /// stops the fewest bases.
     fn site_caps<'v>(
         &self,
         vital: &'v [DomainsLost],
-        few: usize,
-        most: usize,
-    ) -> Option<Vec<(Setting, &'v DomainsLost)>> {
+        budget: MoveBudget,
+    ) -> Option<Vec<SiteCaps<'v>>> {
         let rules = self.options.rules;
-        let capped = rules.tolerating(Level::Site, 1).ok()?;
-        let mut caps = Vec::new();
-        // Each base that a site stops before the plan needs a move.
-        if self.exposure().exposed(Level::Site, Harm::WithoutQuorum) as usize <= most {
-            caps.push((Setting::caps(capped, &self.topology), vital.first()?));
-        }
+        let tolerant_rules = rules.tolerating(Level::Site, 1).ok()?;
+        let worst = vital.first()?;
         let mildest = vital.last()?;
+
+        let mut candidates = Vec::new();
+        // Each base that a site stops before the plan needs a move.
+        let min_moves = self.exposure().exposed(Level::Site, Harm::WithoutQuorum) as usize;
+        if min_moves <= budget.total {
+            let caps = Setting::caps(tolerant_rules, &self.topology);
+            candidates.push(SiteCaps { caps, site: worst });
+        }
+        // The site "-" has no name, so it can't have a cap of its own.
         if let Some(name) = mildest.domains().find(|name| *name != "-")
-            && mildest.hurt() as usize <= few
+            && mildest.hurt() as usize <= budget.extra
         {
             let spare = rules.replicas() - rules.quorum();
-            caps.push((Setting::caps_and(rules, &self.topology, name, spare), mildest));
+            let caps = Setting::caps_and(rules, &self.topology, name, spare);
+            candidates.push(SiteCaps { caps, site: mildest });
         }
-        Some(caps)
+        Some(candidates)
     }
+}
+
+/// The note about a site whose loss stops some bases, with the caps that prevent this.
+fn site_note(name: &str, bases: u32, caps: Setting) -> Drawback {
+    let stopped = plural(bases.into(), "base");
+    let text = format!("the loss of site {} would stop {stopped}", Shown(name));
+    let effect = format!("makes the loss of site {} harmless", Shown(name));
+    Drawback::note(Concern::VitalSite, text)
+        .with_bases(bases)
+        .with_names([name])
+        .with_proposals([Proposal::new([caps], effect)])
 }
 
 /// The sites whose loss stops bases, the worst first.

@@ -49,21 +49,31 @@ impl Case<'_> {
         bases.extend(&review.immovable);
         let predicate = "can't be changed, since too few replicas are up to elect a master";
         let warning = Drawback::about_bases(Concern::WithoutQuorum, bases, predicate)?;
-        let mut ways = Vec::new();
-        if !self.wish.is_check() {
-            ways.extend(self.as_rebalance().map(|rebalance| vec![rebalance]));
+
+        let effect = "restores their quorum first";
+        let mut proposals = Vec::new();
+        if !self.wish.is_check()
+            && let Some(rebalance) = self.as_rebalance()
+        {
+            proposals.push(Proposal::new([rebalance], effect));
         }
         // A base with too many replicas needs a new one for its quorum before it can lose others.
         let sizes = review.immovable.iter().map(|&base| self.mapping.services_of(base).len());
-        ways.extend(sizes.max().and_then(|most| self.more_replicas(most)));
-        let proposal = |settings| Proposal::new(settings, "restores their quorum first");
-        Some(warning.with_proposals(ways.into_iter().map(proposal)))
+        if let Some(max_replicas) = sizes.max()
+            && let Some(settings) = self.more_replicas(max_replicas)
+        {
+            proposals.push(Proposal::new(settings, effect));
+        }
+        Some(warning.with_proposals(proposals))
     }
 
     /// The settings for this number of replicas, if it is more than the rules want.
     fn more_replicas(&self, replicas: usize) -> Option<Vec<Setting>> {
         let rules = self.options.rules;
-        let replicas = u16::try_from(replicas).ok().filter(|&more| more > rules.replicas())?;
+        let replicas = u16::try_from(replicas).ok()?;
+        if replicas <= rules.replicas() {
+            return None;
+        }
         let mut settings = vec![Setting::Replicas(replicas)];
         // The degradation `auto` of a rules file would grow with the replicas.
         if rules.get_degradation() > 0 {
@@ -72,29 +82,36 @@ impl Case<'_> {
         Some(settings)
     }
 
-    /// A plan for a mapping that is still changing soon doesn't fit it any more.
+    /// Warns of another run. While the mapping is still changing, a plan soon stops fitting it.
     fn running(&self, review: &Review) -> Option<Drawback> {
+        if self.wish.is_check() {
+            return None;
+        }
+        // A half-changed base has one replica too many.
         let has_excess = review.safety.check_before.count(BreachKind::Excess) > 0;
         let text = match &self.shared.run {
-            _ if self.wish.is_check() => return None,
             Some(run) if run.is_running => format!("a run is under way: {}", run.mark),
             Some(run) if has_excess => format!("a run was interrupted: {}", run.mark),
-            None if has_excess && !self.states_replicas => {
-                let replicas = usize::from(self.options.rules.replicas());
-                let bases_with = |size| self.mapping.rows().filter(|row| row.len() == size).count();
-                let joined = bases_with(replicas + 1);
-                if !(1..bases_with(replicas)).contains(&joined) {
-                    return None;
-                }
-                let some = plural(joined as u64, "base");
-                let have = if joined == 1 { "has" } else { "have" };
-                format!(
-                    "{some} {have} one replica more, as when a run is under way or was interrupted"
-                )
-            }
+            None if has_excess && !self.states_replicas => self.signs_of_run()?,
             _ => return None,
         };
         Some(Drawback::warning(Concern::Running, text))
+    }
+
+    /// The sentence about the bases with one replica too many. `None` unless there are some, and
+    /// more bases have the wanted number.
+    fn signs_of_run(&self) -> Option<String> {
+        let replicas = usize::from(self.options.rules.replicas());
+        let bases_with = |size| self.mapping.rows().filter(|row| row.len() == size).count();
+        let joined = bases_with(replicas + 1);
+        if joined == 0 || joined >= bases_with(replicas) {
+            return None;
+        }
+        let bases = plural(joined as u64, "base");
+        let have = if joined == 1 { "has" } else { "have" };
+        Some(format!(
+            "{bases} {have} one replica more, as when a run is under way or was interrupted"
+        ))
     }
 
     /// Removals are only a note if somebody has chosen the number of replicas.
@@ -105,23 +122,23 @@ impl Case<'_> {
         let bases = review.safety.check_before.count(BreachKind::Excess);
         let removals = plural(review.plan.removals() as u64, "replica");
         if bases == 0 {
-            return Some(Drawback::note(
-                Concern::Removals,
-                format!("this plan removes {removals}"),
-            ));
+            let text = format!("this plan removes {removals}");
+            return Some(Drawback::note(Concern::Removals, text));
         }
-        let some = plural(bases, "base");
+
+        let subject = plural(bases, "base");
         let have = if bases == 1 { "has" } else { "have" };
         let wanted = self.options.rules.replicas();
-        let text = format!("this plan removes {removals}: {some} {have} more than {wanted}");
+        let text = format!("this plan removes {removals}: {subject} {have} more than {wanted}");
         // A run explains extra replicas better than a forgotten option.
         if self.states_replicas || self.shared.run.is_some() {
             return Some(Drawback::note(Concern::Removals, text).with_bases(bases));
         }
-        // Whoever adds replicas step by step, and forgets their number, would remove them again.
-        let most = self.mapping.rows().map(<[_]>::len).max();
-        let keep = most.and_then(|most| self.more_replicas(most));
-        let keep = keep.map(|settings| Proposal::new(settings, "keeps these replicas"));
+
+        // A user who adds replicas step by step, and forgets the option, would remove them again.
+        let max_replicas = self.mapping.rows().map(<[_]>::len).max();
+        let settings = max_replicas.and_then(|replicas| self.more_replicas(replicas));
+        let keep = settings.map(|settings| Proposal::new(settings, "keeps these replicas"));
         Some(Drawback::warning(Concern::Removals, text).with_bases(bases).with_proposals(keep))
     }
 
@@ -133,27 +150,45 @@ impl Case<'_> {
     }
 
     fn crowding(&self, review: &Review) -> Option<Drawback> {
-        let warning = Drawback::warning(Concern::Crowding, review.safety.crowding()?);
+        let text = review.safety.crowding()?;
+        let bases = review.safety.crowded as u64;
+        let warning = Drawback::warning(Concern::Crowding, text).with_bases(bases);
+        if self.options.rules.is_spread() {
+            return Some(warning);
+        }
         let spread = Proposal::new([Setting::Spread(true)], "prevents the crowding");
-        let spread = (!self.options.rules.is_spread()).then_some(spread);
-        Some(warning.with_bases(review.safety.crowded as u64).with_proposals(spread))
+        Some(warning.with_proposals([spread]))
     }
 
-    /// While bases get more replicas, one with 4 survives no more losses than one with 3.
-    fn waves(&self, Review { plan, safety, .. }: &Review) -> Option<Drawback> {
-        let survived =
+    /// Warns if the cluster survives fewer losses between two waves than before and after the plan.
+    /// This can happen while bases get more replicas: 4 replicas survive no more losses than 3.
+    fn waves(&self, review: &Review) -> Option<Drawback> {
+        let Review { plan, safety, .. } = review;
+        let tolerated_at_both_ends =
             |level| safety.check_before.tolerated(level).min(safety.check_after.tolerated(level));
-        let survives_any = Level::ALL.into_iter().any(|level| survived(level) > Some(0));
-        if !survives_any || plan.changes().all(|change| change.from.is_some()) {
+        let survives_any = Level::ALL
+            .into_iter()
+            .any(|level| tolerated_at_both_ends(level).is_some_and(|losses| losses > 0));
+        if !survives_any {
             return None;
         }
+        let adds_replicas = plan.changes().any(|change| change.from.is_none());
+        if !adds_replicas {
+            return None;
+        }
+
         let options = CheckOptions::new(self.options.rules);
-        let level = (1..plan.waves().len().min(WAVES)).find_map(|waves| {
-            let check = self.mapping.apply_waves(plan, waves).ok()?.check(&self.topology, &options);
-            Level::ALL.into_iter().find(|&level| check.tolerated(level) < survived(level))
-        })?;
-        let text = format!("between two waves, the cluster survives the loss of fewer {level}s");
-        Some(Drawback::warning(Concern::Waves, text))
+        for waves in 1..plan.waves().len().min(WAVES) {
+            let Ok(between) = self.mapping.apply_waves(plan, waves) else { continue };
+            let check = between.check(&self.topology, &options);
+            let is_weaker = |&level: &Level| check.tolerated(level) < tolerated_at_both_ends(level);
+            if let Some(level) = Level::ALL.into_iter().find(is_weaker) {
+                let text =
+                    format!("between two waves, the cluster survives the loss of fewer {level}s");
+                return Some(Drawback::warning(Concern::Waves, text));
+            }
+        }
+        None
     }
 }
 
@@ -178,8 +213,8 @@ pub(super) fn waiting(blocked: Vec<(Base, WithoutSteps)>) -> Option<Drawback> {
     if bases == 0 {
         return None;
     }
-    let some = plural(bases, "base");
+    let waiting = plural(bases, "base");
     let down = first_few(peers.iter().map(|peer| Shown(peer)), 1);
-    let text = format!("the changes of {some} have to wait for a peer that is down ({down})");
+    let text = format!("the changes of {waiting} have to wait for a peer that is down ({down})");
     Some(Drawback::warning(Concern::Waiting, text).with_bases(bases).with_names(peers))
 }
