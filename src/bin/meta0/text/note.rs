@@ -9,7 +9,7 @@ use crate::text::words::escaped;
 pub(crate) const LAST_COPIES: &str = "last_copies";
 
 /// The maximum number of characters of a text with its reason. A longer reason gets its own line.
-const LINE: usize = 125;
+const MAX_SENTENCE_LENGTH: usize = 125;
 
 /// Prints as a line with a label, and a line for each hint below it.
 #[derive(Debug, Clone)]
@@ -111,28 +111,39 @@ impl Note {
 
     /// The hints and their indented caveats, one on each line. `None` if there is no hint.
     pub(crate) fn hint_lines(&self) -> Option<String> {
+        if self.hints.is_empty() {
+            return None;
+        }
         let mut lines = Vec::new();
         for Hint { text, caveats } in &self.hints {
             lines.push(text.clone());
             lines.extend(caveats.iter().map(|caveat| format!("  {caveat}")));
         }
-        (!lines.is_empty()).then(|| lines.join("\n"))
+        Some(lines.join("\n"))
     }
 
-    /// `above` are the hints of the note above, which this one doesn't repeat.
-    fn to_text(&self, above: &[Hint]) -> String {
+    /// The lines of this note. Its hints are left out if they equal those of the note above.
+    fn to_text(&self, hints_above: &[Hint]) -> String {
+        let mut lines = Vec::new();
+        let sentence = self.sentence();
+        if let Some(reason) = &self.reason
+            && sentence.chars().count() > MAX_SENTENCE_LENGTH
+        {
+            lines.push(escaped(&self.text));
+            lines.push(format!("  {STRONG}cause:{STRONG:#} {}", escaped(reason)));
+        } else {
+            lines.push(escaped(&sentence));
+        }
+
+        if self.hints != hints_above {
+            for Hint { text, caveats } in &self.hints {
+                lines.push(format!("  {STRONG}hint:{STRONG:#} {}", escaped(text)));
+                lines.extend(caveats.iter().map(|caveat| format!("    {}", escaped(caveat))));
+            }
+        }
+
         let label = self.severity.label();
         let style = if self.severity == Severity::Note { STRONG } else { BAD };
-        let mut lines = match &self.reason {
-            Some(reason) if self.sentence().chars().count() > LINE => {
-                vec![escaped(&self.text), format!("  {STRONG}cause:{STRONG:#} {}", escaped(reason))]
-            }
-            _ => vec![escaped(&self.sentence())],
-        };
-        for Hint { text, caveats } in self.hints.iter().filter(|_| self.hints != above) {
-            lines.push(format!("  {STRONG}hint:{STRONG:#} {}", escaped(text)));
-            lines.extend(caveats.iter().map(|caveat| format!("    {}", escaped(caveat))));
-        }
         format!("{style}{label}:{style:#} {}\n", lines.join("\n"))
     }
 }
@@ -147,6 +158,7 @@ impl Serialize for Note {
             #[serde(skip_serializing_if = "Option::is_none")]
             hint: Option<String>,
         }
+
         let json = Json {
             severity: self.severity.label(),
             about: self.about,
@@ -160,10 +172,10 @@ impl Serialize for Note {
 /// The notes as lines of text.
 pub(crate) fn to_text<'a>(notes: impl IntoIterator<Item = &'a Note>) -> String {
     let mut text = String::new();
-    let mut above = &[][..];
+    let mut hints_above: &[Hint] = &[];
     for note in notes {
-        text += &note.to_text(above);
-        above = &note.hints;
+        text += &note.to_text(hints_above);
+        hints_above = &note.hints;
     }
     text
 }

@@ -13,6 +13,7 @@ pub(crate) fn escaped(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for letter in text.chars() {
         match letter {
+            // These stay as they are, so that a second pass doesn't escape an escape.
             '"' | '\'' | '\\' => safe.push(letter),
             _ => safe.extend(letter.escape_debug()),
         }
@@ -26,17 +27,19 @@ pub(crate) fn plural(count: impl TryInto<u64>, noun: impl Display) -> String {
 }
 
 /// A number with the words that agree with it: `1 base is`, `10,923 bases are`.
-pub(crate) fn agree(count: impl TryInto<u64>, one: &str, several: &str) -> String {
+pub(crate) fn agree(count: impl TryInto<u64>, singular: &str, plural: &str) -> String {
     let count = count.try_into().unwrap_or(u64::MAX);
-    format!("{} {}", grouped(count), if count == 1 { one } else { several })
+    let words = if count == 1 { singular } else { plural };
+    format!("{} {words}", grouped(count))
 }
 
 /// A number with commas between groups of three digits: `10,923`.
 pub(crate) fn grouped(number: impl TryInto<u64>) -> String {
-    match number.try_into().unwrap_or(u64::MAX) {
-        small @ ..1000 => small.to_string(),
-        large => format!("{},{:03}", grouped(large / 1000), large % 1000),
+    let number = number.try_into().unwrap_or(u64::MAX);
+    if number < 1000 {
+        return number.to_string();
     }
+    format!("{},{:03}", grouped(number / 1000), number % 1000)
 }
 
 /// The text for a number, or nothing for 0.
@@ -54,9 +57,11 @@ pub(crate) fn first_bases(bases: &[Base]) -> String {
 
 /// The number of some bases with the words that agree with it, and the first bases: `2 bases are
 /// dead (0A00, 0B00)`. `None` if there is no base.
-pub(crate) fn some_bases(bases: &[Base], one: &str, several: &str) -> Option<String> {
-    let text = || format!("{} ({})", agree(bases.len(), one, several), first_bases(bases));
-    (!bases.is_empty()).then(text)
+pub(crate) fn some_bases(bases: &[Base], singular: &str, plural: &str) -> Option<String> {
+    if bases.is_empty() {
+        return None;
+    }
+    Some(format!("{} ({})", agree(bases.len(), singular, plural), first_bases(bases)))
 }
 
 /// The first names of a list: `a, b, c, d and 4 more`.
@@ -66,12 +71,12 @@ pub(crate) fn first_names(
     first_n(4, names.into_iter())
 }
 
-/// Up to `most` names of a list, and the number of the others. Control characters are escaped.
-pub(crate) fn first_n(most: usize, names: impl ExactSizeIterator<Item: Display>) -> String {
-    let more = names.len().saturating_sub(most);
-    let name = |name| escaped(&format!("{name}"));
-    let some: Vec<_> = names.take(most).map(name).collect();
-    some.join(", ") + &if_any(more, |more| format!(" and {} more", grouped(more)))
+/// Up to `limit` names of a list, and the number of the others. Control characters are escaped.
+pub(crate) fn first_n(limit: usize, names: impl ExactSizeIterator<Item: Display>) -> String {
+    let omitted = names.len().saturating_sub(limit);
+    let shown: Vec<_> = names.take(limit).map(|name| escaped(&name.to_string())).collect();
+    let list = shown.join(", ");
+    if omitted == 0 { list } else { format!("{list} and {} more", grouped(omitted)) }
 }
 
 /// The value of `--at-most` for the caps of some rules and of named domains: `site=2,backup=1`.
@@ -79,33 +84,44 @@ pub(crate) fn caps_text<'a>(
     rules: Rules,
     named: impl IntoIterator<Item = (&'a str, NonZeroU16)>,
 ) -> String {
-    joined_caps(Level::ALL.into_iter().filter_map(|it| Some((it, rules.get_at_most(it)?))), named)
+    let levels =
+        Level::ALL.into_iter().filter_map(|level| Some((level, rules.get_at_most(level)?)));
+    joined_caps(levels, named)
 }
 
+/// The value of `--at-most` for pairs of a level or a domain and its cap, quoted for a shell.
 pub(crate) fn joined_caps(
     levels: impl IntoIterator<Item = (impl Display, impl Display)>,
     named: impl IntoIterator<Item = (impl Display, impl Display)>,
 ) -> String {
     let levels = levels.into_iter().map(|(level, cap)| format!("{level}={cap}"));
     let named = named.into_iter().map(|(name, cap)| format!("{name}={cap}"));
-    match levels.chain(named).collect::<Vec<_>>().join(",") {
-        text if text.chars().all(|it| it.is_ascii_alphanumeric() || "=,.-_".contains(it)) => text,
-        text => quoted(text),
-    }
+    let caps: Vec<_> = levels.chain(named).collect();
+    let text = caps.join(",");
+
+    let is_plain =
+        text.chars().all(|letter| letter.is_ascii_alphanumeric() || "=,.-_".contains(letter));
+    if is_plain { text } else { quoted(text) }
 }
 
 /// A key that sorts names as people do: `h9` before `h10`, and the parts of a location in turn.
 pub(crate) fn natural_key(name: &str) -> Vec<u8> {
     let mut key = Vec::with_capacity(name.len() + 8);
-    for run in name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
-        match run {
+    // Each chunk is a whole number, or one other byte.
+    for chunk in name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
+        match chunk {
+            // The end of a part sorts before any continuation: `r1.h1` before `r1-b.h1`.
             [b'.'] => key.push(0),
             [b'0'..=b'9', ..] => {
-                let number = &run[run.iter().take_while(|&&digit| digit == b'0').count()..];
-                key.extend([b'0', u8::try_from(number.len()).unwrap_or(u8::MAX)]);
-                key.extend(number);
+                let leading_zeros = chunk.iter().take_while(|&&digit| digit == b'0').count();
+                let digits = &chunk[leading_zeros..];
+                // Against other characters, a number sorts like a digit. Among numbers, the
+                // length decides first, and then the digits.
+                key.push(b'0');
+                key.push(u8::try_from(digits.len()).unwrap_or(u8::MAX));
+                key.extend(digits);
             }
-            _ => key.extend(run),
+            _ => key.extend(chunk),
         }
     }
     key
@@ -121,8 +137,10 @@ pub(crate) fn sorted_names<T: AsRef<str>>(names: impl IntoIterator<Item = T>) ->
 /// A text that a shell reads as one word, unchanged.
 pub(crate) fn quoted(word: impl AsRef<OsStr>) -> String {
     let word = word.as_ref();
-    let printable = word.to_str().filter(|text| escaped(text) == *text);
-    if let Some(Ok(quoted)) = printable.map(shlex::try_quote) {
+    if let Some(text) = word.to_str()
+        && escaped(text) == text
+        && let Ok(quoted) = shlex::try_quote(text)
+    {
         return quoted.into_owned();
     }
     // Reports escape control characters, and a shell reads escapes only in this kind of quotes.
