@@ -5,25 +5,41 @@ use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service};
 
 use crate::failure::advice::{Wording, is_about_loads};
-use crate::text::note::{Hint, Note};
+use crate::text::note::Note;
 use crate::text::words::{first_n, quoted_option, repeated_option};
 
 /// A drawback with its advice. Without any, the hint says what helps outside of this command.
 pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wording<'_>) -> Note {
-    let Drawback { concern, names, text, obstacle, .. } = drawback;
-    let is_against = |advice: &&Advice| advice.drawback.as_ref() == Some(drawback);
-    let own = advice.iter().find(is_against);
-    let is_advised = own.is_some();
-    let own = own.filter(|own| !is_repeated(own, advice));
-    let mut hints = Vec::from_iter(own.map(|own| wording.hint(own)));
-    let other = match (concern, obstacle) {
-        (Concern::Removals, _) if drawback.is_warning => {
-            let replicas = wording.options.get_rules().replicas();
-            Some(format!("--replicas {replicas} confirms the removals"))
-        }
-        _ if is_advised => None,
+    let about = drawback.concern.name();
+    // The reason is kept apart, since the layout gives a long reason its own line.
+    let mut note = match drawback.text.split_once(": ") {
+        Some((fact, reason)) => Note::new(about, fact).because(reason),
+        None => Note::new(about, &drawback.text),
+    };
+
+    let remedy = advice.iter().find(|advice| advice.drawback.as_ref() == Some(drawback));
+    if let Some(remedy) = remedy
+        && !is_repeated(remedy, advice)
+    {
+        note = note.hint(wording.hint(remedy));
+    }
+    if drawback.concern == Concern::Removals && drawback.is_warning {
+        let replicas = wording.options.get_rules().replicas();
+        note = note.hint(format!("--replicas {replicas} confirms the removals"));
+    } else if remedy.is_none()
+        && let Some(hint) = hint_without_advice(drawback)
+    {
+        note = note.hint(hint);
+    }
+
+    if drawback.is_warning { note.warning() } else { note }
+}
+
+/// The hint for a drawback against which the review has no advice.
+fn hint_without_advice(drawback: &Drawback) -> Option<String> {
+    match (drawback.concern, &drawback.obstacle) {
         (Concern::Refill, _) => {
-            Some(repeated_option("--drain", names) + " keeps this from happening")
+            Some(repeated_option("--drain", &drawback.names) + " keeps this from happening")
         }
         (Concern::Crowding, Some(obstacle)) => {
             Some(format!("spreading is no way out: {}", without_details(obstacle)))
@@ -31,16 +47,8 @@ pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wor
         (Concern::DataLoss | Concern::QuorumLoss, Some(obstacle)) => {
             Some(format!("a cap is no way out: {}", without_details(obstacle)))
         }
-        _ => general_hint(*concern).map(Into::into),
-    };
-    hints.extend(other.map(Hint::from));
-    // The layout gives a long reason its own line.
-    let note = match text.split_once(": ") {
-        Some((fact, reason)) => Note::new(concern.name(), fact).because(reason),
-        None => Note::new(concern.name(), text),
-    };
-    let note = note.hints(hints);
-    if drawback.is_warning { note.warning() } else { note }
+        (concern, _) => general_hint(concern).map(str::to_owned),
+    }
 }
 
 /// The first clause of an obstacle. The rest is about rules that the user hasn't set.
@@ -50,10 +58,11 @@ fn without_details(obstacle: &str) -> &str {
 }
 
 /// Whether an earlier note about loads has the same hint.
-fn is_repeated(own: &Advice, all: &[Advice]) -> bool {
-    let mut earlier =
-        all.iter().filter(|other| other.concern < own.concern && is_about_loads(other));
-    earlier.any(|other| other.proposal.settings == own.proposal.settings)
+fn is_repeated(advice: &Advice, all_advice: &[Advice]) -> bool {
+    all_advice.iter().any(|other| {
+        let is_earlier = other.concern < advice.concern;
+        is_earlier && is_about_loads(other) && other.proposal.settings == advice.proposal.settings
+    })
 }
 
 /// What helps against a kind of drawback, whatever the options are.
@@ -70,33 +79,51 @@ const fn general_hint(concern: Concern) -> Option<&'static str> {
     })
 }
 
-/// A note if new services have inherited the weights of those that they replace. Later commands need
-/// these weights as options.
+/// A note if new services have inherited the weights of those that they replace. Later commands
+/// need these weights as options.
 pub(crate) fn weight_note(setup: &Setup, review: &Review) -> Option<Note> {
     let rules = review.options.get_rules();
     // At this level, weights have no effect.
     if rules.get_level() == Level::Volume && !rules.is_cluster_level() {
         return None;
     }
-    let services = review.topology.services().iter().zip(setup.topology.services());
-    // A planned service starts with the usual weight, but will be listed without one.
-    let is_heir = |now: &Service, listed: &Service| {
-        now.weight() != listed.weight() || now.is_imagined() && now.weight().get() != 1
-    };
-    let heirs = services.filter(|(now, listed)| is_heir(now, listed));
-    let heirs: Vec<_> = heirs.map(|(heir, _)| heir).collect();
-    // A planned service has no address, so it is named by its location.
-    let name = |heir: &&Service| {
-        if heir.is_imagined() { heir.location().to_string() } else { heir.address().to_owned() }
-    };
-    let option =
-        |heir: &&Service| format!("{}={}", quoted_option("--weight", &name(heir)), heir.weight());
-    let options = heirs.iter().map(option).collect::<Vec<_>>().join(" ");
-    let names = first_n(2, heirs.iter().map(name));
+
+    let mut heirs = Vec::new();
+    for (service, listed) in review.topology.services().iter().zip(setup.topology.services()) {
+        if has_inherited_weight(service, listed) {
+            heirs.push(service);
+        }
+    }
+    let names = first_n(2, heirs.iter().copied().map(name_in_options));
     let text = match heirs.len() {
         0 => return None,
         1 => format!("{names} has the weight of the service that it replaces"),
         _ => format!("{names} have the weights of the services that they replace"),
     };
-    Some(Note::with_hint("weight", text, format!("{options} keeps this in later plans")))
+
+    let options: Vec<_> = heirs.into_iter().map(weight_option).collect();
+    let hint = format!("{} keeps this in later plans", options.join(" "));
+    Some(Note::with_hint("weight", text, hint))
+}
+
+/// Whether the plan gives a service another weight than the list does.
+fn has_inherited_weight(service: &Service, listed: &Service) -> bool {
+    // A planned service starts with the usual weight, but will be listed without one.
+    let is_planned_with_weight = service.is_imagined() && service.weight().get() != 1;
+    service.weight() != listed.weight() || is_planned_with_weight
+}
+
+/// The option that gives a service its weight: `--weight 10.0.0.1:6111=2`.
+fn weight_option(service: &Service) -> String {
+    let option = quoted_option("--weight", &name_in_options(service));
+    format!("{option}={}", service.weight())
+}
+
+/// The address of a service. A planned service has no address, so it is named by its location.
+fn name_in_options(service: &Service) -> String {
+    if service.is_imagined() {
+        service.location().to_string()
+    } else {
+        service.address().to_owned()
+    }
 }

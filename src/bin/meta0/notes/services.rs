@@ -16,97 +16,129 @@ use crate::text::words::{agree, first_n, plural, sorted_names};
 
 /// The notes about a list of services.
 pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules) -> Vec<Note> {
-    let mut notes = state_notes(&cluster.topology);
-    notes.extend(cluster.obsolete.clone());
-    for (count, what) in [
-        (cluster.without_score, "without a score, which counts as 0"),
-        (cluster.passed_over, "of other types in the list, ignored"),
-    ] {
-        if count > 0 {
-            notes.push(Note::new("list", format!("{} {what}", plural(count, "service"))));
-        }
+    let topology = &cluster.topology;
+    let mut notes = state_notes(topology);
+    if let Some(note) = &cluster.obsolete {
+        notes.push(note.clone());
     }
-    if are_all_locked(&cluster.topology) {
+    if cluster.without_score > 0 {
+        let services = plural(cluster.without_score, "service");
+        notes.push(Note::new("list", format!("{services} without a score, which counts as 0")));
+    }
+    if cluster.passed_over > 0 {
+        let services = plural(cluster.passed_over, "service");
+        notes.push(Note::new("list", format!("{services} of other types in the list, ignored")));
+    }
+    if are_all_locked(topology) {
         notes.push(Note::with_hint("score", ALL_LOCKED, UNLOCK));
     }
-    let address = address_mistake(&cluster.topology);
-    notes.extend(address.map(|text| Note::new("address", text)));
-    notes.extend(location_mistakes(&cluster.topology));
-    notes.extend(single_domain(&cluster.topology, rules));
-    notes.extend(host_option_note(cluster).into_iter().chain(loose_rule_notes(caps, rules)));
+
+    if let Some(text) = address_mistake(topology) {
+        notes.push(Note::new("address", text));
+    }
+    notes.extend(location_mistakes(topology));
+    if let Some(note) = single_domain_note(topology, rules) {
+        notes.push(note);
+    }
+
+    if let Some(note) = host_option_note(cluster) {
+        notes.push(note);
+    }
+    notes.extend(loose_rule_notes(caps, rules));
     notes
 }
 
 /// A note about services that hold replicas and are missing from the list. Those in `expected` are
 /// left out, since the user named them.
 pub(crate) fn unknown_services_note(state: &CheckReport, expected: &[String]) -> Option<Note> {
-    let unknown = state.loads().iter().filter(|load| load.service().is_none() && load.load() > 0);
-    let unknown: Vec<_> =
-        unknown.filter(|it| !expected.iter().any(|name| name == it.name())).collect();
-    let replicas: u64 = unknown.iter().map(|load| load.load()).sum();
-    (!unknown.is_empty()).then(|| {
-        let text = format!(
-            "{} on {} missing from the list: {}",
-            agree(replicas, "replica is", "replicas are"),
-            plural(unknown.len(), "service"),
-            first_n(3, sorted_names(unknown.iter().map(|load| load.name())).iter())
-        );
-        let hint = "if they have new addresses, `meta0 replace OLD NEW --no-copy` copies nothing";
-        Note::with_hint("unknown", text, hint)
-    })
+    let mut names = Vec::new();
+    let mut replicas = 0;
+    for load in state.loads() {
+        let is_unknown = load.service().is_none() && load.load() > 0;
+        if is_unknown && !expected.iter().any(|name| name == load.name()) {
+            names.push(load.name());
+            replicas += load.load();
+        }
+    }
+    if names.is_empty() {
+        return None;
+    }
+
+    let replicas_are = agree(replicas, "replica is", "replicas are");
+    let services = plural(names.len(), "service");
+    let examples = first_n(3, sorted_names(names).iter());
+    let text = format!("{replicas_are} on {services} missing from the list: {examples}");
+    let hint = "if they have new addresses, `meta0 replace OLD NEW --no-copy` copies nothing";
+    Some(Note::with_hint("unknown", text, hint))
 }
 
 /// The services that are down, put-locked or have score 0.
 fn state_notes(cluster: &Topology) -> Vec<Note> {
-    let note = |about, is_so: fn(&Service) -> bool, what| {
-        let services = cluster.by_location().iter().copied();
-        let mut some: BTreeSet<_> =
-            services.filter(|it| cluster.service(*it).is_some_and(is_so)).collect();
-        let are = agree(some.len(), "service is", "services are");
-        let domains = take_domains(cluster, &mut some, |_| true, 2).into_iter();
-        let others = some.iter().filter_map(|&it| Some(cluster.service(it)?.address().to_owned()));
-        let domains = domains.map(|name| format!("all of {name}"));
-        let names = [sorted_names(domains), sorted_names(others)].concat();
-        let text = format!("{are} {what}: {}", first_n(3, names.iter()));
-        (!names.is_empty()).then(|| Note::new(about, text))
-    };
-    let is_emptied = |service: &Service| service.is_up() && !service.is_available();
-    [
-        note("down", |service| !service.is_up(), "down"),
-        note("put_locked", Service::is_put_locked, "put-locked and can get no new replicas"),
-        note("score", is_emptied, "unavailable, with score 0")
-            .filter(|_| !are_all_locked(cluster))
-            .map(|note| note.hint(UNLOCK_SOME)),
-    ]
-    .into_iter()
-    .flatten()
-    .collect()
+    let mut notes = Vec::new();
+    if let Some(text) = state_text(cluster, |service| !service.is_up(), "down") {
+        notes.push(Note::new("down", text));
+    }
+
+    let put_locked = "put-locked and can get no new replicas";
+    if let Some(text) = state_text(cluster, Service::is_put_locked, put_locked) {
+        notes.push(Note::new("put_locked", text));
+    }
+
+    // If all services are locked, `service_notes` says so in a note of its own.
+    let has_score_0 = |service: &Service| service.is_up() && !service.is_available();
+    if let Some(text) = state_text(cluster, has_score_0, "unavailable, with score 0")
+        && !are_all_locked(cluster)
+    {
+        notes.push(Note::with_hint("score", text, UNLOCK_SOME));
+    }
+    notes
+}
+
+/// Counts and names the services in a state: `4 services are down: all of h1, 10.0.2.1:6111`.
+/// `None` if there is no such service.
+fn state_text(cluster: &Topology, has_state: fn(&Service) -> bool, state: &str) -> Option<String> {
+    let indices = cluster.by_location().iter().copied();
+    let mut services: BTreeSet<_> =
+        indices.filter(|&index| cluster.service(index).is_some_and(has_state)).collect();
+    let services_are = agree(services.len(), "service is", "services are");
+
+    // Whole domains come first. Their services leave the set, and the rest is named by address.
+    let domains = take_domains(cluster, &mut services, |_| true, 2);
+    let mut names = sorted_names(domains.into_iter().map(|name| format!("all of {name}")));
+    let other_services = services.iter().filter_map(|&index| cluster.service(index));
+    names.extend(sorted_names(other_services.map(|service| service.address().to_owned())));
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!("{services_are} {state}: {}", first_n(3, names.iter())))
 }
 
 /// Says that all services are in one domain, if they are.
-fn single_domain(cluster: &Topology, rules: Rules) -> Option<Note> {
+fn single_domain_note(cluster: &Topology, rules: Rules) -> Option<Note> {
     let services = cluster.services();
-    let has_one_part = |service: &Service| service.location().tokens().count() == 1;
     if services.len() < 2 {
         return None;
     }
-    if services.iter().all(has_one_part) {
+    if services.iter().all(|service| service.location().tokens().count() == 1) {
         let text = format!(
             "locations have one part, like {}: they don't say which services fail together",
             services[0].location(),
         );
         return Some(location_note(text, level_remedy(cluster, Level::Host)));
     }
-    let levels = [Level::Host, rules.get_level()].into_iter();
-    let mut levels = levels.filter(|&level| level < Level::Volume);
-    let level = levels.find(|&level| cluster.domains(level).len() == 1)?;
-    let name = cluster.domains(level)[0].name();
+
+    let is_undivided = |level: Level| level < Level::Volume && cluster.domains(level).len() == 1;
+    let level = [Level::Host, rules.get_level()].into_iter().find(|&level| is_undivided(level))?;
     if has_level(cluster, level) {
+        let name = cluster.domains(level)[0].name();
         let text = format!("every service is in {level} {name}, whose loss stops every base");
         let remedy =
             format!("add services in other {level}s, or correct the {level} in the locations");
         return Some(location_note(text, remedy));
     }
+    if rules.is_cluster_level() {
+        return None;
+    }
     let text = format!("no location has a {level}, so this level is the whole cluster");
-    (!rules.is_cluster_level()).then(|| location_note(text, level_remedy(cluster, level)))
+    Some(location_note(text, level_remedy(cluster, level)))
 }
