@@ -6,7 +6,7 @@ use std::num::NonZeroU16;
 
 use meta0::parts::Naming;
 use meta0::reports::Spread;
-use meta0::review::{self, Advice, Concern, Drawback, Review};
+use meta0::review::{self, Concern, Drawback, Review};
 use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Tolerance};
 use serde::Serialize;
 
@@ -19,12 +19,12 @@ use crate::report::copies::Copies;
 use crate::report::facts::Facts;
 use crate::report::outage::Outage;
 use crate::report::problems::Problems;
-use crate::report::review::ReviewKeys;
+use crate::report::review::{ReviewKeys, advice_against};
 use crate::report::sentences::proof_text;
 use crate::report::verdict::Verdict;
 use crate::report::{Checks, PlanCounts, Report, fitting};
 use crate::text::note::{Hint, Note};
-use crate::text::words::{agree, escaped, first_n, first_names, plural};
+use crate::text::words::{agree, escaped, first_bases, first_n, plural};
 
 const CLEAN: &str = "every base is valid, every load is in its band";
 
@@ -98,7 +98,11 @@ impl<'a> Assessment<'a> {
     }
 
     fn plan(&self) -> Option<&'a Plan> {
-        self.before.map(|_| &self.review.plan)
+        if self.before.is_some() { Some(&self.review.plan) } else { None }
+    }
+
+    fn is_check(&self) -> bool {
+        self.command == "check"
     }
 
     fn held_bases(&self) -> &'a [Base] {
@@ -116,7 +120,7 @@ impl<'a> Assessment<'a> {
     /// The report. With `all`, its text has all tables.
     pub(crate) fn report(&self, all: bool) -> Report<'a> {
         let findings = self.findings();
-        let mut report = Report::new(self.command, self.verdict, self.head(&findings));
+        let mut report = Report::new(self.command, self.verdict, self.head(&findings).into_text());
         let facts = Facts {
             review: self.review,
             checks: self.checks(),
@@ -127,7 +131,7 @@ impl<'a> Assessment<'a> {
         };
         report.facts = facts.all();
         report.cluster = Some(ClusterView {
-            earlier: Vec::from_iter(self.before),
+            earlier: self.before.into_iter().collect(),
             latest: self.subject,
             details: Some(Details { plan: self.plan(), level: self.rules().get_level(), all }),
         });
@@ -139,9 +143,10 @@ impl<'a> Assessment<'a> {
         let rule_args = self.rule_args;
         let Checks { before, state, topology } = self.checks();
         let safety = &self.review.safety;
-        // `check` reports on the current mapping, and the other commands on a new one.
-        let is_new = self.command != "check";
-        let spread_before = before.map(|_| &safety.spread_before);
+        // `check` reports on the current mapping, so its result goes under `before`. The other
+        // commands report on a new mapping.
+        let is_new = !self.is_check();
+        let spread_before = if before.is_some() { Some(&safety.spread_before) } else { None };
         Json {
             digits: rule_args.digits(),
             rules: self.rules(),
@@ -165,36 +170,39 @@ impl<'a> Assessment<'a> {
     }
 
     /// The first lines: the verdict with the fact that matters most, and the plan with its proof.
-    fn head(&self, findings: &[Note]) -> String {
+    fn head(&self, findings: &[Note]) -> Head {
         let verdict = self.verdict;
-        let worst = findings.first().filter(|note| note.is_warning() && self.is_headline(note));
-        let (first, second) = match (worst, self.caveat()) {
-            (Some(warning), _) => {
-                let colon = if self.review.verdict == review::Verdict::OkBut { "" } else { ":" };
-                (
-                    format!(
-                        "{verdict}{colon} {}",
-                        escaped(&fitting(warning.sentence(), &warning.text))
-                    ),
-                    self.plan_line(),
-                )
-            }
-            (None, Some(caveat)) if verdict.word == Verdict::OK.word => {
-                (format!("{verdict}: every base is valid, but {caveat}"), self.plan_line())
-            }
-            (None, _) => {
-                let (result, rest) = self.result();
-                (format!("{verdict}: {result}"), rest)
-            }
-        };
-        [first].into_iter().chain(second).map(|line| line + "\n").collect()
+        if let Some(worst) = findings.first()
+            && worst.is_warning()
+            && self.is_headline(worst)
+        {
+            // `OK, BUT` and the warning form one sentence.
+            let colon = if self.review.verdict == review::Verdict::OkBut { "" } else { ":" };
+            let warning = escaped(&fitting(worst.sentence(), &worst.text));
+            return Head {
+                headline: format!("{verdict}{colon} {warning}"),
+                detail: self.plan_line(),
+            };
+        }
+        if verdict.word == Verdict::OK.word
+            && let Some(caveat) = self.caveat()
+        {
+            let headline = format!("{verdict}: every base is valid, but {caveat}");
+            return Head { headline, detail: self.plan_line() };
+        }
+        match self.plan() {
+            Some(plan) => self.plan_head(plan),
+            None => self.mapping_head(),
+        }
     }
 
     /// Whether a warning matters more than the problems that a plan leaves.
     fn is_headline(&self, warning: &Note) -> bool {
-        let mut grave = self.review.drawbacks.iter().filter(|drawback| drawback.concern.is_grave());
-        self.review.verdict == review::Verdict::OkBut
-            || grave.any(|drawback| drawback.concern.name() == warning.about)
+        if self.review.verdict == review::Verdict::OkBut {
+            return true;
+        }
+        let mut concerns = self.review.drawbacks.iter().map(|drawback| drawback.concern);
+        concerns.any(|concern| concern.is_grave() && concern.name() == warning.about)
     }
 
     /// What the reader of a plain `OK` wouldn't expect.
@@ -204,48 +212,63 @@ impl<'a> Assessment<'a> {
         }
         let unmatched = self.drains().unmatched;
         if !unmatched.is_empty() {
-            return Some(format!(
-                "the drain of {} matches no service",
-                first_n(2, unmatched.iter())
-            ));
+            let names = first_n(2, unmatched.iter());
+            return Some(format!("the drain of {names} matches no service"));
         }
-        let losses = [Concern::LargerLoss, Concern::VitalHost, Concern::VitalSite];
-        losses.into_iter().find_map(|concern| self.review.find(concern)).map(ToString::to_string)
+        let concerns = [Concern::LargerLoss, Concern::VitalHost, Concern::VitalSite];
+        let drawback = concerns.into_iter().find_map(|concern| self.review.find(concern))?;
+        Some(drawback.to_string())
     }
 
-    /// The state of the mapping for the first line, and the second line.
-    fn result(&self) -> (String, Option<String>) {
+    /// The head of a report without a plan: the worst problem, after its cause if both fit.
+    fn mapping_head(&self) -> Head {
         let problems = self.problems();
         let state = problems.worst().unwrap_or(CLEAN);
-        let Some(plan) = self.plan() else {
-            let cause = self.outage().filter(|_| problems.is_worst_about_bases());
-            let with_cause = cause.map(|outage| fitting(format!("{outage}: {state}"), state));
-            return (
-                with_cause.unwrap_or_else(|| state.to_owned()),
-                problems.comfort().map(Into::into),
-            );
+        let text = match self.outage() {
+            Some(outage) if problems.is_worst_about_mapping() => {
+                fitting(format!("{outage}: {state}"), state)
+            }
+            _ => state.to_owned(),
         };
+        let detail = problems.reassurance().map(str::to_owned);
+        Head { headline: format!("{}: {text}", self.verdict), detail }
+    }
+
+    /// The head of a report with a plan: the state of the mapping after the plan, and the proof.
+    fn plan_head(&self, plan: &Plan) -> Head {
+        let verdict = self.verdict;
+        let problems = self.problems();
+        let state = problems.worst().unwrap_or(CLEAN);
+        let proof = proof_text(plan, self.bound);
         if plan.is_empty() {
-            let text = fitting(format!("{}: {state}", self.why_empty(plan)), self.why_empty(plan));
-            return (text, proof_text(plan, self.bound));
+            let reason = self.why_empty(plan);
+            let text = fitting(format!("{reason}: {state}"), reason);
+            return Head { headline: format!("{verdict}: {text}"), detail: proof };
         }
-        let short = format!("after this plan, {state}");
-        let text = fitting(format!("after {plan}, {state}"), &short);
-        let rest = if text == short { self.plan_line() } else { proof_text(plan, self.bound) };
-        (text, rest)
+
+        // If the size of the plan doesn't fit into the first line, it moves to the second.
+        let without_size = format!("after this plan, {state}");
+        let text = fitting(format!("after {plan}, {state}"), &without_size);
+        let detail = if text == without_size { self.plan_line() } else { proof };
+        Head { headline: format!("{verdict}: {text}"), detail }
     }
 
     /// The size of the plan, and what is proven about it.
     pub(crate) fn plan_line(&self) -> Option<String> {
         let plan = self.plan()?;
         let size = if plan.is_empty() { self.why_empty(plan).to_owned() } else { plan.to_string() };
-        Some([size].into_iter().chain(proof_text(plan, self.bound)).collect::<Vec<_>>().join("; "))
+        match proof_text(plan, self.bound) {
+            Some(proof) => Some(format!("{size}; {proof}")),
+            None => Some(size),
+        }
     }
 
     fn why_empty(&self, plan: &Plan) -> &'static str {
+        if self.subject.check.is_clean() {
+            return "no change is needed";
+        }
         match plan.shortfall() {
-            _ if self.subject.check.is_clean() => "no change is needed",
-            Some(left) if left.moves() > 0 => "the limits allow no change",
+            Some(shortfall) if shortfall.moves() > 0 => "the limits allow no change",
             None if self.held_bases().is_empty() => "the services have no replica to move",
             _ => "no change is possible",
         }
@@ -260,29 +283,46 @@ impl<'a> Assessment<'a> {
             match drawback.concern {
                 // These are the hints of the first problem.
                 Concern::Unfinished | Concern::OtherRules => {}
-                Concern::Limit => problems.push(self.note(drawback).problem()),
+                Concern::Limit => problems.push(self.note_for(drawback).problem()),
                 // Whoever has chosen a degradation knows about it.
                 Concern::Degradation if self.rule_args.degradation.is_some() => {}
-                _ if drawback.is_warning => warnings.push(self.note(drawback)),
-                _ => notes.push(self.note(drawback)),
+                _ if drawback.is_warning => warnings.push(self.note_for(drawback)),
+                _ => notes.push(self.note_for(drawback)),
             }
         }
-        let has_run = self.review.find(Concern::Running).is_some();
-        notes.splice(..0, self.run.clone().filter(|_| !has_run));
         problems.extend(self.problem_notes());
-        // Bases that have stopped are worse than those that can, but lost data is the worst.
-        let loses_data =
-            self.review.drawbacks.iter().any(|first| first.concern < Concern::DataLoss);
-        let has_stopped = self.subject.check.without_quorum() > 0 && !loses_data;
-        let leads = warnings.first().is_some_and(|worst| self.is_headline(worst)) && !has_stopped;
-        let [first, second] = if leads { [warnings, problems] } else { [problems, warnings] };
+
+        // If the review has a drawback about the run, the loop above has added its note.
+        if let Some(run) = &self.run
+            && self.review.find(Concern::Running).is_none()
+        {
+            notes.insert(0, run.clone());
+        }
+
         // Wrong locations can be the cause of the notes about losses and loads.
         let is_cause = |note: &Note| note.is_warning() || note.about == "location";
-        let (causes, others): (Vec<_>, Vec<_>) = self.notes.iter().cloned().partition(is_cause);
-        [first, second, causes, notes, others].concat()
+        let (causes, other_notes): (Vec<_>, Vec<_>) =
+            self.notes.iter().cloned().partition(is_cause);
+        if self.puts_warnings_first(&warnings) {
+            [warnings, problems, causes, notes, other_notes].concat()
+        } else {
+            [problems, warnings, causes, notes, other_notes].concat()
+        }
     }
 
-    fn note(&self, drawback: &Drawback) -> Note {
+    /// Whether the warnings come before the problems.
+    fn puts_warnings_first(&self, warnings: &[Note]) -> bool {
+        // Bases that have stopped are worse than those that can, but lost data is the worst.
+        let loses_data =
+            self.review.drawbacks.iter().any(|drawback| drawback.concern < Concern::DataLoss);
+        let has_stopped_bases = self.subject.check.without_quorum() > 0;
+        if has_stopped_bases && !loses_data {
+            return false;
+        }
+        warnings.first().is_some_and(|worst| self.is_headline(worst))
+    }
+
+    fn note_for(&self, drawback: &Drawback) -> Note {
         match &self.run {
             // The note about a run names the command that finishes it.
             Some(run) if drawback.concern == Concern::Running => run.clone().warning(),
@@ -294,28 +334,23 @@ impl<'a> Assessment<'a> {
         Wording { cluster: self.checks().topology, options: &self.review.options, max_loads: &[] }
     }
 
-    fn advice(&self, concern: Concern) -> Option<&'a Advice> {
-        self.review.advice.iter().find(|advice| advice.concern == concern)
-    }
-
     pub(crate) fn problems(&self) -> Problems {
-        let meta0 = stale_meta0_note(self.stale_meta0).into_iter();
-        let meta0 = meta0.chain(down_meta0_note(self.down_meta0));
-        Problems::new(self.subject, self.rules(), self.plan().is_some())
-            .with_namespace(self.proxies.clone(), meta0.collect())
+        let meta0_notes = [stale_meta0_note(self.stale_meta0), down_meta0_note(self.down_meta0)];
+        let meta0_notes = meta0_notes.into_iter().flatten().collect();
+        Problems::new(self.subject, self.rules(), self.plan())
+            .with_namespace(self.proxies.clone(), meta0_notes)
     }
 
     /// The problems, with the hints for the mapping below the first one that is about it.
     fn problem_notes(&self) -> Vec<Note> {
-        let outage = self.outage();
-        let causes = outage.iter().flat_map(Outage::sentences).collect();
+        let causes = self.outage().map(|outage| outage.sentences()).unwrap_or_default();
         self.problems().into_notes(causes, self.repair_hints())
     }
 
     /// The services that are down or missing from the list. Only `check` names them: the other
     /// commands report on a new mapping.
     pub(super) fn outage(&self) -> Option<Outage> {
-        (self.command == "check").then(|| Outage::new(self.checks())).flatten()
+        if self.is_check() { Outage::new(self.checks()) } else { None }
     }
 
     /// The lines for monitors: the problems, with the services that are down before the first one.
@@ -329,48 +364,59 @@ impl<'a> Assessment<'a> {
 
     /// What repairs the mapping, or why the plan doesn't.
     fn repair_hints(&self) -> Vec<Hint> {
-        let repair = self.advice(Concern::Unfinished);
+        let repair = advice_against(self.review, Concern::Unfinished);
         if let Some(outage) = self.outage() {
             return outage.hints(self.subject.check, self.warnings, repair);
         }
-        let wording = self.wording();
-        let mut hints = Vec::new();
-        if let Some(advice) = self.advice(Concern::OtherRules) {
-            let Hint { text, caveats } = wording.hint(advice);
-            let drawback = advice.drawback.iter().map(|drawback| format!("{drawback}: "));
-            hints.push(Hint { text: drawback.chain([text]).collect(), caveats });
+
+        let mut hints = self.other_rules_hints();
+        if let Some(repair) = repair {
+            hints.push(self.wording().hint(repair));
         }
-        if !hints.is_empty() && self.plan().is_none() {
-            hints.push(match self.rule_args.loaded {
-                Some(_) => "if these are your rules, store them in the rules file with `meta0 rules`",
-                None => "every command needs the rules of the bootstrap: `meta0 rules` stores them for --rules FILE",
-            }.into());
-        }
-        hints.extend(repair.map(|advice| wording.hint(advice)));
         hints.extend(self.restrictions().into_iter().map(Hint::from));
         hints
+    }
+
+    /// The hints for a mapping that fails the check, but passes it with other rules.
+    fn other_rules_hints(&self) -> Vec<Hint> {
+        let Some(advice) = advice_against(self.review, Concern::OtherRules) else {
+            return Vec::new();
+        };
+        let mut hint = self.wording().hint(advice);
+        if let Some(drawback) = &advice.drawback {
+            hint.text = format!("{drawback}: {}", hint.text);
+        }
+        if self.plan().is_some() {
+            return vec![hint];
+        }
+
+        let store_rules = if self.rule_args.loaded.is_some() {
+            "if these are your rules, store them in the rules file with `meta0 rules`"
+        } else {
+            "every command needs the rules of the bootstrap: `meta0 rules` stores them for \
+             --rules FILE"
+        };
+        vec![hint, store_rules.into()]
     }
 
     /// The limits and holds that leave work undone.
     fn restrictions(&self) -> Vec<String> {
         let Some(plan) = self.plan() else { return Vec::new() };
-        let Some(left) = plan.shortfall() else { return Vec::new() };
+        let Some(shortfall) = plan.shortfall() else { return Vec::new() };
         let mut lines = Vec::new();
-        if left.moves() > 0 && !plan.is_empty() {
-            let more = agree(left.moves(), "more move is", "more moves are");
+        if shortfall.moves() > 0 && !plan.is_empty() {
+            let more = agree(shortfall.moves(), "more move is", "more moves are");
             lines.push(format!("carry out this plan, and plan again: at least {more} needed"));
         }
-        if !left.held().is_empty() {
-            let services = plural(left.held().len(), "held or put-locked service");
-            lines.push(format!(
-                "no replica can leave or join {services} ({})",
-                first_n(3, left.held().iter())
-            ));
+        if !shortfall.held().is_empty() {
+            let services = plural(shortfall.held().len(), "held or put-locked service");
+            let names = first_n(3, shortfall.held().iter());
+            lines.push(format!("no replica can leave or join {services} ({names})"));
         }
-        if !left.held_bases().is_empty() {
-            let bases = left.held_bases().iter().map(|base| base.first_prefix());
-            let some = plural(left.held_bases().len(), "held base");
-            lines.push(format!("{some} can't change ({})", first_names(bases)));
+        if !shortfall.held_bases().is_empty() {
+            let bases = plural(shortfall.held_bases().len(), "held base");
+            let prefixes = first_bases(shortfall.held_bases());
+            lines.push(format!("{bases} can't change ({prefixes})"));
         }
         lines
     }
@@ -381,6 +427,22 @@ impl<'a> Assessment<'a> {
         let drained = self.rule_args.drain.iter();
         let (unmatched, matched) = drained.partition(|name| obsolete.contains(name));
         Drains { matched, unmatched }
+    }
+}
+
+/// The first lines of a report.
+struct Head {
+    /// The verdict, with the fact that matters most.
+    headline: String,
+    detail: Option<String>,
+}
+
+impl Head {
+    fn into_text(self) -> String {
+        match self.detail {
+            Some(detail) => format!("{}\n{detail}\n", self.headline),
+            None => self.headline + "\n",
+        }
     }
 }
 

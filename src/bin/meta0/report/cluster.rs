@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use meta0::reports::BreachKind;
 use meta0::{CheckReport, Level, Plan, Topology};
 
 use crate::input::Placement;
@@ -47,6 +48,7 @@ pub(crate) struct ClusterView<'a> {
     pub(crate) details: Option<Details<'a>>,
 }
 
+/// What the report of a review adds to a view of the cluster.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Details<'a> {
     pub(super) plan: Option<&'a Plan>,
@@ -54,6 +56,13 @@ pub(crate) struct Details<'a> {
     pub(super) level: Level,
     /// Whether the text has all rows of the tables.
     pub(super) all: bool,
+}
+
+/// The moves of a plan between the domains of a level.
+struct Moves<'a> {
+    plan: &'a Plan,
+    level: Level,
+    pairs: Vec<Moved<'a>>,
 }
 
 impl<'a> From<Snapshot<'a>> for ClusterView<'a> {
@@ -68,25 +77,33 @@ impl<'a> ClusterView<'a> {
     }
 
     /// The paragraphs of the text: one table, or with `--all` every breach, move and load.
-    pub(super) fn text(&self) -> Vec<String> {
+    pub(super) fn paragraphs(&self) -> Vec<String> {
         let Some(Details { level, all, .. }) = self.details else { return Vec::new() };
+        let mut paragraphs =
+            if all { self.all_paragraphs(level) } else { vec![short_loads(self.checks())] };
+
+        // Bars of full blocks alone need no legend.
+        if paragraphs.iter().any(|paragraph| paragraph.contains(['░', '▓'])) {
+            paragraphs.push("█ in the band  ░ missing  ▓ too many\n".to_owned());
+        }
+        paragraphs
+    }
+
+    /// The paragraphs of `--all`, with the loads of domains down to `finest_level`.
+    fn all_paragraphs(&self, finest_level: Level) -> Vec<String> {
         let checks = self.checks();
-        let mut parts = Vec::new();
-        if all {
-            parts.extend(breach_texts(checks));
-            parts.extend(
-                self.moves().map(|(_, level, pairs)| moves_table(&pairs, level).to_string()),
-            );
-            let levels = distinct_levels(checks.state).filter(|&other| other <= level);
-            parts.extend(levels.map(|level| Loads::for_domains(checks, level).whole_text()));
-            parts.push(Loads::for_services(checks).whole_text());
-        } else {
-            parts.push(short_loads(checks));
+        let mut paragraphs = Vec::new();
+        for (kind, source) in checks.breaches() {
+            paragraphs.push(breach_text(checks, kind, source));
         }
-        if parts.iter().any(|part| part.contains(['░', '▓'])) {
-            parts.push("█ in the band  ░ missing  ▓ too many\n".to_owned());
+        if let Some(moves) = self.moves() {
+            paragraphs.push(moves_table(&moves).to_string());
         }
-        parts
+        for level in distinct_levels(checks.state).filter(|&level| level <= finest_level) {
+            paragraphs.push(Loads::for_domains(checks, level).whole_text());
+        }
+        paragraphs.push(Loads::for_services(checks).whole_text());
+        paragraphs
     }
 
     /// The sections of the page.
@@ -103,133 +120,176 @@ impl<'a> ClusterView<'a> {
             pictures.pictures.push(Picture::new(caption, check, &effect));
             effects.push(effect);
         }
+
         let mut sections = vec![pictures];
-        if let Some((plan, level, pairs)) = self.moves() {
-            sections.extend([moves_section(&pairs, level), waves_section(plan)]);
+        if let Some(moves) = self.moves() {
+            sections.push(moves_section(&moves));
+            sections.push(waves_section(moves.plan));
         }
-        sections.extend(self.details.and_then(|_| breach_section(self.checks())));
+        if self.details.is_some()
+            && let Some(breaches) = breach_section(self.checks())
+        {
+            sections.push(breaches);
+        }
         sections.push(loads_section(self.checks(), &effects));
         sections
     }
 
-    /// The plan, a level, and the moves between its domains. `None` if nothing changes.
-    fn moves(&self) -> Option<(&'a Plan, Level, Vec<Moved<'a>>)> {
-        let (details, checks) = (self.details?, self.checks());
-        let plan = details.plan.filter(|plan| !plan.is_empty())?;
-        let level = distinct_levels(checks.state).find(|&level| level <= details.level);
-        let level = level.unwrap_or(Level::Volume);
-        Some((plan, level, move_pairs(plan, checks.topology, level)))
+    /// The moves at the coarsest level that is worth a table. `None` if nothing changes.
+    fn moves(&self) -> Option<Moves<'a>> {
+        let details = self.details?;
+        let plan = details.plan?;
+        if plan.is_empty() {
+            return None;
+        }
+        let checks = self.checks();
+        let level = distinct_levels(checks.state)
+            .find(|&level| level <= details.level)
+            .unwrap_or(Level::Volume);
+        Some(Moves { plan, level, pairs: move_pairs(plan, checks.topology, level) })
     }
 }
 
 /// The one table that shows best what is wrong or what changes, and a line about the services.
 fn short_loads(checks: Checks<'_>) -> String {
     let services = Loads::for_services(checks);
-    if services.has_misplaced() || services.is_short() && !services.is_plain() {
+    if services.has_misplaced() || is_worth_a_short_table(&services) {
         return services.short_text();
     }
-    let mut levels: Vec<_> = distinct_levels(checks.state).collect();
-    levels.reverse();
-    let domains: Vec<_> =
-        levels.into_iter().map(|level| Loads::for_domains(checks, level)).collect();
-    let shown = domains.iter().find(|loads| loads.has_misplaced());
-    let shown =
-        shown.or_else(|| domains.iter().find(|loads| loads.is_short() && !loads.is_plain()));
-    let shown = shown.or_else(|| domains.last().filter(|loads| loads.is_short()));
-    shown.map(Loads::short_text).unwrap_or_default() + &services.summary(0)
+
+    let levels: Vec<_> =
+        distinct_levels(checks.state).map(|level| Loads::for_domains(checks, level)).collect();
+    let table = most_telling_level(&levels).map(Loads::short_text).unwrap_or_default();
+    table + &services.summary(0)
+}
+
+/// Whether the whole table fits into a report, and says more than its summary.
+fn is_worth_a_short_table(loads: &Loads<'_>) -> bool {
+    loads.is_short() && !loads.is_plain()
+}
+
+/// Chooses among the loads of some levels, of which the coarsest comes first.
+fn most_telling_level<'a, 'b>(levels: &'a [Loads<'b>]) -> Option<&'a Loads<'b>> {
+    // A finer level shows more exactly where a problem or a change is.
+    if let Some(loads) = levels.iter().rfind(|loads| loads.has_misplaced()) {
+        return Some(loads);
+    }
+    if let Some(loads) = levels.iter().rfind(|loads| is_worth_a_short_table(loads)) {
+        return Some(loads);
+    }
+    levels.first().filter(|coarsest| coarsest.is_short())
 }
 
 /// The pairs of domains that replicas move between, those with most replicas first.
 fn move_pairs<'a>(plan: &Plan, topology: &'a Topology, level: Level) -> Vec<Moved<'a>> {
     let domain_of = |service: &str| topology.domain_of(level, topology.find(service)?);
-    let name = |domain: Option<Option<usize>>, without_service| match domain {
-        None => without_service,
-        Some(None) => "(unknown)",
-        Some(Some(domain)) => topology.domains(level)[domain].name(),
+    let domain_name = |domain: Option<usize>| match domain {
+        Some(domain) => topology.domains(level)[domain].name(),
+        None => "(unknown)",
     };
-    let mut pairs: Vec<_> = plan
-        .count_changes_between(domain_of)
-        .into_iter()
-        .map(|(from, to, count)| ((name(from, "(added)"), name(to, "(removed)")), count))
-        .collect();
-    pairs.sort_by_cached_key(|&((from, to), count)| {
-        (Reverse(count), natural_key(from), natural_key(to))
+    let mut pairs = Vec::new();
+    for (from, to, replicas) in plan.count_changes_between(domain_of) {
+        // An addition has no service that leaves, and a removal has none that joins.
+        let from = from.map_or("(added)", domain_name);
+        let to = to.map_or("(removed)", domain_name);
+        pairs.push(Moved { from, to, replicas });
+    }
+    pairs.sort_by_cached_key(|pair| {
+        (Reverse(pair.replicas), natural_key(pair.from), natural_key(pair.to))
     });
     pairs
 }
 
-fn moves_table(pairs: &[Moved<'_>], level: Level) -> Table {
-    let rows =
-        pairs.iter().map(|((from, to), count)| [Cell::new(from), Cell::new(to), Cell::new(count)]);
-    Table::new([&*format!("from {level}"), "to", ">replicas"]).rows(rows)
+fn moves_table(moves: &Moves<'_>) -> Table {
+    let from_title = format!("from {}", moves.level);
+    let rows = moves
+        .pairs
+        .iter()
+        .map(|pair| [Cell::new(pair.from), Cell::new(pair.to), Cell::new(pair.replicas)]);
+    Table::new([from_title.as_str(), "to", ">replicas"]).rows(rows)
 }
 
-fn moves_section(pairs: &[Moved<'_>], level: Level) -> Section {
-    let words = "A ribbon shows the replicas that move from the domain on the left to the one on the \
-                 right. Grey ones stay in their domain, on another service.";
-    Section { is_narrow: true, ..Section::new("Moves", words) }
-        .figure("", &Flow::new(pairs))
-        .table("Replicas that move", moves_table(pairs, level))
+fn moves_section(moves: &Moves<'_>) -> Section {
+    let explanation = "A ribbon shows the replicas that move from the domain on the left to the \
+                       one on the right. Grey ones stay in their domain, on another service.";
+    Section { is_narrow: true, ..Section::new("Moves", explanation) }
+        .figure("", &Flow::new(&moves.pairs))
+        .table("Replicas that move", moves_table(moves))
 }
 
 fn waves_section(plan: &Plan) -> Section {
-    let words = "The changes of a wave can run at the same time. The next wave starts after them.";
-    let rows = plan.waves().enumerate().map(|(at, wave)| [at + 1, wave.len()].map(Cell::new));
-    Section { is_narrow: true, ..Section::new("Waves", words) }
+    let explanation =
+        "The changes of a wave can run at the same time. The next wave starts after them.";
+    let rows =
+        plan.waves().enumerate().map(|(index, wave)| [Cell::new(index + 1), Cell::new(wave.len())]);
+    Section { is_narrow: true, ..Section::new("Waves", explanation) }
         .figure("", &Waves::new(plan))
         .table("Changes of each wave", Table::new([">wave", ">changes"]).rows(rows))
 }
 
-/// For each kind of breach, the numbers before and after a plan, and a few examples.
-fn breach_texts(checks: Checks<'_>) -> impl Iterator<Item = String> {
-    checks.breaches().map(move |(kind, source)| {
-        let mut text = match checks.before.filter(|before| before.count(kind) > 0) {
-            Some(before) => {
-                let (was, is) = (counted(before, kind), grouped(checks.state.count(kind)));
-                format!("{STRONG}{kind}{STRONG:#}: {was} before, {is} after\n")
-            }
-            None => format!("{BAD}{kind}{BAD:#}: {}\n", counted(checks.state, kind)),
-        };
-        let examples = source.examples(kind);
-        text.extend(examples.iter().map(|example| format!("  {example}\n")));
-        let more = source.count(kind).saturating_sub(examples.len() as u64);
-        text + &if_any(more, |more| format!("  and {} more\n", grouped(more)))
-    })
+/// The numbers of a kind of breach before and after a plan, and a few examples from `source`.
+fn breach_text(checks: Checks<'_>, kind: BreachKind, source: &CheckReport) -> String {
+    let mut text = match checks.before {
+        Some(before) if before.count(kind) > 0 => {
+            let count_before = counted(before, kind);
+            let count_after = grouped(checks.state.count(kind));
+            format!("{STRONG}{kind}{STRONG:#}: {count_before} before, {count_after} after\n")
+        }
+        _ => format!("{BAD}{kind}{BAD:#}: {}\n", counted(checks.state, kind)),
+    };
+
+    let examples = source.examples(kind);
+    text.extend(examples.iter().map(|example| format!("  {example}\n")));
+    let omitted = source.count(kind).saturating_sub(examples.len() as u64);
+    text + &if_any(omitted, |count| format!("  and {} more\n", grouped(count)))
 }
 
 /// A row for each kind of breach. `None` if there is no breach.
 fn breach_section(checks: Checks<'_>) -> Option<Section> {
     let Checks { before, state, .. } = checks;
     let rows = checks.breaches().map(|(kind, source)| {
-        let was = Cell::optional(before.map(|before| counted(before, kind)));
-        let is = if before.is_some() { grouped(state.count(kind)) } else { counted(state, kind) };
-        let example = Cell::optional(source.examples(kind).first());
-        [Cell::new(kind.name().replace('_', " ")), was, Cell::new(is), example]
+        // Only the first number of a row has its noun.
+        let count =
+            if before.is_some() { grouped(state.count(kind)) } else { counted(state, kind) };
+        [
+            Cell::new(kind.name().replace('_', " ")),
+            Cell::optional(before.map(|before| counted(before, kind))),
+            Cell::new(count),
+            Cell::optional(source.examples(kind).first()),
+        ]
     });
-    let now = if before.is_some() { "after" } else { "now" };
-    let table = Table::new(["problem", "before", now, "example"]).rows(rows);
+    let count_title = if before.is_some() { "after" } else { "now" };
+    let table = Table::new(["problem", "before", count_title, "example"]).rows(rows);
     table.has_rows().then(|| Section::new("Problems", "").table("By kind", table))
 }
 
-/// The tables of loads. The first and the last of `effects` each add a column of bases at risk.
+/// The tables of loads: one for each level that is worth it, and one for the services.
 fn loads_section(checks: Checks<'_>, effects: &[LossEffects]) -> Section {
-    let columns: Vec<_> = match effects {
-        [before, .., after] => vec![(">at risk before", before), (">at risk after", after)],
-        single => single.iter().map(|effects| (">at risk", effects)).collect(),
+    let explanation =
+        "Loads are numbers of replicas. Bases at risk stop if the domain or service fails.";
+    let mut section = Section::new("Loads", explanation);
+    for level in distinct_levels(checks.state) {
+        let domains = Loads::for_domains(checks, level);
+        section = section.table(format!("{level}s"), table_with_risks(&domains, level, effects));
+    }
+    let services = Loads::for_services(checks);
+    section.table("services", table_with_risks(&services, Level::Volume, effects))
+}
+
+/// The table of some loads. The first and the last of `effects` each add a column of bases at risk.
+fn table_with_risks(loads: &Loads<'_>, level: Level, effects: &[LossEffects]) -> Table {
+    let mut table = loads.table();
+    let mut push_risks = |title: &str, effects: &LossEffects| {
+        let stopped = loads.places().map(|place| effects.get(level, &place).without_quorum);
+        table.push_column(title, stopped.map(Cell::new));
     };
-    let words = "Loads are numbers of replicas. Bases at risk stop if the domain or service fails.";
-    let levels = distinct_levels(checks.state);
-    let levels = levels.map(|it| (format!("{it}s"), it, Loads::for_domains(checks, it)));
-    let services = ("services".to_owned(), Level::Volume, Loads::for_services(checks));
-    levels.chain([services]).fold(
-        Section::new("Loads", words),
-        |section, (caption, level, loads)| {
-            let mut table = loads.table();
-            for (title, effects) in &columns {
-                let stopped = loads.places().map(|place| effects.get(level, &place).without_quorum);
-                table.push_column(title, stopped.map(Cell::new));
-            }
-            section.table(caption, table)
-        },
-    )
+    match effects {
+        [] => {}
+        [current] => push_risks(">at risk", current),
+        [before, .., after] => {
+            push_risks(">at risk before", before);
+            push_risks(">at risk after", after);
+        }
+    }
+    table
 }

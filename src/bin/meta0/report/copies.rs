@@ -14,29 +14,32 @@ pub(crate) struct Copies {
     #[serde(rename = "cross_site_copies")]
     crossing: usize,
     #[serde(skip)]
-    all: usize,
+    total: usize,
 }
 
 impl Copies {
     /// Counts the copies of a plan for this placement. `None` if the cluster has one site.
     pub(crate) fn new(plan: &Plan, (mapping, cluster): Placement<'_>) -> Option<Self> {
-        (cluster.domains(Level::Site).len() > 1).then(|| Self {
+        if cluster.domains(Level::Site).len() <= 1 {
+            return None;
+        }
+        Some(Self {
             crossing: plan.cross_site_copies(mapping, cluster),
-            all: if plan.has_copies() { plan.moves() } else { 0 },
+            total: if plan.has_copies() { plan.moves() } else { 0 },
         })
     }
 
     /// Whether the plan copies anything.
     pub(crate) const fn are_any(&self) -> bool {
-        self.all > 0
+        self.total > 0
     }
 }
 
 impl fmt::Display for Copies {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let all = agree(self.all, "copy", "copies");
+        let total = agree(self.total, "copy", "copies");
         let verb = if self.crossing == 1 { "crosses" } else { "cross" };
         let crossing = grouped(self.crossing);
-        write!(f, "{crossing} of {all} {verb} sites; each copy is transferred twice")
+        write!(f, "{crossing} of {total} {verb} sites; each copy is transferred twice")
     }
 }

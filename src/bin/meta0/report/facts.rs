@@ -12,8 +12,9 @@ use crate::report::{Checks, Fact, Medium};
 use crate::text::words::{agree, first_bases, first_names, grouped, plural};
 
 /// The maximum number of breaches that are shown as examples.
-const EXAMPLES: usize = 2;
+const MAX_EXAMPLES: usize = 2;
 
+/// The values from which the facts of a review are made.
 pub(super) struct Facts<'a> {
     pub(super) review: &'a Review,
     pub(super) checks: Checks<'a>,
@@ -29,37 +30,51 @@ impl Facts<'_> {
         let Self { review, rule_args, .. } = *self;
         let topology = self.checks.topology;
         let rules = rules_lines(review.options.get_rules(), topology, rule_args.tolerance());
-        // The readers of a page can't open the rules file, and have a table of all breaches.
-        let file = rule_args.loaded.iter().map(|file| Fact::new("file", file).only(Medium::Text));
+
+        let mut facts = vec![Fact::new("cluster", self.cluster())];
+        facts.extend(Fact::list("rules", rules));
+        if let Some(file) = &rule_args.loaded {
+            // The readers of a page can't open the rules file.
+            facts.push(Fact::new("file", file).only(Medium::Text));
+        }
+        if !self.drained.is_empty() {
+            facts.push(Fact::new("drained", first_names(self.drained)));
+        }
+        facts.extend(Fact::list("held", self.held()));
+        if let Some(weights) = weights_text(topology, rule_args) {
+            facts.push(Fact::new("weights", weights));
+        }
+
+        facts.extend(self.survived_losses());
+        facts.extend(self.kept_data());
+        if let Some(crowded) = self.crowded() {
+            facts.push(Fact::new("spread", crowded));
+        }
+        facts.extend(Fact::list("limit", self.budget()));
+        if let Some(copies) = self.copies
+            && copies.are_any()
+        {
+            facts.push(Fact::new("traffic", copies));
+        }
+
+        // A page has a table of all breaches instead.
         let examples = Fact::list("example", self.examples());
-        let groups = [
-            vec![Fact::new("cluster", self.cluster())],
-            Fact::list("rules", rules),
-            file.collect(),
-            Fact::list("drained", (!self.drained.is_empty()).then(|| first_names(self.drained))),
-            Fact::list("held", self.held()),
-            Fact::list("weights", weights_text(topology, rule_args)),
-            self.survived_losses(),
-            self.kept_data(),
-            Fact::list("spread", self.crowded()),
-            Fact::list("limit", self.budget()),
-            Fact::list("traffic", self.copies.filter(Copies::are_any)),
-            examples.into_iter().map(|example| example.only(Medium::Text)).collect(),
-        ];
-        groups.into_iter().flatten().collect()
+        facts.extend(examples.into_iter().map(|example| example.only(Medium::Text)));
+        facts
     }
 
+    /// The size of the cluster: `12 services (2 unavailable), 256 bases (2 digits)`.
     fn cluster(&self) -> String {
         let topology = self.checks.topology;
-        let services = topology.services().len();
-        let unavailable = match services - topology.available() {
+        let service_count = topology.services().len();
+        let services = plural(service_count, "service");
+        let unavailable = match service_count - topology.available() {
             0 => String::new(),
             count => format!(" ({} unavailable)", grouped(count)),
         };
         let digits = self.rule_args.digits();
-        let bases =
-            format!("{} ({})", plural(digits.count(), "base"), plural(digits.get(), "digit"));
-        format!("{}{unavailable}, {bases}", plural(services, "service"))
+        let bases = plural(digits.count(), "base");
+        format!("{services}{unavailable}, {bases} ({})", plural(digits.get(), "digit"))
     }
 
     /// The held services, as the user named them, and the held bases.
@@ -70,44 +85,54 @@ impl Facts<'_> {
             lines.push(first_names(&rule_args.hold));
         }
         if !held_bases.is_empty() {
-            lines.push(format!(
-                "{}: {}",
-                plural(held_bases.len(), "base"),
-                first_bases(held_bases)
-            ));
+            let bases = plural(held_bases.len(), "base");
+            lines.push(format!("{bases}: {}", first_bases(held_bases)));
         }
         lines
     }
 
     fn survived_losses(&self) -> Vec<Fact> {
         let Checks { topology, before, state } = self.checks;
-        let now = vec![survived_losses(state, topology)];
-        changed("survives", now, before.map(|before| vec![survived_losses(before, topology)]))
+        let lines = vec![survived_losses(state, topology)];
+        let lines_before = before.map(|before| vec![survived_losses(before, topology)]);
+        fact_with_change("survives", lines, lines_before)
     }
 
     fn kept_data(&self) -> Vec<Fact> {
         let Checks { topology, before, state } = self.checks;
         let safety = &self.review.safety;
-        let before =
-            before.map(|_| kept_data(&safety.spread_before, &safety.check_before, topology));
-        changed("data", kept_data(&safety.spread_after, state, topology), before)
+        let lines = kept_data(&safety.spread_after, state, topology);
+        let lines_before = before
+            .is_some()
+            .then(|| kept_data(&safety.spread_before, &safety.check_before, topology));
+        fact_with_change("data", lines, lines_before)
     }
 
     /// The number of crowded bases, if there are or were any. If the rules can't be satisfied,
     /// crowding is not defined.
     fn crowded(&self) -> Option<String> {
         let Checks { before, state, .. } = self.checks;
+        if state.unsatisfiable().is_some() {
+            return None;
+        }
+
         let safety = &self.review.safety;
-        let now = safety.spread_after.crowded().len();
-        let before = before.filter(|_| safety.check_before.unsatisfiable().is_none());
-        let before = before.map_or(now, |_| safety.spread_before.crowded().len());
-        let text = match now {
-            _ if state.unsatisfiable().is_some() => return None,
-            0 if before == 0 => return None,
+        let crowded = safety.spread_after.crowded().len();
+        let can_compare = before.is_some() && safety.check_before.unsatisfiable().is_none();
+        let crowded_before =
+            if can_compare { safety.spread_before.crowded().len() } else { crowded };
+        if crowded == 0 && crowded_before == 0 {
+            return None;
+        }
+
+        let text = match crowded {
             0 => "no base is crowded".to_owned(),
             bases => agree(bases, "base is crowded", "bases are crowded"),
         };
-        Some(if before == now { text } else { format!("{text}, {} before", grouped(before)) })
+        if crowded_before == crowded {
+            return Some(text);
+        }
+        Some(format!("{text}, {} before", grouped(crowded_before)))
     }
 
     /// What the moves of a limited plan achieve, and what is proven about other plans.
@@ -119,21 +144,22 @@ impl Facts<'_> {
 
     /// The first breach of the worst kinds.
     fn examples(&self) -> Vec<String> {
-        let first = |kind| self.checks.state.examples(kind).first();
-        BreachKind::ALL
-            .into_iter()
-            .filter_map(first)
-            .take(EXAMPLES)
-            .map(ToString::to_string)
-            .collect()
+        let state = self.checks.state;
+        let examples = BreachKind::ALL.into_iter().filter_map(|kind| state.examples(kind).first());
+        examples.take(MAX_EXAMPLES).map(ToString::to_string).collect()
     }
 }
 
 /// The lines of a fact after a plan. Below them, the first line before the plan, if they differ.
-fn changed(title: &str, now: Vec<String>, before: Option<Vec<String>>) -> Vec<Fact> {
-    let before = before.filter(|before| *before != now);
-    let before = before.and_then(|lines| lines.into_iter().next());
-    let mut facts = Fact::list(title, now);
-    facts.extend(before.map(|line| Fact::new("  before", line)));
+fn fact_with_change(
+    title: &str,
+    lines: Vec<String>,
+    lines_before: Option<Vec<String>>,
+) -> Vec<Fact> {
+    let changed_lines = lines_before.filter(|before| *before != lines).unwrap_or_default();
+    let mut facts = Fact::list(title, lines);
+    if let Some(line) = changed_lines.first() {
+        facts.push(Fact::new("  before", line));
+    }
     facts
 }

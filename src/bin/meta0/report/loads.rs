@@ -8,7 +8,7 @@ use std::num::NonZeroU16;
 
 use meta0::parts::Ratio;
 use meta0::reports::{Band, DomainLoad, ServiceLoad};
-use meta0::{CheckReport, Level, Location};
+use meta0::{Level, Location};
 
 use crate::report::table::{Cell, Table, bar};
 use crate::report::{Checks, WIDE};
@@ -16,22 +16,21 @@ use crate::system::terminal::{BAD, GOOD, PLAIN};
 use crate::text::words::{agree, grouped, natural_key, plural};
 
 /// The maximum number of lines of a table without `--all`.
-const SHORT: usize = 12;
+const MAX_SHORT_LINES: usize = 12;
 
 /// The maximum number of rows of a shortened table. It has only rows with problems.
-const WORST: usize = 5;
+const MAX_WORST_ROWS: usize = 5;
 
 /// The minimum number of equal rows that the text shows as one.
-const EQUAL: usize = 4;
+const MIN_MERGED_ROWS: usize = 4;
 
 /// The load of a domain or a service.
 #[derive(Debug)]
 struct Row<'a> {
     name: &'a str,
     location: Option<&'a Location>,
-    /// The weight, and the load divided by it. `None` for a domain, and if all services have the
-    /// same weight.
-    weight: Option<(NonZeroU16, Ratio)>,
+    /// `None` for a domain, and if all services have the same weight.
+    weighted: Option<WeightedLoad>,
     before: Option<u64>,
     load: u64,
     /// `None` if the rules can't be satisfied.
@@ -43,38 +42,94 @@ struct Row<'a> {
     note: &'static str,
 }
 
+/// The weight of a service, and its load divided by this weight.
+#[derive(Debug, Clone, Copy, PartialEq)]
+struct WeightedLoad {
+    weight: NonZeroU16,
+    load_by_weight: Ratio,
+}
+
+impl WeightedLoad {
+    fn of(load: &ServiceLoad) -> Option<Self> {
+        Some(Self { weight: load.weight()?, load_by_weight: load.load_by_weight()? })
+    }
+
+    /// The load by weight as a decimal. A small one gets more digits.
+    fn text(self) -> String {
+        let load = self.load_by_weight.to_f64();
+        if load < 1.0 { format!("{load:.4}") } else { format!("{load:.2}") }
+    }
+}
+
+/// The loads of a service before and after a plan. A service can be in only one of the two checks.
+#[derive(Default, Clone, Copy)]
+struct LoadPair<'a> {
+    before: Option<&'a ServiceLoad>,
+    after: Option<&'a ServiceLoad>,
+}
+
+/// Identifies a service in both checks, and orders services whose rows would sort equally.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ServiceKey<'a> {
+    /// The position in the order of locations. Unknown services have the maximum.
+    rank: usize,
+    name: &'a str,
+}
+
+/// A line of the text: a row that stands for `count` equal rows.
+#[derive(Clone, Copy)]
+struct Line<'a> {
+    row: &'a Row<'a>,
+    count: usize,
+}
+
+impl<'a> Line<'a> {
+    const fn single(row: &'a Row<'a>) -> Self {
+        Self { row, count: 1 }
+    }
+}
+
 impl<'a> Row<'a> {
-    /// The row of a service, from its loads before and after a plan.
-    fn for_service(checks: Checks<'_>, loads: [Option<&'a ServiceLoad>; 2]) -> Option<Self> {
-        let [before, after] = loads;
-        // A service can be in only one of the two checks.
-        let (now, then) = (before.or(after)?, after.or(before)?);
-        let load = |load: Option<&ServiceLoad>| load.map_or(0, ServiceLoad::load);
+    /// The row of a domain, from its loads before and after a plan.
+    fn for_domain(before: Option<&DomainLoad>, after: &'a DomainLoad) -> Self {
+        Self {
+            name: after.name(),
+            location: None,
+            weighted: None,
+            before: before.map(DomainLoad::load),
+            load: after.load(),
+            band: after.band(),
+            unavailable: after.unavailable(),
+            unavailable_before: before.map_or(0, DomainLoad::unavailable),
+            note: "",
+        }
+    }
+
+    /// The row of a service. `None` if neither check has it.
+    fn for_service(checks: Checks<'_>, LoadPair { before, after }: LoadPair<'a>) -> Option<Self> {
+        let earliest = before.or(after)?;
+        let latest = after.or(before)?;
+        let load_before = before.map_or(0, ServiceLoad::load);
         Some(Self {
-            name: now.name(),
-            location: now.location(),
-            weight: then.weight().zip(then.load_by_weight()),
-            before: checks.before.map(|_| load(before)),
-            load: load(after),
-            band: then.band(),
+            name: earliest.name(),
+            location: earliest.location(),
+            weighted: WeightedLoad::of(latest),
+            before: checks.before.is_some().then_some(load_before),
+            load: after.map_or(0, ServiceLoad::load),
+            band: latest.band(),
             unavailable: 0,
             unavailable_before: 0,
-            note: match now.service() {
-                None => "unknown",
-                Some(_) if !now.is_up() => "down",
-                Some(_) if !then.is_up() => "lost",
-                Some(_) if !now.is_available() => "unavailable",
-                // An available service with an empty band is drained by the plan.
-                Some(_) if then.band().is_some_and(|band| band.ceil == 0) => "drained",
-                Some(_) => "",
-            },
+            note: reason_to_be_empty(earliest, latest),
         })
     }
 
     /// Whether the rows of two services differ only in name and location.
-    fn equals(&self, other: &Self) -> bool {
-        let values = |row: &Self| (row.weight, row.before, row.load, row.band, row.note);
-        values(self) == values(other)
+    fn has_same_values(&self, other: &Self) -> bool {
+        self.weighted == other.weighted
+            && self.before == other.before
+            && self.load == other.load
+            && self.band == other.band
+            && self.note == other.note
     }
 
     /// Whether the row has this band, its load is in it before and after the plan, and it has no
@@ -84,7 +139,7 @@ impl<'a> Row<'a> {
             && self.misplaced() + self.unavailable_before == 0
             && self.before.is_none_or(|before| band.distance(before) == 0)
             && self.note.is_empty()
-            && self.weight.is_none()
+            && self.weighted.is_none()
     }
 
     /// The location, or the name if there is none.
@@ -93,39 +148,38 @@ impl<'a> Row<'a> {
     }
 
     /// By how many replicas the load is outside its band.
-    fn off(&self) -> u64 {
+    fn distance_from_band(&self) -> u64 {
         self.band.map_or(0, |band| band.distance(self.load))
     }
 
     /// The number of replicas that are missing or too many.
     fn misplaced(&self) -> u64 {
-        self.off() + self.unavailable
+        self.distance_from_band() + self.unavailable
     }
 
     /// The cell of the column `off`.
     fn difference(&self) -> Cell {
-        let off = self.off();
-        match off {
-            0 => Cell::new(self.note),
-            _ if !self.note.is_empty() => Cell::styled(self.note, BAD),
-            _ if self.band.is_some_and(|band| self.load < band.floor) => {
-                Cell::styled(format_args!("-{off}"), BAD)
-            }
-            _ => Cell::styled(format_args!("+{off}"), BAD),
+        let distance = self.distance_from_band();
+        if distance == 0 {
+            return Cell::new(self.note);
         }
+        if !self.note.is_empty() {
+            return Cell::styled(self.note, BAD);
+        }
+        let is_below = self.band.is_some_and(|band| self.load < band.floor);
+        let sign = if is_below { '-' } else { '+' };
+        Cell::styled(format_args!("{sign}{distance}"), BAD)
     }
 
+    /// The cells in the order of the titles of [`Loads::table_with`].
     fn cells(&self) -> Vec<Cell> {
         vec![
             Cell::new(self.name),
             Cell::optional(self.location),
-            Cell::optional(self.weight.map(|(weight, _)| weight)),
+            Cell::optional(self.weighted.map(|weighted| weighted.weight)),
             Cell::optional(self.before),
             Cell::new(self.load),
-            Cell::optional(self.weight.map(|(_, load)| match load.to_f64() {
-                load if load < 1.0 => format!("{load:.4}"),
-                load => format!("{load:.2}"),
-            })),
+            Cell::optional(self.weighted.map(WeightedLoad::text)),
             Cell::optional(self.band),
             self.difference(),
             Cell::positive(self.unavailable_before).bad(),
@@ -133,11 +187,36 @@ impl<'a> Row<'a> {
         ]
     }
 
+    /// The load at which the bar ends. A bar also shows the replicas that are missing.
+    fn bar_end(&self) -> u64 {
+        self.load.max(self.band.map_or(0, |band| band.floor))
+    }
+
     fn bar(&self, longest: u64, length: usize) -> Cell {
-        let style = if self.band.is_some() && self.off() == 0 { GOOD } else { PLAIN };
-        let load = self.load;
-        let band = self.band.unwrap_or(Band { floor: 0, ceil: load });
-        Cell::styled(bar(load, band, longest, length), style)
+        let is_in_band = self.band.is_some() && self.distance_from_band() == 0;
+        let style = if is_in_band { GOOD } else { PLAIN };
+        // Without a band, no replica is drawn as missing or too many.
+        let band = self.band.unwrap_or(Band { floor: 0, ceil: self.load });
+        Cell::styled(bar(self.load, band, longest, length), style)
+    }
+}
+
+/// Why a service should be empty, from the first and the last check that has it. Empty if the
+/// service may hold replicas.
+fn reason_to_be_empty(earliest: &ServiceLoad, latest: &ServiceLoad) -> &'static str {
+    if earliest.service().is_none() {
+        "unknown"
+    } else if !earliest.is_up() {
+        "down"
+    } else if !latest.is_up() {
+        "lost"
+    } else if !earliest.is_available() {
+        "unavailable"
+    } else if latest.band().is_some_and(|band| band.ceil == 0) {
+        // An available service with an empty band is drained by the plan.
+        "drained"
+    } else {
+        ""
     }
 }
 
@@ -153,39 +232,23 @@ pub(crate) struct Loads<'a> {
 impl<'a> Loads<'a> {
     /// The domains of a level, in the order of their locations.
     pub(crate) fn for_domains(checks: Checks<'a>, level: Level) -> Self {
-        let before = checks.before.map_or(&[][..], |before| before.domain_loads(level));
-        let rows = checks.state.domain_loads(level).iter().enumerate().map(|(place, domain)| Row {
-            name: domain.name(),
-            location: None,
-            weight: None,
-            before: before.get(place).map(DomainLoad::load),
-            load: domain.load(),
-            band: domain.band(),
-            unavailable: domain.unavailable(),
-            unavailable_before: before.get(place).map_or(0, DomainLoad::unavailable),
-            note: "",
-        });
-        let mut rows: Vec<_> = rows.collect();
+        let before = checks.before.map(|before| before.domain_loads(level)).unwrap_or_default();
+        let domains = checks.state.domain_loads(level).iter().enumerate();
+        let mut rows: Vec<_> =
+            domains.map(|(index, after)| Row::for_domain(before.get(index), after)).collect();
         rows.sort_by_cached_key(|row| natural_key(row.name));
         Self { checks, noun: level.to_string(), rows }
     }
 
     /// All services in the order of their locations, then the unknown ones.
     pub(crate) fn for_services(checks: Checks<'a>) -> Self {
-        let mut rank = vec![usize::MAX; checks.topology.services().len()];
-        for (place, service) in checks.topology.by_location().iter().enumerate() {
-            rank[service.index()] = place;
-        }
-        let mut pairs = BTreeMap::<_, [Option<&ServiceLoad>; 2]>::new();
-        for (side, state) in [checks.before, Some(checks.state)].into_iter().enumerate() {
-            for load in state.map_or(&[][..], CheckReport::loads) {
-                let rank = load.service().map_or(usize::MAX, |service| rank[service.index()]);
-                pairs.entry((rank, load.name())).or_default()[side] = Some(load);
-            }
-        }
+        let pairs = load_pairs(checks);
         let mut rows = Vec::with_capacity(pairs.len());
-        rows.extend(pairs.into_values().filter_map(|loads| Row::for_service(checks, loads)));
-        rows.sort_by_cached_key(|row| (row.location.is_none(), natural_key(&row.place())));
+        rows.extend(pairs.into_values().filter_map(|pair| Row::for_service(checks, pair)));
+        rows.sort_by_cached_key(|row| {
+            let is_unknown = row.location.is_none();
+            (is_unknown, natural_key(&row.place()))
+        });
         Self { checks, noun: "service".to_owned(), rows }
     }
 
@@ -219,12 +282,13 @@ impl<'a> Loads<'a> {
 
     /// Whether all rows fit into a report, if equal ones share a line.
     pub(crate) fn is_short(&self) -> bool {
-        self.rows.len() <= WIDE && merged(&self.rows).len() <= SHORT
+        self.rows.len() <= WIDE && merged(&self.rows).len() <= MAX_SHORT_LINES
     }
 
     /// All rows as text with bars.
     pub(crate) fn whole_text(&self) -> String {
-        self.text(&self.rows.iter().map(|row| (row, 1)).collect::<Vec<_>>())
+        let lines: Vec<_> = self.rows.iter().map(Line::single).collect();
+        self.text(&lines)
     }
 
     /// The table with one line for equal rows. Of a long table, the worst rows and a summary.
@@ -234,84 +298,126 @@ impl<'a> Loads<'a> {
         }
         let mut worst: Vec<_> = self.rows.iter().filter(|row| row.misplaced() > 0).collect();
         worst.sort_by_key(|row| Reverse(row.misplaced()));
-        let lines: Vec<_> = worst.into_iter().take(WORST).map(|row| (row, 1)).collect();
+        let lines: Vec<_> = worst.into_iter().take(MAX_WORST_ROWS).map(Line::single).collect();
         self.text(&lines) + &self.summary(lines.len())
     }
 
-    /// Some rows with bars. Each stands for a number of equal rows.
-    fn text(&self, lines: &[(&Row<'_>, usize)]) -> String {
-        let length = |row: &Row<'_>| row.load.max(row.band.map_or(0, |band| band.floor));
-        let longest = lines.iter().map(|(row, _)| length(row)).max().unwrap_or(0);
-        let mut table = self.table_with(lines.iter().map(|&(row, count)| {
-            let mut cells = row.cells();
-            if count > 1 {
-                cells[0] = Cell::new(plural(count, &self.noun));
-                cells[1] = Cell::new("each");
-            }
-            cells
-        }));
-        table.push_bars(|place, length| lines[place].0.bar(longest, length));
+    /// The table of some lines, with bars.
+    fn text(&self, lines: &[Line<'_>]) -> String {
+        let mut table = self.table_with(lines.iter().map(|&line| self.line_cells(line)));
+        let longest = lines.iter().map(|line| line.row.bar_end()).max().unwrap_or(0);
+        table.push_bars(|index, length| lines[index].row.bar(longest, length));
         table.to_string()
     }
 
-    /// A line that sums up all rows.
+    /// The cells of a line. Merged rows have their number in place of a name and a location.
+    fn line_cells(&self, Line { row, count }: Line<'_>) -> Vec<Cell> {
+        let mut cells = row.cells();
+        if count > 1 {
+            cells[0] = Cell::new(plural(count, &self.noun));
+            cells[1] = Cell::new("each");
+        }
+        cells
+    }
+
+    /// A line that sums up all rows. `shown` is the number of worst rows above this line.
     pub(crate) fn summary(&self, shown: usize) -> String {
-        let rows = &self.rows;
         let worst = if shown > 0 { format!("the worst {shown} of ") } else { String::new() };
-        let all = plural(rows.len(), &self.noun);
+        let total = plural(self.rows.len(), &self.noun);
+        let loads = self.loads_clause();
+        let bands = self.bands_clause();
+        format!("{worst}{total}{loads}{bands} (--all shows them)\n")
+    }
+
+    /// The range of the loads, for the summary. Rows that should be empty are counted separately.
+    fn loads_clause(&self) -> String {
         let (filled, emptied): (Vec<_>, Vec<_>) =
-            rows.iter().partition(|row| row.band.is_none_or(|band| band.ceil > 0));
-        let each = match range(&filled, |row| row.load) {
+            self.rows.iter().partition(|row| row.band.is_none_or(|band| band.ceil > 0));
+        let filled_loads = match range(&filled, |row| row.load) {
             Band { ceil: 1, floor: 1 } => "1 replica each".to_owned(),
             loads => format!("{loads} replicas each"),
         };
-        let loads = if emptied.is_empty() {
-            format!(" with {each}")
-        } else {
-            let left = match range(&emptied, |row| row.load + row.unavailable) {
-                Band { ceil: 0, .. } => "empty".to_owned(),
-                left => format!("to empty with {left} each"),
-            };
-            format!(
-                ": {} with {each}, {} {left}{}",
-                grouped(filled.len()),
-                grouped(emptied.len()),
-                reasons(&emptied)
-            )
+        if emptied.is_empty() {
+            return format!(" with {filled_loads}");
+        }
+
+        let emptied_loads = match range(&emptied, |row| row.load + row.unavailable) {
+            Band { ceil: 0, .. } => "empty".to_owned(),
+            loads => format!("to empty with {loads} each"),
         };
-        // Rows with a note should be empty, and are counted above.
-        let outside = rows.iter().filter(|row| row.off() > 0 && row.note.is_empty()).count();
-        let bands = match outside {
-            _ if rows.iter().any(|row| row.band.is_none()) => String::new(),
+        format!(
+            ": {} with {filled_loads}, {} {emptied_loads}{}",
+            grouped(filled.len()),
+            grouped(emptied.len()),
+            reasons(&emptied)
+        )
+    }
+
+    /// The number of loads outside their bands, for the summary. Empty if there are no bands.
+    fn bands_clause(&self) -> String {
+        if self.rows.iter().any(|row| row.band.is_none()) {
+            return String::new();
+        }
+        // Rows with a note should be empty, and `loads_clause` counts them.
+        let outside =
+            self.rows.iter().filter(|row| row.distance_from_band() > 0 && row.note.is_empty());
+        match outside.count() {
             0 => "; all are in their bands".to_owned(),
-            _ => format!("; {}", agree(outside, "is outside its band", "are outside their bands")),
-        };
-        format!("{worst}{all}{loads}{bands} (--all shows them)\n")
+            count => {
+                format!("; {}", agree(count, "is outside its band", "are outside their bands"))
+            }
+        }
     }
 }
 
-/// Merges each large group of equal services into one line, below the other rows. Returns each line
-/// with its number of rows. Services with a note are never merged.
-fn merged<'a, 'b>(rows: &'a [Row<'b>]) -> Vec<(&'a Row<'b>, usize)> {
-    let mut single = Vec::new();
-    let mut groups = Vec::<(&Row<'_>, usize)>::new();
-    for row in rows {
-        let can_merge = row.location.is_some() && row.note.is_empty();
-        let count =
-            if can_merge { rows.iter().filter(|other| row.equals(other)).count() } else { 1 };
-        if count < EQUAL {
-            single.push((row, 1));
-        } else if !groups.iter().any(|(other, _)| row.equals(other)) {
-            groups.push((row, count));
+/// Pairs the loads that each service has in the two checks.
+fn load_pairs<'a>(checks: Checks<'a>) -> BTreeMap<ServiceKey<'a>, LoadPair<'a>> {
+    let mut ranks = vec![usize::MAX; checks.topology.services().len()];
+    for (rank, service) in checks.topology.by_location().iter().enumerate() {
+        ranks[service.index()] = rank;
+    }
+    let key = |load: &'a ServiceLoad| {
+        let rank = load.service().map_or(usize::MAX, |service| ranks[service.index()]);
+        ServiceKey { rank, name: load.name() }
+    };
+
+    let mut pairs = BTreeMap::<_, LoadPair<'a>>::new();
+    if let Some(before) = checks.before {
+        for load in before.loads() {
+            pairs.entry(key(load)).or_default().before = Some(load);
         }
     }
-    [single, groups].concat()
+    for load in checks.state.loads() {
+        pairs.entry(key(load)).or_default().after = Some(load);
+    }
+    pairs
+}
+
+/// Merges each large group of equal services into one line, below the other rows. Services with a
+/// note are never merged.
+fn merged<'a>(rows: &'a [Row<'a>]) -> Vec<Line<'a>> {
+    let mut singles = Vec::new();
+    let mut groups: Vec<Line<'a>> = Vec::new();
+    for row in rows {
+        let can_merge = row.location.is_some() && row.note.is_empty();
+        let count = if can_merge {
+            rows.iter().filter(|other| row.has_same_values(other)).count()
+        } else {
+            1
+        };
+        if count < MIN_MERGED_ROWS {
+            singles.push(Line::single(row));
+        } else if !groups.iter().any(|group| row.has_same_values(group.row)) {
+            groups.push(Line { row, count });
+        }
+    }
+    [singles, groups].concat()
 }
 
 /// The smallest and the largest value of some rows.
 fn range(rows: &[&Row<'_>], value: impl Fn(&Row<'_>) -> u64) -> Band {
-    let held = || rows.iter().map(|row| value(row));
-    Band { floor: held().min().unwrap_or(0), ceil: held().max().unwrap_or(0) }
+    let values = || rows.iter().map(|row| value(row));
+    Band { floor: values().min().unwrap_or(0), ceil: values().max().unwrap_or(0) }
 }
 
 /// The notes of some rows, like ` (drained)` or ` (2 down, 1 drained)`. Empty if there is none.
@@ -320,10 +426,11 @@ fn reasons(rows: &[&Row<'_>]) -> String {
     for row in rows.iter().filter(|row| !row.note.is_empty()) {
         *counts.entry(row.note).or_default() += 1;
     }
-    let reason = |(note, count): (&str, usize)| match count {
-        count if count == rows.len() => note.to_owned(),
-        count => format!("{count} {note}"),
-    };
-    let reasons: Vec<_> = counts.into_iter().map(reason).collect();
+
+    let mut reasons = Vec::new();
+    for (note, count) in counts {
+        let is_for_all = count == rows.len();
+        reasons.push(if is_for_all { note.to_owned() } else { format!("{count} {note}") });
+    }
     if reasons.is_empty() { String::new() } else { format!(" ({})", reasons.join(", ")) }
 }

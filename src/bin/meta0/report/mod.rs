@@ -48,15 +48,15 @@ use crate::text::note::{Note, Severity, to_text};
 pub(crate) const WIDE: usize = 32;
 
 /// The number of characters that the first line of a report should have at most.
-const HEADLINE: usize = 105;
+const MAX_HEADLINE_LENGTH: usize = 105;
 
 /// The result of a command. The text has its parts in the order of the fields.
 #[derive(Debug)]
 pub(crate) struct Report<'a> {
     command: &'static str,
     verdict: Verdict,
-    /// The first lines, each with its newline: the verdict with the fact that matters most, and what
-    /// the command has done. A short report has nothing else.
+    /// The first lines, each with its newline: the verdict with the fact that matters most, and
+    /// what the command has done. A short report has nothing else.
     pub(crate) head: String,
     /// The first lines of the page, if they differ.
     pub(crate) page_head: Option<String>,
@@ -93,8 +93,8 @@ impl Report<'_> {
         }
     }
 
-    /// Adds what looks like a mistake in the input. It comes first, since it may be the cause of all
-    /// other findings.
+    /// Adds what looks like a mistake in the input. It comes first, since it may be the cause of
+    /// all other findings.
     pub(crate) fn warnings(mut self, warnings: &[Note]) -> Self {
         self.notes.splice(..0, warnings.iter().cloned().map(Note::warning));
         self
@@ -107,18 +107,27 @@ impl Report<'_> {
 
     /// The report as text.
     pub(crate) fn text(&self) -> String {
-        let outcome = self.outcome.iter().filter(|lines| !lines.is_empty());
-        let outcome: String = outcome.flat_map(|lines| [lines, "\n"]).collect();
-        let mut parts = if self.notes.is_empty() {
+        let mut outcome = String::new();
+        for lines in self.outcome.iter().filter(|lines| !lines.is_empty()) {
+            outcome.push_str(lines);
+            outcome.push('\n');
+        }
+
+        // The outcome has no paragraph of its own: it ends that of the notes, or else the head.
+        let mut paragraphs = if self.notes.is_empty() {
             vec![self.head.clone() + &outcome]
         } else {
             vec![self.head.clone(), to_text(&self.notes) + &outcome]
         };
-        parts.push(self.facts_for(Medium::Text).map(|fact| fact.to_string() + "\n").collect());
-        parts.extend(self.sections.iter().map(Section::to_text));
-        parts.extend(self.cluster.iter().flat_map(ClusterView::text));
-        parts.retain(|part| !part.is_empty());
-        parts.join("\n")
+        let facts = self.facts_for(Medium::Text).map(|fact| fact.to_string() + "\n");
+        paragraphs.push(facts.collect());
+        paragraphs.extend(self.sections.iter().map(Section::to_text));
+        if let Some(cluster) = &self.cluster {
+            paragraphs.extend(cluster.paragraphs());
+        }
+
+        paragraphs.retain(|paragraph| !paragraph.is_empty());
+        paragraphs.join("\n")
     }
 
     fn facts_for(&self, medium: Medium) -> impl Iterator<Item = &Fact> {
@@ -139,6 +148,7 @@ impl Report<'_> {
             #[serde(skip_serializing_if = "Vec::is_empty")]
             notes: Vec<&'a Note>,
         }
+
         let Self { command, verdict, .. } = *self;
         let notes = self.earlier_notes.iter().chain(&self.notes).collect();
         to_line(&Json { command, verdict, keys, input: SOURCE.get(), notes })
@@ -152,24 +162,33 @@ impl Report<'_> {
         to_stderr: bool,
     ) -> Result<Verdict, Failure> {
         if is_quiet() {
-            let is_printed = |note: &&Note| {
-                note.is_warning() || self.insists && note.severity == Severity::Problem
-            };
-            print_text(&wrap(to_text(self.notes.iter().filter(is_printed)), true), true)?;
+            let notes = self.notes.iter().filter(|note| self.is_printed_when_quiet(note));
+            print_text(&wrap(to_text(notes), true), true)?;
         } else if format == Format::Json {
             print_text(&self.json(keys), to_stderr)?;
         } else {
             let mut text = self.text();
-            text.extend(SOURCE.get().map(|source| format!("\ninput: {source}\n")));
+            if let Some(source) = SOURCE.get() {
+                text = format!("{text}\ninput: {source}\n");
+            }
             print_text(&wrap(text, to_stderr), to_stderr)?;
         }
         Ok(self.verdict)
     }
 
+    fn is_printed_when_quiet(&self, note: &Note) -> bool {
+        note.is_warning() || (self.insists && note.severity == Severity::Problem)
+    }
+
     /// The title for a rebalance that fills new services or empties old ones.
     fn purpose(&self) -> Option<String> {
-        let view = self.cluster.as_ref().filter(|_| self.command == "rebalance")?;
-        purpose::title(view.latest.placement.1, view.earlier.first()?.check, view.latest.check)
+        if self.command != "rebalance" {
+            return None;
+        }
+        let view = self.cluster.as_ref()?;
+        let before = view.earlier.first()?;
+        let (_, topology) = view.latest.placement;
+        purpose::title(topology, before.check, view.latest.check)
     }
 
     /// Adds the page and its picture to the output files, if the user named files for them.
@@ -181,8 +200,8 @@ impl Report<'_> {
         if !args.is_requested() {
             return Ok(());
         }
-        let page =
-            Page::new(self, self.cluster.iter().flat_map(ClusterView::sections).collect(), args);
+        let cluster_sections = self.cluster.as_ref().map(ClusterView::sections).unwrap_or_default();
+        let page = Page::new(self, cluster_sections, args);
         files.add("page", args.html.as_ref(), |out| page.write_html(out))?;
         files.add("picture", args.svg.as_ref(), |out| page.write_svg(out))
     }
@@ -209,13 +228,15 @@ impl Report<'_> {
     ) -> Result<Verdict, Failure> {
         self.notes.extend_from_slice(&files.notes);
         self.print(keys, format, files.use_stdout())?;
-        files.commit().map(|()| self.verdict)
+        files.commit()?;
+        Ok(self.verdict)
     }
 }
 
-/// The first of two texts if it fits into the first line of a report, and else the shorter one.
+/// Returns `long` if it fits into the first line of a report after the verdict, and else `short`.
 pub(crate) fn fitting(long: String, short: impl Into<String>) -> String {
-    if long.chars().count() <= HEADLINE - "PARTLY: ".len() { long } else { short.into() }
+    let room = MAX_HEADLINE_LENGTH - "PARTLY: ".len();
+    if long.chars().count() <= room { long } else { short.into() }
 }
 
 /// An object as one line of JSON.
@@ -223,6 +244,7 @@ pub(crate) fn to_line(object: &impl Serialize) -> String {
     serde_json::to_string(object).expect("numbers and strings under known keys") + "\n"
 }
 
+/// Where a report is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Medium {
     Text,
@@ -235,6 +257,7 @@ pub(crate) struct Fact {
     /// Empty if the title is that of the line above.
     title: String,
     text: String,
+    /// `None` if both the text and the page show the fact.
     only: Option<Medium>,
 }
 
@@ -262,9 +285,9 @@ impl Fact {
 impl fmt::Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         /// The width of the column of titles.
-        const TITLES: usize = 9;
+        const TITLE_WIDTH: usize = 9;
         let Self { title, text, .. } = self;
-        let gap = TITLES.saturating_sub(title.len());
+        let gap = TITLE_WIDTH.saturating_sub(title.len());
         write!(f, "{STRONG}{title}{STRONG:#}{:gap$} {text}", "")
     }
 }
@@ -299,7 +322,9 @@ impl Section {
 
     /// Adds a table, unless it has no rows.
     pub(crate) fn table(mut self, caption: impl Into<String>, table: Table) -> Self {
-        self.tables.extend(table.has_rows().then(|| (caption.into(), table)));
+        if table.has_rows() {
+            self.tables.push((caption.into(), table));
+        }
         self
     }
 
@@ -314,8 +339,11 @@ impl Section {
     }
 
     fn to_text(&self) -> String {
-        let tables = self.tables.iter().map(|(_, table)| table.to_string());
-        self.text.clone().unwrap_or_else(|| tables.collect::<Vec<_>>().join("\n"))
+        if let Some(text) = &self.text {
+            return text.clone();
+        }
+        let tables: Vec<_> = self.tables.iter().map(|(_, table)| table.to_string()).collect();
+        tables.join("\n")
     }
 }
 
@@ -332,8 +360,9 @@ impl<'a> Checks<'a> {
     /// it.
     pub(crate) fn breaches(self) -> impl Iterator<Item = (BreachKind, &'a CheckReport)> {
         BreachKind::ALL.into_iter().filter_map(move |kind| {
-            let mut checks = iter::once(self.state).chain(self.before);
-            Some((kind, checks.find(|check| check.count(kind) > 0)?))
+            let mut latest_first = iter::once(self.state).chain(self.before);
+            let check = latest_first.find(|check| check.count(kind) > 0)?;
+            Some((kind, check))
         })
     }
 }
@@ -376,11 +405,11 @@ impl PlanCounts {
 /// coarser level, or one service in each domain.
 pub(crate) fn distinct_levels(state: &CheckReport) -> impl Iterator<Item = Level> {
     let services = state.loads().iter().filter(|load| load.location().is_some()).count();
-    let mut last = 1;
+    let mut coarser_domains = 1;
     Level::ALL.into_iter().filter(move |&level| {
-        let count = state.domain_loads(level).len();
-        let is_distinct = count > last && count < services;
-        last = last.max(count);
+        let domains = state.domain_loads(level).len();
+        let is_distinct = domains > coarser_domains && domains < services;
+        coarser_domains = coarser_domains.max(domains);
         is_distinct
     })
 }

@@ -2,7 +2,7 @@
 //! that repairs this.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::{env, fmt};
 
 use clap::{Arg, Args, Command};
@@ -15,13 +15,13 @@ use crate::args::InputArgs;
 use crate::failure::advice::risk_text;
 use crate::report::Checks;
 use crate::text::note::{Hint, Note};
-use crate::text::words::{first_names, joined_caps, natural_key, plural, quoted, sorted_names};
+use crate::text::words::{first_names, joined_caps, plural, quoted, sorted_names};
 
 /// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]
 pub(super) struct Outage {
     /// The largest domains that are down, then single services. Each name begins with its kind.
-    names: Vec<String>,
+    down: Vec<String>,
     /// The hosts and services that only the mapping has, named in the same way.
     unlisted: Vec<String>,
 }
@@ -29,38 +29,21 @@ pub(super) struct Outage {
 impl Outage {
     /// `None` if no service that is down or missing from the list holds a replica.
     pub(super) fn new(Checks { topology, state, .. }: Checks<'_>) -> Option<Self> {
-        let down = state.loads().iter().filter(|load| !load.is_up() && load.load() > 0);
-        let mut left: BTreeSet<_> = down.filter_map(ServiceLoad::service).collect();
+        let down_loads = state.loads().iter().filter(|load| !load.is_up() && load.load() > 0);
+        let mut unnamed: BTreeSet<_> = down_loads.filter_map(ServiceLoad::service).collect();
         let unlisted = unlisted(topology, state);
-        if left.is_empty() && unlisted.is_empty() {
+        if unnamed.is_empty() && unlisted.is_empty() {
             return None;
         }
-        let is_up = |index: &ServiceIndex| topology.service(*index).is_some_and(Service::is_up);
-        let mut names = Vec::new();
+
+        // The coarsest level comes first, so each service is covered by its largest domain.
+        let mut down = Vec::new();
         for level in [Level::Site, Level::Rack, Level::Host] {
-            let first = names.len();
-            for domain in topology.domains(level) {
-                let members = topology.members(domain);
-                let location = |index: &ServiceIndex| topology.services()[index.index()].location();
-                let is_named = members.iter().all(|it| location(it).token(level).is_some());
-                // A rack with a single host is named by this host.
-                let host = |index: &ServiceIndex| topology.domain_of(Level::Host, *index);
-                let is_one_host = members.first().map(host) == members.last().map(host);
-                if is_named
-                    && (level == Level::Host || !is_one_host)
-                    && !members.iter().any(is_up)
-                    && members.iter().filter(|member| left.remove(member)).count() > 0
-                {
-                    names.push(format!("{level} {}", domain.name()));
-                }
-            }
-            names[first..].sort_by_cached_key(|name| natural_key(name));
+            down.extend(take_down_domains(topology, level, &mut unnamed));
         }
-        let first = names.len();
-        let services = left.into_iter().filter_map(|index| topology.service(index));
-        names.extend(services.map(|service| format!("service {}", service.address())));
-        names[first..].sort_by_cached_key(|name| natural_key(name));
-        Some(Self { names, unlisted })
+        let services = unnamed.into_iter().filter_map(|index| topology.service(index));
+        down.extend(sorted_names(services.map(|service| format!("service {}", service.address()))));
+        Some(Self { down, unlisted })
     }
 
     /// The hints with the command that repairs the mapping. A rebalance rejects input with
@@ -71,53 +54,48 @@ impl Outage {
         warnings: &[Note],
         repair: Option<&Advice>,
     ) -> Vec<Hint> {
-        let is_one = self.names.len() + self.unlisted.len() == 1;
-        let (them, they_stay) = if is_one { ("it", "it stays") } else { ("them", "they stay") };
+        let is_single = self.down.len() + self.unlisted.len() == 1;
+        let pronoun = if is_single { "it" } else { "them" };
         if state.unsatisfiable().is_some() {
-            let mut hints = vec![
-                format!("bring {them} back or add services: no plan can keep the rules").into(),
-            ];
-            let meanwhile = "until then, `meta0 decommission HOST` empties a dead host, if the others have room";
-            hints.extend((!is_one).then(|| meanwhile.into()));
-            return hints;
+            let text = format!("bring {pronoun} back or add services: no plan can keep the rules");
+            if is_single {
+                return vec![text.into()];
+            }
+            let meanwhile = "until then, `meta0 decommission HOST` empties a dead host, if the \
+                             others have room";
+            return vec![text.into(), meanwhile.into()];
         }
         let Some(repair) = repair else {
-            return vec![
-                format!("bring {them} back: no plan repairs anything without {them}").into(),
-            ];
+            let text = format!("bring {pronoun} back: no plan repairs anything without {pronoun}");
+            return vec![text.into()];
         };
-        let mut words = vec!["meta0 rebalance".to_owned()];
-        words.extend(input_options());
-        let is_unknown = |note: &Note| note.about == "unknown";
-        words.extend(warnings.iter().any(is_unknown).then(|| "--unknown evacuate".to_owned()));
-        for setting in &repair.proposal.settings {
-            if let Setting::AtMost(levels, domains) = setting {
-                words.push(format!("--at-most {}", joined_caps(levels, domains)));
-            }
-        }
-        // Planned services have no addresses for a plan file.
-        if !words.iter().any(|word| is_option(word, "--add")) {
-            words.push("--plan repair.json".to_owned());
-        }
-        let down = if self.unlisted.is_empty() { "down" } else { "away" };
-        let first =
-            if warnings.iter().all(is_unknown) { "" } else { "follow the hints above. Then " };
+
+        let they_stay = if is_single { "it stays" } else { "they stay" };
+        let absent = if self.unlisted.is_empty() { "down" } else { "away" };
+        // The command itself deals with unknown services. Other warnings have their own hints.
+        let first_step = if warnings.iter().all(is_about_unknown) {
+            ""
+        } else {
+            "follow the hints above. Then "
+        };
+        let command = repair_command(repair, warnings);
         let moves = plural(repair.review.plan.moves(), "move");
-        let command = words.join(" ");
-        let text =
-            format!("if {they_stay} {down}, {first}`{command}` plans the repair, with {moves}");
+        let text = format!(
+            "if {they_stay} {absent}, {first_step}`{command}` plans the repair, with {moves}"
+        );
         vec![Hint { text, caveats: repair.risks.iter().map(risk_text).collect() }]
     }
 
     /// A sentence for the parts that are down, and one for those that are missing.
     pub(super) fn sentences(&self) -> Vec<String> {
-        let groups = [(&self.names, "down"), (&self.unlisted, "missing from the list")];
-        let groups = groups.into_iter().filter(|(names, _)| !names.is_empty());
-        let sentence = |(names, state): (&Vec<String>, _)| {
-            let are = if names.len() == 1 { "is" } else { "are" };
-            format!("{} {are} {state}", first_names(names))
-        };
-        groups.map(sentence).collect()
+        let mut sentences = Vec::new();
+        if !self.down.is_empty() {
+            sentences.push(sentence(&self.down, "down"));
+        }
+        if !self.unlisted.is_empty() {
+            sentences.push(sentence(&self.unlisted, "missing from the list"));
+        }
+        sentences
     }
 }
 
@@ -127,21 +105,97 @@ impl fmt::Display for Outage {
     }
 }
 
+fn sentence(names: &[String], state: &str) -> String {
+    let verb = if names.len() == 1 { "is" } else { "are" };
+    format!("{} {verb} {state}", first_names(names))
+}
+
+/// Names the domains of a level that are down and have a service in `unnamed`. Removes their
+/// services from `unnamed`.
+fn take_down_domains(
+    topology: &Topology,
+    level: Level,
+    unnamed: &mut BTreeSet<ServiceIndex>,
+) -> Vec<String> {
+    let mut names = Vec::new();
+    for domain in topology.domains(level) {
+        let members = topology.members(domain);
+        let has_service_up =
+            members.iter().any(|&member| topology.service(member).is_some_and(Service::is_up));
+        if has_service_up || !is_named_by_level(topology, level, members) {
+            continue;
+        }
+        if members.iter().any(|member| unnamed.contains(member)) {
+            names.push(format!("{level} {}", domain.name()));
+            for member in members {
+                unnamed.remove(member);
+            }
+        }
+    }
+    sorted_names(names)
+}
+
+/// Whether a report names the domain with these members, and not its parts.
+fn is_named_by_level(topology: &Topology, level: Level, members: &[ServiceIndex]) -> bool {
+    let location = |member: &ServiceIndex| topology.services()[member.index()].location();
+    let has_name = members.iter().all(|member| location(member).token(level).is_some());
+
+    // A site or rack with a single host is named by this host. Members ascend by location, so the
+    // first and the last one decide.
+    let host = |member: &ServiceIndex| topology.domain_of(Level::Host, *member);
+    let is_one_host = members.first().map(host) == members.last().map(host);
+    has_name && (level == Level::Host || !is_one_host)
+}
+
 /// The services that hold replicas and are missing from the list. If the list lacks their whole IP
 /// address, several of them are named as one host.
 fn unlisted(topology: &Topology, state: &CheckReport) -> Vec<String> {
-    let ip = |address: &str| address.parse().ok().map(|address: SocketAddr| address.ip());
-    let listed: BTreeSet<_> =
-        topology.services().iter().filter_map(|it| ip(it.address())).collect();
+    let listed_ips: BTreeSet<_> =
+        topology.services().iter().filter_map(|service| ip_of(service.address())).collect();
+    // The key `None` has the services whose IP address is in the list, and those without one.
     let mut by_host = BTreeMap::<_, Vec<_>>::new();
     for load in state.loads().iter().filter(|load| load.service().is_none() && load.load() > 0) {
-        let host = ip(load.name()).filter(|host| !listed.contains(host));
-        by_host.entry(host).or_default().push(load.name());
+        let unlisted_ip = ip_of(load.name()).filter(|ip| !listed_ips.contains(ip));
+        by_host.entry(unlisted_ip).or_default().push(load.name());
     }
-    sorted_names(by_host.into_iter().flat_map(|(host, services)| match host {
-        Some(host) if services.len() > 1 => vec![format!("host {host}")],
-        _ => services.iter().map(|name| format!("service {name}")).collect(),
-    }))
+
+    let mut names = Vec::new();
+    for (host, services) in by_host {
+        match host {
+            Some(host) if services.len() > 1 => names.push(format!("host {host}")),
+            _ => names.extend(services.iter().map(|name| format!("service {name}"))),
+        }
+    }
+    sorted_names(names)
+}
+
+fn ip_of(address: &str) -> Option<IpAddr> {
+    let address: SocketAddr = address.parse().ok()?;
+    Some(address.ip())
+}
+
+/// Whether a warning is about services that are missing from the list.
+fn is_about_unknown(warning: &Note) -> bool {
+    warning.about == "unknown"
+}
+
+/// The command that plans the advised repair, on the input of the running command.
+fn repair_command(repair: &Advice, warnings: &[Note]) -> String {
+    let mut words = vec!["meta0 rebalance".to_owned()];
+    words.extend(input_options());
+    if warnings.iter().any(is_about_unknown) {
+        words.push("--unknown evacuate".to_owned());
+    }
+    for setting in &repair.proposal.settings {
+        if let Setting::AtMost(levels, domains) = setting {
+            words.push(format!("--at-most {}", joined_caps(levels, domains)));
+        }
+    }
+    // Planned services have no addresses for a plan file.
+    if !words.iter().any(|word| is_option(word, "--add")) {
+        words.push("--plan repair.json".to_owned());
+    }
+    words.join(" ")
 }
 
 /// Whether a word of [`input_options`] is this option.
@@ -153,20 +207,29 @@ fn is_option(word: &str, option: &str) -> bool {
 /// shell.
 fn input_options() -> Vec<String> {
     let input = InputArgs::augment_args(Command::new("given"));
-    let (mut arguments, mut words) = (env::args_os(), Vec::new());
+    let mut arguments = env::args_os();
+    let mut words = Vec::new();
     while let Some(argument) = arguments.next() {
         let text = argument.to_string_lossy();
         let Some(long) = text.strip_prefix("--") else { continue };
         let name = long.split_once('=').map_or(long, |(name, _)| name);
-        let has_name = |option: &&Arg| {
-            option.get_long() == Some(name)
-                || option.get_all_aliases().is_some_and(|aliases| aliases.contains(&name))
+        let Some(option) = input.get_arguments().find(|option| has_long_name(option, name)) else {
+            continue;
         };
-        let Some(option) = input.get_arguments().find(has_name) else { continue };
         words.push(quoted(&argument));
-        if name == long && option.get_action().takes_values() && !option.is_require_equals_set() {
-            words.extend(arguments.next().map(quoted));
+
+        // Unless it follows an `=`, the value of an option is the next word.
+        let takes_next_word = !long.contains('=')
+            && option.get_action().takes_values()
+            && !option.is_require_equals_set();
+        if takes_next_word && let Some(value) = arguments.next() {
+            words.push(quoted(value));
         }
     }
     words
+}
+
+fn has_long_name(option: &Arg, name: &str) -> bool {
+    option.get_long() == Some(name)
+        || option.get_all_aliases().is_some_and(|aliases| aliases.contains(&name))
 }

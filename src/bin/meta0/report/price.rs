@@ -7,22 +7,37 @@ use crate::text::words::grouped;
 
 /// Says how the highest load changes between two checks, and compares it with the lowest one.
 pub(crate) fn load_change(before: &CheckReport, after: &CheckReport) -> Option<String> {
-    let all: Vec<_> = after.loads().iter().filter(|load| load.is_available()).collect();
-    let high = all.iter().copied().rev().max_by_key(|load| relative(load))?;
-    let low = all.iter().copied().min_by_key(|load| relative(load))?;
-    let (most, least) = (Group::around(high, &all, before), Group::around(low, &all, before));
-    let tenths = (20 * relative(high)).checked_div(relative(low)).map(|it| it.div_ceil(2));
-    let times = tenths.filter(|&tenths| tenths > 10 && high.band() != low.band()).map(|tenths| {
-        let weighted = if high.weight().is_some() { " for their weight" } else { "" };
-        let ratio = format!("{}.{}", tenths / 10, tenths % 10).replace(".0", "");
-        format!(",{weighted} {ratio} times the load of {}", least.name)
-    });
-    Some(format!("{}{}", most.change(), times.unwrap_or_default()))
+    let available: Vec<_> = after.loads().iter().filter(|load| load.is_available()).collect();
+    // `max_by_key` takes the last of equal loads. In reverse order, that is the first by name.
+    let highest = available.iter().copied().rev().max_by_key(|load| relative_load(load))?;
+    let lowest = available.iter().copied().min_by_key(|load| relative_load(load))?;
+
+    let change = Group::around(highest, &available, before).change();
+    let Some(ratio) = ratio_text(highest, lowest) else { return Some(change) };
+    let weighted = if highest.weight().is_some() { " for their weight" } else { "" };
+    let least_loaded = Group::around(lowest, &available, before).name;
+    Some(format!("{change},{weighted} {ratio} times the load of {least_loaded}"))
+}
+
+/// The ratio of two loads, rounded to a tenth: `1.5` or `2`. `None` if the lowest load is 0, or if
+/// the difference isn't worth a word.
+fn ratio_text(highest: &ServiceLoad, lowest: &ServiceLoad) -> Option<String> {
+    let twentieths = (20 * relative_load(highest)).checked_div(relative_load(lowest))?;
+    let tenths = twentieths.div_ceil(2);
+    if tenths <= 10 || highest.band() == lowest.band() {
+        return None;
+    }
+    let whole = tenths / 10;
+    match tenths % 10 {
+        0 => Some(whole.to_string()),
+        decimal => Some(format!("{whole}.{decimal}")),
+    }
 }
 
 /// The load of a service for its weight, in fixed point.
-fn relative(load: &ServiceLoad) -> u128 {
-    (u128::from(load.load()) << 32) / load.weight().map_or(1, |weight| u128::from(weight.get()))
+fn relative_load(load: &ServiceLoad) -> u128 {
+    let weight = load.weight().map_or(1, |weight| u128::from(weight.get()));
+    (u128::from(load.load()) << 32) / weight
 }
 
 /// The services of a domain that all have the same band.
@@ -36,35 +51,51 @@ struct Group {
 
 impl Group {
     /// The largest such domain around a service.
-    fn around(service: &ServiceLoad, all: &[&ServiceLoad], before: &CheckReport) -> Self {
-        let own: Vec<_> = tokens(service).collect();
-        let within = |depth: usize| {
-            let prefix = &own[..depth];
-            all.iter().copied().filter(move |it| tokens(it).take(depth).eq(prefix.iter().copied()))
+    fn around(service: &ServiceLoad, available: &[&ServiceLoad], before: &CheckReport) -> Self {
+        // A depth stands for the domain that is named by so many tokens of the location. Depth 0 is
+        // the whole cluster.
+        let location: Vec<_> = tokens(service).collect();
+        let members = |depth: usize| {
+            let domain = &location[..depth];
+            available.iter().copied().filter(move |load| is_in_domain(load, domain))
         };
-        let is_even = |depth: &usize| within(*depth).all(|it| it.band() == service.band());
-        let depth = (0..own.len()).find(is_even).unwrap_or(own.len());
-        let earlier = |load: &ServiceLoad| {
-            let place = before.loads().binary_search_by(|it| it.name().cmp(load.name())).ok()?;
-            Some(before.loads()[place].load())
+        let has_one_band = |depth: usize| members(depth).all(|load| load.band() == service.band());
+        let depth =
+            (0..location.len()).find(|&depth| has_one_band(depth)).unwrap_or(location.len());
+
+        let loads_before = range(members(depth).filter_map(|load| load_in(before, load.name())));
+        let loads_after = range(members(depth).map(ServiceLoad::load));
+        let name = if depth == 0 {
+            "each service".to_owned()
+        } else if loads_before.is_none() {
+            "a new service".to_owned()
+        } else {
+            format!("each service of {}", location[..depth].join("."))
         };
-        let before = range(within(depth).filter_map(earlier));
-        let name = match depth {
-            0 => "each service".to_owned(),
-            _ if before.is_none() => "a new service".to_owned(),
-            _ => format!("each service of {}", own[..depth].join(".")),
-        };
-        Self { name, before, after: range(within(depth).map(ServiceLoad::load)) }
+        Self { name, before: loads_before, after: loads_after }
     }
 
     fn change(&self) -> String {
-        let (name, after) = (&self.name, self.after.map(range_text).unwrap_or_default());
+        let name = &self.name;
+        let after = self.after.map(range_text).unwrap_or_default();
         match self.before {
             None => format!("{name} gets {after} bases"),
-            before if before == self.after => format!("{name} keeps {after} bases"),
+            Some(_) if self.before == self.after => format!("{name} keeps {after} bases"),
             Some(before) => format!("{name} goes from {} to {after} bases", range_text(before)),
         }
     }
+}
+
+/// The load of the service with this name. `None` if the check lacks the service.
+fn load_in(check: &CheckReport, name: &str) -> Option<u64> {
+    let loads = check.loads();
+    let index = loads.binary_search_by(|load| load.name().cmp(name)).ok()?;
+    Some(loads[index].load())
+}
+
+/// Whether the location of a service begins with the tokens of `domain`.
+fn is_in_domain(load: &ServiceLoad, domain: &[&str]) -> bool {
+    tokens(load).take(domain.len()).eq(domain.iter().copied())
 }
 
 fn tokens(load: &ServiceLoad) -> impl Iterator<Item = &str> {

@@ -1,10 +1,10 @@
 //! What is wrong with a mapping and its namespace, the worst first.
 
 use meta0::reports::{BreachKind, ServiceLoad};
-use meta0::{CheckReport, Rules};
+use meta0::{CheckReport, Plan, Rules};
 
 use crate::report::cluster::Snapshot;
-use crate::report::sentences::{ReducedBases, have, stopped_phrases, uneven_loads};
+use crate::report::sentences::{ReducedBases, bases_have, stopped_phrases, uneven_loads};
 use crate::text::note::{Hint, Note};
 use crate::text::words::{agree, escaped, plural};
 
@@ -21,40 +21,33 @@ pub(crate) struct Problems {
     loads: Vec<Note>,
     proxies: Vec<Note>,
     meta0: Vec<Note>,
+    /// Whether every base has a quorum.
     has_quorum: bool,
+    /// Whether every base is valid.
     is_valid: bool,
 }
 
 impl Problems {
-    /// `is_planned` says that the mapping is the result of a plan.
-    pub(super) fn new(subject: Snapshot<'_>, rules: Rules, is_planned: bool) -> Self {
+    /// `plan` is the plan that leads to the mapping, if there is one.
+    pub(super) fn new(subject: Snapshot<'_>, rules: Rules, plan: Option<&Plan>) -> Self {
         let state = subject.check;
-        let note = |text| Note::new(MAPPING, text);
         let stopped = stopped_phrases(state);
         let has_quorum = stopped.is_empty();
         let reduced = ReducedBases::new(subject.placement, rules.replicas(), state);
-        let running: Vec<_> = stopped.into_iter().chain(reduced.phrases()).map(note).collect();
-        let mut invalid: Vec<_> = invalid_phrases(state, rules).into_iter().map(note).collect();
+        let running: Vec<_> =
+            stopped.into_iter().chain(reduced.phrases()).map(mapping_note).collect();
+
+        let mut invalid: Vec<_> =
+            invalid_phrases(state, rules).into_iter().map(mapping_note).collect();
+        // A mapping with breaches has at least one problem, even if no phrase above covers them.
         if running.is_empty() && invalid.is_empty() && state.breaches() > 0 {
-            invalid.push(note(match state.count(BreachKind::Unavailable) {
-                0 => plural(state.breaches(), "problem"),
-                replicas => {
-                    agree(replicas, "replica stays", "replicas stay") + " on services that are down"
-                }
-            }));
+            invalid.push(mapping_note(other_breaches_phrase(state)));
         }
-        let loads = match state.unsatisfiable() {
-            Some(proof) => {
-                let meanwhile = if is_planned { " while services are away" } else { "" };
-                let text = format!("the rules can't be satisfied{meanwhile}");
-                Some(note(text).because(proof.to_string()))
-            }
-            None => uneven_loads(state).map(note),
-        };
+
         Self {
             running,
             invalid,
-            loads: Vec::from_iter(loads),
+            loads: loads_note(state, plan).into_iter().collect(),
             proxies: Vec::new(),
             meta0: Vec::new(),
             has_quorum,
@@ -69,15 +62,22 @@ impl Problems {
 
     /// The groups that have a problem, the worst first.
     fn groups(&self) -> Vec<&[Note]> {
+        // Each note about a proxy or about meta0 services is a group of its own.
         let mut groups: Vec<_> = self.proxies.chunks(1).collect();
-        // Replicas that are down are more urgent than a meta0 service that is down, which can be gone
-        // for long. But if a meta0 service is out of date, the mapping itself may be wrong.
+
+        // Replicas that are down are more urgent than a meta0 service that is down, which can be
+        // gone for long. But if a meta0 service is out of date, the mapping itself may be wrong.
         let is_stale = self.meta0.iter().any(|note| note.about == "stale_meta0");
-        let mut mapping = vec![&self.running[..], &self.invalid, &self.loads];
-        if !is_stale {
-            groups.push(mapping.remove(0));
+        if is_stale {
+            groups.extend(self.meta0.chunks(1));
+            groups.push(&self.running);
+        } else {
+            groups.push(&self.running);
+            groups.extend(self.meta0.chunks(1));
         }
-        groups.extend(self.meta0.chunks(1).chain(mapping));
+        groups.push(&self.invalid);
+        groups.push(&self.loads);
+
         groups.retain(|group| !group.is_empty());
         groups
     }
@@ -86,26 +86,27 @@ impl Problems {
         Some(&self.groups().first()?.first()?.text)
     }
 
-    pub(super) fn is_worst_about_bases(&self) -> bool {
+    pub(super) fn is_worst_about_mapping(&self) -> bool {
         self.groups().first().is_some_and(|group| group[0].about == MAPPING)
     }
 
     /// What is right although there are problems.
-    pub(super) fn comfort(&self) -> Option<&'static str> {
-        let comfort = if self.is_valid { "every base is valid" } else { "every base has a quorum" };
-        (self.has_quorum && self.worst().is_some()).then_some(comfort)
+    pub(super) fn reassurance(&self) -> Option<&'static str> {
+        if !self.has_quorum || self.worst().is_none() {
+            return None;
+        }
+        Some(if self.is_valid { "every base is valid" } else { "every base has a quorum" })
     }
 
     /// A line for each group, and at least one.
     pub(super) fn lines(&self) -> Vec<String> {
-        let line = |group: &[Note]| {
-            escaped(&group.iter().map(Note::sentence).collect::<Vec<_>>().join(", "))
-        };
-        let mut lines: Vec<_> = self.groups().into_iter().map(line).collect();
+        let mut lines: Vec<_> = self.groups().into_iter().map(group_line).collect();
         if lines.is_empty() {
             lines.push("0 problems; every base is valid".to_owned());
         }
-        lines[0].extend(self.comfort().map(|comfort| format!("; {comfort}")));
+        if let Some(reassurance) = self.reassurance() {
+            lines[0] = format!("{}; {reassurance}", lines[0]);
+        }
         lines
     }
 
@@ -114,10 +115,38 @@ impl Problems {
     pub(super) fn into_notes(self, causes: Vec<String>, hints: Vec<Hint>) -> Vec<Note> {
         let mut notes = self.groups().concat();
         if let Some(first) = notes.iter().position(|note| note.about == MAPPING) {
-            notes.splice(first..first, causes.into_iter().map(|cause| Note::new("outage", cause)));
+            let cause_notes = causes.into_iter().map(|cause| Note::new("outage", cause));
+            notes.splice(first..first, cause_notes);
             notes[first].hints = hints;
         }
         notes.into_iter().map(Note::problem).collect()
+    }
+}
+
+fn mapping_note(text: String) -> Note {
+    Note::new(MAPPING, text)
+}
+
+fn group_line(group: &[Note]) -> String {
+    let sentences: Vec<_> = group.iter().map(Note::sentence).collect();
+    escaped(&sentences.join(", "))
+}
+
+/// Says that the rules can't be satisfied, or else that the loads are uneven, if they are.
+fn loads_note(state: &CheckReport, plan: Option<&Plan>) -> Option<Note> {
+    let Some(proof) = state.unsatisfiable() else { return uneven_loads(state).map(mapping_note) };
+    let meanwhile = if plan.is_some() { " while services are away" } else { "" };
+    let text = format!("the rules can't be satisfied{meanwhile}");
+    Some(mapping_note(text).because(proof.to_string()))
+}
+
+/// The phrase for breaches that no other phrase covers.
+fn other_breaches_phrase(state: &CheckReport) -> String {
+    match state.count(BreachKind::Unavailable) {
+        0 => plural(state.breaches(), "problem"),
+        replicas => {
+            agree(replicas, "replica stays", "replicas stay") + " on services that are down"
+        }
     }
 }
 
@@ -131,15 +160,20 @@ fn invalid_phrases(state: &CheckReport, rules: Rules) -> Vec<String> {
         (BreachKind::Crowded, "too many replicas in one domain".to_owned()),
         (BreachKind::Degradation, format!("no quorum after some loss of {lost}")),
     ];
-    let kinds = kinds.into_iter().filter(|(kind, _)| state.count(*kind) > 0);
-    let mut phrases: Vec<_> =
-        kinds.map(|(kind, what)| format!("{} {what}", have(state.count(kind)))).collect();
+    let mut phrases = Vec::new();
+    for (kind, flaw) in kinds {
+        let bases = state.count(kind);
+        if bases > 0 {
+            phrases.push(format!("{} {flaw}", bases_have(bases)));
+        }
+    }
+
     // Replicas on services that are down are counted as missing.
-    let is_emptied = |load: &&ServiceLoad| load.is_up() && !load.is_available();
-    let emptied: u64 = state.loads().iter().filter(is_emptied).map(ServiceLoad::load).sum();
-    if emptied > 0 {
-        let are = agree(emptied, "replica is", "replicas are");
-        phrases.push(are + " on services that are up, but unavailable");
+    let unavailable = state.loads().iter().filter(|load| load.is_up() && !load.is_available());
+    let replicas: u64 = unavailable.map(ServiceLoad::load).sum();
+    if replicas > 0 {
+        let replicas_are = agree(replicas, "replica is", "replicas are");
+        phrases.push(replicas_are + " on services that are up, but unavailable");
     }
     phrases
 }

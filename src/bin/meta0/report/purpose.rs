@@ -15,25 +15,42 @@ pub(super) fn title(
     before: &CheckReport,
     after: &CheckReport,
 ) -> Option<String> {
-    let [before, after] = [before, after].map(|check| -> BTreeSet<_> {
-        check.loads().iter().filter(|it| it.load() > 0).filter_map(ServiceLoad::service).collect()
-    });
-    let changes = [("add", &after - &before), ("empty", &before - &after)].into_iter();
-    let phrases: Vec<_> = changes
-        .filter(|(_, services)| !services.is_empty())
-        .map(|(verb, services)| format!("{verb} {}", first_names(names(cluster, services))))
-        .collect();
-    (!phrases.is_empty()).then(|| format!("Plan to {}", phrases.join(", and to ")))
+    let loaded_before = loaded_services(before);
+    let loaded_after = loaded_services(after);
+    let added = &loaded_after - &loaded_before;
+    let emptied = &loaded_before - &loaded_after;
+
+    let mut phrases = Vec::new();
+    if !added.is_empty() {
+        phrases.push(format!("add {}", first_names(names(cluster, added))));
+    }
+    if !emptied.is_empty() {
+        phrases.push(format!("empty {}", first_names(names(cluster, emptied))));
+    }
+    if phrases.is_empty() {
+        return None;
+    }
+    Some(format!("Plan to {}", phrases.join(", and to ")))
+}
+
+/// The listed services that hold replicas.
+fn loaded_services(check: &CheckReport) -> BTreeSet<ServiceIndex> {
+    check.loads().iter().filter(|load| load.load() > 0).filter_map(ServiceLoad::service).collect()
 }
 
 /// The largest domains that consist of these services, and then the other services.
 fn names(cluster: &Topology, mut services: BTreeSet<ServiceIndex>) -> Vec<String> {
-    let domains =
-        take_domains(cluster, &mut services, |_| true, 1).into_iter().filter_map(|name| {
-            let has_it = |level: &Level| cluster.domains(*level).iter().any(|it| it.name() == name);
-            Some(format!("{} {name}", Level::ALL.into_iter().find(has_it)?))
-        });
-    let others =
-        services.iter().map(|it| format!("service {}", cluster.services()[it.index()].address()));
-    [sorted_names(domains), sorted_names(others)].concat()
+    let domains = take_domains(cluster, &mut services, |_| true, 1);
+    let mut names = sorted_names(domains.into_iter().filter_map(|name| with_level(cluster, name)));
+
+    let addresses = services.iter().map(|service| cluster.services()[service.index()].address());
+    names.extend(sorted_names(addresses.map(|address| format!("service {address}"))));
+    names
+}
+
+/// The name of a domain after the coarsest level that has it: `rack r4`.
+fn with_level(cluster: &Topology, name: &str) -> Option<String> {
+    let has_domain = |level| cluster.domains(level).iter().any(|domain| domain.name() == name);
+    let level = Level::ALL.into_iter().find(|&level| has_domain(level))?;
+    Some(format!("{level} {name}"))
 }

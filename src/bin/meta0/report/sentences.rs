@@ -15,50 +15,77 @@ use crate::system::terminal::BAD;
 use crate::text::words::{agree, escaped, grouped, if_any, plural};
 
 /// The maximum number of named domains whose caps the rules list.
-const NAMED_CAPS: usize = 6;
+const MAX_NAMED_CAPS: usize = 6;
 
 /// The number of characters of a fact after which a list continues on the next line.
-const FACT: usize = 110;
+const MAX_FACT_LENGTH: usize = 110;
 
 /// The rules in words, with those that a cluster has. Many rules take several lines.
 pub(crate) fn rules_lines(rules: Rules, cluster: &Topology, tolerance: Tolerance) -> Vec<String> {
-    let (apart, level) = (rules.get_min_dist().level(), rules.get_level());
+    let level = rules.get_level();
     let replicas = match rules.replicas() {
         1 => "1 replica".to_owned(),
-        replicas => format!("{replicas} replicas on different {apart}s"),
+        replicas => format!("{replicas} replicas on different {}s", rules.get_min_dist().level()),
     };
     let loads = if rules.is_cluster_level() {
         "loads by weight in the whole cluster".to_owned()
     } else {
         format!("equal loads on all {level}s")
     };
+
     let mut phrases = vec![replicas, loads];
-    match rules.get_degradation() {
-        0 => {}
-        lost => {
-            let lost = plural(lost, level);
-            phrases.push(format!("every base survives the loss of {lost}"));
-        }
+    if rules.get_degradation() > 0 {
+        let lost = plural(rules.get_degradation(), level);
+        phrases.push(format!("every base survives the loss of {lost}"));
     }
-    let caps = Level::ALL.into_iter();
-    let caps = caps.filter_map(|level| Some((format!("a {level}"), rules.get_at_most(level)?)));
-    let named = cluster.at_most().map(|(name, cap)| (escaped(name), cap.get()));
-    let more = named.clone().count().saturating_sub(NAMED_CAPS);
-    let caps = caps.chain(named.take(NAMED_CAPS));
-    phrases.extend(caps.enumerate().map(|(place, (domain, cap))| match place {
-        0 => format!("at most {} of a base in {domain}", plural(cap, "replica")),
-        _ => format!("{cap} in {domain}"),
-    }));
-    phrases.extend((more > 0).then(|| format!("caps in {}", plural(more, "more domain"))));
-    phrases.extend(max_load_text(cluster).map(|text| format!("a maximum load of {text}")));
-    phrases.extend(rules.is_spread().then(|| "no crowded bases".to_owned()));
+    phrases.extend(cap_phrases(rules, cluster));
+    if let Some(max_load) = max_load_text(cluster) {
+        phrases.push(format!("a maximum load of {max_load}"));
+    }
+    if rules.is_spread() {
+        phrases.push("no crowded bases".to_owned());
+    }
     if tolerance != Tolerance::ZERO {
         phrases.push(format!("loads up to {} outside the fair share", percentage(tolerance)));
     }
+    join_into_lines(phrases)
+}
+
+/// A phrase for each cap of a level or a named domain. Only the first says what a cap counts.
+fn cap_phrases(rules: Rules, cluster: &Topology) -> Vec<String> {
+    let mut caps = Vec::new();
+    for level in Level::ALL {
+        if let Some(cap) = rules.get_at_most(level) {
+            caps.push((format!("a {level}"), cap));
+        }
+    }
+    for (name, cap) in cluster.at_most().take(MAX_NAMED_CAPS) {
+        caps.push((escaped(name), cap.get()));
+    }
+
+    let mut phrases = Vec::new();
+    for (domain, cap) in caps {
+        if phrases.is_empty() {
+            phrases.push(format!("at most {} of a base in {domain}", plural(cap, "replica")));
+        } else {
+            phrases.push(format!("{cap} in {domain}"));
+        }
+    }
+    let omitted = cluster.at_most().count().saturating_sub(MAX_NAMED_CAPS);
+    if omitted > 0 {
+        phrases.push(format!("caps in {}", plural(omitted, "more domain")));
+    }
+    phrases
+}
+
+/// Joins phrases with commas. A phrase that doesn't fit begins a new line.
+fn join_into_lines(phrases: Vec<String>) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for phrase in phrases {
         match lines.last_mut() {
-            Some(line) if line.len() + phrase.len() < FACT => *line = format!("{line}, {phrase}"),
+            Some(line) if line.len() + phrase.len() < MAX_FACT_LENGTH => {
+                *line = format!("{line}, {phrase}");
+            }
             _ => lines.push(phrase),
         }
     }
@@ -73,23 +100,33 @@ fn divided_levels(topology: &Topology) -> impl Iterator<Item = Level> {
 
 /// The maximum loads, if there are any: `140 bases`, or `100 to 140 bases on 3 services`.
 pub(crate) fn max_load_text(cluster: &Topology) -> Option<String> {
-    let limits = cluster.services().iter().filter_map(|it| Some(it.max_load()?.get()));
-    let (least, largest, count) = (limits.clone().min()?, limits.clone().max()?, limits.count());
-    let from = if least < largest { grouped(least) + " to " } else { String::new() };
-    let is_all = count == cluster.services().len();
-    let some = if is_all { String::new() } else { format!(" on {}", plural(count, "service")) };
-    Some(format!("{from}{}{some}", plural(largest, "base")))
+    let max_loads = cluster.services().iter().filter_map(|service| Some(service.max_load()?.get()));
+    let smallest = max_loads.clone().min()?;
+    let largest = max_loads.clone().max()?;
+    let mut text = plural(largest, "base");
+    if smallest < largest {
+        text = format!("{} to {text}", grouped(smallest));
+    }
+
+    let limited_services = max_loads.count();
+    if limited_services < cluster.services().len() {
+        text = format!("{text} on {}", plural(limited_services, "service"));
+    }
+    Some(text)
 }
 
 /// The smallest and the largest weight, if they differ.
 pub(crate) fn weights_text(topology: &Topology, rule_args: &RuleArgs) -> Option<String> {
-    let weights = || topology.services().iter().map(Service::weight);
-    let (least, largest) = (weights().min()?, weights().max()?);
-    let from = match &rule_args.weight_from {
-        Some(tag) => format!(", from {}", escaped(tag)),
-        None => String::new(),
-    };
-    (least < largest).then(|| format!("{least} to {largest}{from}"))
+    let weights = topology.services().iter().map(Service::weight);
+    let smallest = weights.clone().min()?;
+    let largest = weights.max()?;
+    if smallest == largest {
+        return None;
+    }
+    match &rule_args.weight_from {
+        Some(tag) => Some(format!("{smallest} to {largest}, from {}", escaped(tag))),
+        None => Some(format!("{smallest} to {largest}")),
+    }
 }
 
 /// The tolerance like `5%`, or as a fraction if that isn't a whole number.
@@ -102,28 +139,23 @@ fn percentage(tolerance: Tolerance) -> String {
 fn either(names: &[String]) -> String {
     match names {
         [] => String::new(),
-        [one] => one.clone(),
-        [all @ .., last] => format!("{} or {last}", all.join(", ")),
+        [name] => name.clone(),
+        [others @ .., last] => format!("{} or {last}", others.join(", ")),
     }
 }
 
 /// The losses that a cluster survives, at the levels that its locations have.
 pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> String {
-    let (mut survived, mut fatal) = (Vec::new(), Vec::new());
+    let mut survived = Vec::new();
+    let mut fatal = Vec::new();
     for level in divided_levels(topology) {
         match state.tolerated(level) {
-            None => {
-                let missing = state.count(BreachKind::Missing);
-                let why = match state.without_quorum() {
-                    0 => agree(missing, "base is missing", "bases are missing"),
-                    bases => agree(bases, "base has no quorum", "bases have no quorum"),
-                };
-                return format!("{BAD}nothing{BAD:#}: {why}");
-            }
+            None => return format!("{BAD}nothing{BAD:#}: {}", why_nothing_is_survived(state)),
             Some(0) => fatal.push(level.to_string()),
             Some(lost) => survived.push(plural(lost, level)),
         }
     }
+
     match (&survived[..], &fatal[..]) {
         ([], [.., finest]) => {
             format!("{BAD}nothing{BAD:#}: the loss of even one {finest} can stop bases")
@@ -135,69 +167,105 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
     }
 }
 
+/// The bases that have stopped without any loss: those without a quorum, or else the missing ones.
+fn why_nothing_is_survived(state: &CheckReport) -> String {
+    match state.without_quorum() {
+        0 => agree(state.count(BreachKind::Missing), "base is missing", "bases are missing"),
+        bases => agree(bases, "base has no quorum", "bases have no quorum"),
+    }
+}
+
 /// How many bases losses can destroy, and which losses leave every base a replica: a line for each.
 pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> Vec<String> {
-    let (safe, fatal): (Vec<_>, Vec<_>) =
-        divided_levels(topology).partition(|&it| spread.confined(it) == 0);
-    let running =
-        if state.loads().iter().all(|it| it.is_up() || it.load() == 0) { "" } else { " running" };
-    let fatal =
-        fatal.iter().enumerate().map(|(place, &level)| match (place, spread.confined(level)) {
-            (0, bases) => format!(
-                "{} all{running} replicas in one {level}",
-                agree(bases, "base has", "bases have")
-            ),
-            (_, bases) => format!("{} in one {level}", grouped(bases)),
-        });
-    let which = match state.dead() + state.count(BreachKind::Missing) {
-        0 => "every base keeps a replica",
-        _ => "every base that isn't dead keeps a replica",
-    };
-    let safe: Vec<_> = safe.iter().map(Level::to_string).collect();
-    let safe = (!safe.is_empty()).then(|| format!("{which} after the loss of a {}", either(&safe)));
-    let fatal = Some(fatal.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty());
-    fatal.into_iter().chain(safe).collect()
+    let are_all_replicas_up = state.loads().iter().all(|load| load.is_up() || load.load() == 0);
+    let replicas = if are_all_replicas_up { "all replicas" } else { "all running replicas" };
+
+    let mut safe_levels = Vec::new();
+    let mut confined_phrases = Vec::new();
+    for level in divided_levels(topology) {
+        let confined = spread.confined(level);
+        if confined == 0 {
+            safe_levels.push(level.to_string());
+        } else if confined_phrases.is_empty() {
+            confined_phrases.push(format!("{} {replicas} in one {level}", bases_have(confined)));
+        } else {
+            confined_phrases.push(format!("{} in one {level}", grouped(confined)));
+        }
+    }
+
+    let mut lines = Vec::new();
+    if !confined_phrases.is_empty() {
+        lines.push(confined_phrases.join(", "));
+    }
+    if !safe_levels.is_empty() {
+        let has_lost_bases = state.dead() + state.count(BreachKind::Missing) > 0;
+        let bases = if has_lost_bases { "every base that isn't dead" } else { "every base" };
+        lines.push(format!("{bases} keeps a replica after the loss of a {}", either(&safe_levels)));
+    }
+    lines
 }
 
 /// The numbers of bases without a quorum.
 pub(crate) fn stopped_phrases(state: &CheckReport) -> Vec<String> {
-    let (dead, missing) = (state.dead(), state.count(BreachKind::Missing));
+    let mut phrases = Vec::new();
+    let dead = state.dead();
+    if dead > 0 {
+        phrases.push(bases_have(dead) + " no replica up");
+    }
+    // The check counts dead bases among those without a quorum.
     let without_quorum = state.without_quorum() - dead;
-    let kinds = [
-        (dead, have(dead) + " no replica up"),
-        (without_quorum, have(without_quorum) + " no quorum"),
-        (missing, agree(missing, "base is missing", "bases are missing")),
-    ];
-    kinds.into_iter().filter(|(bases, _)| *bases > 0).map(|(_, text)| text).collect()
+    if without_quorum > 0 {
+        phrases.push(bases_have(without_quorum) + " no quorum");
+    }
+    let missing = state.count(BreachKind::Missing);
+    if missing > 0 {
+        phrases.push(agree(missing, "base is missing", "bases are missing"));
+    }
+    phrases
 }
 
-pub(crate) fn have(bases: u64) -> String {
+/// `1 base has`, `2 bases have`.
+pub(crate) fn bases_have(bases: u64) -> String {
     agree(bases, "base has", "bases have")
 }
 
 /// The number of services outside their bands, or else the number of domains.
 pub(crate) fn uneven_loads(state: &CheckReport) -> Option<String> {
-    let is_off = |load: u64, band: Option<Band>| band.is_some_and(|band| band.distance(load) > 0);
-    let services = state.loads().iter().filter(|load| load.is_available());
-    let off = services.filter(|load| is_off(load.load(), load.band())).count();
-    let domains = |level: &Level| {
-        let loads = state.domain_loads(*level).iter();
-        (*level, loads.filter(|load| is_off(load.load(), load.band())).count())
-    };
-    let (noun, count) = match off {
-        0 => {
-            let (level, count) = Level::ALL.iter().map(domains).find(|(_, count)| *count > 0)?;
-            (level.to_string(), count)
+    let outside = outside_bands(state)?;
+    let overloaded = state.loads().iter().filter(|load| is_above_max_load(load)).count();
+    let above = if_any(overloaded, |count| format!(", {} above the maximum load", grouped(count)));
+    Some(format!("loads are uneven: {outside}{above}"))
+}
+
+/// Counts the available services outside their bands. If there are none, counts the domains of the
+/// coarsest level that has some.
+fn outside_bands(state: &CheckReport) -> Option<String> {
+    let available = state.loads().iter().filter(|load| load.is_available());
+    let services = available.filter(|load| is_outside(load.load(), load.band())).count();
+    if services > 0 {
+        return Some(outside_phrase(services, "service"));
+    }
+    for level in Level::ALL {
+        let loads = state.domain_loads(level).iter();
+        let domains = loads.filter(|load| is_outside(load.load(), load.band())).count();
+        if domains > 0 {
+            return Some(outside_phrase(domains, level));
         }
-        _ => ("service".to_owned(), off),
-    };
-    let outside = if count == 1 { "is outside its band" } else { "are outside their bands" };
-    let is_above =
-        |it: &&ServiceLoad| it.max_load().is_some_and(|most| it.load() > most.get().into());
-    let above = if_any(state.loads().iter().filter(is_above).count(), |count| {
-        format!(", {} above the maximum load", grouped(count))
-    });
-    Some(format!("loads are uneven: {} {outside}{above}", plural(count, &noun)))
+    }
+    None
+}
+
+fn outside_phrase(count: usize, noun: impl fmt::Display) -> String {
+    let predicate = if count == 1 { "is outside its band" } else { "are outside their bands" };
+    format!("{} {predicate}", plural(count, noun))
+}
+
+fn is_outside(load: u64, band: Option<Band>) -> bool {
+    band.is_some_and(|band| band.distance(load) > 0)
+}
+
+fn is_above_max_load(load: &ServiceLoad) -> bool {
+    load.max_load().is_some_and(|max_load| load.load() > u64::from(max_load.get()))
 }
 
 /// The number of bases or replicas with a kind of breach.
@@ -220,8 +288,11 @@ fn bound_text(plan: &Plan, bound: usize) -> String {
 
 /// What is proven about the moves of a plan. `None` without a proof, or if there is no move.
 pub(crate) fn proof_text(plan: &Plan, bound: Option<usize>) -> Option<String> {
-    let is_needless = plan.is_empty() && bound == Some(0);
-    bound.filter(|_| !is_needless).map(|bound| format!("proven: {}", bound_text(plan, bound)))
+    let bound = bound?;
+    if plan.is_empty() && bound == 0 {
+        return None;
+    }
+    Some(format!("proven: {}", bound_text(plan, bound)))
 }
 
 /// The bases with a quorum, but too few replicas on services that are up.
@@ -236,6 +307,7 @@ impl ReducedBases {
     /// `wanted` is the number of replicas in the rules, and `check` is the check of the mapping.
     pub(crate) fn new((mapping, cluster): Placement<'_>, wanted: u16, check: &CheckReport) -> Self {
         let mut reduced = BTreeMap::new();
+        // The check often shows that no base is reduced, which saves the pass over all bases.
         if check.breaches() == 0 {
             return Self { wanted, reduced };
         }
@@ -243,10 +315,12 @@ impl ReducedBases {
         if down.is_empty() && check.count(BreachKind::Short) == 0 {
             return Self { wanted, reduced };
         }
+
         for (_, services) in mapping {
-            let all = services.len();
+            let replicas = services.len();
             let up = services.filter(|name| !down.contains(name)).count();
-            if 2 * up > all && up < wanted.into() {
+            let has_quorum = 2 * up > replicas;
+            if has_quorum && up < wanted.into() {
                 *reduced.entry(up).or_default() += 1;
             }
         }
@@ -280,7 +354,8 @@ pub(crate) struct Risk {
 impl Risk {
     pub(crate) fn new((mapping, cluster): Placement<'_>, level: Level, losses: u16) -> Self {
         let count = cluster.domains(level).len().min(losses.into());
-        let worst = mapping.worst_losses(cluster, &WorstOptions::new(level, count).examples(1));
+        let options = WorstOptions::new(level, count).examples(1);
+        let worst = mapping.worst_losses(cluster, &options);
         Self {
             level,
             losses,
@@ -298,9 +373,12 @@ impl Risk {
 
     /// The containers at risk in words. They are never rounded to none or to all.
     pub(crate) fn share(&self) -> String {
+        if self.stopped == 0 {
+            let text =
+                if self.without_quorum > 0 { "no further container" } else { "no container" };
+            return text.to_owned();
+        }
         match self.percent() {
-            _ if self.stopped == 0 && self.without_quorum > 0 => "no further container".to_owned(),
-            _ if self.stopped == 0 => "no container".to_owned(),
             0 => "less than 1 % of the containers".to_owned(),
             100 if u64::from(self.stopped) < self.bases as u64 => {
                 "more than 99 % of the containers".to_owned()

@@ -10,10 +10,14 @@ use crate::system::terminal::{BAD, PLAIN, STRONG};
 use crate::text::words::{escaped, if_any};
 
 /// The minimum and maximum length of a bar, in characters.
-const BAR: std::ops::RangeInclusive<usize> = 8..=24;
+const MIN_BAR_LENGTH: usize = 8;
+const MAX_BAR_LENGTH: usize = 24;
 
 /// The width of a narrow terminal. Bars are shortened to fit into it.
-const LINE: usize = 80;
+const LINE_WIDTH: usize = 80;
+
+/// The number of spaces between two columns.
+const COLUMN_GAP: usize = 2;
 
 /// A text in a table. Control characters are escaped.
 #[derive(Debug, Clone, Default)]
@@ -39,7 +43,8 @@ impl Cell {
 
     /// The same text in the style of a problem.
     pub(crate) fn bad(self) -> Self {
-        Self { style: if self.text.is_empty() { PLAIN } else { BAD }, ..self }
+        let style = if self.text.is_empty() { PLAIN } else { BAD };
+        Self { style, ..self }
     }
 
     pub(crate) fn styled(text: impl fmt::Display, style: Style) -> Self {
@@ -56,12 +61,20 @@ impl Cell {
     }
 }
 
+/// A cell with the alignment of its column.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct AlignedCell<'a> {
+    pub(crate) cell: &'a Cell,
+    pub(crate) is_right: bool,
+}
+
 /// A table with a row of titles. Prints without columns whose cells are all empty, and without
 /// spaces at the end of a line.
 #[derive(Debug)]
 pub(crate) struct Table {
     /// Whether each column is aligned to the right.
     is_right: Vec<bool>,
+    /// The first row has the titles.
     rows: Vec<Vec<Cell>>,
 }
 
@@ -69,7 +82,9 @@ impl Table {
     /// A `>` before a title aligns its column to the right.
     pub(crate) fn new<'a>(titles: impl IntoIterator<Item = &'a str>) -> Self {
         let mut table = Self { is_right: Vec::new(), rows: vec![Vec::new()] };
-        titles.into_iter().for_each(|title| table.push_column(title, []));
+        for title in titles {
+            table.push_column(title, []);
+        }
         table
     }
 
@@ -88,36 +103,46 @@ impl Table {
         self.is_right.push(title.starts_with('>'));
         let title = Cell::styled(title.trim_start_matches('>'), STRONG);
         let cells = iter::once(title).chain(cells);
-        self.rows.iter_mut().zip(cells).for_each(|(row, cell)| row.push(cell));
+        for (row, cell) in self.rows.iter_mut().zip(cells) {
+            row.push(cell);
+        }
     }
 
-    /// The rows, beginning with the titles, without empty columns. Also returns whether a cell is
-    /// aligned to the right.
-    pub(crate) fn visible_rows(&self) -> impl Iterator<Item = Vec<(&Cell, bool)>> {
-        let is_used: Vec<_> = self.widths().iter().map(Option::is_some).collect();
+    /// The rows, beginning with the titles, without empty columns.
+    pub(crate) fn visible_rows(&self) -> impl Iterator<Item = Vec<AlignedCell<'_>>> {
+        let widths = self.widths();
         self.rows.iter().map(move |row| {
-            let cells = row.iter().zip(self.is_right.iter().copied()).zip(&is_used);
-            cells.filter(|(_, is_used)| **is_used).map(|(cell, _)| cell).collect()
+            let mut cells = Vec::new();
+            for (cell, (width, &is_right)) in row.iter().zip(widths.iter().zip(&self.is_right)) {
+                if width.is_some() {
+                    cells.push(AlignedCell { cell, is_right });
+                }
+            }
+            cells
         })
     }
 
-    /// Adds a column of bars. `bar` makes the bar of a row, with the maximum length that fits on a
-    /// line.
+    /// Adds a column of bars. `bar` gets the index of a row below the titles, and the maximum
+    /// length that fits on a line.
     pub(crate) fn push_bars(&mut self, bar: impl Fn(usize, usize) -> Cell) {
-        let columns = self.widths().into_iter().flatten();
-        let room = LINE.saturating_sub(columns.map(|width| width + 2).sum());
-        let length = room.clamp(*BAR.start(), *BAR.end());
-        self.push_column("", (0..self.rows.len() - 1).map(|place| bar(place, length)));
+        let visible_widths = self.widths().into_iter().flatten();
+        let table_width = visible_widths.map(|width| width + COLUMN_GAP).sum();
+        let room = LINE_WIDTH.saturating_sub(table_width);
+        let length = room.clamp(MIN_BAR_LENGTH, MAX_BAR_LENGTH);
+
+        let body_rows = self.rows.len() - 1;
+        self.push_column("", (0..body_rows).map(|row| bar(row, length)));
     }
 
-    /// The width of each column. `None` if all cells below the title are empty.
     fn widths(&self) -> Vec<Option<usize>> {
-        let width = |column: usize| {
-            let width = |row: &Vec<Cell>| row[column].text.width();
-            let is_used = self.rows.iter().skip(1).any(|row| width(row) > 0);
-            self.rows.iter().map(width).max().filter(|_| is_used)
-        };
-        (0..self.is_right.len()).map(width).collect()
+        (0..self.is_right.len()).map(|column| self.column_width(column)).collect()
+    }
+
+    /// The width of a column. `None` if all cells below its title are empty.
+    fn column_width(&self, column: usize) -> Option<usize> {
+        let cell_widths = self.rows.iter().map(|row| row[column].text.width());
+        let is_empty = cell_widths.clone().skip(1).all(|width| width == 0);
+        if is_empty { None } else { cell_widths.max() }
     }
 }
 
@@ -125,19 +150,24 @@ impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let widths = self.widths();
         for row in &self.rows {
-            let mut gap = 0;
+            // Spaces are written only before a text, so that no line ends with spaces.
+            let mut pending_spaces = 0;
             for ((cell, &width), &is_right) in row.iter().zip(&widths).zip(&self.is_right) {
                 let Some(width) = width else { continue };
                 let Cell { text, style } = cell;
                 let padding = width - text.width();
-                let (before, after) = if is_right { (padding, 0) } else { (0, padding) };
-                gap += before;
-                if !text.is_empty() {
-                    // Not `{:gap$}`: such a width has a maximum, and a name can be longer.
-                    write!(f, "{}{style}{text}{style:#}", " ".repeat(gap))?;
-                    gap = 0;
+                if is_right {
+                    pending_spaces += padding;
                 }
-                gap += after + 2;
+                if !text.is_empty() {
+                    // Not `{:width$}`: such a width has a maximum, and a name can be longer.
+                    write!(f, "{}{style}{text}{style:#}", " ".repeat(pending_spaces))?;
+                    pending_spaces = 0;
+                }
+                if !is_right {
+                    pending_spaces += padding;
+                }
+                pending_spaces += COLUMN_GAP;
             }
             writeln!(f)?;
         }
@@ -148,12 +178,13 @@ impl fmt::Display for Table {
 /// A load as a bar, in which `length` characters stand for the load `longest`. Full blocks are
 /// replicas in the band, light ones are missing, and dark ones are too many.
 pub(crate) fn bar(load: u64, band: Band, longest: u64, length: usize) -> String {
-    let cells = |load: u64| {
-        let longest = u128::from(longest.max(1));
-        let cells = (u128::from(load) * length as u128 + longest / 2) / longest;
-        usize::try_from(cells).unwrap_or_default()
+    let longest = u128::from(longest.max(1));
+    let characters = |load: u64| {
+        let rounded = (u128::from(load) * length as u128 + longest / 2) / longest;
+        usize::try_from(rounded).unwrap_or_default()
     };
-    let (full, end) = (cells(load.min(band.ceil)), cells(load.max(band.floor)));
-    let rest = if load > band.ceil { "▓" } else { "░" };
-    "█".repeat(full) + &rest.repeat(end - full)
+    let full_length = characters(load.min(band.ceil));
+    let total_length = characters(load.max(band.floor));
+    let tail_block = if load > band.ceil { "▓" } else { "░" };
+    "█".repeat(full_length) + &tail_block.repeat(total_length - full_length)
 }

@@ -78,10 +78,12 @@ impl Verdict {
     }
 
     pub(crate) const fn for_progress(progress: &Progress) -> Self {
-        match () {
-            () if progress.is_done() => Self::DONE,
-            () if !progress.is_on_the_way() => Self::FOREIGN,
-            () => Self::OPEN,
+        if progress.is_done() {
+            Self::DONE
+        } else if progress.is_on_the_way() {
+            Self::OPEN
+        } else {
+            Self::FOREIGN
         }
     }
 
@@ -97,12 +99,17 @@ impl Verdict {
 
     /// The exit status.
     pub(crate) fn status(self) -> ExitCode {
-        ExitCode::from(self.status.unwrap_or(u8::from(!self.ok)))
+        match self.status {
+            Some(status) => ExitCode::from(status),
+            None if self.ok => ExitCode::SUCCESS,
+            None => ExitCode::from(1),
+        }
     }
 
     /// The head of a report without its first word. The text must have no colours.
     pub(crate) fn strip_from(self, head: &str) -> &str {
-        head.strip_prefix(self.word).unwrap_or(head).trim_start_matches([':', ' '])
+        let rest = head.strip_prefix(self.word).unwrap_or(head);
+        rest.trim_start_matches([':', ' '])
     }
 }
 

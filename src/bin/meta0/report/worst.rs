@@ -40,23 +40,33 @@ impl Worst {
 
     pub(crate) fn report<'a>(&self) -> Report<'a> {
         let losses = &self.losses;
-        let verdict = Verdict::ok_if(losses.at_most() == 0);
-        let shares = self.counts.and_then(|counts| counts.sentence(losses));
+        let can_hurt = losses.at_most() > 0;
+        let verdict = Verdict::ok_if(!can_hurt);
         let worst = worst_text(losses);
-        let already = not_counted(losses);
-        let first = match &already {
+        let not_counted = not_counted_note(losses);
+
+        // A plain `OK` would hide the bases that are harmed already.
+        let mut head = match &not_counted {
             Some(note) if verdict.is_ok() => format!("{verdict}: {}; {worst}\n", note.text),
             _ => format!("{verdict}: {worst}\n"),
         };
-        let mut report = Report::new("lose", verdict, first);
-        report.head.extend(shares.map(|line| line + "\n"));
-        if losses.at_most() > 0 {
+        if let Some(shares) = self.counts.and_then(|counts| counts.sentence(losses)) {
+            head.push_str(&shares);
+            head.push('\n');
+        }
+
+        let mut report = Report::new("lose", verdict, head);
+        if can_hurt {
             let hint = outlive_hint(losses.count(), losses.level());
             report.notes.push(Note::with_hint("loss", worst, hint).problem());
+            report.sections.push(losses_section(losses));
         }
-        report.notes.extend(already);
-        report.facts = Fact::list("losses", percentiles(losses));
-        report.sections.extend((losses.at_most() > 0).then(|| tables(losses)));
+        if let Some(note) = not_counted {
+            report.notes.push(note);
+        }
+        if let Some(text) = percentiles_text(losses) {
+            report.facts.push(Fact::new("losses", text));
+        }
         report
     }
 }
@@ -64,28 +74,43 @@ impl Worst {
 impl Counts {
     fn new((mapping, cluster): Placement<'_>, losses: &WorstLosses) -> Option<Self> {
         let options = WorstOptions::new(losses.level(), losses.count());
-        let count = |harm| mapping.count_harmful_losses(cluster, &options.harm(harm));
-        let (stopping, destroying) = (count(Harm::WithoutQuorum)?, count(Harm::Dead)?);
+        let stopping = mapping.count_harmful_losses(cluster, &options.harm(Harm::WithoutQuorum))?;
+        let destroying = mapping.count_harmful_losses(cluster, &options.harm(Harm::Dead))?;
         let domains = cluster.domains(losses.level()).len() as u64;
-        let choose = |ways: u64, at| ways * domains.saturating_sub(at) / (at + 1);
-        let possible = (0..losses.count() as u64).fold(1, choose);
+        let possible = binomial(domains, losses.count() as u64);
         Some(Self { possible, stopping, destroying })
     }
 
-    /// The shares of the losses that hurt a base. `None` if the first line of the report says it all.
+    /// The shares of the losses that hurt a base. `None` if the headline says it all.
     fn sentence(self, losses: &WorstLosses) -> Option<String> {
-        let Self { possible, stopping, destroying } = self;
-        let share = |count: u64, verb: &str| match count {
-            0 => format!("none {verb}s a base"),
-            1 => format!("1 ({}) {verb}s a base", percent(1, possible)),
-            _ => format!("{} ({}) {verb} a base", grouped(count), percent(count, possible)),
-        };
-        (possible > 1 && stopping + destroying > 0).then(|| {
-            let (all, lost) = (grouped(possible), plural(losses.count(), losses.level()));
-            let [stop, destroy] = [share(stopping, "stop"), share(destroying, "destroy")];
-            format!("of {all} possible losses of {lost}, {stop}, and {destroy}")
-        })
+        if self.possible <= 1 || self.stopping + self.destroying == 0 {
+            return None;
+        }
+        let possible = grouped(self.possible);
+        let lost = plural(losses.count(), losses.level());
+        let stopping = self.share(self.stopping, "stop");
+        let destroying = self.share(self.destroying, "destroy");
+        Some(format!("of {possible} possible losses of {lost}, {stopping}, and {destroying}"))
     }
+
+    /// A number of losses with their share and their effect: `3 (20%) stop a base`.
+    fn share(self, count: u64, verb: &str) -> String {
+        match count {
+            0 => format!("none {verb}s a base"),
+            1 => format!("1 ({}) {verb}s a base", percent(1, self.possible)),
+            _ => format!("{} ({}) {verb} a base", grouped(count), percent(count, self.possible)),
+        }
+    }
+}
+
+/// The number of ways to choose `count` of `total` things.
+fn binomial(total: u64, count: u64) -> u64 {
+    let mut ways = 1;
+    for chosen in 0..count {
+        // The result of each step is a binomial coefficient, so the division is exact.
+        ways = ways * total.saturating_sub(chosen) / (chosen + 1);
+    }
+    ways
 }
 
 /// A share above 0, to a tenth of a percent. Only the whole is `100%`.
@@ -101,7 +126,8 @@ fn percent(part: u64, whole: u64) -> String {
 /// The hint for a loss of some domains that stops bases.
 pub(crate) fn outlive_hint(count: usize, level: Level) -> String {
     format!(
-        "`meta0 outlive {count} {level}` looks for changes with which no such loss stops a base{KEEP_OPTIONS}"
+        "`meta0 outlive {count} {level}` looks for changes with which no such loss stops a \
+         base{KEEP_OPTIONS}"
     )
 }
 
@@ -115,61 +141,83 @@ fn worst_text(losses: &WorstLosses) -> String {
     let Some(worst) = losses.worst().first() else {
         return format!("the cluster has fewer than {lost}");
     };
-    let at_most = plural(losses.at_most(), "base");
-    match losses.at_most() {
-        0 => format!("no loss of {lost} can {harm} a base"),
-        _ if losses.is_exact() => format!("the loss of {lost} can {harm} {at_most}"),
-        _ => format!(
-            "the loss of {lost} can {harm} {}; proven: at most {at_most}",
-            plural(worst.hurt(), "base")
-        ),
+    if losses.at_most() == 0 {
+        return format!("no loss of {lost} can {harm} a base");
     }
+    let at_most = plural(losses.at_most(), "base");
+    if losses.is_exact() {
+        return format!("the loss of {lost} can {harm} {at_most}");
+    }
+    let found = plural(worst.hurt(), "base");
+    format!("the loss of {lost} can {harm} {found}; proven: at most {at_most}")
 }
 
 /// A note about the bases that are harmed without any loss.
-fn not_counted(losses: &WorstLosses) -> Option<Note> {
+fn not_counted_note(losses: &WorstLosses) -> Option<Note> {
+    if losses.hurt_already() == 0 {
+        return None;
+    }
     let harmed = match losses.harm() {
         Harm::Dead => "dead",
         Harm::WithoutQuorum => "stopped",
     };
-    let are = agree(losses.hurt_already(), "base is", "bases are");
-    let text = format!("{are} {harmed} already, and not counted");
-    (losses.hurt_already() > 0).then(|| Note::new("not_counted", text))
+    let bases_are = agree(losses.hurt_already(), "base is", "bases are");
+    Some(Note::new("not_counted", format!("{bases_are} {harmed} already, and not counted")))
+}
+
+/// At least `percent` of all losses hurt at most `bases`.
+struct Percentile {
+    percent: u64,
+    bases: u32,
+}
+
+impl Percentile {
+    fn of(losses: &WorstLosses, percent: u64) -> Self {
+        let distribution = losses.distribution();
+        let total: u64 = distribution.iter().map(|(_, count)| count).sum();
+        // The distribution ascends by the number of bases.
+        let mut covered = 0;
+        for &(bases, count) in distribution {
+            covered += count;
+            if covered * 100 >= total * percent {
+                return Self { percent, bases };
+            }
+        }
+        Self { percent, bases: 0 }
+    }
 }
 
 /// Percentiles of the bases that a loss hurts, each value once and without the maximum. `None` if
 /// the table of the worst losses has all that hurt a base.
-fn percentiles(losses: &WorstLosses) -> Option<String> {
-    let distribution = losses.distribution();
-    let all: u64 = distribution.iter().map(|(_, count)| count).sum();
-    let harmful = distribution.iter().filter(|(hurt, _)| *hurt > 0).map(|(_, count)| count);
-    if harmful.sum::<u64>() <= losses.worst().len() as u64 {
+fn percentiles_text(losses: &WorstLosses) -> Option<String> {
+    let harmful = losses.distribution().iter().filter(|(bases, _)| *bases > 0);
+    let harmful_losses: u64 = harmful.map(|(_, count)| count).sum();
+    if harmful_losses <= losses.worst().len() as u64 {
         return None;
     }
-    let at_most = |percent: u64| {
-        let mut seen = 0;
-        let mut reached = distribution.iter().skip_while(|(_, count)| {
-            seen += count;
-            seen * 100 < all * percent
-        });
-        reached.next().map_or(0, |&(hurt, _)| hurt)
-    };
-    let mut points = Vec::from([99, 90, 50].map(|percent| (percent, at_most(percent))));
-    points.dedup_by_key(|(_, hurt)| *hurt);
-    points.retain(|&(_, hurt)| hurt > 0 && hurt < losses.at_most());
-    let phrase = |(place, &(percent, hurt)): (usize, &(u64, u32))| match place {
-        0 => format!("{percent}% of the losses hurt at most {}", plural(hurt, "base")),
-        _ => format!("{percent}% at most {}", grouped(hurt)),
-    };
-    let phrases: Vec<_> = points.iter().rev().enumerate().map(phrase).collect();
+
+    // Of percentiles with the same value, the highest says most. It comes first, and so it stays.
+    let mut percentiles = Vec::from([99, 90, 50].map(|percent| Percentile::of(losses, percent)));
+    percentiles.dedup_by_key(|percentile| percentile.bases);
+    percentiles.retain(|percentile| percentile.bases > 0 && percentile.bases < losses.at_most());
+
+    let mut phrases = Vec::new();
+    for Percentile { percent, bases } in percentiles.into_iter().rev() {
+        if phrases.is_empty() {
+            phrases
+                .push(format!("{percent}% of the losses hurt at most {}", plural(bases, "base")));
+        } else {
+            phrases.push(format!("{percent}% at most {}", grouped(bases)));
+        }
+    }
     (!phrases.is_empty()).then(|| phrases.join(", "))
 }
 
 /// The worst losses that hurt a base, and the mildest ones that are milder than all of these.
-fn tables(losses: &WorstLosses) -> Section {
-    let least = losses.worst().last().map_or(0, DomainsLost::hurt);
+fn losses_section(losses: &WorstLosses) -> Section {
+    let mildest_of_worst = losses.worst().last().map_or(0, DomainsLost::hurt);
     let worst = losses.worst().iter().filter(|loss| loss.hurt() > 0);
-    let mildest = losses.best().iter().filter(|loss| loss.hurt() < least);
+    let mildest = losses.best().iter().filter(|loss| loss.hurt() < mildest_of_worst);
     let title = match losses.harm() {
         Harm::Dead => "Bases that are destroyed",
         Harm::WithoutQuorum => "Bases that stop",
@@ -185,12 +233,18 @@ pub(crate) fn losses_table<'a>(
     losses: impl IntoIterator<Item = &'a DomainsLost>,
 ) -> Table {
     let mut losses: Vec<_> = losses.into_iter().collect();
-    for equal in losses.chunk_by_mut(|a, b| a.hurt() == b.hurt()) {
-        equal.sort_by_cached_key(|lost| {
-            sorted_names(lost.domains()).into_iter().map(natural_key).collect::<Vec<_>>()
-        });
+    // The order by harm stays. Only losses with equal harm are sorted by name.
+    for equally_harmful in losses.chunk_by_mut(|a, b| a.hurt() == b.hurt()) {
+        equally_harmful.sort_by_cached_key(|loss| name_keys(loss));
     }
-    let row =
-        |it: &DomainsLost| [Cell::new(sorted_names(it.domains()).join(" ")), Cell::new(it.hurt())];
-    Table::new([title, ">bases"]).rows(losses.into_iter().map(row))
+    let rows = losses.into_iter().map(|loss| {
+        let domains = sorted_names(loss.domains()).join(" ");
+        [Cell::new(domains), Cell::new(loss.hurt())]
+    });
+    Table::new([title, ">bases"]).rows(rows)
+}
+
+/// The sort keys of the lost domains, ascending.
+fn name_keys(loss: &DomainsLost) -> Vec<Vec<u8>> {
+    sorted_names(loss.domains()).into_iter().map(natural_key).collect()
 }

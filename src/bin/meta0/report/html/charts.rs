@@ -8,24 +8,29 @@ use askama::Template;
 use meta0::questions::{Curve, CurvePoint};
 use meta0::{CheckReport, Plan};
 
-use crate::report::html::layout::{Block, Content, PANEL, Scale, blocks};
+use crate::report::html::layout::{Block, Content, PANEL, Position, Scale, blocks};
 use crate::report::html::picture::{clipped, colour};
 use crate::text::words::plural;
 
 /// The height of all ribbons together, in pixels.
-const HEIGHT: usize = 200;
+const RIBBONS_HEIGHT: usize = 200;
 
 /// The height of a name.
-const LINE: usize = 18;
+const NAME_HEIGHT: usize = 18;
 
 /// The maximum number of nodes on a side. The smallest domains share one.
-const NODES: usize = 20;
+const MAX_NODES: usize = 20;
 
 /// The name of the node for the smallest domains.
 const OTHERS: &str = "(others)";
 
-/// The number of replicas that move from the first domain to the second.
-pub(crate) type Moved<'a> = ((&'a str, &'a str), usize);
+/// The number of replicas that move from one domain to another.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Moved<'a> {
+    pub(crate) from: &'a str,
+    pub(crate) to: &'a str,
+    pub(crate) replicas: usize,
+}
 
 /// Ribbons from the domains that lose replicas to those that gain them. The width of a ribbon is
 /// proportional to its number of replicas.
@@ -62,36 +67,57 @@ struct Ribbon {
     width: usize,
 }
 
-/// The nodes of a side by the [`key`] of their names.
-type Side<'a> = BTreeMap<(bool, &'a str), Node>;
+/// The order of the nodes of a side, from top to bottom.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct NodeKey<'a> {
+    /// Names that are not domains come last, such as `(removed)`.
+    is_placeholder: bool,
+    name: &'a str,
+}
+
+impl<'a> NodeKey<'a> {
+    /// The node of a domain. All domains that are not in `shown` share the node [`OTHERS`].
+    fn new(domain: &'a str, shown: &BTreeSet<&str>) -> Self {
+        let name = if shown.contains(domain) { domain } else { OTHERS };
+        Self { is_placeholder: name.starts_with('('), name }
+    }
+}
+
+/// The nodes on the left or on the right.
+type Side<'a> = BTreeMap<NodeKey<'a>, Node>;
 
 impl Flow {
     /// Draws the moves between pairs of domains.
     pub(crate) fn new(pairs: &[Moved<'_>]) -> Self {
-        let (from, to) = (node_names(pairs, |(from, _)| from), node_names(pairs, |(_, to)| to));
-        let mut merged = BTreeMap::new();
-        for &(ends, replicas) in pairs {
-            *merged.entry((key(from(ends.0)), key(to(ends.1)))).or_default() += replicas;
+        let between_nodes = replicas_between_nodes(pairs);
+        let total = between_nodes.values().sum::<usize>().max(1);
+        let ribbon_width = |replicas: usize| (replicas * RIBBONS_HEIGHT / total).max(1);
+
+        // A node is as high as its ribbons together, and has to be placed before they are.
+        let mut sources = Side::new();
+        let mut targets = Side::new();
+        for (&(source, target), &replicas) in &between_nodes {
+            sources.entry(source).or_default().widen(replicas, ribbon_width(replicas));
+            targets.entry(target).or_default().widen(replicas, ribbon_width(replicas));
         }
-        let all = merged.values().sum::<usize>().max(1);
-        let width = |replicas: usize| (replicas * HEIGHT / all).max(1);
-        let (mut sources, mut targets) = (Side::new(), Side::new());
-        for (&(from, to), &replicas) in &merged {
-            sources.entry(from).or_default().widen(replicas, width(replicas));
-            targets.entry(to).or_default().widen(replicas, width(replicas));
-        }
-        let height = place_in_column(&mut sources).max(place_in_column(&mut targets));
+        let sources_height = place_in_column(&mut sources);
+        let targets_height = place_in_column(&mut targets);
+
         let mut ribbons = Vec::new();
-        for ((from, to), replicas) in merged {
-            let width = width(replicas);
-            let title = format!("{} from {} to {}", plural(replicas, "replica"), from.1, to.1);
-            let stays = from == to;
-            let from = sources.entry(from).or_default().add_ribbon(width);
-            let to = targets.entry(to).or_default().add_ribbon(width);
-            ribbons.push(Ribbon { title, stays, from, to, width });
+        for ((source, target), replicas) in between_nodes {
+            let width = ribbon_width(replicas);
+            let title =
+                format!("{} from {} to {}", plural(replicas, "replica"), source.name, target.name);
+            let from = sources.entry(source).or_default().add_ribbon(width);
+            let to = targets.entry(target).or_default().add_ribbon(width);
+            ribbons.push(Ribbon { title, stays: source == target, from, to, width });
         }
-        let [sources, targets] = [sources, targets].map(|side| side.into_values().collect());
-        Self { height, sources, targets, ribbons }
+        Self {
+            height: sources_height.max(targets_height),
+            sources: sources.into_values().collect(),
+            targets: targets.into_values().collect(),
+            ribbons,
+        }
     }
 }
 
@@ -116,39 +142,50 @@ impl Node {
 /// Places the nodes of a side below each other. Returns the height of the side.
 fn place_in_column(side: &mut Side<'_>) -> usize {
     let mut y = 0;
-    for ((_, name), node) in side {
-        let room = node.height.max(LINE);
-        (node.name, node.top) = (clipped(name, 12), y + (room - node.height) / 2);
+    for (key, node) in side {
+        // A thin node is centred in the room that its name needs.
+        let room = node.height.max(NAME_HEIGHT);
+        node.name = clipped(key.name, 12);
+        node.top = y + (room - node.height) / 2;
         y += room + 4;
     }
     y
 }
 
-/// Sorts names that are not domains last, such as `(removed)`.
-const fn key(name: &str) -> (bool, &str) {
-    (matches!(name.as_bytes(), [b'(', ..]), name)
+/// The number of replicas that move, by their source node and their target node.
+fn replicas_between_nodes<'a>(pairs: &[Moved<'a>]) -> BTreeMap<(NodeKey<'a>, NodeKey<'a>), usize> {
+    let shown_sources = shown_domains(pairs, |pair| pair.from);
+    let shown_targets = shown_domains(pairs, |pair| pair.to);
+    let mut replicas = BTreeMap::new();
+    for pair in pairs {
+        let source = NodeKey::new(pair.from, &shown_sources);
+        let target = NodeKey::new(pair.to, &shown_targets);
+        *replicas.entry((source, target)).or_default() += pair.replicas;
+    }
+    replicas
 }
 
-/// Returns the name of the node for each domain of a side. The smallest domains are [`OTHERS`].
-fn node_names<'a>(
+/// The domains of a side that get their own node: those with most replicas.
+fn shown_domains<'a>(
     pairs: &[Moved<'a>],
-    end: impl Fn((&'a str, &'a str)) -> &'a str,
-) -> impl Fn(&'a str) -> &'a str {
+    domain_of: impl Fn(&Moved<'a>) -> &'a str,
+) -> BTreeSet<&'a str> {
     let mut replicas = BTreeMap::<&str, usize>::new();
-    for &(ends, count) in pairs {
-        *replicas.entry(end(ends)).or_default() += count;
+    for pair in pairs {
+        *replicas.entry(domain_of(pair)).or_default() += pair.replicas;
     }
-    let mut names: Vec<_> = replicas.into_iter().collect();
-    names.sort_by_key(|&(_, count)| Reverse(count));
-    if names.len() > NODES {
-        names.truncate(NODES - 1);
+    let mut domains: Vec<_> = replicas.into_iter().collect();
+    domains.sort_by_key(|&(_, count)| Reverse(count));
+    if domains.len() > MAX_NODES {
+        // The last node is needed for the other domains.
+        domains.truncate(MAX_NODES - 1);
     }
-    let kept: BTreeSet<_> = names.into_iter().map(|(name, _)| name).collect();
-    move |name| if kept.contains(name) { name } else { OTHERS }
+    domains.into_iter().map(|(name, _)| name).collect()
 }
 
 /// The width and height of the chart without its axes, in pixels.
-const SIZE: [usize; 2] = [272, 120];
+const CHART_WIDTH: usize = 272;
+const CHART_HEIGHT: usize = 120;
 
 /// A line chart of the result for each number of moves.
 #[derive(Debug, Template)]
@@ -171,10 +208,10 @@ impl Chart {
         value: impl Fn(&CurvePoint) -> usize,
     ) -> Self {
         let largest = curve.points().iter().map(&value).max().unwrap_or_default();
-        let [width, height] = SIZE;
         let points = curve.points().iter().map(|point| {
-            let x = point.moves() * width / curve.moves().max(1);
-            [x, height - value(point) * height / largest.max(1)]
+            let x = point.moves() * CHART_WIDTH / curve.moves().max(1);
+            let y = CHART_HEIGHT - value(point) * CHART_HEIGHT / largest.max(1);
+            [x, y]
         });
         Self { title, largest, moves: curve.moves(), points: points.collect() }
     }
@@ -196,16 +233,19 @@ struct Wave {
 
 impl Waves {
     pub(crate) fn new(plan: &Plan) -> Self {
-        let all = plan.changes().len().max(1);
-        let place = |changes: usize| changes * PANEL as usize / all;
-        let mut done = 0;
-        let waves = plan.waves().enumerate().map(|(number, wave)| {
-            let x = place(done);
-            done += wave.len();
-            let title = format!("wave {}: {}", number + 1, plural(wave.len(), "change"));
-            Wave { title, x, width: place(done) - x }
-        });
-        Self { waves: waves.collect() }
+        let total = plan.changes().len().max(1);
+        let x_after = |changes: usize| changes * PANEL as usize / total;
+
+        // Each width is the difference of two rounded positions, so the waves leave no gaps.
+        let mut waves = Vec::new();
+        let mut changes = 0;
+        for (index, wave) in plan.waves().enumerate() {
+            let x = x_after(changes);
+            changes += wave.len();
+            let title = format!("wave {}: {}", index + 1, plural(wave.len(), "change"));
+            waves.push(Wave { title, x, width: x_after(changes) - x });
+        }
+        Self { waves }
     }
 }
 
@@ -224,21 +264,26 @@ impl Miniature {
         let mut cluster = Block::new(Content::Cluster, blocks(state));
         cluster.place(Scale::miniature(state.loads().len()), 0, PANEL);
         let mut outlines = BTreeMap::new();
-        outline(&cluster, [0, 0], &mut outlines);
+        add_outlines(&cluster, Position::default(), &mut outlines);
         Self { width: cluster.width, height: cluster.height, outlines }
     }
 }
 
 /// Adds the cells of a block to the paths of their colours. `origin` is the position of the block
 /// around it.
-fn outline(block: &Block<'_>, origin: [u32; 2], outlines: &mut BTreeMap<&'static str, String>) {
+fn add_outlines(
+    block: &Block<'_>,
+    origin: Position,
+    outlines: &mut BTreeMap<&'static str, String>,
+) {
     let Block { content, width, height, .. } = *block;
-    let [x, y] = [origin[0] + block.x, origin[1] + block.y];
+    let position = block.position_from(origin);
     if let Content::Service(load) = content {
+        let Position { x, y } = position;
         let cell = format!("M{x} {y}h{width}v{height}h-{width}z");
         *outlines.entry(colour(load)).or_default() += &cell;
     }
     for part in &block.parts {
-        outline(part, [x, y], outlines);
+        add_outlines(part, position, outlines);
     }
 }

@@ -28,6 +28,14 @@ pub(crate) struct Block<'a> {
     pub(crate) height: u32,
 }
 
+/// A point of a picture, from its upper left corner.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Position {
+    pub(crate) x: u32,
+    pub(crate) y: u32,
+}
+
+/// What a block stands for.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Content<'a> {
     Domain(&'a DomainLoad),
@@ -45,46 +53,62 @@ pub(crate) fn blocks(state: &CheckReport) -> Vec<Block<'_>> {
     // This is the order of the domains. Services of one location stay in the order of their
     // addresses.
     known.sort_by_key(|load| load.location());
-    let levels = distinct_levels(state);
-    let mut levels: Vec<_> =
-        levels.map(|level| (level, state.domain_loads(level).iter())).collect();
+
+    let mut levels: Vec<_> = distinct_levels(state)
+        .map(|level| LevelCursor { level, domains: state.domain_loads(level).iter() })
+        .collect();
     let mut blocks = nest(&mut levels, &known);
     if levels.is_empty() && !blocks.is_empty() {
         blocks = vec![Block::new(Content::Cluster, blocks)];
     }
     if !unknown.is_empty() {
-        blocks.push(Block::new(Content::Unknown, services(&unknown)));
+        blocks.push(Block::new(Content::Unknown, service_blocks(&unknown)));
     }
     blocks
 }
 
-/// The blocks of the first level, which contain those of the other levels.
-fn nest<'a>(
-    levels: &mut [(Level, Iter<'a, DomainLoad>)],
-    members: &[&'a ServiceLoad],
-) -> Vec<Block<'a>> {
-    let Some(((level, domains), finer)) = levels.split_first_mut() else {
-        return services(members);
-    };
-    let is_one_domain = |a: &&ServiceLoad, b: &&ServiceLoad| match (a.location(), b.location()) {
-        (Some(a), Some(b)) => a.shares(b, *level),
-        _ => false,
-    };
-    let block = |(members, domain)| Block::new(Content::Domain(domain), nest(finer, members));
-    sorted(members.chunk_by(is_one_domain).zip(domains).map(block).collect())
+/// The domains of a level that have no block yet, in the order of their locations.
+struct LevelCursor<'a> {
+    level: Level,
+    domains: Iter<'a, DomainLoad>,
 }
 
-fn services<'a>(services: &[&'a ServiceLoad]) -> Vec<Block<'a>> {
-    sorted(services.iter().map(|load| Block::new(Content::Service(load), Vec::new())).collect())
+/// The blocks of the first level, which contain those of the other levels.
+fn nest<'a>(levels: &mut [LevelCursor<'a>], services: &[&'a ServiceLoad]) -> Vec<Block<'a>> {
+    let Some((cursor, finer_levels)) = levels.split_first_mut() else {
+        return service_blocks(services);
+    };
+    // Services and domains have the same order, so each run of services is the next domain. The
+    // runs come first in `zip`, so that their end takes no domain from the cursor.
+    let level = cursor.level;
+    let runs = services.chunk_by(|a, b| share_domain(a, b, level));
+    let mut blocks = Vec::new();
+    for (members, domain) in runs.zip(&mut cursor.domains) {
+        blocks.push(Block::new(Content::Domain(domain), nest(finer_levels, members)));
+    }
+    sorted(blocks)
+}
+
+fn share_domain(a: &ServiceLoad, b: &ServiceLoad, level: Level) -> bool {
+    match (a.location(), b.location()) {
+        (Some(a), Some(b)) => a.shares(b, level),
+        _ => false,
+    }
+}
+
+fn service_blocks<'a>(services: &[&'a ServiceLoad]) -> Vec<Block<'a>> {
+    let blocks = services.iter().map(|load| Block::new(Content::Service(load), Vec::new()));
+    sorted(blocks.collect())
 }
 
 /// The blocks in the order of the tables of a report.
 fn sorted(mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
     blocks.sort_by_cached_key(|block| match block.content {
         Content::Domain(domain) => natural_key(domain.name()),
-        Content::Service(load) => load
-            .location()
-            .map_or_else(|| natural_key(load.name()), |it| natural_key(&it.to_string())),
+        Content::Service(load) => match load.location() {
+            Some(location) => natural_key(&location.to_string()),
+            None => natural_key(load.name()),
+        },
         Content::Cluster | Content::Unknown => Vec::new(),
     });
     blocks
@@ -94,12 +118,13 @@ fn sorted(mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Scale {
     pub(crate) cells: Cells,
+    /// The size of the block of a service.
     width: u32,
     height: u32,
     /// The space between blocks and around them.
     gap: u32,
     /// The height of the name of a block at each depth.
-    lines: [u32; 4],
+    name_heights: [u32; 4],
 }
 
 /// The content of the block of a service.
@@ -111,12 +136,17 @@ pub(crate) enum Cells {
 }
 
 impl Scale {
-    const LARGE: Self =
-        Self { cells: Cells::Names, width: 149, height: 34, gap: 6, lines: [26, 20, 20, 20] };
+    const LARGE: Self = Self {
+        cells: Cells::Names,
+        width: 149,
+        height: 34,
+        gap: 6,
+        name_heights: [26, 20, 20, 20],
+    };
     const MEDIUM: Self =
-        Self { cells: Cells::Loads, width: 45, height: 18, gap: 4, lines: [24, 18, 16, 16] };
+        Self { cells: Cells::Loads, width: 45, height: 18, gap: 4, name_heights: [24, 18, 16, 16] };
     const SMALL: Self =
-        Self { cells: Cells::Colours, width: 10, height: 10, gap: 2, lines: [24, 18, 0, 0] };
+        Self { cells: Cells::Colours, width: 10, height: 10, gap: 2, name_heights: [24, 18, 0, 0] };
 
     pub(crate) const fn new(services: usize) -> Self {
         match services {
@@ -133,12 +163,12 @@ impl Scale {
             33..=200 => 7,
             _ => 3,
         };
-        Self { cells: Cells::Colours, width: side, height: side, gap: 1, lines: [0; 4] }
+        Self { cells: Cells::Colours, width: side, height: side, gap: 1, name_heights: [0; 4] }
     }
 
     /// The height of the name of a block. `depth` is the number of blocks around it.
-    pub(crate) fn line(self, depth: usize) -> u32 {
-        self.lines.get(depth).copied().unwrap_or_default()
+    pub(crate) fn name_height(self, depth: usize) -> u32 {
+        self.name_heights.get(depth).copied().unwrap_or_default()
     }
 }
 
@@ -158,62 +188,103 @@ impl<'a> Block<'a> {
         Self { content, parts, x: 0, y: 0, width: 0, height: 0 }
     }
 
-    /// Places the parts of a block. Its width is at most `most`, if no single part is wider.
-    pub(crate) fn place(&mut self, scale: Scale, depth: usize, most: u32) {
-        (self.width, self.height) = (scale.width, scale.height);
+    /// The position in the picture, if the block around this one is at `origin`.
+    pub(crate) const fn position_from(&self, origin: Position) -> Position {
+        Position { x: origin.x + self.x, y: origin.y + self.y }
+    }
+
+    /// Places the parts of a block. Its width is at most `max_width`, if no single part is wider.
+    pub(crate) fn place(&mut self, scale: Scale, depth: usize, max_width: u32) {
         if self.parts.is_empty() {
+            self.width = scale.width;
+            self.height = scale.height;
             return;
         }
-        let (gap, top) = (scale.gap, scale.line(depth).max(scale.gap));
-        let room = most.saturating_sub(2 * gap);
+
+        let gap = scale.gap;
+        let room = max_width.saturating_sub(2 * gap);
         for part in &mut self.parts {
             part.place(scale, depth + 1, room);
         }
-        let (width, height) = place_in_rows(&mut self.parts, room, gap, top);
+        let top = scale.name_height(depth).max(gap);
+        let extent = place_in_rows(&mut self.parts, room, gap, top);
+
         // With one part in each row, all parts get the same width.
-        if self.parts.iter().all(|part| part.x == gap) {
+        let is_one_column = self.parts.iter().all(|part| part.x == gap);
+        if is_one_column {
             for part in &mut self.parts {
-                part.width = width;
+                part.width = extent.width;
             }
         }
-        (self.width, self.height) = (width + 2 * gap, height + gap);
+        self.width = extent.width + 2 * gap;
+        self.height = extent.bottom + gap;
     }
 }
 
-/// Places blocks in rows, the first of them at the height `top`. Returns the width of the widest
-/// row, and the height where the last one ends.
-fn place_in_rows(parts: &mut [Block<'_>], room: u32, gap: u32, top: u32) -> (u32, u32) {
-    let most = row_length(parts, room, gap);
-    let (mut widest, mut y, mut rest) = (0, top, parts);
-    while !rest.is_empty() {
-        let (mut fit, mut width) = (0, 0);
-        while let Some(part) = rest.get(fit).filter(|_| fit < most)
-            && (fit == 0 || width + gap + part.width <= room)
-        {
-            width += part.width + if fit == 0 { 0 } else { gap };
-            fit += 1;
-        }
-        let (row, others) = mem::take(&mut rest).split_at_mut(fit);
+/// The space that rows of blocks take.
+struct Extent {
+    /// The width of the widest row.
+    width: u32,
+    /// The height where the last row ends.
+    bottom: u32,
+}
+
+/// Places blocks in rows, the first of them at the height `top`.
+fn place_in_rows(parts: &mut [Block<'_>], room: u32, gap: u32, top: u32) -> Extent {
+    let max_length = max_row_length(parts, room, gap);
+    let mut widest = 0;
+    let mut y = top;
+    let mut unplaced = parts;
+    while !unplaced.is_empty() {
+        let RowSize { length, width } = first_row(unplaced, max_length, room, gap);
+        let (row, rest) = mem::take(&mut unplaced).split_at_mut(length);
+        unplaced = rest;
+
+        // All blocks of a row get the height of the highest one.
         let height = row.iter().map(|part| part.height).max().unwrap_or_default();
         let mut x = gap;
         for part in row {
-            (part.x, part.y, part.height) = (x, y, height);
+            part.x = x;
+            part.y = y;
+            part.height = height;
             x += part.width + gap;
         }
-        (widest, y, rest) = (widest.max(width), y + height + gap, others);
+        widest = widest.max(width);
+        y += height + gap;
     }
-    (widest, y - gap)
+    Extent { width: widest, bottom: y - gap }
+}
+
+struct RowSize {
+    /// The number of blocks.
+    length: usize,
+    width: u32,
+}
+
+/// Measures the row that the first blocks fill. It has the first block even if that is too wide.
+fn first_row(parts: &[Block<'_>], max_length: usize, room: u32, gap: u32) -> RowSize {
+    let mut row = RowSize { length: 0, width: 0 };
+    for part in parts.iter().take(max_length) {
+        let is_first = row.length == 0;
+        let width = if is_first { part.width } else { row.width + gap + part.width };
+        if !is_first && width > room {
+            break;
+        }
+        row = RowSize { length: row.length + 1, width };
+    }
+    row
 }
 
 /// The maximum number of blocks in a row. If all blocks have the same width, the rows get about the
 /// same number.
-fn row_length(parts: &[Block<'_>], room: u32, gap: u32) -> usize {
+fn max_row_length(parts: &[Block<'_>], room: u32, gap: u32) -> usize {
     let Some(first) = parts.first() else { return usize::MAX };
     if parts.iter().any(|part| part.width != first.width) {
         return usize::MAX;
     }
-    let fit = usize::try_from((room + gap) / (first.width + gap)).unwrap_or_default();
-    parts.len().div_ceil(parts.len().div_ceil(fit.max(1)))
+    let fitting = usize::try_from((room + gap) / (first.width + gap)).unwrap_or_default();
+    let rows = parts.len().div_ceil(fitting.max(1));
+    parts.len().div_ceil(rows)
 }
 
 #[cfg(test)]
@@ -232,18 +303,24 @@ mod tests {
         service.prop_recursive(4, 200, 12, |parts| vec(parts, 1..12).prop_map(block))
     }
 
+    fn right(block: &Block<'_>) -> u32 {
+        block.x + block.width
+    }
+
+    fn bottom(block: &Block<'_>) -> u32 {
+        block.y + block.height
+    }
+
+    fn are_apart(a: &Block<'_>, b: &Block<'_>) -> bool {
+        right(a) < b.x || right(b) < a.x || bottom(a) < b.y || bottom(b) < a.y
+    }
+
     /// Whether all parts of a block are inside it, and no two overlap.
     fn has_room(placed: &Block<'_>) -> bool {
-        let ends = |part: &Block<'_>| [part.x + part.width, part.y + part.height];
-        let is_apart = |a: &Block<'_>, b: &Block<'_>| {
-            let ([ax, ay], [bx, by]) = (ends(a), ends(b));
-            ax < b.x || bx < a.x || ay < b.y || by < a.y
-        };
-        placed.parts.iter().enumerate().all(|(place, part)| {
-            let [x, y] = ends(part);
-            let is_inside = x < placed.width && y < placed.height;
-            let mut others = placed.parts[..place].iter();
-            is_inside && others.all(|other| is_apart(part, other)) && has_room(part)
+        placed.parts.iter().enumerate().all(|(index, part)| {
+            let is_inside = right(part) < placed.width && bottom(part) < placed.height;
+            let is_apart = placed.parts[..index].iter().all(|other| are_apart(part, other));
+            is_inside && is_apart && has_room(part)
         })
     }
 

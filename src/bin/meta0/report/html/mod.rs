@@ -22,11 +22,10 @@ use self::layout::PANEL;
 use self::picture::{LEGEND, Shape};
 pub(crate) use self::picture::{LossEffects, Picture};
 use crate::args::PageArgs;
-use crate::report::table::{Cell, Table};
+use crate::report::table::{AlignedCell, Table};
 use crate::report::verdict::Verdict;
 use crate::report::{Medium, Report, Section};
 use crate::system::terminal::BAD;
-use crate::text::note::Note;
 use crate::text::words::escaped;
 
 #[derive(Debug, Template)]
@@ -44,9 +43,10 @@ pub(crate) struct Page<'a> {
 impl<'a> Page<'a> {
     /// `cluster` has the sections for the views of the cluster.
     pub(crate) fn new(report: &'a Report<'a>, cluster: Vec<Section>, args: &'a PageArgs) -> Self {
-        let head = strip_str(report.page_head.as_ref().unwrap_or(&report.head)).to_string();
-        let head = report.verdict.strip_from(&head).lines().map(str::trim);
-        let head = head.filter(|line| !line.is_empty()).map(str::to_owned).collect();
+        let styled_head = report.page_head.as_ref().unwrap_or(&report.head);
+        let plain_head = strip_str(styled_head).to_string();
+        let lines = report.verdict.strip_from(&plain_head).lines().map(str::trim);
+        let head = lines.filter(|line| !line.is_empty()).map(str::to_owned).collect();
         let title = args.page_title.clone().or_else(|| report.purpose());
         Self { report, args, head, title, cluster }
     }
@@ -54,15 +54,23 @@ impl<'a> Page<'a> {
     /// The titles and texts of the findings and the facts. Their hints are left out, since the
     /// readers of a page can't run commands.
     fn facts(&self) -> Vec<(&str, String)> {
-        let is_in_head = |note: &&Note| self.head.iter().any(|line| line.contains(&note.text));
-        let notes = self.report.notes.iter().filter(|note| !is_in_head(note));
-        let notes = notes.map(|note| (note.severity.label(), note.sentence()));
-        let facts = self.report.facts_for(Medium::Page);
-        notes.chain(facts.map(|fact| (&*fact.title, strip_str(&fact.text).to_string()))).collect()
+        let mut facts = Vec::new();
+        for note in &self.report.notes {
+            let is_in_head = self.head.iter().any(|line| line.contains(&note.text));
+            if !is_in_head {
+                facts.push((note.severity.label(), note.sentence()));
+            }
+        }
+        for fact in self.report.facts_for(Medium::Page) {
+            facts.push((fact.title(), strip_str(&fact.text).to_string()));
+        }
+        facts
     }
 
+    /// The sections of the report that have a title, and then those of the cluster.
     fn sections(&self) -> impl Iterator<Item = &Section> {
-        self.report.sections.iter().filter(|it| !it.title.is_empty()).chain(&self.cluster)
+        let titled = self.report.sections.iter().filter(|section| !section.title.is_empty());
+        titled.chain(&self.cluster)
     }
 
     /// The title of this page, or one for the command.
@@ -83,16 +91,25 @@ impl<'a> Page<'a> {
 
     /// The namespace and the date, if they are given.
     fn subtitle(&self) -> String {
-        let namespace = self.args.page_namespace.iter().map(|name| format!("Namespace {name}"));
-        namespace.chain(self.args.page_date.clone()).collect::<Vec<_>>().join(" · ")
+        let mut parts = Vec::new();
+        if let Some(name) = &self.args.page_namespace {
+            parts.push(format!("Namespace {name}"));
+        }
+        if let Some(date) = &self.args.page_date {
+            parts.push(date.clone());
+        }
+        parts.join(" · ")
     }
 
     /// The CSS class of the verdict.
     fn tone(&self) -> &'static str {
-        match self.report.verdict {
-            verdict if verdict.style == BAD => "bad",
-            verdict if verdict.word == Verdict::OK.word => "good",
-            _ => "",
+        let verdict = self.report.verdict;
+        if verdict.style == BAD {
+            "bad"
+        } else if verdict.word == Verdict::OK.word {
+            "good"
+        } else {
+            ""
         }
     }
 
@@ -116,11 +133,11 @@ impl Escaper for Plain {
 }
 
 /// A table with more rows than this is hidden until the reader opens it.
-const LONG: usize = 24;
+const MAX_OPEN_ROWS: usize = 24;
 
 /// The titles of columns that phones don't show. The pictures of the cluster have the same
 /// information.
-const MINOR: [&str; 2] = ["location", "replicas outside bands"];
+const MINOR_TITLES: [&str; 2] = ["location", "replicas outside bands"];
 
 /// A table with a caption.
 #[derive(Debug, Template)]
@@ -135,43 +152,54 @@ struct HtmlTable {
 
 impl HtmlTable {
     fn new(caption: &str, table: &Table) -> Self {
-        let field = |(cell, is_right): (&Cell, bool)| {
-            let class = match (is_right, cell.is_bad()) {
-                (true, true) => "number bad",
-                (true, false) => "number",
-                (false, true) => "bad",
-                (false, false) => "",
-            };
-            (class, cell.text().to_owned())
-        };
         let mut rows: Vec<Vec<_>> =
-            table.visible_rows().map(|row| row.into_iter().map(field).collect()).collect();
+            table.visible_rows().map(|row| row.into_iter().map(class_and_text).collect()).collect();
+
         let titles = rows.first().map(Vec::as_slice).unwrap_or_default();
-        if let Some(place) = titles.iter().position(|(_, text)| MINOR.contains(&text.as_str())) {
+        let minor_column =
+            titles.iter().position(|(_, title)| MINOR_TITLES.contains(&title.as_str()));
+        if let Some(column) = minor_column {
             for row in &mut rows {
-                row[place].0 = "minor";
+                let (class, _) = &mut row[column];
+                *class = "minor";
             }
         }
-        let body = rows.split_off(rows.len().min(1));
-        let head = rows.pop().unwrap_or_default();
-        Self { caption: caption.into(), is_long: body.len() > LONG, head, body }
+
+        let mut rows = rows.into_iter();
+        let head = rows.next().unwrap_or_default();
+        let body: Vec<_> = rows.collect();
+        Self { caption: caption.into(), is_long: body.len() > MAX_OPEN_ROWS, head, body }
     }
 }
+
+fn class_and_text(AlignedCell { cell, is_right }: AlignedCell<'_>) -> (&'static str, String) {
+    let class = match (is_right, cell.is_bad()) {
+        (true, true) => "number bad",
+        (true, false) => "number",
+        (false, true) => "bad",
+        (false, false) => "",
+    };
+    (class, cell.text().to_owned())
+}
+
+/// The height of a line of text or of the legend.
+const LINE_HEIGHT: u32 = 18;
 
 /// The space around panels.
 const GAP: u32 = 12;
 
 /// The maximum number of panels in a row.
-const COLUMNS: usize = 4;
+const MAX_COLUMNS: usize = 4;
 
 /// The number of characters of a line, for each panel of a row.
-const CHARACTERS: usize = 50;
+const CHARACTERS_PER_PANEL: usize = 50;
 
 /// The file of `--svg`: the verdict and the pictures of a page, for a wiki or a ticket.
 #[derive(Debug, Template)]
 #[template(path = "picture.svg")]
 struct SvgFile<'a> {
     width: u32,
+    /// The height so far. Each new part is added at the bottom.
     height: u32,
     title: String,
     lines: Vec<Line>,
@@ -191,12 +219,13 @@ struct Line {
 impl<'a> SvgFile<'a> {
     fn new(page: &'a Page<'_>) -> Self {
         let pictures = || page.sections().flat_map(|section| &section.pictures);
-        let most = pictures().map(|state| state.panels.len()).max().unwrap_or_default();
-        let columns = most.clamp(1, COLUMNS);
-        let panels = pictures().flat_map(|state| &state.panels);
+        let max_panels = pictures().map(|picture| picture.panels.len()).max().unwrap_or_default();
+        let columns = max_panels.clamp(1, MAX_COLUMNS);
+        let panels = pictures().flat_map(|picture| &picture.panels);
         let widest = panels.map(|panel| panel.width).max().unwrap_or(PANEL);
+
         let title = format!("{} {}", page.report.verdict.word, page.head.join("; "));
-        let mut picture = Self {
+        let mut file = Self {
             width: u32::try_from(columns).unwrap_or(1) * (widest + GAP) + GAP,
             height: GAP,
             lines: Vec::new(),
@@ -204,37 +233,40 @@ impl<'a> SvgFile<'a> {
             legend: Vec::new(),
             title: title.clone(),
         };
-        for line in textwrap::wrap(&title, columns * CHARACTERS) {
-            picture.add_line("", &line);
+
+        for line in textwrap::wrap(&title, columns * CHARACTERS_PER_PANEL) {
+            file.add_line("", &line);
         }
-        picture.add_legend();
+        file.add_legend();
         for Picture { caption, panels } in pictures() {
-            picture.height += GAP;
-            picture.add_line("name", caption);
+            file.height += GAP;
+            file.add_line("name", caption);
             for row in panels.chunks(columns) {
-                picture.add_panels(row);
+                file.add_panels(row);
             }
         }
-        picture
+        file
     }
 
     fn add_line(&mut self, class: &'static str, text: &str) {
-        self.height += 18;
+        self.height += LINE_HEIGHT;
         self.lines.push(Line { class, y: self.height - 4, text: text.to_owned() });
     }
 
     fn add_legend(&mut self) {
-        let (mut x, mut y) = (GAP, self.height + 8);
+        let mut x = GAP;
+        let mut y = self.height + 8;
         for (class, words) in LEGEND {
             // Most characters are at most 7 pixels wide.
             let width = 32 + 7 * u32::try_from(words.len()).unwrap_or_default();
             if x + width > self.width {
-                (x, y) = (GAP, y + 18);
+                x = GAP;
+                y += LINE_HEIGHT;
             }
             self.legend.push((x, y, class, words));
             x += width;
         }
-        self.height = y + 18;
+        self.height = y + LINE_HEIGHT;
     }
 
     fn add_panels(&mut self, row: &'a [Shape]) {

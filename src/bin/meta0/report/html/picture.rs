@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use meta0::questions::{Harm, WorstOptions};
-use meta0::reports::{Band, ServiceLoad};
+use meta0::reports::{Band, DomainLoad, ServiceLoad};
 use meta0::{CheckReport, Level};
 
 use crate::input::Placement;
-use crate::report::html::layout::{Block, Cells, Content, Scale, blocks, place};
+use crate::report::html::layout::{Block, Cells, Content, Position, Scale, blocks, place};
 use crate::text::words::{agree, escaped, plural};
 
 /// The classes of the colours, and their meanings.
@@ -34,8 +34,8 @@ pub(crate) struct Picture {
 }
 
 impl Picture {
-    pub(crate) fn new(caption: &'static str, state: &CheckReport, harms: &LossEffects) -> Self {
-        Self { caption, panels: Shape::all(state, harms) }
+    pub(crate) fn new(caption: &'static str, state: &CheckReport, effects: &LossEffects) -> Self {
+        Self { caption, panels: Shape::all(state, effects) }
     }
 }
 
@@ -63,77 +63,109 @@ struct Line {
 
 impl Shape {
     /// The outermost blocks of a cluster, in the order of its locations.
-    pub(crate) fn all(state: &CheckReport, harms: &LossEffects) -> Vec<Self> {
-        let (mut blocks, scale) = (blocks(state), Scale::new(state.loads().len()));
+    pub(crate) fn all(state: &CheckReport, effects: &LossEffects) -> Vec<Self> {
+        let scale = Scale::new(state.loads().len());
+        let mut blocks = blocks(state);
         place(&mut blocks, scale);
-        blocks.iter().map(|block| Self::new(block, harms, scale, 0, [0, 0])).collect()
+        blocks
+            .iter()
+            .map(|block| Self::new(block, effects, scale, 0, Position::default()))
+            .collect()
     }
 
     /// `depth` is the number of blocks around this one, and `origin` is the position of its parent.
     fn new(
         block: &Block<'_>,
-        harms: &LossEffects,
+        effects: &LossEffects,
         scale: Scale,
         depth: usize,
-        origin: [u32; 2],
+        origin: Position,
     ) -> Self {
         let Block { content, width, height, .. } = *block;
-        let [x, y] = [origin[0] + block.x, origin[1] + block.y];
-        let stops = |block: &Block<'_>| hurt(block.content, harms).without_quorum > 0;
-        // If the loss of a part stops bases, that of the whole block does too. Only the part is
-        // marked.
-        let is_marked = stops(block) && !block.parts.iter().any(stops);
-        let colour = match content {
-            Content::Service(load) => colour(load).to_owned(),
-            _ => format!("d{depth}"),
-        };
-        let class = if is_marked { colour + " stops" } else { colour };
-        let lines = lines(content, scale, depth, width).into_iter();
-        let lines = lines.map(|line| Line { x: x + line.x, y: y + line.y, ..line }).collect();
-        let parts = block.parts.iter().map(|part| Self::new(part, harms, scale, depth + 1, [x, y]));
-        let parts = parts.collect();
-        Self { class, title: title(content, harms), x, y, width, height, lines, parts }
+        let position = block.position_from(origin);
+        let Position { x, y } = position;
+
+        let mut lines = lines(content, scale, depth, width);
+        for line in &mut lines {
+            line.x += x;
+            line.y += y;
+        }
+        let parts = block
+            .parts
+            .iter()
+            .map(|part| Self::new(part, effects, scale, depth + 1, position))
+            .collect();
+        let class = css_class(block, effects, depth);
+        Self { class, title: title(content, effects), x, y, width, height, lines, parts }
     }
 }
 
+/// The CSS classes of a block: its colour, and a mark if its loss stops bases.
+fn css_class(block: &Block<'_>, effects: &LossEffects, depth: usize) -> String {
+    let colour = match block.content {
+        Content::Service(load) => colour(load).to_owned(),
+        _ => format!("d{depth}"),
+    };
+    // If the loss of a part stops bases, that of the whole block does too. Only the part is marked.
+    let stops_bases = |block: &Block<'_>| loss_effect(block.content, effects).without_quorum > 0;
+    let is_marked = stops_bases(block) && !block.parts.iter().any(stops_bases);
+    if is_marked { colour + " stops" } else { colour }
+}
+
+/// The space between a text and the left or right edge of its block.
+const MARGIN: u32 = 6;
+
 /// The text of a block, with positions from its upper left corner.
 fn lines(content: Content<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
-    let left = |y, text| Line { class: "", x: 6, y, text };
-    let right = |y, text| Line { class: "end", x: width - 6, y, text };
-    match (content, scale.cells) {
-        (Content::Service(load), Cells::Names) => {
-            let state = match load.location() {
-                None => format!("unknown, {}", load.load()),
-                _ if !load.is_up() => format!("down, {}", load.load()),
-                _ => load_label(load.load(), load.band()),
-            };
-            vec![left(14, clipped(load.name(), 21)), left(27, state)]
-        }
-        (Content::Service(load), Cells::Loads) => vec![right(13, load.load().to_string())],
-        (Content::Service(_), Cells::Colours) => Vec::new(),
-        _ if scale.line(depth) == 0 => Vec::new(),
-        (Content::Domain(domain), _) => {
-            let name = domain.name();
-            let (class, name) = match depth {
-                0 => ("name", name),
-                _ => ("soft", name.rsplit('.').next().unwrap_or(name)),
-            };
-            let y = scale.line(depth) - 5;
-            let room = usize::try_from(width / 12).unwrap_or_default();
-            let mut lines = vec![Line { class, ..left(y, clipped(name, room.max(4))) }];
-            if width > 100 {
-                lines.push(Line {
-                    class: "soft end",
-                    ..right(y, load_label(domain.load(), domain.band()))
-                });
-            }
-            lines
-        }
-        (Content::Cluster, _) => vec![Line { class: "name", ..left(19, "services".to_owned()) }],
-        (Content::Unknown, _) => {
-            vec![Line { class: "name", ..left(19, "not in the list".to_owned()) }]
-        }
+    let heading = |text: &str| Line { class: "name", x: MARGIN, y: 19, text: text.to_owned() };
+    match content {
+        Content::Service(load) => service_lines(load, scale.cells, width),
+        // At this depth, the scale has no room for a name.
+        _ if scale.name_height(depth) == 0 => Vec::new(),
+        Content::Domain(domain) => domain_lines(domain, scale, depth, width),
+        Content::Cluster => vec![heading("services")],
+        Content::Unknown => vec![heading("not in the list")],
     }
+}
+
+fn service_lines(load: &ServiceLoad, cells: Cells, width: u32) -> Vec<Line> {
+    match cells {
+        Cells::Names => {
+            let state = if load.location().is_none() {
+                format!("unknown, {}", load.load())
+            } else if load.is_up() {
+                load_label(load.load(), load.band())
+            } else {
+                format!("down, {}", load.load())
+            };
+            vec![
+                Line { class: "", x: MARGIN, y: 14, text: clipped(load.name(), 21) },
+                Line { class: "", x: MARGIN, y: 27, text: state },
+            ]
+        }
+        Cells::Loads => {
+            vec![Line { class: "end", x: width - MARGIN, y: 13, text: load.load().to_string() }]
+        }
+        Cells::Colours => Vec::new(),
+    }
+}
+
+/// The name of a domain, and its load if the block is wide enough.
+fn domain_lines(domain: &DomainLoad, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
+    // The blocks around an inner domain show the beginning of its name.
+    let full_name = domain.name();
+    let name =
+        if depth == 0 { full_name } else { full_name.rsplit('.').next().unwrap_or(full_name) };
+    let class = if depth == 0 { "name" } else { "soft" };
+    let max_letters = usize::try_from(width / 12).unwrap_or_default().max(4);
+    let y = scale.name_height(depth) - 5;
+
+    let mut lines = vec![Line { class, x: MARGIN, y, text: clipped(name, max_letters) }];
+    if width > 100 {
+        let text = load_label(domain.load(), domain.band());
+        lines.push(Line { class: "soft end", x: width - MARGIN, y, text });
+    }
+    lines
 }
 
 /// A load with its distance from the band: `12 +2`.
@@ -150,80 +182,98 @@ pub(crate) fn colour(load: &ServiceLoad) -> &'static str {
     if !load.is_up() {
         return "down";
     }
-    let (load, Some(band)) = (load.load(), load.band()) else { return "unjudged" };
-    let off = band.distance(load);
-    let [some, more, most] =
-        if load < band.floor { ["less1", "less2", "less3"] } else { ["more1", "more2", "more3"] };
-    match off {
-        0 if band.ceil == 0 => "empty",
-        0 => "fair",
-        _ if off * 10 <= band.ceil => some,
-        _ if off * 3 <= band.ceil => more,
-        _ => most,
+    let Some(band) = load.band() else { return "unjudged" };
+    let distance = band.distance(load.load());
+    if distance == 0 {
+        return if band.ceil == 0 { "empty" } else { "fair" };
+    }
+
+    // The shades change at 10 % and at 33 %, as the legend says.
+    let is_below = load.load() < band.floor;
+    let [light, medium, dark] =
+        if is_below { ["less1", "less2", "less3"] } else { ["more1", "more2", "more3"] };
+    if distance * 10 <= band.ceil {
+        light
+    } else if distance * 3 <= band.ceil {
+        medium
+    } else {
+        dark
     }
 }
 
-pub(crate) fn title(content: Content<'_>, harms: &LossEffects) -> String {
+/// The tooltip of a block: its load, and the effect of its loss.
+fn title(content: Content<'_>, effects: &LossEffects) -> String {
     let title = match content {
-        Content::Domain(domain) => {
-            let name = format!("{} {}", domain.level(), domain.name());
-            let held = holds(domain.load(), "replica", domain.band());
-            match domain.unavailable() {
-                0 => name + &held,
-                beside => format!("{name}{held}; {beside} more on unavailable services"),
-            }
-        }
-        Content::Service(load) => {
-            let held = holds(load.load(), "base", load.band());
-            let down = if load.is_up() { "" } else { " is down and" };
-            match load.location() {
-                Some(location) => format!("{} at {location}{down}{held}", load.name()),
-                None => format!("{} is not in the list of services and{held}", load.name()),
-            }
-        }
+        Content::Domain(domain) => domain_title(domain),
+        Content::Service(load) => service_title(load),
         Content::Cluster => return "all services".to_owned(),
         Content::Unknown => return "services that are not in the list".to_owned(),
     };
-    match hurt(content, harms) {
-        // The loss of most services stops no base, so their titles don't mention it.
-        LossEffect { without_quorum: 0, .. } if matches!(content, Content::Service(_)) => title,
-        hurt => format!("{title}. {}", loss(hurt)),
+    let effect = loss_effect(content, effects);
+    // The loss of most services stops no base, so their titles don't mention it.
+    if effect.without_quorum == 0 && matches!(content, Content::Service(_)) {
+        return title;
+    }
+    format!("{title}. {}", loss_text(effect))
+}
+
+fn domain_title(domain: &DomainLoad) -> String {
+    let holds = holds_text(domain.load(), "replica", domain.band());
+    let title = format!("{} {} {holds}", domain.level(), domain.name());
+    match domain.unavailable() {
+        0 => title,
+        replicas => format!("{title}; {replicas} more on unavailable services"),
+    }
+}
+
+fn service_title(load: &ServiceLoad) -> String {
+    let name = load.name();
+    let holds = holds_text(load.load(), "base", load.band());
+    match load.location() {
+        Some(location) if load.is_up() => format!("{name} at {location} {holds}"),
+        Some(location) => format!("{name} at {location} is down and {holds}"),
+        None => format!("{name} is not in the list of services and {holds}"),
     }
 }
 
 /// The effect of losing a block.
-pub(crate) fn hurt(content: Content<'_>, harms: &LossEffects) -> LossEffect {
+fn loss_effect(content: Content<'_>, effects: &LossEffects) -> LossEffect {
     match content {
-        Content::Domain(domain) => harms.get(domain.level(), domain.name()),
-        Content::Service(load) => load.location().map_or_else(LossEffect::default, |location| {
-            harms.get(Level::Volume, &location.to_string())
-        }),
+        Content::Domain(domain) => effects.get(domain.level(), domain.name()),
+        Content::Service(load) => match load.location() {
+            Some(location) => effects.get(Level::Volume, &location.to_string()),
+            None => LossEffect::default(),
+        },
         Content::Cluster | Content::Unknown => LossEffect::default(),
     }
 }
 
-fn holds(load: u64, noun: &str, band: Option<Band>) -> String {
+fn holds_text(load: u64, noun: &str, band: Option<Band>) -> String {
     let band = band.map(|band| format!(", band {band}")).unwrap_or_default();
-    format!(" holds {}{band}", plural(load, noun))
+    format!("holds {}{band}", plural(load, noun))
 }
 
-fn loss(hurt: LossEffect) -> String {
-    let stopped = agree(hurt.without_quorum, "base loses its quorum", "bases lose their quorum");
-    match (hurt.without_quorum, hurt.dead) {
-        (0, _) => "If it fails, no base loses its quorum".to_owned(),
-        (_, 0) => format!("If it fails, {stopped}"),
-        (_, dead) => format!("If it fails, {stopped}, and no replica is left for {dead} of them"),
+fn loss_text(effect: LossEffect) -> String {
+    if effect.without_quorum == 0 {
+        return "If it fails, no base loses its quorum".to_owned();
+    }
+    let stopped = agree(effect.without_quorum, "base loses its quorum", "bases lose their quorum");
+    match effect.dead {
+        0 => format!("If it fails, {stopped}"),
+        dead => format!("If it fails, {stopped}, and no replica is left for {dead} of them"),
     }
 }
 
 /// Shortens a name in the middle, since its end distinguishes it from others.
-pub(crate) fn clipped(name: &str, most: usize) -> String {
+pub(crate) fn clipped(name: &str, max_letters: usize) -> String {
     let letters: Vec<_> = escaped(name).chars().collect();
-    if letters.len() <= most {
+    if letters.len() <= max_letters {
         return letters.into_iter().collect();
     }
-    let end = most / 2;
-    let (start, end) = (&letters[..most - end - 1], &letters[letters.len() - end..]);
+    let end_length = max_letters / 2;
+    let start_length = max_letters - end_length - 1;
+    let start = &letters[..start_length];
+    let end = &letters[letters.len() - end_length..];
     start.iter().chain(&['…']).chain(end).collect()
 }
 
@@ -239,25 +289,32 @@ pub(crate) struct LossEffect {
 pub(crate) struct LossEffects([BTreeMap<String, LossEffect>; 4]);
 
 impl LossEffects {
-    pub(crate) fn new((mapping, topology): Placement<'_>) -> Self {
-        let lost = |level, harm| {
-            let options = WorstOptions::new(level, 1).harm(harm).examples(usize::MAX);
-            mapping.worst_losses(topology, &options)
-        };
-        Self(Level::ALL.map(|level| {
-            let mut hurt = BTreeMap::<_, LossEffect>::new();
-            for loss in lost(level, Harm::WithoutQuorum).worst() {
-                hurt.entry(loss.domains().collect()).or_default().without_quorum = loss.hurt();
-            }
-            for loss in lost(level, Harm::Dead).worst() {
-                hurt.entry(loss.domains().collect()).or_default().dead = loss.hurt();
-            }
-            hurt
-        }))
+    pub(crate) fn new(placement: Placement<'_>) -> Self {
+        Self(Level::ALL.map(|level| effects_by_domain(placement, level)))
     }
 
     /// The effect of losing a domain.
     pub(crate) fn get(&self, level: Level, name: &str) -> LossEffect {
         self.0[level.index()].get(name).copied().unwrap_or_default()
     }
+}
+
+/// The effect of losing each domain of a level, by its name.
+fn effects_by_domain(
+    (mapping, topology): Placement<'_>,
+    level: Level,
+) -> BTreeMap<String, LossEffect> {
+    let single_losses = |harm| {
+        let options = WorstOptions::new(level, 1).harm(harm).examples(usize::MAX);
+        mapping.worst_losses(topology, &options)
+    };
+    // Each loss has one domain, so collecting its domains gives the name of this domain.
+    let mut effects = BTreeMap::<String, LossEffect>::new();
+    for loss in single_losses(Harm::WithoutQuorum).worst() {
+        effects.entry(loss.domains().collect()).or_default().without_quorum = loss.hurt();
+    }
+    for loss in single_losses(Harm::Dead).worst() {
+        effects.entry(loss.domains().collect()).or_default().dead = loss.hurt();
+    }
+    effects
 }
