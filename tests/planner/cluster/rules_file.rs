@@ -90,3 +90,13 @@ fn changed_rules_replace_all_caps_or_none() {
     file.change_rules(&read("{}"));
     assert_eq!(file, read(old));
 }
+
+#[test]
+fn changed_rules_keep_the_level_unless_they_name_one() {
+    let read = |text: &str| serde_json::from_str::<RulesFile>(text).unwrap();
+    let mut file = read(r#"{"level": "rack"}"#);
+    file.change_rules(&read("{}"));
+    assert_eq!(file, read(r#"{"level": "rack"}"#));
+    file.change_rules(&read(r#"{"level": "host"}"#));
+    assert_eq!(file, read(r#"{"level": "host"}"#));
+}
