@@ -17,19 +17,19 @@ pub(crate) struct Caps {
     pub(crate) domains: BTreeMap<String, NonZeroU16>,
 }
 
+/// Parses `site=2,backup=1` or `2.2.1.1`. A name that is no level is that of a domain.
 pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
-    let mut parts = split_caps(text);
-    // 2.2.1.1 stands for site=2,rack=2,host=1,volume=1.
-    let numbers: Vec<_> = text.split('.').collect();
-    if numbers.len() == Level::ALL.len() && !text.contains('=') {
-        let levels = Level::ALL.iter().zip(numbers);
-        parts = levels.map(|(level, number)| format!("{level}={number}")).collect();
-    }
+    let parts = expand_dotted(text).unwrap_or_else(|| split_caps(text));
     let mut caps = Caps::default();
     for part in &parts {
-        let (name, cap) = part.rsplit_once('=').filter(|it| !it.0.is_empty()).ok_or(EXPECTED)?;
-        let (name, cap) = (name.trim(), whole::<NonZeroU16>(cap));
-        let cap = cap.map_err(|_| format!("{part}: expected a whole number, 1 to {}", u16::MAX))?;
+        let (name, number) = part.rsplit_once('=').ok_or(EXPECTED)?;
+        if name.is_empty() {
+            return Err(EXPECTED.to_owned());
+        }
+        let name = name.trim();
+        let cap = whole::<NonZeroU16>(number)
+            .map_err(|_| format!("{part}: expected a whole number, 1 to {}", u16::MAX))?;
+
         let is_repeated = match parse_level(name) {
             Ok(level) => caps.levels.insert(level, cap.get()).is_some(),
             Err(_) => caps.domains.insert(name.to_owned(), cap).is_some(),
@@ -41,17 +41,33 @@ pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
     Ok(caps)
 }
 
+/// Expands `2.2.1.1` to `site=2`, `rack=2`, `host=1` and `volume=1`. `None` for another form.
+fn expand_dotted(text: &str) -> Option<Vec<String>> {
+    let numbers: Vec<_> = text.split('.').collect();
+    if numbers.len() != Level::ALL.len() || text.contains('=') {
+        return None;
+    }
+    Some(
+        Level::ALL.iter().zip(numbers).map(|(level, number)| format!("{level}={number}")).collect(),
+    )
+}
+
 /// Splits caps at their commas. A comma that follows no number is in the name of a domain, unless
 /// it follows a level whose number is missing.
 fn split_caps(text: &str) -> Vec<String> {
-    let is_unfinished =
-        |part: &str| !part.is_empty() && !part.contains('=') && parse_level(part.trim()).is_err();
     let mut parts = Vec::<String>::new();
     for piece in text.split(',') {
-        match parts.last_mut().filter(|part| is_unfinished(part)) {
-            Some(part) => part.extend([",", piece]),
-            None => parts.push(piece.to_owned()),
+        match parts.last_mut() {
+            Some(part) if is_start_of_domain_name(part) => {
+                part.push(',');
+                part.push_str(piece);
+            }
+            _ => parts.push(piece.to_owned()),
         }
     }
     parts
+}
+
+fn is_start_of_domain_name(part: &str) -> bool {
+    !part.is_empty() && !part.contains('=') && parse_level(part.trim()).is_err()
 }

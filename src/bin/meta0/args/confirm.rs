@@ -3,8 +3,6 @@
 //! Commands that can write a plan reject such input unless an option confirms it. Other commands
 //! print a warning.
 
-use std::cmp::max_by_key;
-
 use clap::{Args, ValueEnum};
 use meta0::files::Setup;
 use meta0::review::Wish;
@@ -28,6 +26,9 @@ const LIST_AGAIN: [&str; 3] = [
     "if the missing services are gone, confirm with --unknown evacuate",
     "if they have new addresses, use `meta0 replace OLD NEW --no-copy`",
 ];
+
+const LIST_HOLDERS: &str =
+    "list the services again, since the list lacks services that hold these bases";
 
 const DEAD: [&str; 2] = [
     "--dead leave lets the bases keep their services until one is up again",
@@ -115,17 +116,28 @@ pub(crate) fn reject(warnings: &[Note]) -> Result<(), Failure> {
 
 impl ConfirmArgs {
     /// The warnings for the mistakes that are not confirmed.
-    pub(crate) fn warnings(self, setup: &Setup, all: &[Mistake]) -> Vec<Note> {
+    pub(crate) fn warnings(self, setup: &Setup, mistakes: &[Mistake]) -> Vec<Note> {
         let Setup { topology: cluster, mapping, .. } = setup;
         let inspector = Inspector { confirm: self, cluster, mapping };
-        all.iter().filter_map(|it| inspector.warning(it)).collect()
+        mistakes.iter().filter_map(|mistake| inspector.warning(mistake)).collect()
     }
 
-    /// The same for a command that can change every base.
+    /// Like [`Self::warnings`], for a command that can change every base.
     pub(crate) fn inspect(self, setup: &Setup) -> Vec<Note> {
         self.warnings(setup, &setup.mistakes(&Wish::rebalance()))
     }
 
+    fn confirms(self, mistake: &Mistake) -> bool {
+        match mistake {
+            Mistake::MissingBases { .. } => self.missing == Missing::Place,
+            Mistake::FewerDigits { .. } => self.coarser == Coarser::Split,
+            Mistake::UnknownServices { .. } => self.unknown == Unknown::Evacuate,
+            Mistake::DeadBases { .. } => self.dead != Dead::Refuse,
+            _ => false,
+        }
+    }
+
+    /// Passes `--dead recreate` on to the library.
     pub(crate) fn apply(self, setup: Setup) -> Setup {
         if self.dead == Dead::Recreate { setup.recreate_dead_bases() } else { setup }
     }
@@ -140,88 +152,83 @@ impl Inspector<'_> {
         unchanged: Vec<Base>,
         states_digits: bool,
     ) -> Vec<Note> {
-        let old =
-            self.mapping.mistakes(self.cluster, &RebalanceOptions::default().hold_bases(unchanged));
-        let new = new.mistakes(self.cluster, &RebalanceOptions::default());
-        let is_missing = |it: &&Mistake| matches!(it, Mistake::MissingBases { .. });
-        let missing = match [&old, &new].map(|all| all.iter().find(is_missing)) {
-            [Some(it), None] => Some(("OLD", it)),
-            [None, Some(it)] => Some(("NEW", it)),
-            _ => None,
-        };
-        let missing = missing.and_then(|(name, it)| {
-            self.warning(it).map(|note| Note { text: format!("{name}: {}", note.text), ..note })
-        });
-        let fits = |it: &Mistake| {
-            if let Mistake::FewerDigits { fits, .. } = it { Some(*fits) } else { None }
-        };
-        let [old_digits, new_digits] =
-            [&old, &new].map(|all| all.iter().find(|it| fits(it).is_some()));
-        let finer =
-            old_digits.zip(new_digits).map(|(old, new)| max_by_key(old, new, |it| fits(it)));
-        // Mappings whose bases are all alike fit any digits.
-        let finer = finer.filter(|finer| !states_digits || fits(finer) != Digits::new(0));
-        let others = old
-            .iter()
-            .filter(|it| matches!(it, Mistake::UnknownServices { .. } | Mistake::DeadBases { .. }));
-        missing
-            .into_iter()
-            .chain(finer.into_iter().chain(others).filter_map(|it| self.warning(it)))
-            .collect()
+        let old_options = RebalanceOptions::default().hold_bases(unchanged);
+        let old_mistakes = self.mapping.mistakes(self.cluster, &old_options);
+        let new_mistakes = new.mistakes(self.cluster, &RebalanceOptions::default());
+
+        let mut warnings = Vec::new();
+        if let Some(warning) = self.truncation_warning(&old_mistakes, &new_mistakes) {
+            warnings.push(warning);
+        }
+        if let Some(mistake) = fewer_digits_of_pair(&old_mistakes, &new_mistakes, states_digits)
+            && let Some(warning) = self.warning(mistake)
+        {
+            warnings.push(warning);
+        }
+        for mistake in &old_mistakes {
+            if matches!(mistake, Mistake::UnknownServices { .. } | Mistake::DeadBases { .. })
+                && let Some(warning) = self.warning(mistake)
+            {
+                warnings.push(warning);
+            }
+        }
+        warnings
     }
 
-    /// The warning for a mistake, with the ways to correct or confirm it. `None` if it is confirmed.
-    fn warning(&self, mistake: &Mistake) -> Option<Note> {
-        let ConfirmArgs { missing, dead, unknown, coarser } = self.confirm;
-        let note = |about| match mistake.to_string().split_once(": ") {
-            Some((fact, reason)) => Note::new(about, fact).because(reason),
-            None => Note::new(about, mistake.to_string()),
+    /// The warning if only one of two mappings lacks bases. `old` and `new` are their mistakes.
+    fn truncation_warning(&self, old: &[Mistake], new: &[Mistake]) -> Option<Note> {
+        let lacks_bases = |mistake: &&Mistake| matches!(mistake, Mistake::MissingBases { .. });
+        let (name, mistake) = match (old.iter().find(lacks_bases), new.iter().find(lacks_bases)) {
+            (Some(mistake), None) => ("OLD", mistake),
+            (None, Some(mistake)) => ("NEW", mistake),
+            _ => return None,
         };
-        let (is_confirmed, note) = match mistake {
+        let note = self.warning(mistake)?;
+        Some(Note { text: format!("{name}: {}", note.text), ..note })
+    }
+
+    /// The warning for a mistake, unless an option confirms it.
+    fn warning(&self, mistake: &Mistake) -> Option<Note> {
+        if self.confirm.confirms(mistake) { None } else { Some(self.describe(mistake)) }
+    }
+
+    /// The note about a mistake, with the ways to correct or confirm it.
+    fn describe(&self, mistake: &Mistake) -> Note {
+        match mistake {
             Mistake::MissingBases { complete_with, .. } => {
-                let digits =
-                    complete_with.map(|fits| format!("use --digits {fits} if that is {DIGITS}"));
-                (missing == Missing::Place, note("missing").hints(digits).hints(DUMP_AGAIN))
+                let other_digits = complete_with.map(digits_hint);
+                mistake_note("missing", mistake).hints(other_digits).hints(DUMP_AGAIN)
             }
             Mistake::FewerDigits { fits, .. } if fits.get() == 0 => {
-                let hint = format!("use --digits N, with {DIGITS}");
-                (coarser == Coarser::Split, note("digits").hint(hint))
+                mistake_note("digits", mistake).hint(format!("use --digits N, with {DIGITS}"))
             }
-            Mistake::FewerDigits { fits, digits, .. } => {
-                let hints = [
-                    format!("use --digits {fits} if that is {DIGITS}"),
-                    format!("if it is {digits}, confirm with --coarser split"),
-                ];
-                (coarser == Coarser::Split, note("digits").hints(hints))
-            }
+            Mistake::FewerDigits { fits, digits, .. } => mistake_note("digits", mistake)
+                .hint(digits_hint(*fits))
+                .hint(format!("if it is {digits}, confirm with --coarser split")),
             Mistake::OtherReplicas { replicas, bases, all, .. } => {
                 let default = Rules::default().replicas();
+                let mut note =
+                    Note::new("replicas", format!("{mistake}, but --replicas is not given"));
                 // A half-changed base has one replica more.
-                let may_be_run = *replicas == usize::from(default) + 1 && bases < all;
-                let run = may_be_run
-                    .then(|| format!("if a run is under way or was interrupted, {SETTLE}"));
-                let hint = format!(
+                if *replicas == usize::from(default) + 1 && bases < all {
+                    note = note.hint(format!("if a run is under way or was interrupted, {SETTLE}"));
+                }
+                note.hint(format!(
                     "use --replicas {replicas} to keep this, or --replicas {default} to change it"
-                );
-                let text = format!("{mistake}, but --replicas is not given");
-                (false, Note::new("replicas", text).hints(run).hint(hint))
+                ))
             }
-            Mistake::UnknownServices { .. } => {
-                (unknown == Unknown::Evacuate, note("unknown").hints(LIST_AGAIN))
-            }
+            Mistake::UnknownServices { .. } => mistake_note("unknown", mistake).hints(LIST_AGAIN),
             Mistake::DeadBases { bases, .. } => {
-                let unlisted =
-                    "list the services again, since the list lacks services that hold these bases";
-                let unlisted = self.are_on_unlisted(bases).then_some(unlisted);
-                (dead != Dead::Refuse, note("dead").hints(unlisted).hints(DEAD))
+                let mut note = mistake_note("dead", mistake);
+                if self.are_on_unlisted(bases) {
+                    note = note.hint(LIST_HOLDERS);
+                }
+                note.hints(DEAD)
             }
-            Mistake::HeldBase { .. } => (
-                false,
-                note("held").hint("name the bases to move with --base, or leave out --hold-base"),
-            ),
-            _ => (false, note("input")),
-        };
-        (!is_confirmed).then_some(note)
+            Mistake::HeldBase { .. } => mistake_note("held", mistake)
+                .hint("name the bases to move with --base, or leave out --hold-base"),
+            _ => mistake_note("input", mistake),
+        }
     }
 
     /// Whether some of these bases are on services that the list lacks.
@@ -229,6 +236,43 @@ impl Inspector<'_> {
         let mut services = bases.iter().flat_map(|&base| self.mapping.services_of(base));
         services.any(|name| self.cluster.find(name).is_none())
     }
+}
+
+/// A note with the message of a mistake. The part after the first colon becomes its reason.
+fn mistake_note(about: &'static str, mistake: &Mistake) -> Note {
+    let message = mistake.to_string();
+    match message.split_once(": ") {
+        Some((fact, reason)) => Note::new(about, fact).because(reason),
+        None => Note::new(about, message),
+    }
+}
+
+fn digits_hint(fits: Digits) -> String {
+    format!("use --digits {fits} if that is {DIGITS}")
+}
+
+/// If two mappings both fit fewer digits, the mistake of the one that needs more. `old` and `new`
+/// are their mistakes.
+fn fewer_digits_of_pair<'a>(
+    old: &'a [Mistake],
+    new: &'a [Mistake],
+    states_digits: bool,
+) -> Option<&'a Mistake> {
+    let (old_mistake, old_fits) = fewer_digits(old)?;
+    let (new_mistake, new_fits) = fewer_digits(new)?;
+    // Mappings whose bases are all alike fit any digits, so they don't contradict stated ones.
+    if states_digits && old_fits.get() == 0 && new_fits.get() == 0 {
+        return None;
+    }
+    Some(if old_fits > new_fits { old_mistake } else { new_mistake })
+}
+
+/// The mistake that a mapping fits fewer digits, and these digits.
+fn fewer_digits(mistakes: &[Mistake]) -> Option<(&Mistake, Digits)> {
+    mistakes.iter().find_map(|mistake| match mistake {
+        Mistake::FewerDigits { fits, .. } => Some((mistake, *fits)),
+        _ => None,
+    })
 }
 
 /// Fails if no location of a cluster has this level.

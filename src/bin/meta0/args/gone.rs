@@ -13,18 +13,26 @@ pub(crate) fn gone_note(file: &Input, gone: &[String], naming: Naming<'_>) -> Op
         return None;
     }
     let text = format!("{file} names {}, which the list of services lacks", first_names(gone));
-    let similar = gone.iter().find_map(|name| {
-        let similar = naming.all("", slice::from_ref(name)).err()?.similar;
-        (!similar.is_empty()).then(|| format!("{name} resembles {}", similar.join(", ")))
-    });
-    let mut hints = Vec::from_iter(similar);
-    hints.push(match file {
-        Input::File(path) => {
-            let path = quoted_path(path);
-            let remove = repeated_option("--remove", gone);
-            format!("such a name has no effect: `meta0 rules --rules {path} {remove} -o {path}` takes it out")
-        }
-        _ => "such a name has no effect: take it out of the rules".to_owned(),
-    });
-    Some(Note::new("gone", text).hints(hints))
+    let spelling = gone.iter().find_map(|name| spelling_hint(name, naming));
+    Some(Note::new("gone", text).hints(spelling).hint(removal_hint(file, gone)))
+}
+
+/// A hint with the names of the cluster that resemble an unknown name, if there are any.
+fn spelling_hint(name: &String, naming: Naming<'_>) -> Option<String> {
+    // The error for an unknown name has the similar ones.
+    let error = naming.all("", slice::from_ref(name)).err()?;
+    if error.similar.is_empty() {
+        return None;
+    }
+    Some(format!("{name} resembles {}", error.similar.join(", ")))
+}
+
+fn removal_hint(file: &Input, gone: &[String]) -> String {
+    let Input::File(path) = file else {
+        return "such a name has no effect: take it out of the rules".to_owned();
+    };
+    let path = quoted_path(path);
+    let remove = repeated_option("--remove", gone);
+    let command = format!("meta0 rules --rules {path} {remove} -o {path}");
+    format!("such a name has no effect: `{command}` takes it out")
 }

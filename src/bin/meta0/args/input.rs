@@ -1,7 +1,7 @@
 //! The arguments for the input of a command: the cluster, its mapping and the rules.
 
-use std::fmt;
 use std::str::FromStr;
+use std::{fmt, iter};
 
 use clap::{Args, ValueHint};
 use meta0::files::Setup;
@@ -52,7 +52,9 @@ impl InputArgs {
     /// The second half of [`Self::open`], for a command that reads the rules file itself.
     pub(crate) fn fetch(&mut self) -> Result<(), Failure> {
         self.rules.fetch(Some(self.cluster.services_mut()), Some(&mut self.mapping))?;
-        self.cluster.services().map(drop)
+        // Fails if neither a file nor the namespace has given the services.
+        self.cluster.services()?;
+        Ok(())
     }
 
     pub(crate) fn mapping(&self) -> Result<&Input, Failure> {
@@ -64,13 +66,14 @@ impl InputArgs {
         let (cluster, mapping) =
             self.cluster.read_with(&self.rules, self.mapping()?, self.rules.digits())?;
         let topology = self.rules.weigh(&cluster, Some(&mapping))?;
-        let obsolete =
-            self.rules.obsolete_note(Naming { cluster: &topology, mapping: Some(&mapping) });
+        let naming = Naming { cluster: &topology, mapping: Some(&mapping) };
+        let obsolete = self.rules.obsolete_note(naming);
         Ok((Cluster { topology, obsolete, ..cluster }, mapping))
     }
 
     /// Reads the input of the library.
     pub(crate) fn setup(&self) -> Result<(Cluster, Setup), Failure> {
+        // Invalid rules are reported before the services and the mapping are parsed.
         self.rules.to_rules()?;
         let (cluster, mapping) = self.read()?;
         let setup = self.rules.setup(cluster.topology.clone(), mapping)?;
@@ -84,12 +87,17 @@ impl InputArgs {
         let (cluster, setup) = self.setup()?;
         let mut warnings = cluster.warnings.clone();
         warnings.extend(self.confirm.inspect(&setup));
-        warnings.extend(cluster.obsolete.clone().into_iter().chain(host_option_note(&cluster)));
+        if let Some(note) = &cluster.obsolete {
+            warnings.push(note.clone());
+        }
+        if let Some(note) = host_option_note(&cluster) {
+            warnings.push(note);
+        }
         Ok((setup, warnings))
     }
 
-    /// Asks the services of a running namespace, and treats those that don't answer as down. Returns a
-    /// warning about them.
+    /// Asks the services of a running namespace, and treats those that don't answer as down.
+    /// Returns a warning about them.
     pub(crate) fn add_unreachable(&mut self) -> Result<Option<Note>, Failure> {
         if !self.rules.live.has_given_services {
             return Ok(None);
@@ -98,12 +106,12 @@ impl InputArgs {
         let note = match self.rules.live.unreachable(&listed.topology) {
             Ok(down) if down.is_empty() => return Ok(None),
             Ok(down) => {
-                let count = agree(
+                let subject = agree(
                     down.len(),
                     "service doesn't answer, and counts",
                     "services don't answer, and count",
                 );
-                let note = Note::new("down", format!("{count} as down: {}", first_names(&down)));
+                let note = Note::new("down", format!("{subject} as down: {}", first_names(&down)));
                 self.cluster.what_if.down.extend(down);
                 note
             }
@@ -175,8 +183,8 @@ impl ClusterArgs {
             self.services()?.read_cluster(rules.missing_location())?
         };
         let topology = self.what_if.apply(cluster.topology, rules)?;
-        let added = self.what_if.add.iter();
-        let warnings = added.filter_map(|added| added.warning(&topology, rules)).collect();
+        let patterns = self.what_if.add.iter();
+        let warnings = patterns.filter_map(|pattern| pattern.warning(&topology, rules)).collect();
         Ok(Cluster { topology, warnings, ..cluster })
     }
 
@@ -185,16 +193,19 @@ impl ClusterArgs {
         &self,
         outputs: impl IntoIterator<Item = Named<'a, Output>>,
     ) -> Result<(), Failure> {
-        let named = outputs.into_iter().find(|(_, output)| output.is_some());
-        match named.filter(|_| self.has_added()) {
-            Some((name, _)) => Err(Failure::new(format!(
-                "{name} can't be used with --add: the added services have no addresses yet"
-            ))
-            .hint(format!("leave out {name}, or start the services and list them again"))),
-            None => Ok(()),
+        if !self.has_added() {
+            return Ok(());
         }
+        let Some((name, _)) = outputs.into_iter().find(|(_, output)| output.is_some()) else {
+            return Ok(());
+        };
+        let text =
+            format!("{name} can't be used with --add: the added services have no addresses yet");
+        let hint = format!("leave out {name}, or start the services and list them again");
+        Err(Failure::new(text).hint(hint))
     }
 
+    /// Reads the cluster and a mapping at the same time. Service IDs become addresses.
     pub(crate) fn read_with(
         &self,
         rules: &RuleArgs,
@@ -203,6 +214,7 @@ impl ClusterArgs {
     ) -> Result<(Cluster, PrefixMapping), Failure> {
         reject_shared_stdin(&[self.input(), ("--mapping", Some(mapping))])?;
         let (plain, cluster) = both(|| mapping.read_plain_mapping(digits), || self.read(rules));
+        // If both inputs are invalid, the error of the services is reported.
         let cluster = cluster?;
         let mapping = mapping.finish_mapping(plain?, digits, Some(&cluster.topology))?;
         Ok((cluster, mapping))
@@ -268,8 +280,8 @@ impl FromStr for Locations {
 
 /// The error if the user names neither a file nor a namespace for an input.
 pub(crate) fn missing_input(option: &str, kind: FileKind) -> Failure {
-    let live = "name this file, or a running namespace with --namespace NS and --proxy HOST:PORT";
+    let hint = "name this file, or a running namespace with --namespace NS and --proxy HOST:PORT";
     Failure::new(format!("{option} <FILE> is missing"))
         .of_kind(Kind::Usage)
-        .hints([live].into_iter().chain(kind.source.lines()))
+        .hints(iter::once(hint).chain(kind.source.lines()))
 }

@@ -13,6 +13,7 @@ mod output;
 mod rules;
 mod target;
 
+use std::iter;
 use std::num::NonZeroU32;
 use std::str::FromStr;
 
@@ -46,7 +47,8 @@ pub(crate) fn order(option: Arg, everyday: &str) -> Arg {
         return option;
     }
     let everyday = everyday.replace("INPUT", INPUT);
-    match everyday.split(' ').position(|name| option.get_long() == Some(name)) {
+    let everyday_place = everyday.split(' ').position(|name| option.get_long() == Some(name));
+    match everyday_place {
         Some(place) => option.help_heading(None).display_order(place),
         None if option.get_help_heading().is_none() => {
             option.hide_short_help(true).help_heading("Other options")
@@ -55,6 +57,7 @@ pub(crate) fn order(option: Arg, everyday: &str) -> Arg {
     }
 }
 
+/// Hides an option in the help if its long name is in `unused`.
 pub(crate) fn hide(option: Arg, unused: &[&str]) -> Arg {
     let is_unused = option.get_long().is_some_and(|name| unused.contains(&name));
     if is_unused { option.hide(true) } else { option }
@@ -69,8 +72,9 @@ pub(crate) struct Hidden<T>(pub(crate) Option<T>);
 
 impl<T: Args> Args for Hidden<T> {
     fn augment_args(command: Command) -> Command {
-        let options = T::augment_args(Command::new("unused"));
-        let options = options.get_arguments().cloned();
+        // Clap lists the options of `T` only by adding them to a command.
+        let carrier = T::augment_args(Command::new("unused"));
+        let options = carrier.get_arguments().cloned();
         command.args(options.map(|option| option.hide(true).required(false)))
     }
 
@@ -107,7 +111,7 @@ pub(crate) fn parse_level(word: &str) -> Result<Level, LocationError> {
 
 fn levels() -> [PossibleValue; 4] {
     let names = [("site", "sites"), ("rack", "racks"), ("host", "hosts"), ("volume", "volumes")];
-    names.map(|(one, several)| PossibleValue::new(one).alias(several))
+    names.map(|(singular, plural)| PossibleValue::new(singular).alias(plural))
 }
 
 /// The value of `--level`: the domains that get equal loads.
@@ -129,54 +133,65 @@ impl LoadLevel {
 
 /// Parses a level or `cluster`.
 pub(crate) fn load_level() -> impl TypedValueParser<Value = LoadLevel> {
-    PossibleValuesParser::new([PossibleValue::new("cluster")].into_iter().chain(levels()))
+    let values = iter::once(PossibleValue::new("cluster")).chain(levels());
+    // Of these values, only `cluster` is no level.
+    PossibleValuesParser::new(values)
         .map(|text| parse_level(&text).map_or(LoadLevel::Cluster, LoadLevel::Domains))
 }
 
 /// Parses a whole number. It can have white space around it, and zeros after a point: `90.0`.
 pub(crate) fn whole<T: FromStr>(text: &str) -> Result<T, T::Err> {
     let text = text.trim();
-    let parts = text.split_once('.').filter(|(_, decimals)| decimals.bytes().all(|it| it == b'0'));
-    parts.map_or(text, |(number, _)| number).parse()
-}
-
-/// Parses a whole number from 1 to `most`.
-pub(crate) fn up_to(
-    most: u16,
-) -> impl Fn(&str) -> Result<u16, String> + Clone + Send + Sync + 'static {
-    move |text| {
-        let number = whole(text).ok().filter(|number| (1..=most).contains(number));
-        number.ok_or_else(|| format!("expected a whole number, 1 to {most}"))
+    match text.split_once('.') {
+        Some((number, decimals)) if decimals.bytes().all(|digit| digit == b'0') => number.parse(),
+        _ => text.parse(),
     }
 }
 
-/// Parses a whole number, at least `least`.
+/// Parses a whole number from 1 to `max`.
+pub(crate) fn up_to(
+    max: u16,
+) -> impl Fn(&str) -> Result<u16, String> + Clone + Send + Sync + 'static {
+    move |text| match whole(text) {
+        Ok(number) if (1..=max).contains(&number) => Ok(number),
+        _ => Err(format!("expected a whole number, 1 to {max}")),
+    }
+}
+
+/// Parses a whole number, at least `min`.
 pub(crate) fn at_least(
-    least: u32,
+    min: u32,
 ) -> impl Fn(&str) -> Result<usize, String> + Clone + Send + Sync + 'static {
     move |text| {
-        let number = whole(text).ok().filter(|number: &u32| *number >= least);
-        let number = number.and_then(|number| usize::try_from(number).ok());
-        number.ok_or_else(|| format!("expected a whole number, {least} to {}", u32::MAX))
+        if let Ok(number) = whole::<u32>(text)
+            && number >= min
+            && let Ok(number) = usize::try_from(number)
+        {
+            return Ok(number);
+        }
+        Err(format!("expected a whole number, {min} to {}", u32::MAX))
     }
 }
 
 /// Parses `SERVICE=N`. The weight has no maximum here, since with --weight-from it is in the unit
 /// of the list.
 pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), &'static str> {
-    let parts = text.rsplit_once('=').map(|(name, number)| (name.trim(), number.trim()));
-    match parts.map(|(name, number)| (name, number.parse())) {
-        Some((name, Ok(number))) if !name.is_empty() => Ok((name.to_owned(), number)),
-        _ => Err("expected a service or location and its weight above 0, like 10.0.0.1:6001=2 or \
-                  host1=3.64"),
+    const EXPECTED: &str =
+        "expected a service or location and its weight above 0, like 10.0.0.1:6001=2 or host1=3.64";
+    let (name, number) = text.rsplit_once('=').ok_or(EXPECTED)?;
+    let name = name.trim();
+    match number.trim().parse() {
+        Ok(weight) if !name.is_empty() => Ok((name.to_owned(), weight)),
+        _ => Err(EXPECTED),
     }
 }
 
 /// Parses `N` or `SERVICE=N`. The name `*` stands for all services.
 pub(crate) fn max_load(text: &str) -> Result<(String, NonZeroU32), &'static str> {
     let (name, number) = text.rsplit_once('=').unwrap_or(("*", text));
-    match (name.trim(), whole(number)) {
-        (name, Ok(number)) if !name.is_empty() => Ok((name.to_owned(), number)),
+    let name = name.trim();
+    match whole(number) {
+        Ok(max_load) if !name.is_empty() => Ok((name.to_owned(), max_load)),
         _ => Err("expected a number of bases above 0, like 5000 for all services or host1=3000"),
     }
 }
@@ -187,6 +202,7 @@ pub(crate) fn file() -> impl TypedValueParser<Value = Input> {
     PathBufValueParser::new().map(Input::File)
 }
 
+/// Parses a number of replicas that the library accepts.
 pub(crate) fn replicas(text: &str) -> Result<u16, String> {
     let replicas =
         whole(text).map_err(|_| format!("expected a whole number, 1 to {}", u16::MAX))?;

@@ -16,11 +16,13 @@ const NO_EFFECT: &str = "no_effect";
 /// A note about the options that are given although a command doesn't use them. Each comes with
 /// whether it is given.
 pub(crate) fn ignored_note(command: &str, options: &[(&str, bool)]) -> Option<Note> {
-    let given = options.iter().filter(|(_, is_given)| *is_given).map(|(option, _)| *option);
-    let given: Vec<_> = given.collect();
-    let have = if given.len() == 1 { "has" } else { "have" };
-    let text = format!("{} {have} no effect on {command}", given.join(" and "));
-    (!given.is_empty()).then(|| Note::new(NO_EFFECT, text))
+    let given: Vec<_> =
+        options.iter().filter(|(_, is_given)| *is_given).map(|(option, _)| *option).collect();
+    if given.is_empty() {
+        return None;
+    }
+    let verb = if given.len() == 1 { "has" } else { "have" };
+    Some(Note::new(NO_EFFECT, format!("{} {verb} no effect on {command}", given.join(" and "))))
 }
 
 /// A note if `--location-from-address` has changed no location.
@@ -36,29 +38,36 @@ pub(crate) fn loose_rule_notes(caps: GivenCaps<'_>, rules: Rules) -> impl Iterat
 
 /// A note if no cap of `--at-most` has an effect. Some of them may well have none, as in `2.2.1.1`.
 fn loose_caps_note(caps: GivenCaps<'_>, rules: Rules) -> Option<Note> {
-    let (apart, caps) =
-        (rules.get_min_dist().level(), &caps.filter(|it| it.domains.is_empty())?.levels);
-    let &coarsest = caps.keys().next()?;
-    if caps.iter().any(|(&level, &cap)| level < apart && cap < rules.replicas()) {
+    let Caps { levels, domains } = caps?;
+    if !domains.is_empty() {
         return None;
     }
+    let &coarsest = levels.keys().next()?;
+
+    // From this level down, `--min-dist` allows only one replica of a base in a domain.
+    let apart = rules.get_min_dist().level();
+    let has_effect = levels.iter().any(|(&level, &cap)| level < apart && cap < rules.replicas());
+    if has_effect {
+        return None;
+    }
+
     let reason = if coarsest < apart {
         format!("a base has only {}", plural(rules.replicas(), "replica"))
     } else {
         format!("replicas are on different {apart}s anyway")
     };
-    let caps =
-        caps.iter().map(|(level, cap)| format!("{level}={cap}")).collect::<Vec<_>>().join(",");
-    Some(Note::new(NO_EFFECT, format!("--at-most {caps} limits nothing: {reason}")))
+    let parts: Vec<_> = levels.iter().map(|(level, cap)| format!("{level}={cap}")).collect();
+    Some(Note::new(NO_EFFECT, format!("--at-most {} limits nothing: {reason}", parts.join(","))))
 }
 
 /// A note if `--degradation` applies to a level whose domains have one replica of a base anyway.
 fn loose_degradation_note(rules: Rules) -> Option<Note> {
-    let (apart, level) = (rules.get_min_dist().level(), rules.get_level());
-    (rules.get_degradation() > 0 && level >= apart).then(|| {
-        let text =
-            format!("--degradation limits nothing: replicas are on different {apart}s anyway");
-        let hint = format!("--degradation applies to the domains of --level, which are {level}s");
-        Note::with_hint(NO_EFFECT, text, hint)
-    })
+    let apart = rules.get_min_dist().level();
+    let level = rules.get_level();
+    if rules.get_degradation() == 0 || level < apart {
+        return None;
+    }
+    let text = format!("--degradation limits nothing: replicas are on different {apart}s anyway");
+    let hint = format!("--degradation applies to the domains of --level, which are {level}s");
+    Some(Note::with_hint(NO_EFFECT, text, hint))
 }

@@ -118,12 +118,14 @@ pub(crate) struct WaveArgs {
 
 impl WaveArgs {
     /// Divides the plan into waves that keep the limits of --max-per-service and --max-per-wave.
-    pub(crate) fn arrange(&self, plan: Plan, (before, cluster): Placement<'_>) -> Plan {
-        let plan = match self.max_per_service {
-            Some(most) => plan.max_per_live_service(most, before, cluster),
-            None => plan,
-        };
-        self.max_per_wave.into_iter().fold(plan, Plan::max_per_wave)
+    pub(crate) fn arrange(&self, mut plan: Plan, (before, cluster): Placement<'_>) -> Plan {
+        if let Some(max_copies) = self.max_per_service {
+            plan = plan.max_per_live_service(max_copies, before, cluster);
+        }
+        if let Some(max_changes) = self.max_per_wave {
+            plan = plan.max_per_wave(max_changes);
+        }
+        plan
     }
 }
 

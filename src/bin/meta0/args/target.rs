@@ -12,8 +12,8 @@ const PROXY: &str = "A proxy, as HOST:PORT or its URL. Name every proxy of the n
                      has a cache to flush";
 
 #[derive(Debug, Args)]
-#[command(mut_arg("proxy", |it| it.help(PROXY).help_heading(None)))]
-#[command(mut_arg("timeout", |it| it.help_heading("Pace")))]
+#[command(mut_arg("proxy", |option| option.help(PROXY).help_heading(None)))]
+#[command(mut_arg("timeout", |option| option.help_heading("Pace")))]
 pub(crate) struct TargetArgs {
     #[command(flatten)]
     live: NamespaceArgs,
@@ -26,8 +26,8 @@ pub(crate) struct TargetArgs {
 impl TargetArgs {
     /// The arguments, with those of the rules file.
     pub(crate) fn read(&self) -> Result<NamespaceArgs, Failure> {
-        let mut rules = RuleArgs { file: self.rules.clone(), ..RuleArgs::default() };
-        rules.live = self.live.clone();
+        let mut rules =
+            RuleArgs { file: self.rules.clone(), live: self.live.clone(), ..RuleArgs::default() };
         // With --proxy, the rules file of `META0_RULES` is ignored.
         if self.rules.is_some() || self.live.proxy.is_empty() {
             rules.read_file()?;

@@ -1,0 +1,266 @@
+//! The rules of a mapping: their options, and the input of the library that they make.
+//!
+//! A rules file and a running namespace can add to the options.
+
+mod namespace;
+mod rules_file;
+
+use std::num::NonZeroU32;
+
+use clap::builder::BoolishValueParser;
+use clap::{Args, ValueHint};
+use meta0::files::{DecimalWeight, Degradation, Setup};
+use meta0::parts::Naming;
+use meta0::{
+    Base, Digits, Level, Location, MinDist, MissingLocation, PrefixMapping, RebalanceError,
+    RebalanceOptions, Rules, Tolerance, Topology,
+};
+
+pub(crate) use self::rules_file::{RulesSource, default_rules_file};
+use crate::args::{
+    Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight, whole,
+};
+use crate::cluster::topology::with_changed;
+use crate::failure::Failure;
+use crate::input::{Cluster, Input, bases};
+use crate::live::NamespaceArgs;
+use crate::output::Named;
+
+#[derive(Debug, Clone, Default, Args)]
+#[command(next_help_heading = "Rules")]
+pub(crate) struct RuleArgs {
+    /// File with rules, as `meta0 rules` prints it. Options on the command line override it;
+    /// --drain, --hold and --hold-base add to it [default: `$META0_RULES`]
+    #[arg(long = "rules", value_name = "FILE", value_hint = ValueHint::FilePath)]
+    #[arg(value_parser = file())]
+    pub(crate) file: Option<Input>,
+
+    #[command(flatten)]
+    pub(crate) live: NamespaceArgs,
+
+    /// The file that was read, for the report.
+    #[arg(skip)]
+    pub(crate) loaded: Option<RulesSource>,
+
+    /// The --level of the command line. The rules file doesn't set this.
+    #[arg(skip)]
+    pub(crate) typed_level: Option<Level>,
+
+    /// Number of replicas of each base [default: 3]
+    #[arg(long, value_name = "N", value_parser = replicas, allow_negative_numbers = true)]
+    pub(crate) replicas: Option<u16>,
+
+    /// Number of hex digits that name a base: `ns.meta1_digits` of the namespace [default: 4]
+    #[arg(long, value_name = "N", value_parser = whole::<Digits>, allow_negative_numbers = true)]
+    pub(crate) digits: Option<Digits>,
+
+    /// Put replicas of a base on different volumes (1), hosts (2), racks (3) or sites (4)
+    /// [default: 1]
+    #[arg(long, value_name = "N", value_parser = whole::<MinDist>, allow_negative_numbers = true)]
+    pub(crate) min_dist: Option<MinDist>,
+
+    /// Give all domains of this level equal loads. With `cluster`, each service gets a load by its
+    /// weight, wherever it is [default: level of --min-dist]
+    ///
+    /// OpenIO's name for this option is --balanced-level, which works too.
+    #[arg(long, alias = "balanced-level", value_name = "LEVEL", value_parser = load_level())]
+    pub(crate) level: Option<LoadLevel>,
+
+    /// Keep the quorum of every base if any N domains of --level fail. `auto` is the maximum: 1
+    /// with 3 replicas, 2 with 5 [default: 0]
+    ///
+    /// OpenIO's name for this option is --acceptable-degradation, which works too.
+    #[arg(long, alias = "acceptable-degradation", value_name = "N|auto")]
+    #[arg(allow_negative_numbers = true)]
+    pub(crate) degradation: Option<Degradation>,
+
+    /// Maximum number of replicas of a base in a domain: site=2,host=1, or 2.2.1.1 from site to
+    /// volume, or main=2,backup=1 for named domains. A later --at-most replaces all earlier caps
+    #[arg(long, value_name = "CAPS", value_parser = at_most, allow_hyphen_values = true)]
+    pub(crate) at_most: Option<Caps>,
+
+    /// Maximum number of bases on each service, or on those of an address, ID or location. Can be
+    /// repeated
+    #[arg(long, value_name = "[SERVICE=]N", value_parser = max_load, allow_negative_numbers = true)]
+    pub(crate) max_load: Vec<(String, NonZeroU32)>,
+
+    /// Make crowded bases invalid, so that a rebalance spreads each base over sites, racks and
+    /// hosts as a bootstrap does. By default, plans spread bases only where this costs no move
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", hide_possible_values = true)]
+    #[arg(value_parser = BoolishValueParser::new())]
+    pub(crate) spread: Option<bool>,
+
+    /// How far a load may be outside its fair share: 0.05, 5% or 1/20 [default: 0]
+    #[arg(long, value_name = "RATIO", allow_negative_numbers = true)]
+    pub(crate) tolerance: Option<Tolerance>,
+
+    /// Empty this service: it gets no replicas, and a rebalance moves its replicas away. Address,
+    /// ID or location; can be repeated
+    #[arg(long, alias = "drained", value_name = "SERVICE", value_parser = name())]
+    pub(crate) drain: Vec<String>,
+
+    /// Let this service keep its replicas and get no new ones. Can be repeated
+    #[arg(long, value_name = "SERVICE", value_parser = name())]
+    pub(crate) hold: Vec<String>,
+
+    /// Let these bases keep their services, even if they are invalid. Separate them by commas
+    #[arg(long, value_name = "BASE", value_delimiter = ',', value_parser = name())]
+    pub(crate) hold_base: Vec<String>,
+
+    /// Weight of a service, such as 2 or 3.64. Within a domain of --level, twice the weight gives
+    /// twice the bases. Address, ID or location; can be repeated [default: 1]
+    #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
+    pub(crate) weight: Vec<(String, DecimalWeight)>,
+
+    /// Take the weights from a number in the list of services, such as tag.capacity. --weight
+    /// overrides it
+    ///
+    /// `openio cluster list` prints tags only with --tags, and statistics only with --stats.
+    #[arg(long, value_name = "TAG", value_parser = name())]
+    pub(crate) weight_from: Option<String>,
+
+    /// Use the host of the address (10.0.0.1 of 10.0.0.1:6001) for services without a location.
+    /// If every location is only a host name, read it as the host
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", hide_possible_values = true)]
+    #[arg(value_parser = BoolishValueParser::new())]
+    pub(crate) location_from_address: Option<bool>,
+
+    /// Whether other rules need the statistics in the list of services.
+    #[arg(skip)]
+    pub(crate) wants_stats: bool,
+}
+
+impl RuleArgs {
+    pub(crate) const fn input(&self) -> Named<'_, Input> {
+        ("--rules", self.file.as_ref())
+    }
+
+    pub(crate) fn digits(&self) -> Digits {
+        self.digits.unwrap_or_default()
+    }
+
+    pub(crate) fn tolerance(&self) -> Tolerance {
+        self.tolerance.unwrap_or_default()
+    }
+
+    /// What to do with services without a location.
+    pub(crate) const fn missing_location(&self) -> MissingLocation {
+        match self.location_from_address {
+            Some(true) => MissingLocation::UseHost,
+            Some(false) | None => MissingLocation::Refuse,
+        }
+    }
+
+    /// The locations of planned services, read as those of the listed services are.
+    pub(crate) fn planned_locations<'a>(
+        &self,
+        cluster: &Topology,
+        typed: impl IntoIterator<Item = &'a Location>,
+    ) -> Vec<Location> {
+        match self.missing_location() {
+            MissingLocation::UseHost => cluster.planned_on_hosts(typed),
+            _ => typed.into_iter().cloned().collect(),
+        }
+    }
+
+    /// Whether the weights are statistics, which the conscience lists only on request.
+    pub(crate) fn weighs_by_stats(&self) -> bool {
+        self.weight_from.as_ref().is_some_and(|tag| tag.starts_with("stat."))
+    }
+
+    /// The exact names of the services of `--drain`.
+    pub(crate) fn drained(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
+        self.exact_names(naming, "--drain", &self.drain)
+    }
+
+    /// The exact names of the services of `--hold`.
+    pub(crate) fn held(&self, naming: Naming<'_>) -> Result<Vec<String>, Failure> {
+        self.exact_names(naming, "--hold", &self.hold)
+    }
+
+    /// Converts the names of an option to exact ones. Obsolete names are left out.
+    fn exact_names(
+        &self,
+        naming: Naming<'_>,
+        option: &'static str,
+        names: &[String],
+    ) -> Result<Vec<String>, Failure> {
+        let obsolete = self.obsolete(naming);
+        let mut names = names.to_vec();
+        names.retain(|name| !obsolete.contains(name));
+        Ok(naming.all(&self.origin(option), &names)?)
+    }
+
+    /// The bases of `--hold-base`, in ascending order.
+    pub(crate) fn held_bases(&self, digits: Digits) -> Result<Vec<Base>, Failure> {
+        bases(&self.origin("--hold-base"), &self.hold_base, digits)
+    }
+
+    /// The rules, if they are valid.
+    pub(crate) fn to_rules(&self) -> Result<Rules, Failure> {
+        self.to_file().rules().map_err(|error| {
+            let option = error.key().replace('_', "-");
+            Failure::because(format_args!("--{option}"), &error)
+        })
+    }
+
+    /// The input of the library. The topology has to have the weights of these rules.
+    pub(crate) fn setup(
+        &self,
+        topology: Topology,
+        mapping: PrefixMapping,
+    ) -> Result<Setup, Failure> {
+        let naming = Naming { cluster: &topology, mapping: Some(&mapping) };
+        let options = RebalanceOptions::new(self.to_rules()?)
+            .tolerance(self.tolerance())
+            .hold_bases(self.held_bases(mapping.digits())?)
+            .drain(self.drained(naming)?)
+            .hold(self.held(naming)?);
+        let mut setup = Setup::new(topology, mapping, options);
+        setup.states_replicas = self.replicas.is_some();
+        setup.states_digits = self.digits.is_some();
+        Ok(setup)
+    }
+
+    /// Makes drained services unavailable and held ones put-locked, for operations that have no
+    /// options for them. The unknown services of `mapping` can be named too.
+    pub(crate) fn restrict(
+        &self,
+        cluster: &Topology,
+        mapping: Option<&PrefixMapping>,
+    ) -> Result<Topology, Failure> {
+        let naming = Naming { cluster, mapping };
+        let drained = naming.services("", &self.drained(naming)?)?;
+        let held = naming.services("", &self.held(naming)?)?;
+        if let Some(index) = drained.iter().find(|index| held.binary_search(index).is_ok()) {
+            let service = cluster.services()[index.index()].address().to_owned();
+            return Err(Failure::new(RebalanceError::HeldAndDrained { service }.to_string()));
+        }
+
+        let locked = with_changed(cluster, &held, |service| service.with_put_locked(true));
+        Ok(locked.drained(&drained))
+    }
+
+    /// The cluster with the weights, maximum loads and named caps of these rules. The unknown
+    /// services of `mapping` can be named too.
+    pub(crate) fn weigh(
+        &self,
+        cluster: &Cluster,
+        mapping: Option<&PrefixMapping>,
+    ) -> Result<Topology, Failure> {
+        let naming = Naming { cluster: &cluster.topology, mapping };
+        let weighed = naming.weigh(&self.to_file_for(naming), &cluster.list, None);
+        weighed.map_err(|mut error| {
+            // The library names the key of a rules file, but the user may have typed an option.
+            error.key = match error.key.strip_prefix("weight_from") {
+                Some(tag) => format!("--weight-from{tag}"),
+                None if error.key == "at_most" => self.origin("--at-most"),
+                None if error.key == "max_load" => self.origin("--max-load"),
+                None => self.origin("--weight"),
+            };
+            error.into()
+        })
+    }
+}

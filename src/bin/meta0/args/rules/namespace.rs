@@ -1,0 +1,84 @@
+//! The running namespace that the rules name, and the input that it provides.
+
+use super::RuleArgs;
+use super::rules_file::default_rules_file;
+use crate::failure::Failure;
+use crate::input::Input;
+use crate::live::{Namespace, Proxy};
+use crate::output::SOURCE;
+use crate::text::words::{escaped, quoted_option, quoted_path};
+
+impl RuleArgs {
+    /// Contacts the namespace, and takes its digits.
+    pub(crate) fn connect(&mut self, needed_by: &str) -> Result<Namespace, Failure> {
+        let (namespace, digits) = self.live.contact(needed_by)?;
+        if let Some(given) = self.digits
+            && given != digits
+        {
+            let name = escaped(&namespace.name);
+            let text = format!("the namespace {name} has {digits} digits, not {given}");
+            let hint = "leave out --digits, and `digits` in the rules file";
+            return Err(Failure::new(text).hint(hint));
+        }
+        self.digits = Some(digits);
+        Ok(namespace)
+    }
+
+    /// Fetches the services and the mapping from the namespace, if one is named. An input is
+    /// skipped if the command doesn't need it (`None`), or if it already has a file.
+    pub(crate) fn fetch(
+        &mut self,
+        services: Option<&mut Option<Input>>,
+        mapping: Option<&mut Option<Input>>,
+    ) -> Result<(), Failure> {
+        if !self.live.is_given() {
+            return Ok(());
+        }
+        let missing_services = services.filter(|input| input.is_none());
+        let missing_mapping = mapping.filter(|input| input.is_none());
+        let fetched = match (&missing_services, &missing_mapping) {
+            (None, None) => return Ok(()),
+            (Some(_), None) => "services",
+            (None, Some(_)) => "mapping",
+            (Some(_), Some(_)) => "services, mapping",
+        };
+
+        let mut namespace = self.connect("this command")?;
+        if let Some(input) = missing_services {
+            let needs_stats = self.wants_stats || self.weighs_by_stats();
+            *input = Some(namespace.services(needs_stats)?);
+            self.live.has_given_services = true;
+        }
+        if let Some(input) = missing_mapping {
+            let Some(mapping) = namespace.mapping()? else {
+                let hint = "`meta0 bootstrap --upload` gives it one";
+                return Err(namespace.without_mapping().hint(hint));
+            };
+            *input = Some(mapping);
+            self.live.has_given_mapping = true;
+        }
+
+        SOURCE.get_or_init(|| format!("{fetched} and digits of the namespace {namespace}"));
+        // The reads may have set proxies aside.
+        self.live.update(namespace);
+        Ok(())
+    }
+
+    /// The options that give another command the same proxies, each after a space. `None` if there
+    /// are no proxies.
+    pub(crate) fn proxy_options(&self) -> Option<String> {
+        if self.live.proxy.is_empty() {
+            return None;
+        }
+        let are_from_file = self.loaded.as_ref().is_some_and(|loaded| loaded.has_proxies);
+        if are_from_file && let Some(Input::File(path)) = &self.file {
+            // The other command reads the file of `META0_RULES` by itself.
+            if default_rules_file().as_ref() == Some(path) {
+                return Some(String::new());
+            }
+            return Some(format!(" --rules {}", quoted_path(path)));
+        }
+        let option = |proxy: &Proxy| format!(" {}", quoted_option("--proxy", &proxy.to_string()));
+        Some(self.live.proxy.iter().map(option).collect())
+    }
+}

@@ -1,0 +1,347 @@
+//! Adds a rules file to the options of the command line, and makes a rules file of the options.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::{env, fmt};
+
+use meta0::Topology;
+use meta0::files::{DecimalWeight, RulesFile};
+use meta0::parts::Naming;
+use serde::Serialize;
+
+use super::RuleArgs;
+use crate::args::gone::gone_note;
+use crate::args::{Caps, LoadLevel};
+use crate::cluster::topology::find_service;
+use crate::failure::Failure;
+use crate::input::{FileKind, Input};
+use crate::text::note::Note;
+use crate::text::words::escaped;
+
+/// A rules file, and the keys that the command line overrides.
+///
+/// Prints as `rules.json (overridden: min_dist)`.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct RulesSource {
+    file: String,
+    #[serde(skip)]
+    input: Input,
+    overridden: Vec<&'static str>,
+    /// The result of [`RuleArgs::origin`] for each option that has names in the file.
+    #[serde(skip)]
+    origins: BTreeMap<&'static str, String>,
+    /// The file without the services and locations that the command line names too.
+    #[serde(skip)]
+    pub(crate) untyped: RulesFile,
+    /// Whether the proxies are those of the file.
+    #[serde(skip)]
+    pub(super) has_proxies: bool,
+}
+
+impl fmt::Display for RulesSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.file)?;
+        if !self.overridden.is_empty() {
+            write!(f, " (overridden: {})", self.overridden.join(", "))?;
+        }
+        Ok(())
+    }
+}
+
+/// The rules file that the environment names.
+pub(crate) fn default_rules_file() -> Option<PathBuf> {
+    env::var_os("META0_RULES").filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
+impl RuleArgs {
+    /// The rules of a file.
+    pub(crate) fn read(file: &Input) -> Result<Self, Failure> {
+        let mut rules = Self::default();
+        rules.add_file(file, &[])?;
+        Ok(rules)
+    }
+
+    /// Adds the rules of the file of `--rules`, or else of `META0_RULES`.
+    pub(crate) fn read_file(&mut self) -> Result<(), Failure> {
+        self.read_file_without(&[])
+    }
+
+    /// Like [`Self::read_file`], but leaves out some names of the file.
+    pub(crate) fn read_file_without(&mut self, removed: &[String]) -> Result<(), Failure> {
+        if self.file.is_none() {
+            self.file = default_rules_file().map(Input::File);
+        }
+        self.typed_level = self.level.and_then(LoadLevel::domains);
+        let Some(file) = self.file.clone() else { return Ok(()) };
+        self.add_file(&file, removed)
+    }
+
+    /// Adds the rules of a file. An option overrides the same key of the file. Services and bases
+    /// are added to those of the file, except the `removed` ones.
+    fn add_file(&mut self, file: &Input, removed: &[String]) -> Result<(), Failure> {
+        let loaded = read_without(file, removed)?;
+
+        // After the merge, typed names can't be told from those of the file.
+        let mut untyped = loaded.clone();
+        untyped.remove_names(&self.service_names());
+        let origins = self.origins(file, &loaded);
+
+        let mut merge = Merge::default();
+        merge.fill("namespace", &mut self.live.namespace, loaded.namespace.clone());
+        // If the command line names another namespace, the proxies of the file don't apply.
+        let is_other_namespace = !merge.overridden.is_empty();
+        let has_proxies = !is_other_namespace && self.live.proxy.is_empty();
+        if has_proxies {
+            self.add_proxies(file, &loaded.proxies)?;
+        }
+        self.fill_values(&loaded, &mut merge);
+        self.add_lists(loaded);
+
+        self.loaded = Some(RulesSource {
+            file: file.to_string(),
+            input: file.clone(),
+            overridden: merge.overridden,
+            origins,
+            untyped,
+            has_proxies,
+        });
+        Ok(())
+    }
+
+    /// The services and locations that the options name.
+    fn service_names(&self) -> Vec<String> {
+        let mut names = self.drain.clone();
+        names.extend_from_slice(&self.hold);
+        names.extend(self.weight.iter().map(|(name, _)| name.clone()));
+        if let Some(caps) = &self.at_most {
+            names.extend(caps.domains.keys().cloned());
+        }
+        names.extend(self.max_load.iter().map(|(name, _)| name.clone()));
+        names
+    }
+
+    /// The origin of the names of each option to which the file adds some.
+    fn origins(&self, file: &Input, loaded: &RulesFile) -> BTreeMap<&'static str, String> {
+        let mut origins = BTreeMap::new();
+        let mut record = |option: &'static str, key: &str, typed_count: usize| {
+            let origin = match typed_count {
+                0 => format!("{file}: {key}"),
+                _ => format!("{option} or {file}"),
+            };
+            origins.insert(option, origin);
+        };
+        if !loaded.drained.is_empty() {
+            record("--drain", "drained", self.drain.len());
+        }
+        if !loaded.held.is_empty() {
+            record("--hold", "held", self.hold.len());
+        }
+        if !loaded.held_bases.is_empty() {
+            record("--hold-base", "held_bases", self.hold_base.len());
+        }
+        if !loaded.weight.is_empty() || !loaded.decimal_weight.is_empty() {
+            record("--weight", "weight", self.weight.len());
+        }
+        if !loaded.max_load.is_empty() {
+            record("--max-load", "max_load", self.max_load.len());
+        }
+        // `--at-most` replaces all caps of the file, so caps never have both origins.
+        if self.at_most.is_none() {
+            record("--at-most", "at_most", 0);
+        }
+        origins
+    }
+
+    fn add_proxies(&mut self, file: &Input, proxies: &[String]) -> Result<(), Failure> {
+        for text in proxies {
+            let proxy = text.parse().map_err(|reason| {
+                Failure::new(format!("{file}: proxies: {}: {reason}", escaped(text)))
+            })?;
+            self.live.proxy.push(proxy);
+        }
+        Ok(())
+    }
+
+    /// Takes from the file each single value that the command line lacks. Reports list the
+    /// overridden keys in this order.
+    fn fill_values(&mut self, loaded: &RulesFile, merge: &mut Merge) {
+        let level = match loaded.level {
+            Some(level) => Some(LoadLevel::Domains(level)),
+            None if loaded.cluster_level => Some(LoadLevel::Cluster),
+            None => None,
+        };
+        let caps = loaded
+            .at_most
+            .clone()
+            .map(|levels| Caps { levels, domains: loaded.at_most_in.clone() });
+        // `false` is also the value of a file without this key, so it counts as no value.
+        let uses_hosts = loaded.location_from_address.then_some(true);
+
+        merge.fill("replicas", &mut self.replicas, loaded.replicas);
+        merge.fill("digits", &mut self.digits, loaded.digits);
+        merge.fill("min_dist", &mut self.min_dist, loaded.min_dist);
+        merge.fill("level", &mut self.level, level);
+        merge.fill("degradation", &mut self.degradation, loaded.degradation);
+        merge.fill("at_most", &mut self.at_most, caps);
+        merge.fill("spread", &mut self.spread, loaded.spread);
+        merge.fill("tolerance", &mut self.tolerance, loaded.tolerance);
+        merge.fill("weight_from", &mut self.weight_from, loaded.weight_from.clone());
+        merge.fill("location_from_address", &mut self.location_from_address, uses_hosts);
+    }
+
+    /// Adds the weights, maximum loads, services and bases of the file to those of the options.
+    fn add_lists(&mut self, loaded: RulesFile) {
+        let mut weights = BTreeMap::new();
+        for (name, weight) in loaded.weight {
+            weights.insert(name, DecimalWeight::from(weight));
+        }
+        weights.extend(loaded.decimal_weight);
+
+        // If a name has several numbers, the last one counts. So those of the file come first.
+        self.weight.splice(..0, weights);
+        self.max_load.splice(..0, loaded.max_load);
+
+        self.drain.extend(loaded.drained);
+        self.hold.extend(loaded.held);
+        self.hold_base.extend(loaded.held_bases);
+    }
+
+    /// The origin of the names of an option, for errors: the option, the rules file, or both.
+    pub(super) fn origin(&self, option: &'static str) -> String {
+        match self.loaded.as_ref().and_then(|loaded| loaded.origins.get(option)) {
+            Some(origin) => origin.clone(),
+            None => option.to_owned(),
+        }
+    }
+
+    /// The names that are in the rules file only, and no longer in the cluster. They are ignored.
+    pub(crate) fn obsolete(&self, naming: Naming<'_>) -> Vec<String> {
+        self.loaded.as_ref().map(|loaded| loaded.untyped.gone(naming)).unwrap_or_default()
+    }
+
+    /// A note about the obsolete names in the rules file.
+    pub(crate) fn obsolete_note(&self, naming: Naming<'_>) -> Option<Note> {
+        let loaded = self.loaded.as_ref()?;
+        gone_note(&loaded.input, &self.obsolete(naming), naming)
+    }
+
+    /// The text of the rules file with these arguments.
+    pub(crate) fn to_text(&self) -> String {
+        serde_json::to_string_pretty(&self.to_file()).expect("keys are strings") + "\n"
+    }
+
+    /// The rules file with these arguments.
+    pub(crate) fn to_file(&self) -> RulesFile {
+        // The pattern names every field, so that a new option can't be forgotten here.
+        #[rustfmt::skip]
+        let Self {
+            replicas, digits, min_dist, level, degradation, at_most, tolerance, weight, weight_from,
+            spread, drain, hold, hold_base, live, file: _, loaded: _, typed_level: _,
+            wants_stats: _, max_load, location_from_address,
+        } = self.clone();
+
+        let mut file = RulesFile::default();
+        file.replicas = replicas;
+        file.digits = digits;
+        file.min_dist = min_dist;
+        file.spread = spread;
+        file.level = level.and_then(LoadLevel::domains);
+        file.cluster_level = level == Some(LoadLevel::Cluster);
+        file.degradation = degradation;
+        file.tolerance = tolerance;
+        if let Some(caps) = at_most {
+            file.at_most = Some(caps.levels);
+            file.at_most_in = caps.domains;
+        }
+
+        file.max_load = max_load.into_iter().collect();
+        set_weights(&mut file, weight);
+        file.weight_from = weight_from;
+        file.drained = drain;
+        file.held = hold;
+        file.held_bases = hold_base;
+        file.location_from_address = location_from_address.unwrap_or_default();
+        file.namespace = live.namespace;
+        file.proxies = live.proxy.iter().map(ToString::to_string).collect();
+        file
+    }
+
+    /// The rules file with these arguments, without obsolete names.
+    pub(crate) fn to_file_for(&self, naming: Naming<'_>) -> RulesFile {
+        // A service can have one number by ID and one by address. The last counts, but a file has
+        // no order, so both get the same key.
+        let mut rules = self.clone();
+        for (name, _) in &mut rules.weight {
+            replace_by_address(name, naming.cluster);
+        }
+        for (name, _) in &mut rules.max_load {
+            replace_by_address(name, naming.cluster);
+        }
+
+        let mut file = rules.to_file();
+        file.remove_names(&self.obsolete(naming));
+        file
+    }
+}
+
+/// The merge of a rules file into the options of the command line.
+#[derive(Default)]
+struct Merge {
+    /// The keys for which the command line has another value than the file.
+    overridden: Vec<&'static str>,
+}
+
+impl Merge {
+    /// Sets an option to the value of the file, unless the command line gives it.
+    fn fill<T: PartialEq>(&mut self, key: &'static str, option: &mut Option<T>, loaded: Option<T>) {
+        if option.is_none() {
+            *option = loaded;
+        } else if loaded.is_some() && *option != loaded {
+            self.overridden.push(key);
+        }
+    }
+}
+
+/// Reads a rules file, and removes services and bases from it. Fails if it lacks one of them.
+fn read_without(file: &Input, removed: &[String]) -> Result<RulesFile, Failure> {
+    let mut rules: RulesFile = file.read_object(FileKind::RULES)?;
+    if let Some(name) = removed.iter().find(|name| !has_name(&rules, name)) {
+        let text = format!("--remove: {file} doesn't name {name:?}");
+        return Err(Failure::new(text).hint("spell the name as in the file"));
+    }
+    rules.remove_names(removed);
+    rules.held_bases.retain(|base| !removed.contains(base));
+    Ok(rules)
+}
+
+/// Whether a file has this name of a service, a location or a base.
+fn has_name(rules: &RulesFile, name: &String) -> bool {
+    rules.drained.contains(name)
+        || rules.held.contains(name)
+        || rules.weight.contains_key(name)
+        || rules.decimal_weight.contains_key(name)
+        || rules.at_most_in.contains_key(name)
+        || rules.max_load.contains_key(name)
+        || rules.held_bases.contains(name)
+}
+
+/// Gives a file the last weight of each name. The file keeps whole weights apart from the others.
+fn set_weights(file: &mut RulesFile, weights: Vec<(String, DecimalWeight)>) {
+    let last_weights: BTreeMap<_, _> = weights.into_iter().collect();
+    for (name, weight) in last_weights {
+        if let Some(whole) = weight.whole() {
+            file.weight.insert(name, whole);
+        } else {
+            file.decimal_weight.insert(name, weight);
+        }
+    }
+}
+
+/// Replaces the ID of a service by its address. A name that is also a location stays.
+fn replace_by_address(name: &mut String, cluster: &Topology) {
+    if let Some(service) = find_service(cluster, name)
+        && cluster.in_location(name).is_empty()
+    {
+        service.address().clone_into(name);
+    }
+}
