@@ -8,7 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use meta0::{Domain, Level, Location, Rules, Service, Topology};
 
-use crate::cluster::topology::{are_all_up, relocated, takes_replicas};
+use crate::cluster::topology::{are_all_up, part_count, relocated, takes_replicas};
 use crate::text::note::Note;
 use crate::text::words::{first_names, if_any, plural};
 
@@ -20,10 +20,9 @@ const LONG_NAME: usize = 3;
 
 /// All likely mistakes in the locations, each with its remedy.
 pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<Note> {
-    [machine_in_several_hosts, shared_location, missing_volume, missing_level, misspelled_site]
-        .iter()
-        .filter_map(|find| find(cluster))
-        .collect()
+    let checks =
+        [machine_in_several_hosts, shared_location, missing_volume, missing_level, misspelled_site];
+    checks.iter().filter_map(|check| check(cluster)).collect()
 }
 
 /// A note about locations. Each has a remedy.
@@ -31,7 +30,7 @@ pub(crate) fn location_note(text: String, remedy: impl Into<String>) -> Note {
     Note::with_hint("location", text, remedy)
 }
 
-/// What gives a level to locations that lack it.
+/// The hint for locations that lack a level.
 pub(crate) fn level_remedy(cluster: &Topology, level: Level) -> String {
     if level == Level::Host && cluster.with_host_locations().is_some() {
         return "the locations look like host names: --location-from-address takes them as hosts. \
@@ -58,8 +57,13 @@ pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
 pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<Vec<String>> {
     let shared = shared_location(cluster)?;
     let apart = Topology::new(cluster.services().iter().map(on_own_host)).ok()?;
-    let hints = shared.hints.into_iter().map(|hint| hint.text);
-    apart.remedies(rules).is_empty().then(|| [shared.text].into_iter().chain(hints).collect())
+    let has_other_cause = !apart.remedies(rules).is_empty();
+    if has_other_cause {
+        return None;
+    }
+    let mut hints = vec![shared.text];
+    hints.extend(shared.hints.into_iter().map(|hint| hint.text));
+    Some(hints)
 }
 
 /// The message if [`are_all_locked`].
@@ -81,74 +85,84 @@ pub(crate) fn are_all_locked(cluster: &Topology) -> bool {
 
 /// Finds an IP address in several hosts. Replicas on different hosts can then be on one machine.
 fn machine_in_several_hosts(cluster: &Topology) -> Option<Note> {
-    let hosts = group_by_key(machines(cluster, Level::Host).map(|(host, machine)| (machine, host)));
-    let mut split = hosts.iter().filter(|(_, hosts)| hosts.len() > 1);
-    let (machine, hosts) = split.next()?;
+    let mut hosts_by_machine = BTreeMap::<_, BTreeSet<_>>::new();
+    for (host, machine) in machines(cluster, Level::Host) {
+        hosts_by_machine.entry(machine).or_default().insert(host);
+    }
+    let mut split_machines = hosts_by_machine.iter().filter(|(_, hosts)| hosts.len() > 1);
+    let (machine, hosts) = split_machines.next()?;
+
     let names: Vec<_> =
         hosts.iter().map(|&host| cluster.domains(Level::Host)[host].name()).collect();
     let spellings: BTreeSet<_> = names.iter().map(|name| name.to_lowercase()).collect();
     let case = if spellings.len() == 1 { " that differ only in letter case" } else { "" };
     let text = format!("{machine} is in {} hosts{case}: {}", names.len(), first_names(&names));
-    let more = split.count();
-    let more = (more > 0).then(|| format!("the same applies to {}", plural(more, "more machine")));
     let remedy =
         "give all services of a machine the same host, or it can get several replicas of a base";
-    Some(location_note(text, remedy).hints(more))
+    let note = location_note(text, remedy);
+    Some(match split_machines.count() {
+        0 => note,
+        more => note.hint(format!("the same applies to {}", plural(more, "more machine"))),
+    })
 }
 
 /// Finds machines with the same location. Together they can hold only one replica of a base.
 fn shared_location(cluster: &Topology) -> Option<Note> {
-    let places = group_by_key(machines(cluster, Level::Volume));
-    let (&place, machines) = places.iter().rev().max_by_key(|(_, machines)| machines.len())?;
-    (machines.len() > 1).then(|| {
-        let text = format!(
-            "{} machines count as one volume, since all are at {}: {}",
-            machines.len(),
-            cluster.domains(Level::Volume)[place].name(),
-            first_names(machines),
-        );
-        location_note(text, "give each machine a location with its own host, as in host.volume")
-    })
+    let (volume, machines) = domain_with_most_machines(cluster, Level::Volume)?;
+    if machines.len() <= 1 {
+        return None;
+    }
+    let text = format!(
+        "{} machines count as one volume, since all are at {}: {}",
+        machines.len(),
+        volume.name(),
+        first_names(&machines),
+    );
+    Some(location_note(text, "give each machine a location with its own host, as in host.volume"))
 }
 
 /// Finds locations that end with the host instead of the volume. Each machine then has its own
 /// location, and several machines count as one host.
 fn missing_volume(cluster: &Topology) -> Option<Note> {
-    let is_full = |service: &Service| service.location().tokens().count() == Level::ALL.len();
-    if cluster.services().iter().any(is_full) {
+    let is_full = |service: &Service| part_count(service.location()) == Level::ALL.len();
+    if cluster.services().iter().any(is_full) || !are_volumes_machines(cluster) {
         return None;
     }
-    let places = group_by_key(machines(cluster, Level::Volume));
-    let pairs: usize = places.values().map(BTreeSet::len).sum();
-    let all: BTreeSet<_> = places.values().flatten().collect();
-    if pairs != places.len() || pairs != all.len() {
+    let (host, machines) = domain_with_most_machines(cluster, Level::Host)?;
+    let first_member = *cluster.members(host).first()?;
+    let example = cluster.service(first_member)?.location();
+    if machines.len() <= 1 || part_count(example) <= 1 {
         return None;
     }
-    let hosts = group_by_key(machines(cluster, Level::Host));
-    let (&host, machines) = hosts.iter().rev().max_by_key(|(_, machines)| machines.len())?;
-    let host = &cluster.domains(Level::Host)[host];
-    let example = cluster.service(*cluster.members(host).first()?)?.location();
-    (machines.len() > 1 && example.tokens().count() > 1).then(|| {
-        let text = format!(
-            "locations like {example} seem to lack the volume: {} machines count as one host, {}",
-            machines.len(),
-            host.name(),
-        );
-        location_note(text, format!("append the volume, as in {example}.0"))
-    })
+    let text = format!(
+        "locations like {example} seem to lack the volume: {} machines count as one host, {}",
+        machines.len(),
+        host.name(),
+    );
+    Some(location_note(text, format!("append the volume, as in {example}.0")))
+}
+
+/// Whether each volume has only one machine, and each machine only one volume.
+fn are_volumes_machines(cluster: &Topology) -> bool {
+    let by_volume = machines_by_domain(cluster, Level::Volume);
+    let pair_count: usize = by_volume.values().map(BTreeSet::len).sum();
+    let machines: BTreeSet<_> = by_volume.values().flatten().collect();
+    pair_count == by_volume.len() && pair_count == machines.len()
 }
 
 /// Finds listed services without a site or rack, if others have one. Planned services have their
 /// own warning.
 fn missing_level(cluster: &Topology) -> Option<Note> {
-    let locations = || cluster.services().iter().map(Service::location);
-    let tokens = |location: &&Location| location.tokens().count();
-    let longest = locations().rev().max_by_key(tokens)?;
-    let level = Level::ALL[Level::ALL.len() - tokens(&longest)];
+    // Of equal locations, `max_by_key` takes the last. The example is to be the first.
+    let locations = cluster.services().iter().map(Service::location);
+    let longest = locations.rev().max_by_key(|location| part_count(location))?;
+    let level = Level::ALL[Level::ALL.len() - part_count(longest)];
+
     let listed = cluster.services().iter().filter(|service| !service.is_imagined());
     let lacking: Vec<_> =
         listed.map(Service::location).filter(|location| location.token(level).is_none()).collect();
-    let shortest = lacking.iter().copied().min_by_key(tokens)?;
+    let shortest = lacking.iter().min_by_key(|location| part_count(location))?;
+
     let text = format!(
         "{} of {} count as one {level}, since locations like {shortest} have no {level}",
         lacking.len(),
@@ -160,40 +174,56 @@ fn missing_level(cluster: &Topology) -> Option<Note> {
 
 /// Finds a site with one host and almost the same name as a large site.
 fn misspelled_site(cluster: &Topology) -> Option<Note> {
-    let hosts = |site: &Domain| {
-        let hosts = cluster.members(site).iter().map(|&at| cluster.domain_of(Level::Host, at));
-        hosts.collect::<BTreeSet<_>>().len()
-    };
-    let sites = cluster.domains(Level::Site).iter().map(|site| (site.name(), hosts(site)));
-    let (small, large): (Vec<_>, Vec<_>) = sites
-        .filter(|(_, hosts)| *hosts == 1 || *hosts >= MANY_HOSTS)
-        .partition(|site| site.1 == 1);
-    let pairs = small.iter().flat_map(|(small, _)| large.iter().map(move |large| (small, large)));
-    let mut pairs = pairs.filter(|(small, (large, _))| is_misspelled(small, large));
-    let (small, (large, hosts)) = pairs.next()?;
-    let text =
-        format!("site {small} has 1 host: is it a misspelling of site {large}, which has {hosts}?");
-    Some(location_note(text, format!("if so, replace {small} by {large} in its locations")))
+    let mut small_sites = Vec::new();
+    let mut large_sites = Vec::new();
+    for site in cluster.domains(Level::Site) {
+        match host_count(cluster, site) {
+            1 => small_sites.push(site.name()),
+            hosts @ MANY_HOSTS.. => large_sites.push((site.name(), hosts)),
+            _ => {}
+        }
+    }
+
+    for small in small_sites {
+        let similar = large_sites.iter().find(|(large, _)| is_misspelled(small, large));
+        let Some((large, hosts)) = similar else { continue };
+        let text = format!(
+            "site {small} has 1 host: is it a misspelling of site {large}, which has {hosts}?"
+        );
+        let remedy = format!("if so, replace {small} by {large} in its locations");
+        return Some(location_note(text, remedy));
+    }
+    None
+}
+
+fn host_count(cluster: &Topology, site: &Domain) -> usize {
+    let members = cluster.members(site).iter();
+    let hosts: BTreeSet<_> =
+        members.map(|&member| cluster.domain_of(Level::Host, member)).collect();
+    hosts.len()
 }
 
 /// Whether two names differ only in letter case, in one character, or in the order of two. Names
 /// that differ only in a counter are no misspelling.
 fn is_misspelled(name: &str, other: &str) -> bool {
-    let [name, other] = [name, other].map(str::to_lowercase);
-    name == other
-        || name.len().min(other.len()) >= LONG_NAME
-            && without_counters(&name) != without_counters(&other)
-            && strsim::damerau_levenshtein(&name, &other) == 1
+    let name = name.to_lowercase();
+    let other = other.to_lowercase();
+    if name == other {
+        return true;
+    }
+    name.len().min(other.len()) >= LONG_NAME
+        && without_counters(&name) != without_counters(&other)
+        && strsim::damerau_levenshtein(&name, &other) == 1
 }
 
 /// A name without its digits, and without a last letter that counts, as in `dc-a` or `us-west-1a`.
 fn without_counters(name: &str) -> String {
     let mut letters = name.chars();
     letters.next_back();
-    let start = letters.as_str();
-    let stem = match start.strip_suffix(['-', '_']) {
+    let without_last = letters.as_str();
+    let stem = match without_last.strip_suffix(['-', '_']) {
         Some(stem) => stem,
-        None if start.ends_with(|letter: char| letter.is_ascii_digit()) => start,
+        None if without_last.ends_with(|letter: char| letter.is_ascii_digit()) => without_last,
         None => name,
     };
     stem.replace(|letter: char| letter.is_ascii_digit(), "")
@@ -204,24 +234,40 @@ fn without_counters(name: &str) -> String {
 fn machines(cluster: &Topology, level: Level) -> impl Iterator<Item = (usize, IpAddr)> + '_ {
     cluster.by_location().iter().filter_map(move |&service| {
         let address: SocketAddr = cluster.service(service)?.address().parse().ok()?;
-        let machine = Some(address.ip()).filter(|ip| !ip.is_loopback())?;
+        let machine = address.ip();
+        if machine.is_loopback() {
+            return None;
+        }
         Some((cluster.domain_of(level, service)?, machine))
     })
 }
 
-fn group_by_key<K: Ord, V: Ord>(pairs: impl Iterator<Item = (K, V)>) -> BTreeMap<K, BTreeSet<V>> {
-    let mut groups = BTreeMap::<K, BTreeSet<V>>::new();
-    for (key, value) in pairs {
-        groups.entry(key).or_default().insert(value);
+/// The machines of each domain that has some, by the index of the domain.
+fn machines_by_domain(cluster: &Topology, level: Level) -> BTreeMap<usize, BTreeSet<IpAddr>> {
+    let mut by_domain = BTreeMap::<_, BTreeSet<_>>::new();
+    for (domain, machine) in machines(cluster, level) {
+        by_domain.entry(domain).or_default().insert(machine);
     }
-    groups
+    by_domain
+}
+
+/// The first of the domains with the most machines, and its machines.
+fn domain_with_most_machines(
+    cluster: &Topology,
+    level: Level,
+) -> Option<(&Domain, BTreeSet<IpAddr>)> {
+    let domains = machines_by_domain(cluster, level).into_iter();
+    let (index, machines) = domains.rev().max_by_key(|(_, machines)| machines.len())?;
+    Some((&cluster.domains(level)[index], machines))
 }
 
 /// The service with its address as the host, in the same rack and site.
 fn on_own_host(service: &Service) -> Service {
-    let (own, old) = (Location::of_host(service.address()), service.location());
-    let coarse = old.tokens().take(old.tokens().count().saturating_sub(own.tokens().count()));
-    relocated(service, Location::new(coarse.chain(own.tokens())).unwrap_or_else(|_| old.clone()))
+    let old = service.location();
+    let on_host = Location::of_host(service.address());
+    let kept_count = part_count(old).saturating_sub(part_count(&on_host));
+    let parts = old.tokens().take(kept_count).chain(on_host.tokens());
+    relocated(service, Location::new(parts).unwrap_or_else(|_| old.clone()))
 }
 
 #[cfg(test)]
@@ -335,9 +381,9 @@ mod tests {
 
     #[test]
     fn services_are_locked_when_all_are_up_and_none_takes_bases() {
-        let all = cluster("1:1=h1.0 2:1=h2.0");
-        let first = all.with_score("10.0.0.1:1", 0).unwrap();
-        assert!(!are_all_locked(&all) && !are_all_locked(&first));
+        let unlocked = cluster("1:1=h1.0 2:1=h2.0");
+        let first = unlocked.with_score("10.0.0.1:1", 0).unwrap();
+        assert!(!are_all_locked(&unlocked) && !are_all_locked(&first));
         let both = first.with_put_locked("10.0.0.2:1", true).unwrap();
         assert!(are_all_locked(&both));
         assert!(!are_all_locked(&both.with_up("10.0.0.2:1", false).unwrap()));
@@ -348,14 +394,14 @@ mod tests {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures");
         let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
         let is_list = |path: &std::path::PathBuf| path.to_string_lossy().contains("/services-");
-        let mut read = 0;
+        let mut list_count = 0;
         for path in files.filter(is_list) {
             let list = read_services(fs::read(&path).unwrap(), MissingLocation::Refuse).unwrap();
             let cluster = Topology::new(list).unwrap();
             assert_eq!(mistakes(&cluster), [""; 0], "{}", path.display());
             assert!(!are_all_locked(&cluster), "{}", path.display());
-            read += 1;
+            list_count += 1;
         }
-        assert!(read >= 5, "{read}");
+        assert!(list_count >= 5, "{list_count}");
     }
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use meta0::{Level, Location, Service, Topology};
 
+use crate::cluster::topology::part_count;
 use crate::text::note::Note;
 use crate::text::words::quoted;
 
@@ -20,20 +21,20 @@ pub(crate) fn short_location_note(
     pattern: &str,
     locations: &[Location],
 ) -> Option<Note> {
-    let shortest = locations.iter().min_by_key(|location| length(location))?;
+    let shortest = locations.iter().min_by_key(|location| part_count(location))?;
     let completion = Completion::find(cluster, shortest)?;
     let text = format!("{pattern} seems to lack {}", completion.cause());
-    let full = completion
-        .complete(cluster, pattern)
-        .map(|full| format!("write {} instead of {}", quoted(full), quoted(pattern)));
-    let hint = full.unwrap_or_else(|| completion.hint(cluster));
+    let hint = match completion.complete(cluster, pattern) {
+        Some(full) => format!("write {} instead of {}", quoted(full), quoted(pattern)),
+        None => completion.hint(cluster),
+    };
     Some(Note::with_hint("location", text, hint))
 }
 
 /// The same warning for the first planned service with a short location, as the hints of an error.
 pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Vec<String>> {
     let planned = cluster.services().iter().filter(|service| service.is_imagined());
-    let shortest = planned.map(Service::location).min_by_key(|location| length(location))?;
+    let shortest = planned.map(Service::location).min_by_key(|location| part_count(location))?;
     let completion = Completion::find(cluster, shortest)?;
     Some(vec![format!("{shortest} seems to lack {}", completion.cause()), completion.hint(cluster)])
 }
@@ -49,37 +50,50 @@ impl<'a> Completion<'a> {
     /// `None` if the location is as long as those of its neighbours.
     fn find(cluster: &'a Topology, short: &'a Location) -> Option<Self> {
         let neighbours = neighbours(cluster);
-        let usual = length(neighbours.first()?);
-        if length(short) >= usual {
-            let lacking = vec![(Level::Volume, "d1")];
-            return is_one_planned_host(cluster, short).then_some(Self { short, lacking });
+        let usual_count = part_count(neighbours.first()?);
+        if part_count(short) >= usual_count {
+            if !is_one_planned_host(cluster, short) {
+                return None;
+            }
+            return Some(Self { short, lacking: vec![(Level::Volume, "d1")] });
         }
-        let choices = level_choices(usual, length(short));
+
+        // Which levels has the user typed? Each choice is tried against each neighbour.
+        let choices = level_choices(usual_count, part_count(short));
         let guesses = neighbours.into_iter().flat_map(|neighbour| {
-            choices.iter().enumerate().map(move |(rank, levels)| (neighbour, rank, levels))
+            let choices = choices.iter().enumerate();
+            choices.map(move |(choice, levels)| Guess { neighbour, levels, choice })
         });
-        let (neighbour, _, typed) = guesses.min_by_key(|&(neighbour, rank, levels)| {
-            (Reverse(likeness(short, levels, neighbour)), rank)
-        })?;
-        let others = Level::ALL.into_iter().filter(|level| !typed.contains(level));
-        let lacking = others.filter_map(|level| Some((level, neighbour.token(level)?))).collect();
+        let best = guesses.min_by_key(|guess| guess.rank(short))?;
+
+        let mut lacking = Vec::new();
+        for level in Level::ALL {
+            if !best.levels.contains(&level)
+                && let Some(value) = best.neighbour.token(level)
+            {
+                lacking.push((level, value));
+            }
+        }
         Some(Self { short, lacking })
     }
 
     /// The lacking levels and the result: `the volume, so it is read as rack.host.volume`.
     fn cause(&self) -> String {
         let lacking: Vec<_> = self.lacking.iter().map(|(level, _)| level.to_string()).collect();
-        let lacking = match &lacking[..] {
-            [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        let lacking_text = match lacking.split_last() {
+            Some((last, others)) if !others.is_empty() => {
+                format!("{} and {last}", others.join(", "))
+            }
             _ => lacking.concat(),
         };
-        let present = Level::ALL.into_iter().filter(|&level| self.short.token(level).is_some());
-        let present: Vec<_> = present.map(|level| level.to_string()).collect();
-        let reading = match &present[..] {
-            [_] => "a volume without a host".to_owned(),
+
+        let levels = Level::ALL.into_iter().filter(|&level| self.short.token(level).is_some());
+        let present: Vec<_> = levels.map(|level| level.to_string()).collect();
+        let reading = match present.len() {
+            1 => "a volume without a host".to_owned(),
             _ => present.join("."),
         };
-        format!("the {lacking}, so it is read as {reading}")
+        format!("the {lacking_text}, so it is read as {reading}")
     }
 
     /// The hint with the full form of the short location.
@@ -93,9 +107,11 @@ impl<'a> Completion<'a> {
     /// A pattern with the lacking parts. `None` if no pattern can have them.
     fn complete(&self, cluster: &Topology, pattern: &str) -> Option<String> {
         let mut parts = pattern_parts(pattern);
-        if parts.len() != length(self.short) {
+        if parts.len() != part_count(self.short) {
             return None;
         }
+
+        // The index of the first level of the complete location.
         let coarsest = Level::ALL.len() - parts.len() - self.lacking.len();
         for &(level, value) in &self.lacking {
             // A pattern would read braces in a listed name as a range or a list.
@@ -104,6 +120,7 @@ impl<'a> Completion<'a> {
             }
             parts.insert(level.index() - coarsest, value);
         }
+
         let locations = Location::expand(&parts.join(".")).ok()?;
         // Services at the same location would count as one volume.
         let is_taken = |location: &Location| !cluster.in_location(&location.to_string()).is_empty();
@@ -115,17 +132,14 @@ impl<'a> Completion<'a> {
     }
 }
 
-fn length(location: &Location) -> usize {
-    location.tokens().count()
-}
-
 /// The listed locations of the most common length. Without a list, the longest planned locations.
 fn neighbours(cluster: &Topology) -> Vec<&Location> {
     let has_list = !cluster.services().iter().all(Service::is_imagined);
     let mut by_length = BTreeMap::<_, Vec<_>>::new();
     for service in cluster.services().iter().filter(|service| !has_list || !service.is_imagined()) {
-        by_length.entry(length(service.location())).or_default().push(service.location());
+        by_length.entry(part_count(service.location())).or_default().push(service.location());
     }
+
     let mut groups = by_length.into_values();
     let usual = if has_list { groups.max_by_key(Vec::len) } else { groups.next_back() };
     usual.unwrap_or_default()
@@ -143,6 +157,7 @@ fn is_one_planned_host(cluster: &Topology, location: &Location) -> bool {
 /// All ways to choose `count` of the `usual` finest levels. Those without the finest levels come
 /// first, since the volume is forgotten most often.
 fn level_choices(usual: usize, count: usize) -> Vec<Vec<Level>> {
+    // Each level doubles the list: the choices without it, and then the same choices with it.
     let mut choices = vec![Vec::new()];
     for &level in &Level::ALL[Level::ALL.len() - usual..] {
         for mut choice in choices.clone() {
@@ -154,26 +169,58 @@ fn level_choices(usual: usize, count: usize) -> Vec<Vec<Level>> {
     choices
 }
 
+/// A way to read a short location: its parts are at these levels, and the neighbour has the others.
+struct Guess<'a, 'c> {
+    neighbour: &'a Location,
+    levels: &'c [Level],
+    /// The place of `levels` in [`level_choices`].
+    choice: usize,
+}
+
+/// The guess with the lowest rank wins. An earlier field outweighs a later one.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    /// A location probably resembles its neighbours.
+    likeness: Reverse<Likeness>,
+    /// An earlier choice lacks finer levels, which are forgotten more often.
+    choice: usize,
+}
+
+impl Guess<'_, '_> {
+    fn rank(&self, short: &Location) -> Rank {
+        Rank {
+            likeness: Reverse(likeness(short, self.levels, self.neighbour)),
+            choice: self.choice,
+        }
+    }
+}
+
 /// How well the parts of a location match those of a neighbour at these levels.
 #[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Likeness {
-    /// The parts that differ at most in digits. They tell the levels apart: `h4` is a host like `h1`.
+    /// The parts that differ at most in digits. They tell the levels apart: `h4` is a host like
+    /// `h1`.
     similar: usize,
     /// The equal parts. They find the neighbour in the same rack or site.
     equal: usize,
 }
 
 fn likeness(short: &Location, levels: &[Level], neighbour: &Location) -> Likeness {
-    fn letters(part: &str) -> impl Iterator<Item = char> {
-        part.chars().filter(|letter| !letter.is_ascii_digit())
-    }
     let mut likeness = Likeness::default();
     for (part, &level) in short.tokens().zip(levels) {
-        let other = neighbour.token(level).unwrap_or_default();
-        likeness.similar += usize::from(letters(part).eq(letters(other)));
-        likeness.equal += usize::from(part == other);
+        let neighbour_part = neighbour.token(level).unwrap_or_default();
+        if without_digits(part).eq(without_digits(neighbour_part)) {
+            likeness.similar += 1;
+        }
+        if part == neighbour_part {
+            likeness.equal += 1;
+        }
     }
     likeness
+}
+
+fn without_digits(part: &str) -> impl Iterator<Item = char> {
+    part.chars().filter(|letter| !letter.is_ascii_digit())
 }
 
 /// Splits a pattern at the dots outside of braces.

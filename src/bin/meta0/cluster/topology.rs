@@ -25,6 +25,11 @@ pub(crate) fn takes_replicas(service: &Service) -> bool {
     service.is_available() && !service.is_put_locked()
 }
 
+/// The number of parts of a location.
+pub(super) fn part_count(location: &Location) -> usize {
+    location.tokens().count()
+}
+
 /// Whether some location has this level.
 pub(crate) fn has_level(cluster: &Topology, level: Level) -> bool {
     cluster.services().iter().any(|service| service.location().token(level).is_some())
@@ -41,11 +46,12 @@ pub(crate) fn with_changed(
     services: &[ServiceIndex],
     change: impl Fn(Service) -> Service,
 ) -> Topology {
-    let mut all = cluster.services().to_vec();
+    let mut list = cluster.services().to_vec();
     for service in services {
-        all[service.index()] = change(all[service.index()].clone());
+        list[service.index()] = change(list[service.index()].clone());
     }
-    let changed = Topology::new(all).and_then(|it| it.with_at_most(cluster.at_most()));
+    // The caps of named domains are no part of the services, so they are copied separately.
+    let changed = Topology::new(list).and_then(|changed| changed.with_at_most(cluster.at_most()));
     changed.expect("the names are those of a valid topology")
 }
 
@@ -57,29 +63,33 @@ pub(crate) fn relocated(service: &Service, location: Location) -> Service {
         .with_put_locked(service.is_put_locked())
         .with_weight(service.weight())
         .with_max_load(service.max_load());
-    service.id().into_iter().fold(moved, Service::with_id)
+    match service.id() {
+        Some(id) => moved.with_id(id),
+        None => moved,
+    }
 }
 
-/// Finds the domains whose services are all in `some`, the coarsest first. Removes these services
-/// from `some`, and returns the names of the domains.
+/// Finds the domains whose members are all in `services`, the coarsest first. Removes these members
+/// from `services`, and returns the names of the domains.
 ///
-/// Services that `counts` rejects are ignored. A domain needs at least `least` other services.
+/// Members that `counts` rejects are ignored. A domain needs at least `min_members` others.
 pub(crate) fn take_domains<'a>(
     cluster: &'a Topology,
-    some: &mut BTreeSet<ServiceIndex>,
+    services: &mut BTreeSet<ServiceIndex>,
     counts: impl Fn(&ServiceIndex) -> bool,
-    least: usize,
+    min_members: usize,
 ) -> Vec<&'a str> {
     let mut names = Vec::new();
     for domain in Level::ALL.iter().flat_map(|&level| cluster.domains(level)) {
-        let members = cluster.members(domain).iter().copied().filter(&counts);
         // The domain of services without this level has no name.
-        if domain.name() != "-"
-            && members.clone().all(|it| some.contains(&it))
-            && members.clone().count() >= least
-        {
-            for service in members {
-                some.remove(&service);
+        if domain.name() == "-" {
+            continue;
+        }
+        let members = cluster.members(domain).iter().copied().filter(&counts);
+        let is_covered = members.clone().all(|member| services.contains(&member));
+        if is_covered && members.clone().count() >= min_members {
+            for member in members {
+                services.remove(&member);
             }
             names.push(domain.name());
         }
@@ -90,11 +100,13 @@ pub(crate) fn take_domains<'a>(
 /// The cluster at best, if its short locations were complete: each host that lacks a level gets its
 /// own domain of this level.
 pub(crate) fn with_own_domains(cluster: &Topology) -> Option<Topology> {
-    let completed = |service: &Service| {
+    let mut services = Vec::new();
+    for service in cluster.services() {
         let tokens: Vec<_> = service.location().tokens().collect();
-        let own = tokens[0];
-        let lacking = iter::repeat_n(own, Level::ALL.len() - tokens.len());
-        Some(relocated(service, Location::new(lacking.chain(tokens)).ok()?))
-    };
-    Topology::new(cluster.services().iter().map(completed).collect::<Option<Vec<_>>>()?).ok()
+        // The coarsest part of the location also names its new domains.
+        let lacking = iter::repeat_n(tokens[0], Level::ALL.len() - tokens.len());
+        let location = Location::new(lacking.chain(tokens)).ok()?;
+        services.push(relocated(service, location));
+    }
+    Topology::new(services).ok()
 }
