@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
-use std::slice;
 
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::reports::Addition;
 use meta0::review::{Advice, Concern, Drawback, Setting};
-use meta0::{RebalanceOptions, Topology};
+use meta0::{RebalanceOptions, Service, Topology};
 
 use crate::text::note::Hint;
 use crate::text::words::{
@@ -47,11 +46,19 @@ struct Instructions {
 }
 
 impl Instructions {
+    /// Whether `options` is a whole command, which is in backticks.
+    fn has_command(&self) -> bool {
+        self.options.starts_with('`')
+    }
+
     /// The steps and the options as one imperative.
     fn imperative(&self) -> String {
-        let verb = if self.options.starts_with('`') { "run" } else { "add" };
-        let options = (!self.options.is_empty()).then(|| format!("{verb} {}", self.options));
-        self.steps.iter().cloned().chain(options).collect::<Vec<_>>().join(", and ")
+        let mut clauses = self.steps.clone();
+        if !self.options.is_empty() {
+            let verb = if self.has_command() { "run" } else { "add" };
+            clauses.push(format!("{verb} {}", self.options));
+        }
+        clauses.join(", and ")
     }
 }
 
@@ -60,15 +67,17 @@ impl Wording<'_> {
     pub(crate) fn hint(self, advice: &Advice) -> Hint {
         let instructions = self.instructions(advice);
         let effect = &advice.proposal.effect;
-        let text = if is_about_loads(advice) && !advice.risks.is_empty() {
+        let mut text = if is_about_loads(advice) && !advice.risks.is_empty() {
             format!("not advised: {} {effect}", instructions.options)
         } else if instructions.steps.is_empty() {
             format!("{} {effect}", instructions.options)
         } else {
             format!("{}. That {effect}", instructions.imperative())
         };
-        let keep = if instructions.options.starts_with('`') { KEEP_OPTIONS } else { "" };
-        Hint { text: text + keep, caveats: caveats(advice) }
+        if instructions.has_command() {
+            text += KEEP_OPTIONS;
+        }
+        Hint { text, caveats: caveats(advice) }
     }
 
     /// Advice as one of several ways to a plan.
@@ -83,20 +92,25 @@ impl Wording<'_> {
             text += ", if these services will return";
         }
         let mut caveats = caveats(advice);
-        caveats.extend(self.planned_services(advice).map(|add| format!("to try it first: {add}")));
+        if let Some(options) = self.planned_services(advice) {
+            caveats.push(format!("to try it first: {options}"));
+        }
         Hint { text, caveats }
     }
 
     /// The options for the services that advice adds. `None` if there are none, or too many.
     fn planned_services(self, advice: &Advice) -> Option<String> {
-        let mut services = advice.review.topology.services().to_vec();
-        services.retain(|service| self.cluster.find(service.address()).is_none());
-        let locations = services.iter().map(|service| service.location().to_string());
-        let locations: Vec<_> = locations.collect();
+        let services = advice.review.topology.services().iter();
+        let added = services.filter(|service| self.cluster.find(service.address()).is_none());
+        let locations: Vec<_> = added.map(|service| service.location().to_string()).collect();
+        if locations.is_empty() || locations.len() > IN_COMMAND {
+            return None;
+        }
         // `--add` would read braces as a pattern.
-        let is_plain = locations.iter().all(|location| !location.contains(['{', '}', ',']));
-        let fits = (1..=IN_COMMAND).contains(&locations.len());
-        (is_plain && fits).then(|| repeated_option("--add", locations))
+        if locations.iter().any(|location| location.contains(['{', '}', ','])) {
+            return None;
+        }
+        Some(repeated_option("--add", locations))
     }
 
     fn instructions(self, advice: &Advice) -> Instructions {
@@ -110,6 +124,7 @@ impl Wording<'_> {
             }
         }
         words.retain(|options| !options.is_empty());
+
         if settings.iter().any(|setting| matches!(setting, Setting::Rebalance(_))) {
             words.insert(0, "meta0 rebalance".to_owned());
             return Instructions { steps, options: format!("`{}`", words.join(" ")) };
@@ -118,49 +133,57 @@ impl Wording<'_> {
     }
 
     fn way(self, setting: &Setting) -> Way {
-        let step = |text: &str| Way::Step(text.to_owned());
-        Way::Options(match setting {
-            Setting::Rebalance(names) => repeated_option("--drain", names),
-            Setting::Hold(names) => repeated_option("--hold", names),
+        use Way::{Options, Step};
+        match setting {
+            Setting::Rebalance(names) => Options(repeated_option("--drain", names)),
+            Setting::Hold(names) => Options(repeated_option("--hold", names)),
             // A cap of all replicas is no rule, but it has to override those of a rules file.
             Setting::AtMost(levels, domains) if levels.is_empty() && domains.is_empty() => {
-                format!("--at-most site={}", self.options.get_rules().replicas())
+                Options(format!("--at-most site={}", self.options.get_rules().replicas()))
             }
             Setting::AtMost(levels, domains) => {
-                format!("--at-most {}", joined_caps(levels, domains))
+                Options(format!("--at-most {}", joined_caps(levels, domains)))
             }
-            Setting::Spread(true) => "--spread".into(),
-            Setting::Spread(false) => "--spread=false".into(),
-            Setting::MinDist(min_dist) => format!("--min-dist {min_dist}"),
-            Setting::Level(Some(level)) => format!("--level {level}"),
-            Setting::Level(None) => "--level cluster".into(),
-            Setting::Degradation(lost) => format!("--degradation {lost}"),
-            Setting::Replicas(replicas) => format!("--replicas {replicas}"),
-            Setting::MaxLoad(needed) => too_low(self.max_loads, self.cluster, *needed).options,
-            Setting::MaxMoves(most) => format!("--max-moves {most}"),
-            Setting::MaxMovesPerBase(most) => format!("--max-moves-per-base {most}"),
-            Setting::Only(true) => "--only".into(),
-            Setting::Optimal => "--strategy optimal".into(),
-            Setting::Only(false) => return step("leave out --only"),
-            Setting::DropTolerance => return step("leave out --keep-tolerance"),
-            Setting::NoHold => return step("leave out --hold"),
-            Setting::NoLimit => return Way::Step(self.without_limits()),
+            Setting::Spread(true) => Options("--spread".into()),
+            Setting::Spread(false) => Options("--spread=false".into()),
+            Setting::MinDist(min_dist) => Options(format!("--min-dist {min_dist}")),
+            Setting::Level(Some(level)) => Options(format!("--level {level}")),
+            Setting::Level(None) => Options("--level cluster".into()),
+            Setting::Degradation(lost) => Options(format!("--degradation {lost}")),
+            Setting::Replicas(replicas) => Options(format!("--replicas {replicas}")),
+            Setting::MaxLoad(needed) => {
+                Options(too_low(self.max_loads, self.cluster, *needed).options)
+            }
+            Setting::MaxMoves(moves) => Options(format!("--max-moves {moves}")),
+            Setting::MaxMovesPerBase(moves) => Options(format!("--max-moves-per-base {moves}")),
+            Setting::Only(true) => Options("--only".into()),
+            Setting::Optimal => Options("--strategy optimal".into()),
+
+            Setting::Only(false) => Step("leave out --only".into()),
+            Setting::DropTolerance => Step("leave out --keep-tolerance".into()),
+            Setting::NoHold => Step("leave out --hold".into()),
+            Setting::NoLimit => Step(self.without_limits()),
             Setting::Unlock => {
-                return step("unlock the put-locked services with `openio cluster unlockall`");
+                Step("unlock the put-locked services with `openio cluster unlockall`".into())
             }
-            Setting::UnlockScore(names) => return Way::Step(unlocking(names)),
+            Setting::UnlockScore(names) => Step(unlocking(names)),
             Setting::Add(additions) => {
                 let additions: Vec<_> = additions.iter().map(Addition::to_string).collect();
-                return Way::Step(format!("add {}", additions.join(" and ")));
+                Step(format!("add {}", additions.join(" and ")))
             }
-            other => return Way::Step(format!("apply {other:?}")),
-        })
+            other => Step(format!("apply {other:?}")),
+        }
     }
 
+    /// The step that lifts the limits on moves.
     fn without_limits(self) -> String {
-        let in_all = self.options.get_max_moves().map(|_| "--max-moves");
-        let per_base = self.options.get_max_moves_per_base().map(|_| "--max-moves-per-base");
-        let limits: Vec<_> = in_all.into_iter().chain(per_base).collect();
+        let mut limits = Vec::new();
+        if self.options.get_max_moves().is_some() {
+            limits.push("--max-moves");
+        }
+        if self.options.get_max_moves_per_base().is_some() {
+            limits.push("--max-moves-per-base");
+        }
         format!("leave out {}", limits.join(" and "))
     }
 }
@@ -185,8 +208,11 @@ fn unlocking(names: &[String]) -> String {
 
 /// The lines below a hint: each risk of the advice, and its effect on the loads.
 fn caveats(advice: &Advice) -> Vec<String> {
-    let risks = advice.risks.iter().map(risk_text);
-    risks.chain(advice.side_effect.iter().map(|effect| format!("but {effect}"))).collect()
+    let mut caveats: Vec<_> = advice.risks.iter().map(risk_text).collect();
+    if let Some(effect) = &advice.side_effect {
+        caveats.push(format!("but {effect}"));
+    }
+    caveats
 }
 
 /// A risk as a line below a hint.
@@ -200,42 +226,83 @@ pub(crate) fn risk_text(risk: &Drawback) -> String {
 /// The name that stands for all services.
 const ALL: &str = "*";
 
+/// The maximum loads that are too low, in words.
 pub(crate) struct TooLow {
     /// The end of a sentence that names the maximums. Empty if all services have the same.
     pub(crate) text: String,
+    /// The options that raise them.
     pub(crate) options: String,
 }
 
-/// Finds the maximum loads of available services that are below `needed`. A specific name overrides
-/// a general one, so each option has the name that has set the maximum.
+/// Words the maximum loads of available services that are below `needed`.
 pub(crate) fn too_low(given: &MaxLoads, cluster: &Topology, needed: u64) -> TooLow {
-    let service = |index: &ServiceIndex| &cluster.services()[index.index()];
-    let low = |index: &ServiceIndex| {
-        let most = service(index).max_load().filter(|most| u64::from(most.get()) < needed);
-        most.filter(|_| service(index).is_available())
+    let mut max_loads = low_max_loads(given, cluster, needed);
+    let options: Vec<_> = max_loads.keys().map(|name| max_load_option(name, needed)).collect();
+
+    max_loads.remove(ALL);
+    let text = if max_loads.is_empty() {
+        String::new()
+    } else {
+        let clauses = max_loads
+            .iter()
+            .map(|(name, max_load)| format!("{name} has {}", grouped(max_load.get())));
+        format!(", but {}", first_names(clauses))
     };
-    let mut names: BTreeMap<_, _> = given.iter().map(|(name, most)| (&**name, *most)).collect();
-    let (naming, mut covered) = (Naming { cluster, mapping: None }, BTreeSet::new());
-    names.retain(|&name, most| {
-        let mut services = match name {
-            ALL => cluster.by_location().to_vec(),
-            _ => naming.services("", slice::from_ref(&name.to_owned())).unwrap_or_default(),
-        };
-        services.retain(|index| low(index) == Some(*most));
-        covered.extend(services.iter().copied());
-        !services.is_empty()
-    });
+    TooLow { text, options: options.join(" ") }
+}
+
+/// The maximum loads below `needed`, each by the name that has set it. A specific name overrides a
+/// general one, so an option with a more general name would have no effect.
+fn low_max_loads<'a>(
+    given: &'a MaxLoads,
+    cluster: &'a Topology,
+    needed: u64,
+) -> BTreeMap<&'a str, NonZeroU32> {
+    let last_given: BTreeMap<_, _> =
+        given.iter().map(|(name, max_load)| (name.as_str(), *max_load)).collect();
+
+    let mut by_name = BTreeMap::new();
+    let mut covered = BTreeSet::new();
+    for (name, max_load) in last_given {
+        for index in services_named(cluster, name) {
+            if low_max_load(&cluster.services()[index.index()], needed) == Some(max_load) {
+                by_name.insert(name, max_load);
+                covered.insert(index);
+            }
+        }
+    }
+
     // The other maximums are in the list of services.
-    let listed = cluster.by_location().iter().filter(|index| !covered.contains(index));
-    names.extend(listed.filter_map(|index| Some((service(index).address(), low(index)?))));
-    let option = |&name: &&str| match name {
-        ALL => format!("--max-load {needed}"),
-        _ => format!("{}={needed}", quoted_option("--max-load", name)),
-    };
-    let options = names.keys().map(option).collect::<Vec<_>>().join(" ");
-    names.remove(ALL);
-    let each = names.iter().map(|(name, most)| format!("{name} has {}", grouped(most.get())));
-    let text =
-        if names.is_empty() { String::new() } else { format!(", but {}", first_names(each)) };
-    TooLow { text, options }
+    for index in cluster.by_location() {
+        let service = &cluster.services()[index.index()];
+        if !covered.contains(index)
+            && let Some(max_load) = low_max_load(service, needed)
+        {
+            by_name.insert(service.address(), max_load);
+        }
+    }
+    by_name
+}
+
+/// The maximum load of a service, if the service is available and this load is below `needed`.
+fn low_max_load(service: &Service, needed: u64) -> Option<NonZeroU32> {
+    let max_load = service.max_load()?;
+    let is_too_low = service.is_available() && u64::from(max_load.get()) < needed;
+    is_too_low.then_some(max_load)
+}
+
+/// The services that a name of `--max-load` stands for. An unknown name has none.
+fn services_named(cluster: &Topology, name: &str) -> Vec<ServiceIndex> {
+    if name == ALL {
+        return cluster.by_location().to_vec();
+    }
+    let naming = Naming { cluster, mapping: None };
+    naming.services("", &[name.to_owned()]).unwrap_or_default()
+}
+
+fn max_load_option(name: &str, max_load: u64) -> String {
+    match name {
+        ALL => format!("--max-load {max_load}"),
+        _ => format!("{}={max_load}", quoted_option("--max-load", name)),
+    }
 }

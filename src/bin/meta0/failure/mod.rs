@@ -124,7 +124,7 @@ impl Failure {
         self.rejected_name.as_ref()
     }
 
-    /// Sets what to do about the last error.
+    /// Sets what to do about the last error. This replaces its earlier hints.
     pub(crate) fn hint(self, hint: impl Into<Hint>) -> Self {
         self.hints([hint])
     }
@@ -184,20 +184,21 @@ impl Failure {
         }
         let texts: Vec<_> = self.problems.iter().map(Note::sentence).collect();
         let hints: Vec<_> = self.problems.iter().filter_map(Note::hint_lines).collect();
-        let hint = Some(hints.join("\n")).filter(|hint| !hint.is_empty());
+        let hint_text = hints.join("\n");
+        let hint = if hint_text.is_empty() { None } else { Some(hint_text) };
         Json { ok: false, error: Details { kind: self.kind, message: texts.join("\n"), hint } }
     }
 
     /// The failure for an error of the argument parser. Without a `hint`, it has the parser's tip.
     pub(crate) fn from_usage(error: &clap::Error, hint: Option<&str>) -> Self {
         let text = error.to_string();
+        // The later paragraphs have the tip and the usage.
         let paragraph = text.split("\n\n").next().unwrap_or_default();
         let lines: Vec<_> =
             paragraph.trim_start_matches("error: ").lines().map(str::trim).collect();
         let tip = text.lines().find_map(|line| line.trim().strip_prefix("tip: "));
-        Self::new(lines.join(" "))
-            .of_kind(Kind::Usage)
-            .hints(hint.or(tip).unwrap_or_default().lines())
+        let hints = hint.or(tip).unwrap_or_default().lines();
+        Self::new(lines.join(" ")).of_kind(Kind::Usage).hints(hints)
     }
 }
 
@@ -209,14 +210,20 @@ impl From<ApplyError> for Failure {
 
 impl From<InputError> for Failure {
     fn from(error: InputError) -> Self {
-        let failure = Self::new(error.reason).prefixed(&error.key);
+        let mut failure = Self::new(error.reason).prefixed(&error.key);
         if !error.similar.is_empty() {
             let similar: Vec<_> = error.similar.iter().map(quoted).collect();
             return failure.hint(format!("did you mean {}?", similar.join(" or ")));
         }
-        let option = error.key;
-        let name = error.unknown.map(|name| RejectedName::Service { option, name: name.into() });
-        Self { rejected_name: name, ..error.hint.into_iter().fold(failure, Self::hint) }
+        if let Some(hint) = error.hint {
+            failure = failure.hint(hint);
+        }
+        match error.unknown {
+            Some(name) => {
+                failure.caused_by(RejectedName::Service { option: error.key, name: name.into() })
+            }
+            None => failure,
+        }
     }
 }
 

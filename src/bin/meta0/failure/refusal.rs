@@ -23,25 +23,17 @@ impl Failure {
         max_loads: &MaxLoads,
     ) -> Self {
         use ReplaceError::{Decommission, Rebalance};
-        let Setup { topology: listed, mapping, options, .. } = setup;
-        let naming = Naming { cluster: listed, mapping: Some(mapping) };
-        let drained = naming.services("", &[options.get_drain(), leavers].concat());
-        let cluster = &listed.drained(&drained.unwrap_or_default());
-        let wording = Wording { cluster, options, max_loads };
-        let remedies = refusal.remedies().into_iter().map(|advice| wording.remedy(advice));
-        let remedies: Vec<_> = remedies.collect();
+        let cluster = &drained_cluster(setup, leavers);
+        let wording = Wording { cluster, options: &setup.options, max_loads };
+        let remedies: Vec<_> =
+            refusal.remedies().into_iter().map(|advice| wording.remedy(advice)).collect();
+
         match &refusal.error {
             ReviewError::Operation(
                 Rebalance(RebalanceError::Unsatisfiable(proof))
                 | Decommission(DecommissionError::Unsatisfiable(proof)),
             ) => {
-                let mut reason = proof.to_string();
-                reason
-                    .extend(proof.max_load.map(|needed| too_low(max_loads, cluster, needed).text));
-                let note = Note::new("", "the rules can't be satisfied").because(reason);
-                let guess = short_location_as_cause(listed)
-                    .or_else(|| wrong_locations(proof, cluster, setup));
-                let note = note.hints(guess.unwrap_or_default());
+                let note = unsatisfiable_note(proof, wording, setup);
                 Self::of_impossible(note.hints(or_more_services(remedies)))
             }
             ReviewError::Operation(Decommission(error @ DecommissionError::NowhereToGo { .. })) => {
@@ -57,6 +49,26 @@ impl Failure {
     }
 }
 
+/// The cluster in which the drained services and `leavers` are unavailable.
+fn drained_cluster(setup: &Setup, leavers: &[String]) -> Topology {
+    let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
+    let names = [setup.options.get_drain(), leavers].concat();
+    let drained = naming.services("", &names).unwrap_or_default();
+    setup.topology.drained(&drained)
+}
+
+/// Why the rules can't be satisfied, with hints if the locations look like the cause.
+fn unsatisfiable_note(proof: &Unsatisfiable, wording: Wording<'_>, setup: &Setup) -> Note {
+    let mut reason = proof.to_string();
+    if let Some(needed) = proof.max_load {
+        reason += &too_low(wording.max_loads, wording.cluster, needed).text;
+    }
+    let location_hints = short_location_as_cause(&setup.topology)
+        .or_else(|| wrong_locations(proof, wording.cluster, setup))
+        .unwrap_or_default();
+    Note::new("", "the rules can't be satisfied").because(reason).hints(location_hints)
+}
+
 /// The remedies. If the library has found none, a cluster lacks more services than it plans with.
 fn or_more_services(remedies: Vec<Hint>) -> Vec<Hint> {
     if remedies.is_empty() { vec!["add services that can get replicas".into()] } else { remedies }
@@ -69,22 +81,26 @@ fn wrong_locations(
     setup: &Setup,
 ) -> Option<Vec<String>> {
     let rules = proof.rules;
+    // The services that lack a level are in a domain without a name.
     let Some(unnamed) = proof.domains.iter().find(|domain| domain.name == "-") else {
         return shared_location_as_cause(cluster, rules);
     };
     let level = unnamed.level;
-    let is_enough =
-        |cluster: &Topology| Shares::new(cluster, setup.mapping.digits(), rules).is_ok();
+
     // Bare host names tell which services share a host, so the guess can be checked.
-    if level == Level::Host && cluster.with_host_locations().is_some_and(|hosts| !is_enough(&hosts))
+    if level == Level::Host
+        && let Some(on_hosts) = cluster.with_host_locations()
+        && Shares::new(&on_hosts, setup.mapping.digits(), rules).is_err()
     {
         return shared_location_as_cause(cluster, rules);
     }
+
     let mut hints = vec![format!("services without a {level} count as one {level}")];
     hints.push(level_remedy(cluster, level));
     // The last remedy adds services.
-    let apart = with_own_domains(cluster);
-    if let Some(lacking) = apart.and_then(|apart| apart.remedies(rules).pop()) {
+    if let Some(completed) = with_own_domains(cluster)
+        && let Some(lacking) = completed.remedies(rules).pop()
+    {
         hints.push(format!("even with the {level}s in the locations, the cluster needs {lacking}"));
     }
     Some(hints)
