@@ -7,7 +7,7 @@ mod not_json;
 mod text;
 pub(crate) mod volume;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::ffi::OsString;
 use std::fmt;
@@ -15,7 +15,7 @@ use std::fs::File;
 use std::io::{self, BufReader, Cursor};
 use std::path::PathBuf;
 
-use meta0::parts::{JsonError, ServiceListError};
+use meta0::parts::{JsonError, ServiceList, ServiceListError};
 use meta0::{Base, Digits, Location, MissingLocation, Plan, PrefixMapping, Service, Topology};
 use serde::de::{DeserializeOwned, Error as _};
 use serde_path_to_error::Segment;
@@ -101,51 +101,27 @@ impl Input {
         &self,
         without_location: MissingLocation,
     ) -> Result<Cluster, Failure> {
-        const KIND: FileKind = FileKind::SERVICES;
-        let text = self.read(KIND)?;
-        let services = meta0::read_services(&text, without_location).map_err(|error| {
-            let failure = self.failure(&error);
-            match error {
-                ServiceListError::NoLocation { .. } => {
-                    failure.hint("--location-from-address uses the host of the address instead")
-                }
-                ServiceListError::NoScores => failure.hints([
-                    "`openio cluster list meta1 -f json` prints scores if it has no option -c",
-                    "a list that is written by hand needs no scores if it has the key \"address\"",
-                ]),
-                ServiceListError::Weight { ref text, .. } if text == "0" => {
-                    failure.hint("to empty a service, use --drain, or `drained` in a rules file")
-                }
-                ServiceListError::Location { .. }
-                | ServiceListError::Score { .. }
-                | ServiceListError::Up { .. }
-                | ServiceListError::MaxLoad { .. }
-                | ServiceListError::Weight { .. } => failure,
-                _ => self.invalid(KIND, &text, &error),
-            }
-        })?;
-        if services.services().is_empty() && services.passed_over() > 0 {
-            let others = services.other_types().map(|(name, count)| format!("{count} {name}"));
-            let others = first_names(others.collect::<Vec<_>>());
-            return Err(Failure::new(format!(
-                "{self} has no meta1 services, only others: {others}"
-            ))
-            .of_kind(Kind::Input)
-            .hint("`openio cluster list meta1 -f json` lists the meta1 services"));
-        }
+        let text = self.read(FileKind::SERVICES)?;
+        let services = meta0::read_services(&text, without_location)
+            .map_err(|error| self.invalid_services(&text, &error))?;
         if services.services().is_empty() {
-            let failure = Failure::new(format!("{self} has no services"));
-            return Err(failure.of_kind(Kind::Input).hints(KIND.source.lines()));
+            return Err(self.without_services(&services));
         }
-        let (passed_over, without_score) = (services.passed_over(), services.without_score());
-        let topology = Topology::new(services).map_err(|error| self.failure(&error))?;
-        let uses_hosts = without_location == MissingLocation::UseHost;
-        let hosts = uses_hosts.then(|| topology.with_host_locations()).flatten();
-        let is_at_address = |it: &Service| *it.location() == Location::of_host(it.address());
-        let is_host_option_unused =
-            uses_hosts && hosts.is_none() && !topology.services().iter().any(is_at_address);
+        let passed_over = services.passed_over();
+        let without_score = services.without_score();
+        let mut topology = Topology::new(services).map_err(|error| self.failure(&error))?;
+
+        // `--location-from-address` has two effects: it reads bare names as hosts, and it has given
+        // the host of its address to each service without a location.
+        let mut is_host_option_unused = false;
+        if without_location == MissingLocation::UseHost {
+            match topology.with_host_locations() {
+                Some(on_hosts) => topology = on_hosts,
+                None => is_host_option_unused = !topology.services().iter().any(is_at_its_address),
+            }
+        }
         Ok(Cluster {
-            topology: hosts.unwrap_or(topology),
+            topology,
             passed_over,
             without_score,
             is_host_option_unused,
@@ -155,13 +131,51 @@ impl Input {
         })
     }
 
+    /// The failure for a text that the library rejects as a list of services.
+    fn invalid_services(&self, text: &str, error: &ServiceListError) -> Failure {
+        let failure = self.failure(error);
+        match error {
+            ServiceListError::NoLocation { .. } => {
+                failure.hint("--location-from-address uses the host of the address instead")
+            }
+            ServiceListError::NoScores => failure.hints([
+                "`openio cluster list meta1 -f json` prints scores if it has no option -c",
+                "a list that is written by hand needs no scores if it has the key \"address\"",
+            ]),
+            ServiceListError::Weight { text: weight, .. } if weight == "0" => {
+                failure.hint("to empty a service, use --drain, or `drained` in a rules file")
+            }
+            // The file is of the right kind, so it needs no hint on where to get one.
+            ServiceListError::Location { .. }
+            | ServiceListError::Score { .. }
+            | ServiceListError::Up { .. }
+            | ServiceListError::MaxLoad { .. }
+            | ServiceListError::Weight { .. } => failure,
+            _ => self.invalid(FileKind::SERVICES, text, error),
+        }
+    }
+
+    /// The failure for a valid list that has no meta1 service.
+    fn without_services(&self, list: &ServiceList) -> Failure {
+        if list.passed_over() == 0 {
+            let failure = Failure::new(format!("{self} has no services"));
+            return failure.of_kind(Kind::Input).hints(FileKind::SERVICES.source.lines());
+        }
+        let others: Vec<_> =
+            list.other_types().map(|(name, count)| format!("{count} {name}")).collect();
+        Failure::new(format!("{self} has no meta1 services, only others: {}", first_names(others)))
+            .of_kind(Kind::Input)
+            .hint("`openio cluster list meta1 -f json` lists the meta1 services")
+    }
+
     /// Reads a mapping. With a topology, IDs of its services become addresses.
     pub(crate) fn read_mapping(
         &self,
         digits: Digits,
         topology: Option<&Topology>,
     ) -> Result<PrefixMapping, Failure> {
-        self.finish_mapping(self.read_plain_mapping(digits)?, digits, topology)
+        let plain = self.read_plain_mapping(digits)?;
+        self.finish_mapping(plain, digits, topology)
     }
 
     /// The first half of [`Self::read_mapping`], which needs no services. `None` if the input is
@@ -170,8 +184,8 @@ impl Input {
         &self,
         digits: Digits,
     ) -> Result<Option<PrefixMapping>, Failure> {
-        let mapping =
-            self.read_in_pieces(FileKind::MAPPING, |it| PrefixMapping::read_json(it, digits))?;
+        let mapping = self
+            .read_in_pieces(FileKind::MAPPING, |pieces| PrefixMapping::read_json(pieces, digits))?;
         Ok(mapping.filter(|mapping| !is_padded(mapping)))
     }
 
@@ -183,20 +197,16 @@ impl Input {
         topology: Option<&Topology>,
     ) -> Result<PrefixMapping, Failure> {
         if let Some(mapping) = plain {
-            let with_ids = topology.filter(|it| it.services().iter().any(|it| it.id().is_some()));
-            return Ok(with_ids.map(|topology| mapping.resolve(topology)).unwrap_or(mapping));
+            return Ok(match topology {
+                Some(topology) if has_ids(topology) => mapping.resolve(topology),
+                _ => mapping,
+            });
         }
+
         let text = self.read(FileKind::MAPPING)?;
         parse_mapping(&text, digits, topology).map_err(|error| match error {
             JsonError::Siblings { .. } => {
-                let mut more = (digits.get() + 1..).map_while(Digits::new);
-                match more.find(|&more| parse_mapping(&text, more, topology).is_ok()) {
-                    Some(fits) => self.failure(&error).hints([
-                        &format!("--digits {fits} fits the file, if that is ns.meta1_digits of the namespace"),
-                        "otherwise dump the mapping again",
-                    ]),
-                    None => self.failure(&error).hint("dump the mapping again"),
-                }
+                self.failure(&error).hints(sibling_hints(&text, digits, topology))
             }
             _ => self.invalid(FileKind::MAPPING, &text, &error),
         })
@@ -211,7 +221,10 @@ impl Input {
 
     /// Like [`Self::read_plan`], but slower and without the text in memory.
     pub(crate) fn read_large_plan(&self) -> Result<Plan, Failure> {
-        self.read_plan_as()?.map_or_else(|| self.read_plan(), Ok)
+        match self.read_plan_as()? {
+            Some(plan) => Ok(plan),
+            None => self.read_plan(),
+        }
     }
 
     /// Reads some keys of a plan file, without the text in memory. `None` if they are invalid.
@@ -287,9 +300,9 @@ impl Input {
 
     /// The failure for a file that is something else.
     fn wrong_kind(&self, mistake: &WrongContent, wanted: FileKind) -> Failure {
-        let shown = match &mistake.first_line {
+        let shown = match mistake.first_line.as_str() {
             // A single bracket doesn't help the user to recognize the file.
-            line if ["", "{", "["].contains(&&**line) => String::new(),
+            "" | "{" | "[" => String::new(),
             line => format!(" (first line: {line})"),
         };
         Failure::new(format!("{self} {}: expected {}{shown}", mistake.what, wanted.name))
@@ -302,37 +315,67 @@ impl Input {
             ReadError::WrongContent(content) => return self.wrong_kind(&content, kind),
             ReadError::Io(error) => error,
         };
+        if error.kind() == io::ErrorKind::IsADirectory {
+            return self.wrong_kind(&WrongContent::new("is a folder", ""), kind);
+        }
         let failure =
             Failure::because(format_args!("can't read {self}"), &error).of_kind(Kind::Input);
-        match error.kind() {
-            io::ErrorKind::IsADirectory => {
-                self.wrong_kind(&WrongContent::new("is a folder", ""), kind)
-            }
-            _ if *self == Self::File("-".into()) => {
-                failure.hint("- is a file name here, not standard input: save the input to a file")
-            }
-            _ => failure.hints(kind.source.lines()),
+        if *self == Self::File("-".into()) {
+            failure.hint("- is a file name here, not standard input: save the input to a file")
+        } else {
+            failure.hints(kind.source.lines())
         }
     }
+}
+
+/// Whether the location of a service is the host of its address.
+fn is_at_its_address(service: &Service) -> bool {
+    *service.location() == Location::of_host(service.address())
+}
+
+fn has_ids(topology: &Topology) -> bool {
+    topology.services().iter().any(|service| service.id().is_some())
 }
 
 /// Parses JSON. The error for an invalid value begins with its key, such as `rounds[0].lose`.
 fn parse_object<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
     let mut reader = serde_json::Deserializer::from_str(text);
-    let object = serde_path_to_error::deserialize(&mut reader).map_err(|error| {
-        let (path, message) = (error.path().clone(), error.inner().to_string());
-        let rest = match path.iter().next_back().filter(|_| error.inner().is_data()) {
-            None => return error.into_inner(),
-            // Some messages begin with the last key themselves.
-            Some(Segment::Map { key }) => {
-                message.strip_prefix(key.as_str()).filter(|it| it.starts_with([' ', ':']))
-            }
-            Some(_) => None,
-        };
-        let text = rest.map_or_else(|| format!("{path}: {message}"), |it| format!("{path}{it}"));
-        serde_json::Error::custom(text)
-    })?;
-    reader.end().map(|()| object)
+    let object = serde_path_to_error::deserialize(&mut reader).map_err(with_path)?;
+    reader.end()?;
+    Ok(object)
+}
+
+/// Puts the path of an invalid value before its error. An error in the syntax stays as it is.
+fn with_path(error: serde_path_to_error::Error<serde_json::Error>) -> serde_json::Error {
+    let path = error.path().clone();
+    let error = error.into_inner();
+    let Some(last_segment) = path.iter().next_back() else { return error };
+    if !error.is_data() {
+        return error;
+    }
+
+    // Some messages begin with the last key themselves.
+    let message = error.to_string();
+    if let Segment::Map { key } = last_segment
+        && let Some(rest) = message.strip_prefix(key.as_str())
+        && rest.starts_with([' ', ':'])
+    {
+        return serde_json::Error::custom(format!("{path}{rest}"));
+    }
+    serde_json::Error::custom(format!("{path}: {message}"))
+}
+
+/// The hints for a mapping in which the prefixes of a base have different services. With more
+/// digits, these prefixes can be different bases.
+fn sibling_hints(text: &str, digits: Digits, topology: Option<&Topology>) -> Vec<String> {
+    let mut more_digits = (digits.get() + 1..).map_while(Digits::new);
+    let Some(fits) = more_digits.find(|&more| parse_mapping(text, more, topology).is_ok()) else {
+        return vec!["dump the mapping again".to_owned()];
+    };
+    vec![
+        format!("--digits {fits} fits the file, if that is ns.meta1_digits of the namespace"),
+        "otherwise dump the mapping again".to_owned(),
+    ]
 }
 
 /// Parses a mapping, without white space around the names of services. The library keeps it, but
@@ -350,7 +393,7 @@ fn parse_mapping(
         Ok(mapping) if is_padded(&mapping) => parse(&trimmed(text)),
         // The prefixes of a base may differ only in white space.
         Err(JsonError::Siblings { .. }) => parse(&trimmed(text)),
-        read => read,
+        result => result,
     }
 }
 
@@ -369,14 +412,17 @@ fn trimmed(text: &str) -> String {
 
 /// Parses the bases of an option, in ascending order, without repetitions. Empty names are ignored.
 pub(crate) fn bases(option: &str, names: &[String], digits: Digits) -> Result<Vec<Base>, Failure> {
-    let parse = |name: &String| {
-        Base::parse(name, digits).map_err(|error| {
+    let mut bases = Vec::new();
+    for name in names.iter().filter(|name| !name.is_empty()) {
+        let base = Base::parse(name, digits).map_err(|error| {
             let rejected = RejectedName::Base { option: option.to_owned(), name: name.clone() };
             Failure::because(option, &error).caused_by(rejected)
-        })
-    };
-    let bases = names.iter().filter(|name| !name.is_empty()).map(parse);
-    Ok(bases.collect::<Result<BTreeSet<_>, _>>()?.into_iter().collect())
+        })?;
+        bases.push(base);
+    }
+    bases.sort();
+    bases.dedup();
+    Ok(bases)
 }
 
 #[cfg(test)]

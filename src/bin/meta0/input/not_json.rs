@@ -11,9 +11,14 @@ const ABOVE: usize = 50;
 
 const MESSAGE: &str = "is an error message, not JSON";
 
+const WRITER_FAILED: &str = "the command that wrote it may have failed";
+
 /// Words that an error message has.
 const FAILURES: [&str; 8] =
     ["error", "errno", "fail", "could not", "cannot", "refused", "denied", "no such"];
+
+const TYPOGRAPHIC_QUOTES: [char; 6] =
+    ['\u{201C}', '\u{201D}', '\u{201E}', '\u{2018}', '\u{2019}', '\u{AB}'];
 
 /// The maximum number of characters that are shown of a line.
 const SHOWN: usize = 60;
@@ -76,54 +81,73 @@ impl JsonState {
                 rest => Self::Followed(text.len() - rest.len()),
             },
             Some(Err(error)) if error.is_eof() => Self::Truncated,
-            Some(Err(error)) => {
-                // The parser reports a control character one column too early.
-                let is_early = error.to_string().starts_with("control character");
-                let above = text.split_inclusive('\n').take(error.line().saturating_sub(1));
-                let line_start: usize = above.map(str::len).sum();
-                let column = error.column().saturating_sub(1) + usize::from(is_early);
-                Self::Broken(text.floor_char_boundary(line_start + column))
-            }
+            Some(Err(error)) => Self::Broken(error_place(text, &error)),
         }
     }
 }
 
+/// The byte at which the character of a syntax error begins.
+fn error_place(text: &str, error: &serde_json::Error) -> usize {
+    // The parser counts lines and columns from 1.
+    let lines_above = text.split_inclusive('\n').take(error.line().saturating_sub(1));
+    let line_start: usize = lines_above.map(str::len).sum();
+    let mut column = error.column().saturating_sub(1);
+    // The parser reports a control character one column too early.
+    if error.to_string().starts_with("control character") {
+        column += 1;
+    }
+    text.floor_char_boundary(line_start + column)
+}
+
 /// Describes a text that is not JSON. `None` if it is JSON, or if the parser's error says more.
 pub(crate) fn recognize(text: &str) -> Option<WrongContent> {
-    const AGAIN: &str = "the command that wrote it may have failed";
-    let line = |place: usize| text[..place].split(line_end(text)).count();
     if text.trim_start().is_empty() {
-        return Some(WrongContent::new("is empty", "").advice(AGAIN));
+        return Some(WrongContent::new("is empty", "").advice(WRITER_FAILED));
     }
     if text.starts_with('\0') {
         return Some(WrongContent::new("is binary, not text", ""));
     }
     if !text.trim_start().starts_with(['{', '[']) {
-        let described = || {
-            let found = WrongContent::new(describe(text), text);
-            if found.what == MESSAGE { found.advice(AGAIN) } else { found }
-        };
-        return text_before(text).or_else(|| text_above(text)).or_else(|| Some(described()));
+        let before_json = text_before(text).or_else(|| text_above(text));
+        return Some(before_json.unwrap_or_else(|| other_format(text)));
     }
+
     match JsonState::new(text) {
         JsonState::Complete => None,
         JsonState::Truncated => {
-            let what =
-                format!("is truncated: it ends within its JSON, in line {}", line(text.len()));
-            Some(WrongContent::new(what, text).advice(AGAIN))
+            let line = line_number(text, text.len());
+            let what = format!("is truncated: it ends within its JSON, in line {line}");
+            Some(WrongContent::new(what, text).advice(WRITER_FAILED))
         }
         JsonState::Followed(place) => {
-            Some(WrongContent::new(text_after(&text[place..], line(place)), text))
+            let what = text_after(&text[place..], line_number(text, place));
+            Some(WrongContent::new(what, text))
         }
-        JsonState::Broken(place) => match syntax_mistake(&text[..place], &text[place..]) {
-            Some(slip) => {
-                Some(WrongContent::new(format!("has {slip} in line {}", line(place)), text))
-            }
-            // It can be a prompt, such as `[root@node ~]# `.
-            None if !text[..place].contains(['"', '\n']) => text_above(text),
-            None => None,
-        },
+        JsonState::Broken(place) => broken_json(text, place),
     }
+}
+
+/// Describes a text that begins like JSON, and has a syntax error at the byte `place`.
+fn broken_json(text: &str, place: usize) -> Option<WrongContent> {
+    let (before, rest) = text.split_at(place);
+    if let Some(mistake) = syntax_mistake(before, rest) {
+        let what = format!("has {mistake} in line {}", line_number(text, place));
+        return Some(WrongContent::new(what, text));
+    }
+    // A prompt can begin with a bracket too, as in `[root@node ~]# `.
+    let may_be_prompt = !before.contains(['"', '\n']);
+    if may_be_prompt { text_above(text) } else { None }
+}
+
+/// Describes a text in which no document was found.
+fn other_format(text: &str) -> WrongContent {
+    let content = WrongContent::new(describe(text), text);
+    if content.what == MESSAGE { content.advice(WRITER_FAILED) } else { content }
+}
+
+/// The line of the byte `place`, from 1.
+fn line_number(text: &str, place: usize) -> usize {
+    text[..place].split(line_end(text)).count()
 }
 
 /// The character that ends a line, which is CR in some files.
@@ -133,10 +157,12 @@ fn line_end(text: &str) -> char {
 
 /// Describes the text after a document.
 fn text_after(rest: &str, line: usize) -> String {
-    match rest.starts_with(['{', '[']) {
-        true if line == 2 => "is JSON Lines, with a document on each line".to_owned(),
-        true => format!("has two JSON documents, the second from line {line} on"),
-        false => format!("has text after its JSON, from line {line} on: {}", shortened(rest)),
+    if !rest.starts_with(['{', '[']) {
+        format!("has text after its JSON, from line {line} on: {}", shortened(rest))
+    } else if line == 2 {
+        "is JSON Lines, with a document on each line".to_owned()
+    } else {
+        format!("has two JSON documents, the second from line {line} on")
     }
 }
 
@@ -152,11 +178,11 @@ fn text_before(text: &str) -> Option<WrongContent> {
 /// Describes the text above a document, if one begins on its own line.
 fn text_above(text: &str) -> Option<WrongContent> {
     let mut place = 0;
-    for (above, line) in text.split_inclusive(line_end(text)).enumerate().take(ABOVE) {
-        let is_start = above > 0 && line.trim_start().starts_with(['{', '[']);
+    for (index, line) in text.split_inclusive(line_end(text)).enumerate().take(ABOVE) {
+        let is_start = index > 0 && line.trim_start().starts_with(['{', '[']);
         if is_start && !matches!(JsonState::new(&text[place..]), JsonState::Broken(_)) {
             let what =
-                format!("has {} above its JSON, which begins in line {}", heading(text), above + 1);
+                format!("has {} above its JSON, which begins in line {}", heading(text), index + 1);
             return Some(WrongContent::new(what, text).advice("remove what is not JSON"));
         }
         place += line.len();
@@ -164,28 +190,36 @@ fn text_above(text: &str) -> Option<WrongContent> {
     None
 }
 
-/// The text of the first condition that is met.
-fn first_met(cases: &[(bool, &'static str)]) -> Option<&'static str> {
-    cases.iter().find(|(is_met, _)| *is_met).map(|(_, text)| *text)
+fn starts_with_any(text: &str, starts: &[&str]) -> bool {
+    starts.iter().any(|start| text.starts_with(start))
 }
 
 /// Describes the first line above a document.
 fn heading(text: &str) -> &'static str {
     let line = first_line(text);
-    let starts = |starts: &[&str]| starts.iter().any(|start| line.starts_with(start));
-    let is_prompt = |end: &str| {
+    if starts_with_any(line, &["```", "~~~"]) {
+        "a code fence"
+    } else if line.starts_with("HTTP/") {
+        "HTTP headers"
+    } else if line.starts_with("% Total") {
+        "the progress of curl"
+    } else if starts_with_any(line, &["//", "/*", "#"]) {
+        "a comment"
+    } else if has_prompt(line) {
+        "a shell prompt"
+    } else if line.to_lowercase().contains("warn") {
+        "a warning"
+    } else {
+        "other text"
+    }
+}
+
+/// Whether a line begins with the prompt of a Unix shell or of `PowerShell`.
+fn has_prompt(line: &str) -> bool {
+    let ends_prompt = |end: &str| {
         line.split_once(end).is_some_and(|(host, _)| host.is_empty() || host.contains(['@', '~']))
     };
-    first_met(&[
-        (starts(&["```", "~~~"]), "a code fence"),
-        (starts(&["HTTP/"]), "HTTP headers"),
-        (starts(&["% Total"]), "the progress of curl"),
-        (starts(&["//", "/*", "#"]), "a comment"),
-        (["$ ", "# ", "% ", "> "].into_iter().any(is_prompt), "a shell prompt"),
-        (starts(&["PS "]), "a shell prompt"),
-        (line.to_lowercase().contains("warn"), "a warning"),
-    ])
-    .unwrap_or("other text")
+    ["$ ", "# ", "% ", "> "].into_iter().any(ends_prompt) || line.starts_with("PS ")
 }
 
 /// Describes a text that doesn't begin like an object or an array.
@@ -193,19 +227,26 @@ fn describe(text: &str) -> &'static str {
     let lines = text.split(['\n', '\r']).filter(|line| !line.trim().is_empty());
     let lines: Vec<_> = lines.take(LINES).collect();
     let first = lines.first().copied().unwrap_or_default().trim_start();
-    let are_addresses = lines.iter().all(|line| line.split_whitespace().any(is_address));
-    let is_value = serde_json::from_str::<IgnoredAny>(text).is_ok();
-    first_met(&[
-        (first.starts_with("+--") || first.starts_with('|'), "is a table, not JSON"),
-        (first.starts_with('<'), "is HTML or XML, not JSON"),
-        (is_message(&lines), MESSAGE),
-        (is_yaml(first, &lines), "is YAML, not JSON"),
-        (text.trim_end().ends_with(['}', ']']), "lacks the start of its JSON"),
-        (is_csv(first, &lines), "is CSV, not JSON"),
-        (are_addresses, "is a list of plain values, not JSON"),
-        (is_value, "is neither an object nor an array"),
-    ])
-    .unwrap_or("is not JSON")
+
+    if first.starts_with("+--") || first.starts_with('|') {
+        "is a table, not JSON"
+    } else if first.starts_with('<') {
+        "is HTML or XML, not JSON"
+    } else if is_message(&lines) {
+        MESSAGE
+    } else if is_yaml(first, &lines) {
+        "is YAML, not JSON"
+    } else if text.trim_end().ends_with(['}', ']']) {
+        "lacks the start of its JSON"
+    } else if is_csv(first, &lines) {
+        "is CSV, not JSON"
+    } else if lines.iter().all(|line| line.split_whitespace().any(is_address)) {
+        "is a list of plain values, not JSON"
+    } else if serde_json::from_str::<IgnoredAny>(text).is_ok() {
+        "is neither an object nor an array"
+    } else {
+        "is not JSON"
+    }
 }
 
 /// Whether a text is the error of the command that should have written JSON.
@@ -215,28 +256,25 @@ fn is_message(lines: &[&str]) -> bool {
     FAILURES.iter().any(|word| line.contains(word))
 }
 
-/// Whether each line is an item or a key. A single line needs a simple value, since it can also be
-/// a message, such as `curl: (7) Failed`.
+/// Whether each line is an item or a key.
 fn is_yaml(first: &str, lines: &[&str]) -> bool {
-    let is_key = |text: &str| {
-        text.chars().all(|letter| letter.is_alphanumeric() || " _-'\"".contains(letter))
-    };
-    let value = |line: &str| {
-        let (key, value) = line.split_once(':')?;
-        let is_value = value.is_empty() || value.starts_with(' ');
-        (is_key(key) && is_value).then(|| value.trim().to_owned())
-    };
-    let is_single = |line: &str| {
-        value(line).is_some_and(|value| value.starts_with(['[', '{']) || !value.contains(' '))
-    };
-    first.starts_with("---")
-        || first.starts_with("- ")
-        || match lines {
-            [line] => is_single(line),
-            lines => {
-                lines.iter().all(|line| line.trim().starts_with("- ") || value(line).is_some())
-            }
-        }
+    if starts_with_any(first, &["---", "- "]) {
+        return true;
+    }
+    // A single line needs a simple value, since it can be a message, such as `curl: (7) Failed`.
+    if let [line] = lines {
+        let Some(value) = yaml_value(line) else { return false };
+        return value.starts_with(['[', '{']) || !value.contains(' ');
+    }
+    lines.iter().all(|line| line.trim().starts_with("- ") || yaml_value(line).is_some())
+}
+
+/// The value of a line of the form `key: value`. It can be empty.
+fn yaml_value(line: &str) -> Option<&str> {
+    let (key, value) = line.split_once(':')?;
+    let is_key = key.chars().all(|letter| letter.is_alphanumeric() || " _-'\"".contains(letter));
+    let is_value = value.is_empty() || value.starts_with(' ');
+    (is_key && is_value).then(|| value.trim())
 }
 
 /// Whether all lines have the same number of separators, or the first one has names in quotes.
@@ -245,10 +283,9 @@ fn is_csv(first: &str, lines: &[&str]) -> bool {
         let count = |line: &str| line.matches(separator).count();
         count(first) > 0 && lines.len() > 1 && lines.iter().all(|line| count(line) == count(first))
     };
-    [',', ';', '\t'].into_iter().any(are_columns)
-        || ["\",\"", "\";\""]
-            .iter()
-            .any(|between| first.starts_with('"') && first.contains(between))
+    let has_quoted_names =
+        first.starts_with('"') && (first.contains(r#"",""#) || first.contains(r#"";""#));
+    [',', ';', '\t'].into_iter().any(are_columns) || has_quoted_names
 }
 
 /// Whether a word is a host and a port, like `10.0.0.1:6111`.
@@ -260,17 +297,21 @@ fn is_address(word: &str) -> bool {
 /// Describes a common syntax error. `before` is the valid start of the document, and `rest` begins
 /// with the error.
 fn syntax_mistake(before: &str, rest: &str) -> Option<&'static str> {
-    let starts = |starts: &[&str]| starts.iter().any(|start| rest.starts_with(start));
-    let quotes = ["\u{201C}", "\u{201D}", "\u{201E}", "\u{2018}", "\u{2019}", "\u{AB}"];
-    let is_after_comma = before.trim_end().ends_with(',');
-    first_met(&[
-        (starts(&["//", "/*", "#"]), "a comment"),
-        (starts(&["'", "None", "True", "False"]), "a Python value"),
-        (starts(&quotes), "typographic quotes"),
-        (starts(&["...", "…"]), "an omission (...)"),
-        (starts(&["\u{A0}", "\u{FEFF}", "\u{200B}"]), "a special space, as in web pages,"),
-        (starts(&["]", "}"]) && is_after_comma, "a comma after the last value"),
-    ])
+    if starts_with_any(rest, &["//", "/*", "#"]) {
+        Some("a comment")
+    } else if starts_with_any(rest, &["'", "None", "True", "False"]) {
+        Some("a Python value")
+    } else if rest.starts_with(TYPOGRAPHIC_QUOTES) {
+        Some("typographic quotes")
+    } else if starts_with_any(rest, &["...", "…"]) {
+        Some("an omission (...)")
+    } else if rest.starts_with(['\u{A0}', '\u{FEFF}', '\u{200B}']) {
+        Some("a special space, as in web pages,")
+    } else if rest.starts_with([']', '}']) && before.trim_end().ends_with(',') {
+        Some("a comma after the last value")
+    } else {
+        None
+    }
 }
 
 #[cfg(test)]

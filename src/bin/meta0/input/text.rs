@@ -79,33 +79,40 @@ impl FileKind {
         if has(["status", "message"]) {
             return Some(WrongContent::new("is an error message of a server", text));
         }
-        let found = Self::detect(text, &keys).filter(|found| *found != self)?;
+        let found = Self::detect(text, &keys)?;
+        if found == self {
+            return None;
+        }
         Some(WrongContent::new(format!("is {}", found.name), text).advice(found.usage))
     }
 
+    /// Guesses the kind of a document. `keys` are its entries, if it is an object.
     fn detect(text: &str, keys: &Keys<'_>) -> Option<Self> {
-        let is_prefix = |key: &String| key.parse::<Prefix>().is_ok();
-        // Whether a rules file could have only this entry.
-        let is_rule = |(key, value): (&String, &&RawValue)| {
-            let object = format!("{{{}:{value}}}", Value::from(key.as_str()));
-            serde_json::from_str::<RulesFile>(&object).is_ok()
-        };
         if let Ok(entries) = serde_json::from_str::<Vec<Keys<'_>>>(text) {
-            let address = ["addr", "Addr", "Id", "address"];
-            let is_service = |entry: &Keys<'_>| address.iter().any(|key| entry.contains_key(*key));
             entries.first().is_some_and(is_service).then_some(Self::SERVICES)
         } else if keys.contains_key("digest") {
             Some(Self::PLAN)
         } else if keys.contains_key("rounds") {
             Some(Self::SCENARIO)
-        } else if keys.keys().any(is_prefix) {
+        } else if keys.keys().any(|key| key.parse::<Prefix>().is_ok()) {
             Some(Self::MAPPING)
-        } else if keys.iter().any(is_rule) {
+        } else if keys.iter().any(|(key, value)| is_rule(key, value)) {
             Some(Self::RULES)
         } else {
             None
         }
     }
+}
+
+/// Whether an object has an address, under its key in any of the formats of a list.
+fn is_service(entry: &Keys<'_>) -> bool {
+    ["addr", "Addr", "Id", "address"].iter().any(|key| entry.contains_key(*key))
+}
+
+/// Whether a rules file could have only this entry.
+fn is_rule(key: &str, value: &RawValue) -> bool {
+    let object = format!("{{{}:{value}}}", Value::from(key));
+    serde_json::from_str::<RulesFile>(&object).is_ok()
 }
 
 /// The number of bytes that are read to recognize a file.
@@ -137,25 +144,29 @@ impl Decoder {
     /// the rest is not read. `size` is the size of the file, or 0 if it is unknown.
     pub(crate) fn open(input: Box<dyn Read>, size: u64, kind: FileKind) -> Result<Self, ReadError> {
         let limit = kind.megabytes * 1_000_000;
-        let mut text = Self { kind, start: Vec::new(), rest: input.take(limit + 1) };
-        text.rest.by_ref().take(START as u64).read_to_end(&mut text.start)?;
-        if let Some(mistake) = detect_non_text(&text.start) {
+        let mut decoder = Self { kind, start: Vec::new(), rest: input.take(limit + 1) };
+        decoder.rest.by_ref().take(START as u64).read_to_end(&mut decoder.start)?;
+        if let Some(mistake) = detect_non_text(&decoder.start) {
             return Err(ReadError::WrongContent(mistake));
         }
-        let unit = utf16(&text.start);
-        if unit.is_none() && !is_start_of_json(&text.start) {
-            text.rest = (Box::new(io::empty()) as Box<dyn Read>).take(1);
+
+        let byte_order = utf16(&decoder.start);
+        if byte_order.is_none() && !is_start_of_json(&decoder.start) {
+            // The limit stays above 0, which would mean that the text is too long.
+            let nothing: Box<dyn Read> = Box::new(io::empty());
+            decoder.rest = nothing.take(1);
         } else if size > limit {
-            return Err(text.too_long());
+            return Err(decoder.too_long());
         }
-        if let Some(unit) = unit {
-            text.read_rest()?;
-            text.start = decode_utf16(&text.start, unit)?.into_bytes();
+
+        if let Some(byte_order) = byte_order {
+            decoder.read_rest()?;
+            decoder.start = decode_utf16(&decoder.start, byte_order)?.into_bytes();
         }
-        if text.start.starts_with(BYTE_ORDER_MARK.as_bytes()) {
-            text.start.drain(..BYTE_ORDER_MARK.len());
+        if decoder.start.starts_with(BYTE_ORDER_MARK.as_bytes()) {
+            decoder.start.drain(..BYTE_ORDER_MARK.len());
         }
-        Ok(text)
+        Ok(decoder)
     }
 
     /// Reads the whole text.
@@ -201,12 +212,12 @@ fn is_start_of_json(start: &[u8]) -> bool {
 pub(super) const BYTE_ORDER_MARK: &str = "\u{FEFF}";
 
 /// Converts two bytes to a unit of UTF-16, by their byte order.
-pub(super) type Unit = fn([u8; 2]) -> u16;
+pub(super) type ByteOrder = fn([u8; 2]) -> u16;
 
 /// The byte order of a text in UTF-16. `None` for any other text.
 ///
 /// JSON begins with an ASCII character, so this works without a byte order mark too.
-pub(super) fn utf16(start: &[u8]) -> Option<Unit> {
+pub(super) fn utf16(start: &[u8]) -> Option<ByteOrder> {
     match start {
         [0xFF, 0xFE, ..] | [b'\t'..=b'~', 0, ..] => Some(u16::from_le_bytes),
         [0xFE, 0xFF, ..] | [0, b'\t'..=b'~', ..] => Some(u16::from_be_bytes),
@@ -238,11 +249,13 @@ pub(super) fn detect_non_text(start: &[u8]) -> Option<WrongContent> {
     }
 }
 
-fn decode_utf16(bytes: &[u8], unit: Unit) -> Result<String, WrongContent> {
-    let (pairs, odd) = bytes.as_chunks();
-    let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-    let text = text.ok().filter(|_| odd.is_empty());
-    text.ok_or_else(|| WrongContent::new("is damaged UTF-16 text", ""))
+fn decode_utf16(bytes: &[u8], byte_order: ByteOrder) -> Result<String, WrongContent> {
+    let (pairs, odd_byte) = bytes.as_chunks();
+    let units = pairs.iter().copied().map(byte_order);
+    match char::decode_utf16(units).collect() {
+        Ok(text) if odd_byte.is_empty() => Ok(text),
+        _ => Err(WrongContent::new("is damaged UTF-16 text", "")),
+    }
 }
 
 fn not_utf8(bytes: &[u8], place: usize) -> WrongContent {
@@ -261,13 +274,16 @@ mod tests {
     use super::*;
 
     /// Repeats a text without an end, and counts what was read.
-    struct Endless(&'static [u8], Rc<Cell<usize>>);
+    struct Endless {
+        text: &'static [u8],
+        count: Rc<Cell<usize>>,
+    }
 
     impl Read for Endless {
         fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-            let mut endless = self.0.iter().cycle().skip(self.1.get() % self.0.len());
+            let mut endless = self.text.iter().cycle().skip(self.count.get() % self.text.len());
             out.fill_with(|| *endless.next().unwrap());
-            self.1.set(self.1.get() + out.len());
+            self.count.set(self.count.get() + out.len());
             Ok(out.len())
         }
     }
@@ -275,7 +291,7 @@ mod tests {
     /// The error for an endless input, and the number of bytes that were read.
     fn endless(text: &'static [u8], size: u64) -> (Option<String>, usize) {
         let count = Rc::new(Cell::new(0));
-        let input = Box::new(Endless(text, Rc::clone(&count)));
+        let input = Box::new(Endless { text, count: Rc::clone(&count) });
         let read = Decoder::open(input, size, FileKind::RULES).and_then(Decoder::read_all);
         let mistake = match read {
             Err(ReadError::WrongContent(mistake)) => Some(mistake.what),
