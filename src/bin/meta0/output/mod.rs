@@ -4,6 +4,8 @@
 //! the output, and [`Staged::commit`] renames it at the end of a run. Pipes and devices can't be
 //! replaced, so they are written at once.
 
+mod conflicts;
+
 use std::ffi::OsString;
 use std::fmt;
 use std::fs::{self, File, Metadata, OpenOptions};
@@ -13,11 +15,10 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use meta0::Base;
-use same_file::Handle;
 use tempfile::{Builder, NamedTempFile};
 
+pub(crate) use self::conflicts::{Named, reject_overwrites, reject_shared_stdin};
 use crate::failure::{Failure, Kind};
-use crate::input::Input;
 use crate::system::signals::{interrupt, watch_interrupts};
 use crate::system::terminal;
 use crate::text::note::Note;
@@ -44,14 +45,27 @@ impl fmt::Display for Output {
     }
 }
 
-/// A temporary file and the path that it gets. `None` if the output is already written.
-type Temporary = Option<(NamedTempFile, PathBuf)>;
+/// An output that waits for [`Staged::commit`].
+#[derive(Debug)]
+struct StagedFile<'a> {
+    kind: &'static str,
+    output: &'a Output,
+    /// `None` if the output is already written.
+    temporary: Option<Temporary>,
+}
+
+/// A temporary file, and the path that it gets.
+#[derive(Debug)]
+struct Temporary {
+    file: NamedTempFile,
+    path: PathBuf,
+}
 
 /// The output files of a command, by their kind, such as `plan`.
 #[derive(Debug, Default)]
 #[must_use = "only `commit` writes the files"]
 pub(crate) struct Staged<'a> {
-    files: Vec<(&'static str, &'a Output, Temporary)>,
+    files: Vec<StagedFile<'a>>,
     /// The bases that lose their last replica. A mapping file can't express this.
     pub(crate) emptied: Vec<Base>,
     /// Lines about the files, for the report.
@@ -70,25 +84,26 @@ impl<'a> Staged<'a> {
     ) -> Result<(), Failure> {
         let Some(output) = output else { return Ok(()) };
         // A page is written in thousands of small pieces, so it needs a buffer.
-        let content = |out: &mut dyn Write| {
+        let buffered = |out: &mut dyn Write| {
             let mut out = BufWriter::new(out);
             content(&mut out)?;
             out.flush()
         };
-        let temporary = match output {
+        let result = match output {
             Output::Stdout => {
                 terminal::end_progress();
-                ignore_closed_pipe(to_stdout(content)).map(|()| None)
+                ignore_closed_pipe(to_stdout(buffered)).map(|()| None)
             }
-            Output::File(path) => stage_file(path, content),
+            Output::File(path) => stage_file(path, buffered),
         };
-        self.files.push((kind, output, temporary.map_err(|error| cant_write(output, &error))?));
+        let temporary = result.map_err(|error| cant_write(output, &error))?;
+        self.files.push(StagedFile { kind, output, temporary });
         Ok(())
     }
 
     /// The kind of each file, and the output that the user named.
     pub(crate) fn files(&self) -> impl Iterator<Item = (&'static str, &'a Output)> {
-        self.files.iter().map(|&(kind, output, _)| (kind, output))
+        self.files.iter().map(|file| (file.kind, file.output))
     }
 
     /// Whether a file goes to standard output. The report then goes to standard error.
@@ -96,19 +111,25 @@ impl<'a> Staged<'a> {
         self.files().any(|(_, output)| *output == Output::Stdout)
     }
 
-    /// A line for each file, such as `plan written to plan.json`, and the next command. `nothing` is the
-    /// text if there is no file.
+    /// A line for each file, such as `plan written to plan.json`, and the next command. `nothing`
+    /// is the text if there is no file.
     pub(crate) fn describe(&self, nothing: &str) -> String {
-        let nothing = self.files.is_empty().then(|| nothing.to_owned());
-        let lines = self.files().map(|(kind, output)| format!("{kind} written to {output}"));
-        let lines = nothing.into_iter().chain(lines).chain(self.next.clone());
-        lines.collect::<Vec<_>>().join("\n")
+        let mut lines: Vec<_> =
+            self.files().map(|(kind, output)| format!("{kind} written to {output}")).collect();
+        if lines.is_empty() {
+            lines.push(nothing.to_owned());
+        }
+        if let Some(next) = &self.next {
+            lines.push(next.clone());
+        }
+        lines.join("\n")
     }
 
     /// Renames all temporary files to their paths, unless the program was interrupted before.
     pub(crate) fn commit(self) -> Result<(), Failure> {
         fail_if_interrupted()?;
-        for (file, path) in self.files.into_iter().filter_map(|(_, _, temporary)| temporary) {
+        for staged in self.files {
+            let Some(Temporary { file, path }) = staged.temporary else { continue };
             file.persist(&path).map_err(|error| cant_write(path.display(), &error.error))?;
             sync_name(&path);
         }
@@ -135,17 +156,20 @@ pub(crate) fn cant_write(what: impl fmt::Display, error: &io::Error) -> Failure 
     Failure::because(format_args!("can't write {what}"), error).of_kind(Kind::Output)
 }
 
+/// Writes a temporary file beside `path`. A pipe or a device is written at once, and gives `None`.
 fn stage_file(
     path: &Path,
     content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
-) -> io::Result<Temporary> {
+) -> io::Result<Option<Temporary>> {
     // Replaces the file that a link points to, not the link.
     let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let old = fs::metadata(&path).ok();
     if old.as_ref().is_some_and(|old| !old.is_file()) {
         let mut file = OpenOptions::new().write(true).open(&path)?;
-        return ignore_closed_pipe(content(&mut file)).map(|()| None);
+        ignore_closed_pipe(content(&mut file))?;
+        return Ok(None);
     }
+
     let folder = folder_of(&path);
     let mut file = temporary_in(folder, 0o666)?.tempfile_in(folder)?;
     if let Some(old) = old {
@@ -154,7 +178,7 @@ fn stage_file(
     content(&mut file as &mut NamedTempFile<File>)?;
     // Otherwise a crash of the machine can leave an empty file in place of the old one.
     sync(file.as_file())?;
-    Ok(Some((file, path)))
+    Ok(Some(Temporary { file, path }))
 }
 
 /// Waits until a file is on its disk, if its file system supports this.
@@ -169,7 +193,7 @@ pub(crate) fn sync(file: &File) -> io::Result<()> {
 /// Waits until the name of a file is on its disk. Errors are ignored, since not every folder can be
 /// opened or synced.
 pub(crate) fn sync_name(path: &Path) {
-    _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
+    let _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
 }
 
 /// Gives a file the owner, the group and the mode of the one that it replaces.
@@ -179,7 +203,9 @@ fn copy_access(old: &Metadata, new: &File) -> io::Result<()> {
         use std::os::unix::fs::{MetadataExt, fchown};
         // Only root may give a file away. Other users can still keep a group of theirs.
         let group = Some(old.gid());
-        _ = fchown(new, Some(old.uid()), group).or_else(|_| fchown(new, None, group));
+        if fchown(new, Some(old.uid()), group).is_err() {
+            let _ = fchown(new, None, group);
+        }
     }
     // This comes last, since a change of the owner clears some bits of the mode.
     new.set_permissions(old.permissions())
@@ -203,7 +229,11 @@ fn temporary_in(folder: &Path, mode: u32) -> io::Result<Builder<'static, 'static
 }
 
 fn folder_of(path: &Path) -> &Path {
-    path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."))
+    match path.parent() {
+        // The parent of a bare file name is empty.
+        Some(folder) if folder != Path::new("") => folder,
+        _ => Path::new("."),
+    }
 }
 
 /// Writes to standard output, even with `--quiet`.
@@ -253,11 +283,14 @@ pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
 fn is_closed_terminal(error: &io::Error, is_stderr: bool) -> bool {
     use std::os::unix::fs::FileTypeExt;
 
+    use same_file::Handle;
+
     const EIO: i32 = 5;
     // `is_terminal` is false for a closed terminal. A faulty disk gives the same error for a file.
     let stream = if is_stderr { Handle::stderr() } else { Handle::stdout() };
     let metadata = stream.and_then(|stream| stream.as_file().metadata());
-    error.raw_os_error() == Some(EIO) && metadata.is_ok_and(|it| it.file_type().is_char_device())
+    let is_device = metadata.is_ok_and(|metadata| metadata.file_type().is_char_device());
+    error.raw_os_error() == Some(EIO) && is_device
 }
 
 #[cfg(not(unix))]
@@ -278,8 +311,10 @@ fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
 
 /// Fails if there was an interrupt.
 fn fail_if_interrupted() -> Result<(), Failure> {
-    let failure = |signal| Failure::interrupted(signal, "interrupted: no file was written");
-    interrupt().map(failure).map_or(Ok(()), Err)
+    match interrupt() {
+        Some(signal) => Err(Failure::interrupted(signal, "interrupted: no file was written")),
+        None => Ok(()),
+    }
 }
 
 /// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty.
@@ -289,22 +324,25 @@ pub(crate) fn write_folder(
     dir: &Path,
     files: &[(String, String)],
 ) -> Result<(), Failure> {
-    let cant_write = |error| cant_write(dir.display(), &error);
+    let unwritable = |error| cant_write(dir.display(), &error);
     reject_used(option, dir)?;
+
     // An existing folder is filled and not replaced. So it keeps its owner and its mode, and it can
     // be the working directory, a link or a mount point.
     let exists = dir.is_dir();
     let parent = if exists { dir } else { folder_of(dir) };
-    let temporary = temporary_in(parent, 0o777).and_then(|builder| builder.tempdir_in(parent));
-    let temporary = temporary.map_err(cant_write)?;
+    let builder = temporary_in(parent, 0o777).map_err(unwritable)?;
+    let temporary = builder.tempdir_in(parent).map_err(unwritable)?;
     for (name, text) in files {
-        fs::write(temporary.path().join(name), text).map_err(cant_write)?;
+        fs::write(temporary.path().join(name), text).map_err(unwritable)?;
     }
+
     fail_if_interrupted()?;
     if exists {
-        return move_files(files, temporary.path(), dir).map_err(cant_write);
+        return move_files(files, temporary.path(), dir).map_err(unwritable);
     }
-    fs::rename(temporary.path(), dir).map_err(cant_write)?;
+    fs::rename(temporary.path(), dir).map_err(unwritable)?;
+    // The temporary folder has become `dir`, so there is nothing to delete.
     let _ = temporary.keep();
     Ok(())
 }
@@ -314,7 +352,7 @@ fn move_files(files: &[(String, String)], from: &Path, to: &Path) -> io::Result<
     for (moved, (name, _)) in files.iter().enumerate() {
         if let Err(error) = fs::rename(from.join(name), to.join(name)) {
             for (name, _) in &files[..moved] {
-                _ = fs::remove_file(to.join(name));
+                let _ = fs::remove_file(to.join(name));
             }
             return Err(error);
         }
@@ -332,95 +370,4 @@ fn reject_used(option: &str, dir: &Path) -> Result<(), Failure> {
     };
     Err(Failure::new(format!("{} {problem}", dir.display()))
         .hint(format!("give {option} a new or empty folder")))
-}
-
-/// The name of an argument, and its value if it is given.
-pub(crate) type Named<'a, T> = (&'a str, Option<&'a T>);
-
-pub(crate) fn reject_shared_stdin(inputs: &[Named<'_, Input>]) -> Result<(), Failure> {
-    let mut stdin = inputs.iter().filter(|(_, input)| *input == Some(&Input::Stdin));
-    match (stdin.next(), stdin.next()) {
-        (Some((first, _)), Some((second, _))) => {
-            Err(Failure::new(format!("{first} and {second} can't both be standard input"))
-                .hint("give a file for one of them"))
-        }
-        _ => Ok(()),
-    }
-}
-
-/// Fails if an output would replace an input or another output.
-pub(crate) fn reject_overwrites(
-    inputs: &[Named<'_, Input>],
-    outputs: &[Named<'_, Output>],
-) -> Result<(), Failure> {
-    let inputs: Vec<_> = inputs
-        .iter()
-        .filter_map(|&(name, input)| Some((name, Target::from_input(input?)?)))
-        .filter(|(_, target)| matches!(target, Target::File(_)))
-        .collect();
-    let mut earlier: Vec<(&str, Target)> = Vec::new();
-    for &(name, output) in outputs {
-        let Some(output) = output else { continue };
-        let Some(target) = Target::from_output(output) else { continue };
-        if let Some((input, _)) = inputs.iter().find(|(_, input)| *input == target) {
-            return Err(Failure::new(format!("{name} {output} is the same file as {input}"))
-                .hint(format!("give {name} another file")));
-        }
-        if let Some((other, _)) = earlier.iter().find(|(_, other)| *other == target) {
-            return Err(Failure::new(format!("{other} and {name} are the same file"))
-                .hint("give another file to one of them"));
-        }
-        earlier.push((name, target));
-    }
-    Ok(())
-}
-
-/// What a path refers to. Two paths of one file have equal targets, since links are followed.
-#[derive(Debug, PartialEq, Eq)]
-enum Target {
-    /// A regular file.
-    File(Handle),
-    /// A pipe, a device, or a file that doesn't exist yet, with its absolute path.
-    Path(PathBuf),
-    /// Standard output, if it isn't redirected to a regular file.
-    Stdout,
-}
-
-impl Target {
-    fn from_input(input: &Input) -> Option<Self> {
-        match input {
-            Input::Stdin => Self::from_stream(Handle::stdin()),
-            Input::File(path) => Self::from_path(path),
-            Input::Text { .. } => None,
-        }
-    }
-
-    fn from_output(output: &Output) -> Option<Self> {
-        match output {
-            Output::Stdout => Self::from_stream(Handle::stdout()).or(Some(Self::Stdout)),
-            Output::File(path) => Self::from_path(path),
-        }
-    }
-
-    /// The regular file that a stream is redirected to, if it is.
-    fn from_stream(stream: io::Result<Handle>) -> Option<Self> {
-        let stream = stream.ok()?;
-        let is_file = stream.as_file().metadata().is_ok_and(|metadata| metadata.is_file());
-        is_file.then_some(Self::File(stream))
-    }
-
-    /// `None` if the folder doesn't exist. Writing the file reports this error later.
-    fn from_path(path: &Path) -> Option<Self> {
-        // A pipe must not be opened here: if it is closed again, its writer fails.
-        if path.is_file()
-            && let Ok(file) = Handle::from_path(path)
-        {
-            return Some(Self::File(file));
-        }
-        let full = fs::canonicalize(path).ok().or_else(|| {
-            let folder = fs::canonicalize(folder_of(path)).ok()?;
-            Some(folder.join(path.file_name()?))
-        });
-        full.map(Self::Path)
-    }
 }
