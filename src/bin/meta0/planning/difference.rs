@@ -45,6 +45,18 @@ struct Row<'a> {
     note: &'static str,
 }
 
+/// The keys of the report for `--format json`.
+#[derive(Serialize)]
+struct Json<'a> {
+    digits: Digits,
+    bases: usize,
+    services: Vec<Row<'a>>,
+    #[serde(flatten)]
+    plan: PlanCounts,
+    #[serde(flatten)]
+    copies: Option<Copies>,
+}
+
 impl Difference<'_> {
     /// Writes the files of the plan, and prints the report. `up` has the services that are up, for
     /// the steps of the plan.
@@ -54,32 +66,28 @@ impl Difference<'_> {
         up: &Topology,
         args: ReportArgs,
     ) -> Result<Verdict, Failure> {
-        #[derive(Serialize)]
-        struct Json<'a> {
-            digits: Digits,
-            bases: usize,
-            services: Vec<Row<'a>>,
-            #[serde(flatten)]
-            plan: PlanCounts,
-            #[serde(flatten)]
-            copies: Option<Copies>,
-        }
         let staged = files.stage(self.plan, (self.old, up), self.new)?;
-        let (digits, plan, services) =
-            (self.plan.digits(), PlanCounts::new(self.plan), self.rows());
+        let services = self.rows();
         let copies = self.cluster.and_then(|cluster| Copies::new(self.plan, (self.old, cluster)));
-        let table = (!self.plan.is_empty()).then(|| changes_table(&services, args.all));
-        let json = Json { digits, bases: digits.count(), services, plan, copies };
-        let size = if self.plan.is_empty() {
+
+        let summary = if self.plan.is_empty() {
             "the mappings are equal".into()
         } else {
             self.plan.to_string()
         };
-        let head = format!("{STRONG}{size}{STRONG:#}\n");
+        let head = format!("{STRONG}{summary}{STRONG:#}\n");
         let mut report = Report::new("diff", Verdict::DONE, head).warnings(self.warnings);
-        report.outcome.extend(copies.filter(Copies::are_any).map(|copies| copies.to_string()));
+        if let Some(copies) = copies.filter(Copies::are_any) {
+            report.outcome.push(copies.to_string());
+        }
         report.outcome.push(staged.describe(NO_FILE_WRITTEN));
-        report.sections.extend(table.map(Section::plain));
+        if !self.plan.is_empty() {
+            report.sections.push(Section::plain(changes_table(&services, args.all)));
+        }
+
+        let digits = self.plan.digits();
+        let plan = PlanCounts::new(self.plan);
+        let json = Json { digits, bases: digits.count(), services, plan, copies };
         report.print_and_commit(&json, args.format, staged)
     }
 
@@ -115,21 +123,27 @@ impl Difference<'_> {
 }
 
 /// The table of the services whose bases change.
-fn changes_table(rows: &[Row<'_>], all: bool) -> String {
-    let mut rows: Vec<_> = rows.iter().filter(|row| row.gains + row.loses > 0).collect();
-    let changed = rows.len();
-    if changed > WIDE && !all {
-        rows.sort_by_key(|row| Reverse(row.gains + row.loses));
-        rows.truncate(MOST_CHANGED);
+fn changes_table(rows: &[Row<'_>], shows_all: bool) -> String {
+    let mut shown: Vec<_> = rows.iter().filter(|row| row.gains + row.loses > 0).collect();
+    let changed_count = shown.len();
+    if changed_count > WIDE && !shows_all {
+        shown.sort_by_key(|row| Reverse(row.gains + row.loses));
+        shown.truncate(MOST_CHANGED);
     }
-    let table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]);
-    let table = table.rows(rows.iter().map(|row| {
-        let [before, after, gains, loses] =
-            [row.before, row.after, row.gains, row.loses].map(Cell::new);
-        [Cell::new(row.addr), before, after, gains, loses, Cell::new(row.note).bad()]
-    }));
-    let rest = if_any(changed - rows.len(), |rest| {
-        format!("and {} (--all shows them)\n", plural(rest, "more service"))
+
+    let cells = shown.iter().map(|row| {
+        [
+            Cell::new(row.addr),
+            Cell::new(row.before),
+            Cell::new(row.after),
+            Cell::new(row.gains),
+            Cell::new(row.loses),
+            Cell::new(row.note).bad(),
+        ]
     });
-    format!("{table}{rest}")
+    let table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]).rows(cells);
+    let footer = if_any(changed_count - shown.len(), |hidden| {
+        format!("and {} (--all shows them)\n", plural(hidden, "more service"))
+    });
+    format!("{table}{footer}")
 }

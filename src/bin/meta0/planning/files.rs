@@ -14,7 +14,7 @@ use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, reject_overwrites};
 use crate::planning::journal::replaced_plan_note;
 use crate::text::note::Note;
-use crate::text::words::{if_any, plural, quoted_path, some_bases};
+use crate::text::words::{plural, quoted_path, some_bases};
 
 /// The text if no output file is requested.
 pub(crate) const NO_FILE_WRITTEN: &str =
@@ -75,8 +75,11 @@ impl<'a> PlanFiles<'a> {
     }
 
     pub(crate) fn outputs(&self) -> Vec<Named<'a, Output>> {
-        let outputs = [("--output", self.mapping), ("--plan", self.waves.plan.as_ref())];
-        outputs.into_iter().chain(self.page.into_iter().flat_map(PageArgs::outputs)).collect()
+        let mut outputs = vec![("--output", self.mapping), ("--plan", self.waves.plan.as_ref())];
+        if let Some(page) = self.page {
+            outputs.extend(page.outputs());
+        }
+        outputs
     }
 
     /// Writes the mapping and the plan to temporary files.
@@ -88,28 +91,36 @@ impl<'a> PlanFiles<'a> {
     ) -> Result<Staged<'a>, Failure> {
         let mut staged = Staged::default();
         if self.partial {
-            let object = plan.partial_json(before)?;
-            let object = object.as_deref().unwrap_or("{}");
-            staged.add("mapping", self.mapping, |out| out.write_all(object.as_bytes()))?;
+            let json = plan.partial_json(before)?;
+            let json = json.as_deref().unwrap_or("{}");
+            staged.add("mapping", self.mapping, |out| out.write_all(json.as_bytes()))?;
         } else {
             staged.add("mapping", self.mapping, |out| after.write_json(out))?;
         }
         if self.mapping.is_some() {
-            if before.replaced_names().len() > 0 {
-                let text =
-                    format!("{} has service IDs, and the new mapping has addresses", self.source);
-                staged.notes.push(Note::with_hint(
-                    PLAN,
-                    text,
-                    "`meta0 diff --services` compares them",
-                ));
-            }
-            let had_some = |base: &Base| before.services_of(*base).len() > 0;
-            staged.emptied = after.missing_bases().filter(had_some).collect();
-            staged.notes.extend(emptied_note(&staged.emptied));
+            self.add_mapping_notes(&mut staged, before, after);
         }
         self.add_plan(&mut staged, plan, (before, cluster))?;
         Ok(staged)
+    }
+
+    /// Adds notes about replaced service IDs, and about bases that a mapping file can't empty.
+    fn add_mapping_notes(
+        self,
+        staged: &mut Staged<'a>,
+        before: &PrefixMapping,
+        after: &PrefixMapping,
+    ) {
+        if before.replaced_names().len() > 0 {
+            let text =
+                format!("{} has service IDs, and the new mapping has addresses", self.source);
+            staged.notes.push(Note::with_hint(PLAN, text, "`meta0 diff --services` compares them"));
+        }
+        let had_replicas = |base: &Base| before.services_of(*base).len() > 0;
+        staged.emptied = after.missing_bases().filter(had_replicas).collect();
+        if let Some(note) = emptied_note(&staged.emptied) {
+            staged.notes.push(note);
+        }
     }
 
     /// Adds the plan file, if the user named one, and notes about its steps. These are for the
@@ -120,12 +131,13 @@ impl<'a> PlanFiles<'a> {
         plan: &Plan,
         (before, cluster): Placement<'_>,
     ) -> Result<(), Failure> {
-        let (args, output) = (self.waves, self.waves.plan.as_ref());
-        let namespace = self.rules.and_then(|it| it.live.namespace.as_deref()).or(plan.namespace());
-        if args.steps {
+        let output = self.waves.plan.as_ref();
+        let given_namespace = self.rules.and_then(|rules| rules.live.namespace.as_deref());
+        let namespace = given_namespace.or(plan.namespace());
+
+        if self.waves.steps {
             staged.notes.extend(without_steps(plan, (before, cluster))?);
-            let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE));
-            let steps = steps?;
+            let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE))?;
             staged.add("plan", output, |out| plan.write_json_with_steps(out, steps))?;
         } else {
             if output.is_some() {
@@ -133,9 +145,11 @@ impl<'a> PlanFiles<'a> {
                 blocked.retain(|(_, reason)| matches!(reason, WithoutSteps::PeerDown { .. }));
                 staged.notes.extend(no_steps_notes(&blocked));
             }
-            let named = namespace.map(|name| plan.clone().with_namespace(name));
-            staged.add("plan", output, |out| named.as_ref().unwrap_or(plan).write_json(out))?;
+            let named_plan = namespace.map(|name| plan.clone().with_namespace(name));
+            let written_plan = named_plan.as_ref().unwrap_or(plan);
+            staged.add("plan", output, |out| written_plan.write_json(out))?;
         }
+
         if let Some(Output::File(path)) = output
             && !plan.is_empty()
         {
@@ -177,37 +191,58 @@ pub(crate) fn emptied_note(bases: &[Base]) -> Option<Note> {
 
 /// Notes about the bases without steps. Fails if a service that is to receive replicas is down.
 fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<Note>, Failure> {
-    let all = plan.bases_without_steps(before, cluster)?;
-    let is_down = |(_, reason): &&(Base, WithoutSteps)| matches!(reason, WithoutSteps::Down { .. });
-    let down: Vec<_> = all.iter().filter(is_down).collect();
+    let blocked = plan.bases_without_steps(before, cluster)?;
+    let down: Vec<_> =
+        blocked.iter().filter(|(_, reason)| matches!(reason, WithoutSteps::Down { .. })).collect();
     if let Some((base, reason)) = down.first() {
         let base = base.first_prefix();
-        let bases =
-            if_any(down.len() - 1, |_| format!(" ({} in total)", plural(down.len(), "base")));
-        return Err(Failure::new(format!("--steps: base {base} {reason}{bases}"))
+        let total = match down.len() {
+            1 => String::new(),
+            count => format!(" ({} in total)", plural(count, "base")),
+        };
+        return Err(Failure::new(format!("--steps: base {base} {reason}{total}"))
             .hint("make a new plan with `meta0 rebalance` and the current services"));
     }
-    let renamed = "if other servers have new addresses too, name all of them in one command";
-    let renamed = (!plan.has_copies()).then_some(renamed);
-    Ok(no_steps_notes(&all).map(|note| note.hints(renamed)).collect())
+
+    let notes = no_steps_notes(&blocked);
+    if plan.has_copies() {
+        return Ok(notes.collect());
+    }
+    let hint = "if other servers have new addresses too, name all of them in one command";
+    Ok(notes.map(|note| note.hint(hint)).collect())
 }
 
 /// Notes about the bases that have no steps although their new services are up.
-pub(crate) fn no_steps_notes(all: &[(Base, WithoutSteps)]) -> impl Iterator<Item = Note> {
-    let mut by_reason = BTreeMap::<_, Vec<_>>::new();
-    for (base, reason) in all {
+pub(crate) fn no_steps_notes(blocked: &[(Base, WithoutSteps)]) -> impl Iterator<Item = Note> {
+    let mut by_cause = BTreeMap::<_, Vec<_>>::new();
+    for (base, reason) in blocked {
         if !matches!(reason, WithoutSteps::Down { .. }) {
-            let waits = matches!(reason, WithoutSteps::PeerDown { .. });
-            by_reason.entry((reason.to_string(), waits)).or_default().push(*base);
+            let is_peer_down = matches!(reason, WithoutSteps::PeerDown { .. });
+            let cause = Cause { text: reason.to_string(), is_peer_down };
+            by_cause.entry(cause).or_default().push(*base);
         }
     }
-    by_reason.into_iter().filter_map(|((reason, waits), bases)| {
-        let text = some_bases(&bases, "base has no steps", "bases have no steps")?;
+    by_cause.into_iter().filter_map(|(cause, bases)| cause.note(&bases))
+}
+
+/// Why bases have no steps. Bases with equal causes share a note, in the order of these texts.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Cause {
+    text: String,
+    is_peer_down: bool,
+}
+
+impl Cause {
+    fn note(&self, bases: &[Base]) -> Option<Note> {
+        let text = some_bases(bases, "base has no steps", "bases have no steps")?;
         let subject = if bases.len() == 1 { "it" } else { "each" };
-        let note = Note::new(if waits { PEER_DOWN } else { PLAN }, text);
-        let hint = waits.then_some("start that service, or replace it in the same plan");
-        Some(note.because(format!("{subject} {reason}")).hints(hint))
-    })
+        let note = if self.is_peer_down {
+            Note::with_hint(PEER_DOWN, text, "start that service, or replace it in the same plan")
+        } else {
+            Note::new(PLAN, text)
+        };
+        Some(note.because(format!("{subject} {}", self.text)))
+    }
 }
 
 /// A cluster of the services that two mappings name, all up.

@@ -4,8 +4,8 @@
 //! and tells other commands that bases may be half changed. A dump of the mapping doesn't show
 //! this, and only the plan file can finish these bases or take them back.
 //!
-//! The journal is beside the file itself, so all symbolic links to a plan share it. Earlier releases
-//! wrote it beside the link. A run takes such a journal over.
+//! The journal is beside the file itself, so all symbolic links to a plan share it. Earlier
+//! releases wrote it beside the link. A run takes such a journal over.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
@@ -37,14 +37,19 @@ const LINKS: usize = 40;
 
 /// The locked journal of a run.
 pub(crate) struct Journal {
-    file: File,
-    path: PathBuf,
+    locked: LockedFile,
     /// The digest of the plan file.
     digest: String,
     /// Whether an earlier run may have left bases half changed.
     was_interrupted: bool,
     /// The locked journals beside links to the plan.
-    beside_links: Vec<(File, PathBuf)>,
+    beside_links: Vec<LockedFile>,
+}
+
+/// A journal file. It is locked as long as it is open.
+struct LockedFile {
+    file: File,
+    path: PathBuf,
 }
 
 impl Journal {
@@ -58,32 +63,36 @@ impl Journal {
         File::open(plan).and_then(|file| sync(&file)).map_err(|error| {
             Failure::because(format_args!("can't sync {}", plan.display()), &error)
         })?;
+
         let mut paths = journal_paths(plan);
         let path = paths.pop().expect("a plan has a journal");
-        let options =
+        let opened =
             File::options().read(true).write(true).create(true).truncate(false).open(&path);
-        let file = options.map_err(|error| unwritable(&path, &error))?;
-        let mut was_interrupted = lock(&file, &path, &digest)?;
+        let file = opened.map_err(|error| unwritable(&path, &error))?;
+        let locked = LockedFile::new(file, path)?;
+        let mut was_interrupted = locked.was_interrupted(&digest)?;
+
+        // This keeps the other journals that exist. The journal itself is already locked.
+        paths.retain(|other| is_same_file(other, &locked.path).is_ok_and(|is_same| !is_same));
         let mut beside_links = Vec::new();
-        // The lock of the journal itself is already taken.
-        paths.retain(|other| is_same_file(other, &path).is_ok_and(|is_same| !is_same));
         for path in paths {
-            let options = File::options().read(true).write(true).open(&path);
-            let file = options.map_err(|error| unwritable(&path, &error))?;
-            was_interrupted |= lock(&file, &path, &digest)?;
-            beside_links.push((file, path));
+            let opened = File::options().read(true).write(true).open(&path);
+            let file = opened.map_err(|error| unwritable(&path, &error))?;
+            let beside_link = LockedFile::new(file, path)?;
+            was_interrupted |= beside_link.was_interrupted(&digest)?;
+            beside_links.push(beside_link);
         }
-        Ok(Self { file, path, digest, was_interrupted, beside_links })
+        Ok(Self { locked, digest, was_interrupted, beside_links })
     }
 
     /// Records that bases may be half changed from here on.
     pub(crate) fn begin(&mut self) -> Result<(), Failure> {
         self.write(BEGUN)?;
         // The plan is in the same folder.
-        sync_name(&self.path);
+        sync_name(&self.locked.path);
         // This journal has their state now. One that stays only causes a needless warning.
-        for (_, path) in &self.beside_links {
-            _ = fs::remove_file(path);
+        for beside_link in &self.beside_links {
+            let _ = fs::remove_file(&beside_link.path);
         }
         Ok(())
     }
@@ -96,42 +105,52 @@ impl Journal {
 
     fn write(&mut self, state: &str) -> Result<(), Failure> {
         let text = format!("{FORMAT} {}\n{state}\n", self.digest);
-        let mut write = || {
-            self.file.rewind()?;
-            self.file.write_all(text.as_bytes())?;
-            self.file.set_len(text.len() as u64)?;
-            self.file.sync_all()
-        };
-        write().map_err(|error| cant_write(&self.path, &error))
+        self.locked.overwrite(&text).map_err(|error| cant_write(&self.locked.path, &error))
     }
 }
 
-/// Locks a journal, and returns whether its run was interrupted. Fails if that run was of a plan
-/// with another digest.
-fn lock(file: &File, path: &Path, digest: &str) -> Result<bool, Failure> {
-    match file.try_lock() {
-        Ok(()) => {}
-        Err(TryLockError::Error(error)) => return Err(unwritable(path, &error)),
-        Err(TryLockError::WouldBlock) => {
-            let path = path.display();
-            return Err(Failure::new(format!(
-                "another process is carrying out this plan: it has locked {path}"
-            )));
+impl LockedFile {
+    /// Locks a journal. Fails if another process has locked it.
+    fn new(file: File, path: PathBuf) -> Result<Self, Failure> {
+        match file.try_lock() {
+            Ok(()) => Ok(Self { file, path }),
+            Err(TryLockError::Error(error)) => Err(unwritable(&path, &error)),
+            Err(TryLockError::WouldBlock) => Err(Failure::new(format!(
+                "another process is carrying out this plan: it has locked {}",
+                path.display()
+            ))),
         }
     }
-    let mut start = Vec::new();
-    file.take(200).read_to_end(&mut start).map_err(|error| unwritable(path, &error))?;
-    let start = String::from_utf8_lossy(&start);
-    let words: Vec<_> = start.split_whitespace().collect();
-    let was_interrupted = words.get(2).is_some_and(|&state| state != CLEAN);
-    if was_interrupted && words[1] != digest {
-        let text = format!("the journal {} belongs to another plan", path.display());
-        return Err(Failure::new(text).hint(
-            "if that plan is finished or taken back, remove the journal. If not, rename one of the \
-             two plans",
-        ));
+
+    /// Whether the last run was interrupted. Fails if that run was of a plan with another digest.
+    fn was_interrupted(&self, digest: &str) -> Result<bool, Failure> {
+        let mut start = Vec::new();
+        let result = (&self.file).take(200).read_to_end(&mut start);
+        result.map_err(|error| unwritable(&self.path, &error))?;
+        let start = String::from_utf8_lossy(&start);
+        let words: Vec<_> = start.split_whitespace().collect();
+
+        // A new journal is empty. In the old format, the third word is that of the first event.
+        let [_format, plan_digest, state, ..] = words[..] else { return Ok(false) };
+        if state == CLEAN {
+            return Ok(false);
+        }
+        if plan_digest != digest {
+            let text = format!("the journal {} belongs to another plan", self.path.display());
+            let hint = "if that plan is finished or taken back, remove the journal. If not, rename \
+                        one of the two plans";
+            return Err(Failure::new(text).hint(hint));
+        }
+        Ok(true)
     }
-    Ok(was_interrupted)
+
+    /// Replaces the content, and waits until it is on the disk.
+    fn overwrite(&mut self, text: &str) -> io::Result<()> {
+        self.file.rewind()?;
+        self.file.write_all(text.as_bytes())?;
+        self.file.set_len(text.len() as u64)?;
+        self.file.sync_all()
+    }
 }
 
 fn unwritable(path: &Path, error: &io::Error) -> Failure {
@@ -145,9 +164,14 @@ fn cant_write(path: &Path, error: &io::Error) -> Failure {
 /// The places for a journal: beside each symbolic link that leads to a plan, and last beside the
 /// file itself.
 fn journal_paths(plan: &Path) -> Vec<PathBuf> {
-    let target = |link: &PathBuf| Some(link.parent()?.join(fs::read_link(link).ok()?));
-    let paths = iter::successors(Some(plan.to_owned()), target).take(LINKS + 1);
+    let paths = iter::successors(Some(plan.to_owned()), |link| link_target(link)).take(LINKS + 1);
     paths.map(|path| path.with_added_extension("journal")).collect()
+}
+
+/// The path that a symbolic link points to. `None` if this is no link.
+fn link_target(link: &Path) -> Option<PathBuf> {
+    let target = fs::read_link(link).ok()?;
+    Some(link.parent()?.join(target))
 }
 
 /// A note if the plan of a file was interrupted, or is being carried out.
@@ -162,35 +186,40 @@ pub(super) fn replaced_plan_note(plan: &Output) -> Option<Note> {
     journal_note(path, "give --plan another file. Then ")
 }
 
-/// The note for an interrupted plan. Its hint begins with `first`.
-fn journal_note(path: &Path, first: &str) -> Option<Note> {
-    journal_paths(path).iter().rev().find_map(|journal| note_of(journal, path, first))
+/// The note for an interrupted plan. Its first hint begins with `hint_start`.
+fn journal_note(plan: &Path, hint_start: &str) -> Option<Note> {
+    // The journal beside the file itself comes first.
+    for journal in journal_paths(plan).iter().rev() {
+        let Some(state) = unfinished_state(journal, plan) else { continue };
+        let text =
+            format!("{}: this plan {state}, and some bases may be half changed", plan.display());
+        let settle = format!("`meta0 plan run {} --settle`", quoted_path(plan));
+        let hints = [
+            format!("{hint_start}finish them with {settle}, or add --back to take them back"),
+            format!("if the bases are all right, remove {}", quoted_path(journal)),
+        ];
+        return Some(Note::new("interrupted", text).hints(hints));
+    }
+    None
 }
 
-/// Like [`journal_note`], for one journal of the plan.
-fn note_of(journal: &Path, path: &Path, first: &str) -> Option<Note> {
+/// The state of a plan in words, if this journal belongs to the plan and shows an unfinished run.
+fn unfinished_state(journal: &Path, plan: &Path) -> Option<String> {
     let text = fs::read_to_string(journal).ok()?;
     let mut lines = text.lines();
     let (format, plan_digest) = lines.next()?.split_once(' ')?;
-    if plan_digest != digest(path).ok()? {
+    if plan_digest != digest(plan).ok()? {
         return None;
     }
-    let state = match format {
-        FORMAT if lines.next()? == BEGUN => "is running or was interrupted".to_owned(),
-        OLD_FORMAT => format!(
-            "was interrupted in wave {}",
-            interrupted_wave(&fs::read(path).ok()?, lines)? + 1
-        ),
-        _ => return None,
-    };
-    let plan = path.display();
-    let text = format!("{plan}: this plan {state}, and some bases may be half changed");
-    let settle = format!("`meta0 plan run {} --settle`", quoted_path(path));
-    let hints = [
-        format!("{first}finish them with {settle}, or add --back to take them back"),
-        format!("if the bases are all right, remove {}", quoted_path(journal)),
-    ];
-    Some(Note::new("interrupted", text).hints(hints))
+    match format {
+        FORMAT if lines.next()? == BEGUN => Some("is running or was interrupted".to_owned()),
+        OLD_FORMAT => {
+            let plan_json = fs::read(plan).ok()?;
+            let wave = interrupted_wave(&plan_json, lines)?;
+            Some(format!("was interrupted in wave {}", wave + 1))
+        }
+        _ => None,
+    }
 }
 
 /// The waves of the steps in a plan file.
@@ -204,27 +233,50 @@ struct Step {
     wave: usize,
 }
 
-/// The wave of a plan in which some steps are done or begun, and others not. `lines` are the events
-/// in a journal of steps.
-fn interrupted_wave<'a>(plan: &[u8], lines: impl Iterator<Item = &'a str>) -> Option<usize> {
+/// The state of a step in a journal of the old format.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum StepState {
+    NotBegun,
+    Begun,
+    Done,
+}
+
+#[derive(Default)]
+struct WaveState {
+    has_begun_step: bool,
+    has_unfinished_step: bool,
+}
+
+/// The first wave of a plan that has begun and is not finished. `events` are the lines of a journal
+/// of the old format.
+fn interrupted_wave<'a>(plan: &[u8], events: impl Iterator<Item = &'a str>) -> Option<usize> {
     let Steps { steps } = serde_json::from_slice(plan).ok()?;
-    // Whether each step is begun, and whether it is done.
-    let mut states = vec![(false, false); steps.len()];
-    for line in lines {
-        let Some((word, number)) = line.split_once(' ') else { continue };
-        let state = number.parse().ok().and_then(|number: usize| states.get_mut(number));
-        let Some(state) = state else { continue };
-        *state = match word {
-            "back" => (false, false),
-            "done" | "skipped" => (true, true),
-            _ => (true, state.1),
-        };
+    let states = step_states(steps.len(), events);
+
+    let mut waves = BTreeMap::<_, WaveState>::new();
+    for (step, state) in steps.into_iter().zip(states) {
+        let wave = waves.entry(step.wave).or_default();
+        wave.has_begun_step |= state != StepState::NotBegun;
+        wave.has_unfinished_step |= state != StepState::Done;
     }
-    let mut waves = BTreeMap::<_, [bool; 2]>::new();
-    for (Step { wave }, (is_begun, is_done)) in steps.into_iter().zip(states) {
-        let [has_begun, has_open] = waves.entry(wave).or_default();
-        *has_begun |= is_begun;
-        *has_open |= !is_done;
+    let (number, _) =
+        waves.into_iter().find(|(_, wave)| wave.has_begun_step && wave.has_unfinished_step)?;
+    Some(number)
+}
+
+/// The state of each step after these events. An event is a word and the number of a step.
+fn step_states<'a>(step_count: usize, events: impl Iterator<Item = &'a str>) -> Vec<StepState> {
+    let mut states = vec![StepState::NotBegun; step_count];
+    for event in events {
+        let Some((word, number)) = event.split_once(' ') else { continue };
+        let Ok(number) = number.parse::<usize>() else { continue };
+        let Some(state) = states.get_mut(number) else { continue };
+        match word {
+            "back" => *state = StepState::NotBegun,
+            "done" | "skipped" => *state = StepState::Done,
+            _ if *state == StepState::NotBegun => *state = StepState::Begun,
+            _ => {}
+        }
     }
-    waves.into_iter().find(|(_, state)| *state == [true, true]).map(|(wave, _)| wave)
+    states
 }

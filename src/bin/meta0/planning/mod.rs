@@ -7,7 +7,7 @@ mod journal;
 use meta0::Mistake;
 use meta0::files::Setup;
 use meta0::reports::BreachKind;
-use meta0::review::{Concern, Review, ReviewError, Wish};
+use meta0::review::{Concern, Refusal, Review, ReviewError, Wish};
 use meta0::run::RunMark;
 
 pub(crate) use self::difference::Difference;
@@ -22,7 +22,7 @@ use crate::input::Cluster;
 use crate::live::running::run_note;
 use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};
-use crate::output::Output;
+use crate::output::{Output, Staged};
 use crate::report::{Assessment, Verdict};
 use crate::system::parallel::both;
 use crate::text::note::Note;
@@ -67,23 +67,18 @@ impl<'a> PlanContext<'a> {
     pub(crate) fn review(&mut self, wish: Wish, leavers: &[String]) -> Result<Review, Failure> {
         let Self { input, args, setup, .. } = self;
         let result = setup.review(&wish.keep_tolerance(args.keep_tolerance));
-        let mistakes = match &result {
-            Ok(review) => &review.mistakes[..],
-            // A wrong name comes first.
-            Err(refusal) => match &refusal.error {
-                ReviewError::Input(error) if error.key.is_empty() => &[],
-                _ => &refusal.mistakes[..],
-            },
-        };
+
         // Digits that can't be checked are only a guess. It matters if a file gets these digits.
-        let writes = args.output.is_some() || args.waves.plan.is_some();
+        let writes_file = args.output.is_some() || args.waves.plan.is_some();
         let is_harmless = |mistake: &Mistake| {
-            !writes && matches!(mistake, Mistake::FewerDigits { fits, .. } if fits.get() == 0)
+            !writes_file && matches!(mistake, Mistake::FewerDigits { fits, .. } if fits.get() == 0)
         };
-        let (harmless, others): (Vec<_>, Vec<_>) = mistakes.iter().cloned().partition(is_harmless);
-        reject(&input.confirm.warnings(setup, &others))?;
-        self.warnings =
-            [self.cluster.warnings.clone(), input.confirm.warnings(setup, &harmless)].concat();
+        let (harmless, harmful): (Vec<_>, Vec<_>) =
+            mistakes_of(&result).iter().cloned().partition(is_harmless);
+        reject(&input.confirm.warnings(setup, &harmful))?;
+
+        self.warnings.clone_from(&self.cluster.warnings);
+        self.warnings.extend(input.confirm.warnings(setup, &harmless));
         result.map_err(|refusal| Failure::refused(&refusal, setup, leavers, &input.rules.max_load))
     }
 
@@ -97,27 +92,39 @@ impl<'a> PlanContext<'a> {
         let before = (&self.setup.mapping, &review.topology);
         review.plan = args.waves.arrange(review.plan, before);
         let is_acceptable = Verdict::for_plan(review.verdict).is_ok();
+
         let describe = || {
             let assessment = self.assessment(command, &review);
             (assessment.report(args.report.all), assessment)
         };
-        let stage = || is_acceptable.then(|| files.stage(&review.plan, before, &review.after));
+        let stage = || {
+            if !is_acceptable {
+                return Ok(Staged::default());
+            }
+            files.stage(&review.plan, before, &review.after)
+        };
         let ((mut report, assessment), staged) = both(describe, stage);
-        let mut staged = staged.transpose()?.unwrap_or_default();
+        let mut staged = staged?;
         // The plan has to wait for the end of the other run.
-        staged.next.take_if(|_| review.find(Concern::Running).is_some());
+        if review.find(Concern::Running).is_some() {
+            staged.next = None;
+        }
         report.stage_page(&args.page, &mut staged)?;
+
+        // The text names --plan and --output only if they would write a file.
         let can_write = is_acceptable && !input.cluster.has_added();
-        let nothing = if can_write { NO_FILE_WRITTEN } else { "no file written" };
-        report.outcome.push(staged.describe(nothing));
+        let without_files = if can_write { NO_FILE_WRITTEN } else { "no file written" };
+        report.outcome.push(staged.describe(without_files));
         if !is_acceptable && args.page.is_requested() {
             report.outcome.push("no other file written".to_owned());
         }
+
         let to_stderr = files.outputs().iter().any(|(_, output)| *output == Some(&Output::Stdout));
         // The review has its own warning about the bases that have to wait.
         let notes = staged.notes.iter().filter(|note| note.about != PEER_DOWN).cloned();
         report.notes(notes).print(&assessment.json(), args.report.format, to_stderr)?;
-        staged.commit().map(|()| assessment.verdict)
+        staged.commit()?;
+        Ok(assessment.verdict)
     }
 
     fn assessment<'r>(&'r self, command: &'static str, review: &'r Review) -> Assessment<'r> {
@@ -137,12 +144,27 @@ impl<'a> PlanContext<'a> {
             let verified = plan.verify(mapping, topology).ok();
             assessment.bound = verified.and_then(|verified| verified.lower_bound());
         }
+
         let mut notes =
             service_notes(&self.cluster, rule_args.at_most.as_ref(), options.get_rules());
-        if confirm.unknown == Unknown::Refuse {
-            notes.extend(unknown_services_note(&safety.check_before, options.get_drain()));
+        if confirm.unknown == Unknown::Refuse
+            && let Some(note) = unknown_services_note(&safety.check_before, options.get_drain())
+        {
+            notes.push(note);
         }
         notes.extend_from_slice(&self.notes);
         Assessment { notes, warnings: &self.warnings, ..assessment }
+    }
+}
+
+/// The mistakes in the input of a review, whether it has a plan or not.
+fn mistakes_of(result: &Result<Review, Box<Refusal>>) -> &[Mistake] {
+    match result {
+        Ok(review) => &review.mistakes,
+        Err(refusal) => match &refusal.error {
+            // A wrong name is reported before any mistake.
+            ReviewError::Input(error) if error.key.is_empty() => &[],
+            _ => &refusal.mistakes,
+        },
     }
 }
