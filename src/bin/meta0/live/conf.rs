@@ -22,34 +22,57 @@ pub(super) fn proxies(namespace: &str) -> Result<Vec<Proxy>, Failure> {
 
 /// The proxies of a namespace in the folder `system`, or else in the file `user`.
 fn proxies_in(system: &Path, user: Option<&Path>, namespace: &str) -> Result<Vec<Proxy>, Failure> {
-    let mut files: Vec<_> = system_paths(system).filter_map(ConfFile::read).collect();
+    let mut files = Vec::new();
+    for path in system_paths(system) {
+        if let Some(file) = ConfFile::read(path)? {
+            files.push(file);
+        }
+    }
+
     // Any file of the system hides that of the user, even if it lacks the namespace.
-    let hidden = user.filter(|user| !files.is_empty() && user.is_file());
-    if files.is_empty() {
-        files.extend(user.map(Path::to_owned).and_then(ConfFile::read));
+    let mut hidden = None;
+    if !files.is_empty() {
+        hidden = user.filter(|path| path.is_file());
+    } else if let Some(path) = user
+        && let Some(file) = ConfFile::read(path.to_owned())?
+    {
+        files.push(file);
     }
-    let files = files.into_iter().collect::<Result<Vec<_>, _>>()?;
+
+    if let Some((file, value)) = proxy_value(&files, namespace) {
+        return parse(value)
+            .map_err(|reason| invalid(&file.path, &format!("proxy={value}: {reason}")));
+    }
+
+    let mut text =
+        format!("no proxy of the namespace {} is in {}", escaped(namespace), places(&files));
+    if let Some(hidden) = hidden {
+        let hidden = hidden.display();
+        let system = system.display();
+        text = format!("{text}. Like OpenIO, meta0 ignores {hidden} if {system} has a file");
+    }
+    Err(Failure::new(text).hint(HINT))
+}
+
+/// The value of `proxy` that applies to a namespace, and its file. `None` if the value is empty.
+fn proxy_value<'a>(files: &'a [ConfFile], namespace: &str) -> Option<(&'a ConfFile, &'a str)> {
+    // `DEFAULT` applies only to a namespace that has a section.
     let has_section = files.iter().any(|file| file.ini.get_map_ref().contains_key(namespace));
-    let last_in = |section| files.iter().rev().find_map(|it| Some((it, it.proxy(section)?)));
-    let found = last_in(namespace).or_else(|| last_in("DEFAULT"));
-    if let Some((file, value)) = found.filter(|(_, value)| has_section && !value.is_empty()) {
-        return parse(value).map_err(|it| invalid(&file.path, &format!("proxy={value}: {it}")));
+    if !has_section {
+        return None;
     }
-    let read: Vec<_> = files.iter().map(|file| file.path.to_string_lossy()).collect();
-    let place = if read.is_empty() {
-        "/etc/oio/sds.conf, /etc/oio/sds.conf.d or ~/.oio/sds.conf".to_owned()
-    } else {
-        read.join(", ")
-    };
-    let hidden = hidden.map(|user| {
-        format!(
-            ". Like OpenIO, meta0 ignores {} if {} has a file",
-            user.display(),
-            system.display()
-        )
-    });
-    let text = format!("no proxy of the namespace {} is in {place}", escaped(namespace));
-    Err(Failure::new(text + &hidden.unwrap_or_default()).hint(HINT))
+    let last_in = |section| files.iter().rev().find_map(|file| Some((file, file.proxy(section)?)));
+    let (file, value) = last_in(namespace).or_else(|| last_in("DEFAULT"))?;
+    if value.is_empty() { None } else { Some((file, value)) }
+}
+
+/// The paths of the files that were read. Without any, the places where OpenIO looks for them.
+fn places(files: &[ConfFile]) -> String {
+    if files.is_empty() {
+        return "/etc/oio/sds.conf, /etc/oio/sds.conf.d or ~/.oio/sds.conf".to_owned();
+    }
+    let paths: Vec<_> = files.iter().map(|file| file.path.to_string_lossy()).collect();
+    paths.join(", ")
 }
 
 /// The files of the system. A later one overrides an earlier one.
@@ -67,23 +90,27 @@ struct ConfFile {
 
 impl ConfFile {
     /// `None` if the file can't be read. OpenIO skips such a file too.
-    fn read(path: PathBuf) -> Option<Result<Self, Failure>> {
-        let text = path.is_file().then(|| fs::read(&path))?.ok()?;
-        let text = String::from_utf8_lossy(&text).trim_start_matches('\u{FEFF}').to_owned();
+    fn read(path: PathBuf) -> Result<Option<Self>, Failure> {
+        if !path.is_file() {
+            return Ok(None);
+        }
+        let Ok(bytes) = fs::read(&path) else { return Ok(None) };
+        let text = String::from_utf8_lossy(&bytes).trim_start_matches('\u{FEFF}').to_owned();
+
         let mut syntax = IniDefault::default();
         // Names of sections are case-sensitive, and a semicolon in a value separates proxies.
-        (syntax.case_sensitive, syntax.enable_inline_comments) = (true, false);
+        syntax.case_sensitive = true;
+        syntax.enable_inline_comments = false;
         syntax.multiline = true;
         let mut ini = Ini::new_from_defaults(syntax);
-        Some(match ini.read(text) {
-            Ok(_) => Ok(Self { path, ini }),
-            Err(reason) => Err(invalid(&path, &reason)),
-        })
+        ini.read(text).map_err(|reason| invalid(&path, &reason))?;
+        Ok(Some(Self { path, ini }))
     }
 
     /// The value of the key `proxy`, in any letter case.
     fn proxy(&self, section: &str) -> Option<&str> {
         let keys = self.ini.get_map_ref().get(section)?.iter();
+        // The keys have no fixed order. If several spellings occur, `max` always picks the same.
         let (_, value) = keys.filter(|(key, _)| key.eq_ignore_ascii_case("proxy")).max()?;
         value.as_deref().map(str::trim)
     }
@@ -97,23 +124,33 @@ fn invalid(path: &Path, reason: &str) -> Failure {
 /// with them as long as the first proxy answers.
 fn parse(value: &str) -> Result<Vec<Proxy>, String> {
     // After a space, a word without a port is a comment and must not be contacted.
-    let has_space = value.contains(char::is_whitespace);
-    let proxy = |text: &str| {
-        let text = text.trim().trim_end_matches('/');
-        let port = if text.starts_with("https://") { 443 } else { 80 };
-        text.parse::<Proxy>().or_else(|error| {
-            let with_port = format!("{text}:{port}").parse().ok().filter(|_| !has_space);
-            with_port.ok_or_else(|| error.to_string())
-        })
+    let needs_port = value.contains(char::is_whitespace);
+    let parse_part = |part: &str| {
+        let text = part.trim().trim_end_matches('/');
+        match text.parse::<Proxy>() {
+            Err(reason) if !needs_port => with_default_port(text).ok_or(reason),
+            result => result,
+        }
     };
-    let mut parts = value.split('#').next().unwrap_or_default().split([';', '\n']);
-    let mut proxies = vec![proxy(parts.next().unwrap_or_default())?];
-    for fallback in parts.filter_map(|part| proxy(part).ok()) {
-        if !proxies.contains(&fallback) {
+
+    let before_comment = value.split('#').next().unwrap_or_default();
+    let mut parts = before_comment.split([';', '\n']);
+    let first = parse_part(parts.next().unwrap_or_default())?;
+    let mut proxies = vec![first];
+    for part in parts {
+        if let Ok(fallback) = parse_part(part)
+            && !proxies.contains(&fallback)
+        {
             proxies.push(fallback);
         }
     }
     Ok(proxies)
+}
+
+/// Parses a proxy that has no port, and gives it the port of its scheme.
+fn with_default_port(text: &str) -> Option<Proxy> {
+    let port = if text.starts_with("https://") { 443 } else { 80 };
+    format!("{text}:{port}").parse().ok()
 }
 
 #[cfg(test)]
@@ -139,7 +176,9 @@ mod tests {
 
     #[test]
     fn the_files_of_the_system_hide_that_of_the_user() {
-        let (a, b, user) = ("[NS]\nproxy=a:1", "[NS]\nproxy=b:1", ("user", "[NS]\nproxy=u:1"));
+        let a = "[NS]\nproxy=a:1";
+        let b = "[NS]\nproxy=b:1";
+        let user = ("user", "[NS]\nproxy=u:1");
         for (files, expected) in [
             (&[][..], None),
             (&[user], Some("u:1")),

@@ -1,4 +1,5 @@
-//! Drives a [`Run`] or a [`Maintenance`]: sends its requests, and asks the user before the first change.
+//! Drives a [`Run`] or a [`Maintenance`]: sends its requests, and asks the user before the first
+//! change.
 
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
@@ -123,7 +124,12 @@ impl Driver<Maintenance> {
                 bar.show(run.progress(), || run.obstacle());
             });
             match event {
-                meta2::Event::Handled(handled) if !take(&handled) => self.run.stop(),
+                meta2::Event::Handled(handled) => {
+                    let may_go_on = take(&handled);
+                    if !may_go_on {
+                        self.run.stop();
+                    }
+                }
                 meta2::Event::Done(result) => return result,
                 _ => {}
             }
@@ -132,8 +138,8 @@ impl Driver<Maintenance> {
 }
 
 /// The help of `--yes`.
-pub(crate) const YES: &str = "Don't ask before the first change. Without a terminal, as under cron or \
-    with a pipe as input, the command never asks";
+pub(crate) const YES: &str = "Don't ask before the first change. Without a terminal, as under \
+    cron or with a pipe as input, the command never asks";
 
 /// Shows what a run will do. On a terminal, then asks the user, unless `yes` is set. `show` is told
 /// whether this question follows.
@@ -146,10 +152,12 @@ pub(crate) fn confirm(
     if !asks {
         return Ok(());
     }
+
     print_text("Go on? [y/N] ", true)?;
     let mut line = String::new();
     let is_read = io::stdin().read_line(&mut line).is_ok();
-    if is_read && ["y", "yes"].contains(&&*line.trim().to_lowercase()) {
+    let answer = line.trim().to_lowercase();
+    if is_read && matches!(answer.as_str(), "y" | "yes") {
         return Ok(());
     }
     Err(Failure::new("not confirmed: nothing was changed"))

@@ -1,4 +1,5 @@
-//! The marks of runs on this machine. A run locks its journal, so a free lock shows that it has ended.
+//! The marks of runs on this machine. A run locks its journal, so a free lock shows that it has
+//! ended.
 
 use std::fmt::Write as _;
 use std::fs::File;
@@ -9,12 +10,14 @@ use gethostname::gethostname;
 use meta0::run::RunMark;
 use sha2::{Digest, Sha256};
 
-/// The mark of a run that begins at this time. Like its journal, it is the same for all links to the plan.
+/// The mark of a run that begins at this time. Like its journal, it is the same for all links to
+/// the plan.
 pub(crate) fn own_mark(plan: &Path, time: u64) -> RunMark {
     let plan = plan.canonicalize().unwrap_or_else(|_| plan.to_owned());
     let mut mark = RunMark::new(plan.to_string_lossy(), gethostname().to_string_lossy(), time);
     let folder = plan.parent().and_then(folder_id).unwrap_or_default();
-    mark.fingerprint = Some(format!("{} {folder}", digest(&plan).unwrap_or_default()));
+    let plan_digest = digest(&plan).unwrap_or_default();
+    mark.fingerprint = Some(format!("{plan_digest} {folder}"));
     mark
 }
 
@@ -22,7 +25,8 @@ pub(crate) fn own_mark(plan: &Path, time: u64) -> RunMark {
 #[cfg(unix)]
 fn folder_id(folder: &Path) -> Option<String> {
     use std::os::unix::fs::MetadataExt;
-    folder.metadata().ok().map(|it| format!("{}:{}", it.dev(), it.ino()))
+    let metadata = folder.metadata().ok()?;
+    Some(format!("{}:{}", metadata.dev(), metadata.ino()))
 }
 
 #[cfg(not(unix))]
@@ -38,17 +42,21 @@ pub(crate) fn digest(path: &Path) -> io::Result<String> {
     while let size @ 1.. = file.read(&mut piece)? {
         hash.update(&piece[..size]);
     }
-    Ok(hash.finalize().iter().fold(String::new(), |mut text, byte| {
-        _ = write!(text, "{byte:02x}");
-        text
-    }))
+
+    let mut hex = String::new();
+    for byte in hash.finalize() {
+        write!(hex, "{byte:02x}").expect("a string takes any text");
+    }
+    Ok(hex)
 }
 
-/// Whether a run was on this machine, and its process is gone. A journal that can't be opened shows nothing.
+/// Whether a run was on this machine, and its process is gone. A journal that can't be opened
+/// shows nothing.
 pub(crate) fn is_killed(mark: &RunMark) -> bool {
     let plan = Path::new(&mark.plan);
     let journal = plan.with_added_extension("journal");
-    journal.is_file()
-        && File::open(journal).is_ok_and(|file| file.try_lock_shared().is_ok())
-        && mark.is_same_plan(&own_mark(plan, mark.time))
+    let is_unlocked =
+        journal.is_file() && File::open(journal).is_ok_and(|file| file.try_lock_shared().is_ok());
+    // Another machine can have another plan at the same path.
+    is_unlocked && mark.is_same_plan(&own_mark(plan, mark.time))
 }

@@ -32,8 +32,12 @@ pub(crate) use self::stuck::{
 use crate::failure::Failure;
 use crate::text::words::escaped;
 
-/// The number of services that are asked at the same time whether they are up. Each that hangs takes 5 s.
+/// The number of services that are asked at the same time whether they are up. Each that hangs
+/// takes 5 s.
 const PROBES: u16 = 32;
+
+/// The maximum of a time in an option.
+const MAX_DURATION: Duration = Duration::from_hours(24 * 28);
 
 /// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;
@@ -72,9 +76,14 @@ pub(crate) struct NamespaceArgs {
 
 /// Parses a time with units, or a number of seconds.
 pub(crate) fn duration(text: &str) -> Result<Duration, &'static str> {
-    let time = text.parse().map(Duration::from_secs).or_else(|_| humantime::parse_duration(text));
-    let time = time.ok().filter(|time| !time.is_zero() && *time <= Duration::from_hours(24 * 28));
-    time.ok_or("expected a time above 0 and up to 28 days, such as 90s, 30m or 2h")
+    let parsed = match text.parse() {
+        Ok(seconds) => Ok(Duration::from_secs(seconds)),
+        Err(_) => humantime::parse_duration(text),
+    };
+    match parsed {
+        Ok(time) if !time.is_zero() && time <= MAX_DURATION => Ok(time),
+        _ => Err("expected a time above 0 and up to 28 days, such as 90s, 30m or 2h"),
+    }
 }
 
 /// The time in seconds since 1970.
@@ -90,10 +99,11 @@ impl NamespaceArgs {
     /// Fails if nothing names a namespace or a proxy. `needed_by` is the command or option that
     /// needs it.
     pub(crate) fn require(&self, needed_by: &str) -> Result<(), Failure> {
-        self.is_given().then_some(()).ok_or_else(|| {
-            Failure::new(format!("{needed_by} needs a running namespace"))
-                .hint("add --namespace NS and --proxy HOST:PORT, or a rules file that has them")
-        })
+        if self.is_given() {
+            return Ok(());
+        }
+        Err(Failure::new(format!("{needed_by} needs a running namespace"))
+            .hint("add --namespace NS and --proxy HOST:PORT, or a rules file that has them"))
     }
 
     /// The namespace with its proxies. This contacts nothing.
@@ -117,7 +127,8 @@ impl NamespaceArgs {
         }
         let mut namespace = self.find(needed_by)?;
         let digits = namespace.contact()?;
-        Ok(self.contacted.insert((namespace, digits)).clone())
+        self.contacted = Some((namespace.clone(), digits));
+        Ok((namespace, digits))
     }
 
     /// Records which proxies of the namespace still answer.
@@ -134,9 +145,11 @@ impl NamespaceArgs {
 
     /// The services that the namespace lists as up, although they don't answer.
     pub(crate) fn unreachable(&self, cluster: &Topology) -> Result<Vec<String>, RunError> {
-        let Some(namespace) = self.contacted().filter(|_| self.has_given_services) else {
+        if !self.has_given_services {
             return Ok(Vec::new());
-        };
+        }
+        let Some(namespace) = self.contacted() else { return Ok(Vec::new()) };
+
         let up = cluster.services().iter().filter(|service| service.is_up());
         let options = namespace.options().jobs(PROBES.into());
         let run = Run::find_down(up.map(Service::address), &options);
@@ -148,9 +161,11 @@ impl NamespaceArgs {
 
     /// The state of the meta0 services, if the mapping is theirs.
     pub(crate) fn compare_meta0(&self) -> Preview {
-        let Some(namespace) = self.contacted().filter(|_| self.has_given_mapping) else {
+        if !self.has_given_mapping {
             return Preview::default();
-        };
+        }
+        let Some(namespace) = self.contacted() else { return Preview::default() };
+
         let run = Run::compare_meta0(&namespace.options());
         match Driver::new(run, namespace, 8).until_event(|_| {}) {
             Event::Preview(preview) => *preview,
@@ -177,7 +192,10 @@ impl fmt::Display for Namespace {
         let proxies: Vec<_> = self.proxies.iter().map(ToString::to_string).collect();
         let conf = if self.is_from_conf { " (from sds.conf)" } else { "" };
         write!(f, "{}, through {}{conf}", escaped(&self.name), proxies.join(", "))?;
-        self.silent.iter().try_for_each(|it| write!(f, "; {} fails", it.proxy))
+        for silent in &self.silent {
+            write!(f, "; {} fails", silent.proxy)?;
+        }
+        Ok(())
     }
 }
 
@@ -193,43 +211,66 @@ impl Namespace {
 
     /// Fails if the namespace has a mapping.
     pub(crate) fn reject_mapping(&mut self) -> Result<(), Failure> {
+        if self.mapping()?.is_none() {
+            return Ok(());
+        }
         let name = escaped(&self.name);
         let text = format!("the namespace {name} has a mapping already. Nothing was changed");
         let hint = "`meta0 rebalance --plan FILE` plans a change that keeps its data";
-        self.mapping()?.map_or(Ok(()), |_| Err(Failure::new(text).hint(hint)))
+        Err(Failure::new(text).hint(hint))
     }
 
     /// Gives the namespace its first mapping, and reads it back.
     pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
         self.reject_mapping()?;
-        let (link, mut reason) = (Request::Link { rows: mapping.clone() }, String::new());
-        for proxy in self.proxies.clone().iter().cycle().take(UPLOADS) {
-            let answer = proxy.ask(&link, &self.name, self.timeout);
-            let answer = answer.map_or_else(Answer::none, |(status, it)| link.answer(status, &it));
-            reason = match answer {
-                Answer::Done => "meta0 doesn't list it".to_owned(),
-                answer => format!("{proxy}: {answer}"),
+        let link = Request::Link { rows: mapping.clone() };
+        let mut reason = String::new();
+        // A read can set proxies aside, so the attempts go through a copy of the list.
+        let proxies = self.proxies.clone();
+        for proxy in proxies.iter().cycle().take(UPLOADS) {
+            let answer = match proxy.ask(&link, &self.name, self.timeout) {
+                Ok(response) => link.answer(response.status, &response.body),
+                Err(error) => Answer::none(error),
             };
-            // The link may still be running, or only the master of meta0 may have it. So look
-            // twice.
-            for pause in [Duration::ZERO, LINK_TIME] {
-                thread::sleep(pause);
-                let listed = self.mapping()?.map(|it| it.read_mapping(mapping.digits(), None));
-                if listed.transpose()?.is_some_and(|listed| listed == *mapping) {
-                    // Errors are harmless: a proxy that misses the flush asks meta0 after its next
-                    // failed request.
-                    for proxy in &self.proxies {
-                        _ = proxy.ask(&Request::Flush, &self.name, self.timeout);
-                    }
-                    return Ok(());
-                }
+            // Only the listing tells whether the link has worked, whatever its answer was.
+            if self.lists_soon(mapping)? {
+                self.flush_proxies();
+                return Ok(());
             }
             if self.mapping()?.is_some() {
                 return Err(Failure::new("after the upload, meta0 lists another mapping")
                     .hint("somebody else may have uploaded a mapping: `meta0 check` shows it"));
             }
+            reason = match answer {
+                Answer::Done => "meta0 doesn't list it".to_owned(),
+                answer => format!("{proxy}: {answer}"),
+            };
         }
         Err(Failure::new(format!("the mapping was not uploaded: {reason}"))
             .hint("check that the meta0 services are up, and repeat the command"))
+    }
+
+    /// Whether meta0 lists this mapping, at once or after [`LINK_TIME`].
+    fn lists_soon(&mut self, mapping: &PrefixMapping) -> Result<bool, Failure> {
+        if self.lists(mapping)? {
+            return Ok(true);
+        }
+        // The link may still be running, or only the master of meta0 may have it.
+        thread::sleep(LINK_TIME);
+        self.lists(mapping)
+    }
+
+    fn lists(&mut self, mapping: &PrefixMapping) -> Result<bool, Failure> {
+        let Some(input) = self.mapping()? else { return Ok(false) };
+        let listed = input.read_mapping(mapping.digits(), None)?;
+        Ok(listed == *mapping)
+    }
+
+    fn flush_proxies(&self) {
+        for proxy in &self.proxies {
+            // Errors are harmless: a proxy that misses the flush asks meta0 after its next failed
+            // request.
+            let _ = proxy.ask(&Request::Flush, &self.name, self.timeout);
+        }
     }
 }

@@ -15,7 +15,7 @@ const BAR: usize = 12;
 
 pub(crate) struct ProgressBar {
     start: Instant,
-    shown: Instant,
+    last_shown: Instant,
     can_erase: bool,
     is_stopping: bool,
     /// What is counted, such as `change`.
@@ -24,8 +24,8 @@ pub(crate) struct ProgressBar {
 
 impl ProgressBar {
     pub(crate) fn new(unit: &'static str) -> Self {
-        let (start, can_erase) = (Instant::now(), can_erase());
-        Self { start, shown: start, can_erase, is_stopping: false, unit }
+        let start = Instant::now();
+        Self { start, last_shown: start, can_erase: can_erase(), is_stopping: false, unit }
     }
 
     /// `obstacle` finds what the run is waiting for.
@@ -34,11 +34,13 @@ impl ProgressBar {
         progress: RunProgress,
         obstacle: impl FnOnce() -> Option<Hindrance>,
     ) {
+        // In a log, each update adds a line.
         let interval = Duration::from_millis(if self.can_erase { 250 } else { 10_000 });
-        if self.shown.elapsed() < interval {
+        if self.last_shown.elapsed() < interval {
             return;
         }
-        self.shown = Instant::now();
+        self.last_shown = Instant::now();
+
         let cause = obstacle().map(|hindrance| format!(": {hindrance}")).unwrap_or_default();
         // While the run waits, its pace so far says nothing about the rest.
         let has_pace = !self.is_stopping && cause.is_empty();
@@ -54,8 +56,8 @@ impl ProgressBar {
 
     /// Returns true once, after an interrupt or the time limit.
     pub(super) fn is_stop_due(&mut self, progress: RunProgress, limit: Option<Duration>) -> bool {
-        // The limit applies only after the first change, so that each run makes progress. It doesn't
-        // apply after the last one, so that the final checks run.
+        // The limit applies only after the first change, so that each run makes progress. It
+        // doesn't apply after the last one, so that the final checks run.
         let is_late = limit.is_some_and(|limit| self.start.elapsed() >= limit)
             && progress.parts_done > 0
             && (1..progress.changes).contains(&progress.begun);
@@ -68,41 +70,49 @@ impl ProgressBar {
 
     fn say_stopping(&mut self, is_late: bool) {
         self.is_stopping = true;
-        let (cause, more) = if is_late {
-            ("the time is up", "")
+        self.write(if is_late {
+            "the time is up: finishing the changes that have begun\n"
         } else {
-            ("interrupted", ". Ctrl-C again stops at once")
-        };
-        self.write(&format!("{cause}: finishing the changes that have begun{more}\n"));
+            "interrupted: finishing the changes that have begun. Ctrl-C again stops at once\n"
+        });
     }
 
     /// The run doesn't depend on this output, so errors are ignored.
     fn write(&self, text: &str) {
         if !is_progress_hidden() {
-            _ = write!(io::stderr(), "{}{text}", if self.can_erase { ERASE } else { "" });
+            let erase = if self.can_erase { ERASE } else { "" };
+            let _ = write!(io::stderr(), "{erase}{text}");
         }
     }
 }
 
 impl Drop for ProgressBar {
     fn drop(&mut self) {
+        // This erases the bar.
         self.write("");
     }
 }
 
 /// A `#` for the changes that are done, and a `+` for the work on those that are under way.
-fn bar(RunProgress { changes, done, parts, parts_done, .. }: RunProgress) -> String {
-    let part = |some: usize, all: usize| (BAR * some / all.max(1)).min(BAR);
-    let done = part(done, changes);
-    let begun = part(parts_done, parts).max(done);
+fn bar(progress: RunProgress) -> String {
+    let columns = |count: usize, total: usize| (BAR * count / total.max(1)).min(BAR);
+    let done = columns(progress.done, progress.changes);
+    let begun = columns(progress.parts_done, progress.parts).max(done);
     "#".repeat(done) + &"+".repeat(begun - done) + &"-".repeat(BAR - begun)
 }
 
-/// The line for a terminal: the bar, and the longest text that fits. A line that wraps can't be erased.
+/// The line for a terminal: the bar, and the longest text that fits. A line that wraps can't be
+/// erased.
 fn fitted(progress: RunProgress, texts: &[String; 4], width: usize) -> String {
-    let [longer @ .., shortest] = texts.each_ref().map(|it| format!("[{}] {it}", bar(progress)));
-    let line = longer.into_iter().find(|line| line.len() < width);
-    line.unwrap_or_else(|| shortest.chars().take(width.saturating_sub(1)).collect())
+    let bar = bar(progress);
+    let [longer @ .., shortest] = texts;
+    for text in longer {
+        let line = format!("[{bar}] {text}");
+        if line.len() < width {
+            return line;
+        }
+    }
+    format!("[{bar}] {shortest}").chars().take(width.saturating_sub(1)).collect()
 }
 
 /// The progress in words, with fewer and fewer details.
@@ -110,20 +120,26 @@ fn texts(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> [Strin
     let RunProgress { changes, begun, done, parts, parts_done, .. } = progress;
     // The changes of a batch end together, so only the parts show that the work advances.
     let percent = (100 * parts_done / parts.max(1)).min(100);
-    let all = match changes {
+    let total = match changes {
         // A run whose changes were all made before only checks their replicas.
         0 => " checked".to_owned(),
         _ => format!(" of {}", plural(changes, unit)),
     };
-    let active = if_any(begun.saturating_sub(done), |it| format!(", {} under way", grouped(it)));
-    let done = if_any(done.min(changes), |it| format!(", {} done", grouped(it)));
+    let active_count = begun.saturating_sub(done);
+    let active = if_any(active_count, |count| format!(", {} under way", grouped(count)));
+    let finished = if_any(done.min(changes), |count| format!(", {} done", grouped(count)));
     let end = wait(progress).or_else(|| estimate(progress, elapsed?)).unwrap_or_default();
-    let details = [all, done, active];
-    [3, 2, 1, 0].map(|count| format!("{percent} %{}{end}", details[..count].concat()))
+    [
+        format!("{percent} %{total}{finished}{active}{end}"),
+        format!("{percent} %{total}{finished}{end}"),
+        format!("{percent} %{total}{end}"),
+        format!("{percent} %{end}"),
+    ]
 }
 
 /// The end of the line while the run waits.
 fn wait(progress: RunProgress) -> Option<String> {
+    // `wait_seconds` belongs to the first of these waits that has any bases.
     let waits = [
         (progress.waiting, "waiting for late requests"),
         (progress.waiting_for_services, "waiting for a service"),
@@ -134,13 +150,12 @@ fn wait(progress: RunProgress) -> Option<String> {
 }
 
 /// The end of the line with the remaining time, once a part is done.
-fn estimate(
-    RunProgress { parts, parts_done, .. }: RunProgress,
-    elapsed: Duration,
-) -> Option<String> {
-    let parts_left = parts.saturating_sub(parts_done) as u128;
-    let left = (elapsed.as_millis() * parts_left).checked_div(parts_done as u128)?;
-    Some(format!(", about {} left", rounded(Duration::from_millis(left.try_into().ok()?))))
+fn estimate(progress: RunProgress, elapsed: Duration) -> Option<String> {
+    let parts_left = progress.parts.saturating_sub(progress.parts_done) as u128;
+    let millis_left =
+        (elapsed.as_millis() * parts_left).checked_div(progress.parts_done as u128)?;
+    let time_left = Duration::from_millis(millis_left.try_into().ok()?);
+    Some(format!(", about {} left", rounded(time_left)))
 }
 
 /// A time in its two largest units: `1 h 5 min`, `2 min 10 s`, `7 s`.
@@ -159,10 +174,12 @@ mod tests {
     #[test]
     fn the_remaining_time_is_in_proportion_to_the_remaining_parts() {
         let mut progress = RunProgress::default();
-        (progress.changes, progress.parts) = (2000, 6000);
+        progress.changes = 2000;
+        progress.parts = 6000;
         let minute = Some(Duration::from_mins(1));
         assert_eq!(texts(progress, "change", minute)[0], "0 % of 2,000 changes");
-        (progress.done, progress.parts_done) = (10, 80);
+        progress.done = 10;
+        progress.parts_done = 80;
         assert_eq!(
             texts(progress, "change", minute)[0],
             "1 % of 2,000 changes, 10 done, about 1 h 14 min left"
@@ -180,8 +197,11 @@ mod tests {
     #[test]
     fn the_bar_tells_done_changes_from_those_under_way() {
         let mut progress = RunProgress::default();
-        (progress.changes, progress.begun, progress.done) = (100, 80, 10);
-        (progress.parts, progress.parts_done) = (300, 150);
+        progress.changes = 100;
+        progress.begun = 80;
+        progress.done = 10;
+        progress.parts = 300;
+        progress.parts_done = 150;
         assert_eq!(bar(progress), "#+++++------");
         assert_eq!(
             texts(progress, "change", None)[0],
@@ -192,14 +212,19 @@ mod tests {
     #[test]
     fn eighty_columns_have_the_bar_the_work_and_the_remaining_time() {
         let mut progress = RunProgress::default();
-        let line = |it| fitted(it, &texts(it, "change", Some(Duration::from_secs(70))), 80);
-        (progress.changes, progress.begun, progress.parts, progress.parts_done) =
-            (128, 128, 384, 192);
+        let elapsed = Some(Duration::from_secs(70));
+        let line = |progress| fitted(progress, &texts(progress, "change", elapsed), 80);
+        progress.changes = 128;
+        progress.begun = 128;
+        progress.parts = 384;
+        progress.parts_done = 192;
         assert_eq!(
             line(progress),
             "[++++++------] 50 % of 128 changes, 128 under way, about 1 min 10 s left"
         );
-        (progress.changes, progress.waiting, progress.wait_seconds) = (1_000_000, 1000, 65);
+        progress.changes = 1_000_000;
+        progress.waiting = 1000;
+        progress.wait_seconds = 65;
         assert_eq!(
             line(progress),
             "[++++++------] 50 %; 1,000 waiting for late requests, 65 s left"
@@ -209,7 +234,9 @@ mod tests {
     #[test]
     fn a_wait_with_its_countdown_fits_the_terminal() {
         let mut progress = RunProgress::default();
-        (progress.changes, progress.waiting, progress.wait_seconds) = (4000, 600, 42);
+        progress.changes = 4000;
+        progress.waiting = 600;
+        progress.wait_seconds = 42;
         let text = texts(progress, "change", None);
         assert!((1..130).all(|width| fitted(progress, &text, width).len() < width));
         assert!(fitted(progress, &text, 80).ends_with("600 waiting for late requests, 42 s left"));

@@ -22,8 +22,8 @@ const CONNECT_TIME: Duration = Duration::from_secs(5);
 /// The usual maximum time of a request. A proxy gives up after 60 s.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(70);
 
-/// The maximum time of a request that a proxy or an rdir service answers by itself. Otherwise each link
-/// would wait long for the flush of a proxy that hangs.
+/// The maximum time of a request that a proxy or an rdir service answers by itself. Otherwise each
+/// link would wait long for the flush of a proxy that hangs.
 const LOCAL_TIME: Duration = Duration::from_secs(8);
 
 /// The URL of a proxy: its scheme, its host and its port.
@@ -41,13 +41,19 @@ impl FromStr for Proxy {
             None => ("http", text.strip_prefix("http://").unwrap_or(&text)),
         };
         let address = address.strip_suffix('/').unwrap_or(address);
-        let uri = format!("http://{address}").parse::<Uri>().ok();
-        let parts = uri.as_ref().and_then(|uri| uri.host().zip(uri.port()));
-        let is_whole = parts.is_some_and(|(host, port)| {
-            !host.is_empty() && port.as_u16() > 0 && address == format!("{host}:{}", port.as_str())
-        });
-        is_whole.then(|| Self(format!("{scheme}://{address}"))).ok_or("expected http://HOST:PORT")
+        if !is_host_and_port(address) {
+            return Err("expected http://HOST:PORT");
+        }
+        Ok(Self(format!("{scheme}://{address}")))
     }
+}
+
+/// Whether a text is `HOST:PORT`, without a user, a path or a query.
+fn is_host_and_port(address: &str) -> bool {
+    let Ok(uri) = format!("http://{address}").parse::<Uri>() else { return false };
+    let Some(host) = uri.host() else { return false };
+    let Some(port) = uri.port() else { return false };
+    !host.is_empty() && port.as_u16() > 0 && address == format!("{host}:{}", port.as_str())
 }
 
 impl fmt::Display for Proxy {
@@ -56,68 +62,96 @@ impl fmt::Display for Proxy {
     }
 }
 
+/// An HTTP response.
+pub(crate) struct RawAnswer {
+    pub(crate) status: u16,
+    pub(crate) body: Vec<u8>,
+}
+
 type Answered = (Call, Answer);
 
 /// The proxies, and a thread for each request that is under way.
 pub(crate) struct Proxies {
     all: Arc<[Proxy]>,
     agent: Agent,
-    calls: (Sender<Call>, Arc<Mutex<Receiver<Call>>>),
-    answers: (Sender<Answered>, Receiver<Answered>),
-    threads: usize,
-    busy: usize,
+    call_sender: Sender<Call>,
+    /// The threads share this queue, and each takes a call when it is idle.
+    call_receiver: Arc<Mutex<Receiver<Call>>>,
+    answer_sender: Sender<Answered>,
+    answer_receiver: Receiver<Answered>,
+    thread_count: usize,
+    /// The number of calls whose answers have not been received.
+    open_calls: usize,
 }
 
 impl Proxies {
     pub(crate) fn new(all: &[Proxy], jobs: usize, timeout: Duration) -> Self {
-        let (sender, receiver) = mpsc::channel();
+        let (call_sender, call_receiver) = mpsc::channel();
+        let (answer_sender, answer_receiver) = mpsc::channel();
         Self {
             all: all.into(),
             agent: agent(jobs + all.len(), timeout),
-            calls: (sender, Arc::new(Mutex::new(receiver))),
-            answers: mpsc::channel(),
-            threads: 0,
-            busy: 0,
+            call_sender,
+            call_receiver: Arc::new(Mutex::new(call_receiver)),
+            answer_sender,
+            answer_receiver,
+            thread_count: 0,
+            open_calls: 0,
         }
     }
 
     /// Sends a request in the background.
     pub(crate) fn send(&mut self, call: Call) {
-        self.busy += 1;
-        if self.busy > self.threads
+        self.open_calls += 1;
+        // If the system refuses a thread, the call waits for another one. It fails only if there is
+        // none. Sending to a channel can't fail, since both receivers live as long as `self`.
+        if self.open_calls > self.thread_count
             && let Err(error) = self.add_thread()
-            && self.threads == 0
+            && self.thread_count == 0
         {
-            _ = self.answers.0.send((call, Answer::none(error)));
+            let _ = self.answer_sender.send((call, Answer::none(error)));
             return;
         }
-        // The receiver lives as long as `self`.
-        _ = self.calls.0.send(call);
+        let _ = self.call_sender.send(call);
     }
 
     fn add_thread(&mut self) -> std::io::Result<()> {
-        let (all, agent) = (Arc::clone(&self.all), self.agent.clone());
-        let (calls, answers) = (Arc::clone(&self.calls.1), self.answers.0.clone());
+        let proxies = Arc::clone(&self.all);
+        let agent = self.agent.clone();
+        let calls = Arc::clone(&self.call_receiver);
+        let answers = self.answer_sender.clone();
         thread::Builder::new().spawn(move || {
-            while let Some(call) = calls.lock().ok().and_then(|calls| calls.recv().ok()) {
-                let answer = match call.rdir().map(str::parse) {
-                    None => exchange(&agent, &all[call.proxy()], &call),
-                    Some(Ok(rdir)) => exchange(&agent, &rdir, &call),
-                    Some(Err(_)) => Ok(Answer::none("the conscience has no address for this ID")),
-                };
-                _ = answers.send((call, answer.unwrap_or_else(Answer::none)));
+            while let Some(call) = next_call(&calls) {
+                let answer = answer_call(&agent, &proxies, &call);
+                // If the run has ended, the answer is not needed.
+                let _ = answers.send((call, answer));
             }
         })?;
-        self.threads += 1;
+        self.thread_count += 1;
         Ok(())
     }
 
     /// The next answer, if one arrives in time.
     pub(crate) fn receive(&mut self, time: Duration) -> Option<Answered> {
-        let answer = self.answers.1.recv_timeout(time).ok()?;
-        self.busy -= 1;
+        let answer = self.answer_receiver.recv_timeout(time).ok()?;
+        self.open_calls -= 1;
         Some(answer)
     }
+}
+
+/// Waits for a call. The lock is free again before the call is sent, so requests run in parallel.
+fn next_call(calls: &Mutex<Receiver<Call>>) -> Option<Call> {
+    calls.lock().ok()?.recv().ok()
+}
+
+/// Sends a call to its proxy, or to the rdir service that it names.
+fn answer_call(agent: &Agent, proxies: &[Proxy], call: &Call) -> Answer {
+    let result = match call.rdir().map(str::parse) {
+        None => exchange(agent, &proxies[call.proxy()], call),
+        Some(Ok(rdir)) => exchange(agent, &rdir, call),
+        Some(Err(_)) => return Answer::none("the conscience has no address for this ID"),
+    };
+    result.unwrap_or_else(Answer::none)
 }
 
 fn agent(connections: usize, timeout: Duration) -> Agent {
@@ -140,19 +174,20 @@ fn agent(connections: usize, timeout: Duration) -> Agent {
 }
 
 impl Proxy {
-    /// Sends one request. Returns the HTTP status and the body.
+    /// Sends one request, and waits for its whole answer.
     pub(crate) fn ask(
         &self,
         request: &Request,
         namespace: &str,
         timeout: Duration,
-    ) -> Result<(u16, Vec<u8>), Error> {
-        let mut response =
-            self.send(&agent(0, timeout), request, &request.path(namespace), None)?;
+    ) -> Result<RawAnswer, Error> {
+        let agent = agent(0, timeout);
+        let mut response = self.send(&agent, request, &request.path(namespace), None)?;
         let body = response.body_mut().with_config().limit(MAPPING_SIZE).read_to_vec()?;
-        Ok((response.status().as_u16(), body))
+        Ok(RawAnswer { status: response.status().as_u16(), body })
     }
 
+    /// Sends a request. `limit` can shorten the time-out of the agent.
     fn send(
         &self,
         agent: &Agent,
@@ -175,6 +210,7 @@ impl Proxy {
     }
 }
 
+/// Sends the request of a call, and reads its answer.
 fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> {
     let is_local = matches!(
         call.request(),
@@ -182,7 +218,9 @@ fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> 
     );
     let limit = (is_local || call.rdir().is_some()).then_some(LOCAL_TIME);
     let mut response = proxy.send(agent, call.request(), &call.path(), limit)?;
-    let (status, body) = (response.status(), response.body_mut().with_config());
+
+    let status = response.status();
+    let body = response.body_mut().with_config();
     match call.request() {
         // The text is ten times as large as the mapping, so it is read in pieces.
         &Request::List { digits } if status.is_success() => {
@@ -192,7 +230,10 @@ fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> 
                 Err(error) => Answer::Unreadable { reason: error.to_string() },
             })
         }
-        request => Ok(request.answer(status.as_u16(), &body.limit(ANSWER_SIZE).read_to_vec()?)),
+        request => {
+            let bytes = body.limit(ANSWER_SIZE).read_to_vec()?;
+            Ok(request.answer(status.as_u16(), &bytes))
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use meta0::proxy::{Answer, Meta0Request, Request};
 use meta0::{Digits, MissingLocation, Topology};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
+use super::proxies::RawAnswer;
 use super::{Namespace, Proxy};
 use crate::failure::{Failure, Kind};
 use crate::input::Input;
@@ -17,8 +18,13 @@ use crate::text::words::escaped;
 /// The time for which a proxy is awaited if another can take its place.
 const HEAD_START: Duration = Duration::from_secs(3);
 
-/// The number of a proxy, and the body of its answer or the reason why it has none.
-type Reply = (usize, Result<Vec<u8>, Answer>);
+/// The result of a request to one proxy.
+struct Reply {
+    /// The place of the proxy in [`Namespace::proxies`].
+    place: usize,
+    /// The body of the answer, or the reason why there is no usable one.
+    body: Result<Vec<u8>, Answer>,
+}
 
 /// A proxy that did not answer as one.
 #[derive(Debug, Clone)]
@@ -29,75 +35,93 @@ pub(crate) struct SilentProxy {
 
 impl Namespace {
     /// Asks a proxy in the background. Its answer counts if it is JSON of the form `T`.
-    fn ask<T: DeserializeOwned>(&self, at: usize, request: &Request, replies: &Sender<Reply>) {
-        let (proxy, name, timeout) = (self.proxies[at].clone(), self.name.clone(), self.timeout);
-        let (request, sender) = (request.clone(), replies.clone());
-        let ask = move || {
-            let reply = match proxy.ask(&request, &name, timeout) {
-                Ok((200, body)) if has_form::<T>(&body) => Ok(body),
-                Ok((status, body)) => Err(request.answer(status, &body)),
+    fn ask<T: DeserializeOwned>(&self, place: usize, request: &Request, replies: &Sender<Reply>) {
+        let proxy = self.proxies[place].clone();
+        let name = self.name.clone();
+        let timeout = self.timeout;
+        let request = request.clone();
+        let sender = replies.clone();
+        let spawned = thread::Builder::new().spawn(move || {
+            let body = match proxy.ask(&request, &name, timeout) {
+                Ok(RawAnswer { status: 200, body }) if has_form::<T>(&body) => Ok(body),
+                Ok(RawAnswer { status, body }) => Err(request.answer(status, &body)),
                 Err(error) => Err(Answer::none(error)),
             };
-            _ = sender.send((at, reply));
-        };
-        if let Err(error) = thread::Builder::new().spawn(ask) {
-            _ = replies.send((at, Err(Answer::none(error))));
+            // After a late reply, nothing listens any more.
+            let _ = sender.send(Reply { place, body });
+        });
+        if let Err(error) = spawned {
+            let _ = replies.send(Reply { place, body: Err(Answer::none(error)) });
         }
     }
 
     /// Asks all proxies for their settings, and sets aside those that don't answer. Returns the
     /// digits of the first one that does.
     pub(super) fn contact(&mut self) -> Result<Digits, Failure> {
-        let ((sender, replies), end) = (mpsc::channel(), Instant::now() + HEAD_START);
-        for at in 0..self.proxies.len() {
-            self.ask::<IgnoredAny>(at, &Request::Config, &sender);
+        let (sender, replies) = mpsc::channel();
+        let deadline = Instant::now() + HEAD_START;
+        for place in 0..self.proxies.len() {
+            self.ask::<IgnoredAny>(place, &Request::Config, &sender);
         }
+        // Without this sender, the channel closes when all proxies have replied.
         drop(sender);
+
         let mut results = vec![Err(late()); self.proxies.len()];
-        while let Some((at, reply)) = if results.iter().any(Result::is_ok) {
-            replies.recv_timeout(end.saturating_duration_since(Instant::now())).ok()
-        } else {
-            replies.recv().ok()
-        } {
-            results[at] = reply.and_then(|body| digits_in(&body));
+        loop {
+            // The deadline applies only once a proxy can take the place of the others.
+            let reply = if results.iter().any(Result::is_ok) {
+                replies.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok()
+            } else {
+                replies.recv().ok()
+            };
+            let Some(Reply { place, body }) = reply else { break };
+            results[place] = body.and_then(|body| digits_in(&body));
         }
+
         let digits = results.iter().flatten().next().copied();
-        self.set_aside(|at| results[at].clone().err());
+        self.set_aside(|place| results[place].clone().err());
         digits.ok_or_else(|| self.unreadable("settings"))
     }
 
-    /// Sends a read-only request to each proxy in turn, until one has answered with JSON of the form
-    /// `T`. Returns that text, in place of a file, and sets aside the proxies before that one.
+    /// Sends a read-only request to each proxy in turn, until one has answered with JSON of the
+    /// form `T`. Returns that text, in place of a file, and sets aside the proxies before that one.
     fn read<T: DeserializeOwned>(
         &mut self,
         what: &str,
         request: &Request,
     ) -> Result<Input, Failure> {
-        let ((sender, replies), mut failed) = (mpsc::channel(), BTreeMap::new());
+        let (sender, replies) = mpsc::channel();
+        let mut failures = BTreeMap::new();
         let mut unasked = 0..self.proxies.len();
-        while failed.len() < self.proxies.len() {
-            unasked.next().into_iter().for_each(|at| self.ask::<T>(at, request, &sender));
-            match replies.recv_timeout(HEAD_START) {
-                Ok((winner, Ok(body))) => {
-                    self.set_aside(|at| {
-                        (at < winner).then(|| failed.remove(&at).unwrap_or_else(late))
+        while failures.len() < self.proxies.len() {
+            // The next proxy is asked after a failure or a head start. Slow ones can still win.
+            if let Some(place) = unasked.next() {
+                self.ask::<T>(place, request, &sender);
+            }
+            let Ok(reply) = replies.recv_timeout(HEAD_START) else { continue };
+            match reply.body {
+                Ok(body) => {
+                    self.set_aside(|place| {
+                        let was_asked_before = place < reply.place;
+                        was_asked_before.then(|| failures.remove(&place).unwrap_or_else(late))
                     });
                     let name = format!("the {what} of {}", escaped(&self.name));
                     let text = String::from_utf8_lossy(&body).into_owned();
                     return Ok(Input::Text { name, text });
                 }
-                Ok((at, Err(reason))) => _ = failed.insert(at, reason),
-                Err(_) => {}
+                Err(reason) => {
+                    failures.insert(reply.place, reason);
+                }
             }
         }
-        self.set_aside(|at| failed.remove(&at));
+        self.set_aside(|place| failures.remove(&place));
         Err(self.unreadable(what))
     }
 
-    /// Leaves out each proxy for whose number there is a reason.
-    fn set_aside(&mut self, mut reason: impl FnMut(usize) -> Option<Answer>) {
-        for (at, proxy) in std::mem::take(&mut self.proxies).into_iter().enumerate() {
-            match reason(at) {
+    /// Moves each proxy to the silent ones if `reason_at` has a reason for its place.
+    fn set_aside(&mut self, mut reason_at: impl FnMut(usize) -> Option<Answer>) {
+        for (place, proxy) in std::mem::take(&mut self.proxies).into_iter().enumerate() {
+            match reason_at(place) {
                 Some(reason) => self.silent.push(SilentProxy { proxy, reason }),
                 None => self.proxies.push(proxy),
             }
@@ -105,10 +129,13 @@ impl Namespace {
     }
 
     fn unreadable(&self, what: &str) -> Failure {
-        let reasons: Vec<_> =
-            self.silent.iter().map(|it| format!("{}: {}", it.proxy, it.reason)).collect();
+        let reasons: Vec<_> = self
+            .silent
+            .iter()
+            .map(|silent| format!("{}: {}", silent.proxy, silent.reason))
+            .collect();
         let name = escaped(&self.name);
-        let hint = if reasons.iter().any(|it| it.contains("invalid peer certificate")) {
+        let hint = if reasons.iter().any(|reason| reason.contains("invalid peer certificate")) {
             "the certificate has to name this host, and this machine has to trust its issuer. On \
              Linux, SSL_CERT_FILE can name a file with the trusted certificates"
                 .to_owned()
@@ -131,8 +158,8 @@ impl Namespace {
         self.read::<Vec<IgnoredAny>>("list of services", &request.into())
     }
 
-    /// The services that the conscience lists, if it answers. No proxy is set aside, since a run has
-    /// to flush all of them.
+    /// The services that the conscience lists, if it answers. No proxy is set aside, since a run
+    /// has to flush all of them.
     pub(crate) fn topology(&self) -> Option<Topology> {
         self.clone().services(false).and_then(|list| list.read_topology()).ok()
     }
@@ -141,11 +168,18 @@ impl Namespace {
     pub(crate) fn mapping(&mut self) -> Result<Option<Input>, Failure> {
         let request = Request::List { digits: Digits::MAX };
         let input = self.read::<BTreeMap<String, Vec<IgnoredAny>>>("mapping", &request)?;
-        let is_empty = |text: &str| text.chars().filter(|it| !it.is_whitespace()).eq("{}".chars());
-        Ok(Some(input).filter(|it| !matches!(it, Input::Text { text, .. } if is_empty(text))))
+        match &input {
+            Input::Text { text, .. } if is_empty_object(text) => Ok(None),
+            _ => Ok(Some(input)),
+        }
     }
 }
 
+fn is_empty_object(json: &str) -> bool {
+    json.chars().filter(|letter| !letter.is_whitespace()).eq("{}".chars())
+}
+
+/// The reason for a proxy that another one has overtaken.
 fn late() -> Answer {
     Answer::none(format!("not within {} s", HEAD_START.as_secs()))
 }
@@ -154,11 +188,14 @@ fn has_form<T: DeserializeOwned>(body: &[u8]) -> bool {
     serde_json::from_str::<T>(&String::from_utf8_lossy(body)).is_ok()
 }
 
-fn digits_in(settings: &[u8]) -> Result<Digits, Answer> {
-    let digits = match Request::Config.answer(200, settings) {
-        Answer::Properties(settings) => settings.get("ns.meta1_digits").map(|it| it.parse()),
+/// The digits in the settings of a proxy.
+fn digits_in(body: &[u8]) -> Result<Digits, Answer> {
+    let settings = match Request::Config.answer(200, body) {
+        Answer::Properties(settings) => settings,
         answer => return Err(answer),
     };
-    let reason = "the settings have no valid ns.meta1_digits".to_owned();
-    digits.and_then(Result::ok).ok_or(Answer::Unreadable { reason })
+    let digits = settings.get("ns.meta1_digits").and_then(|value| value.parse().ok());
+    digits.ok_or_else(|| Answer::Unreadable {
+        reason: "the settings have no valid ns.meta1_digits".to_owned(),
+    })
 }

@@ -15,8 +15,8 @@ pub(crate) const SETTLE: &str =
 
 /// A note about the mark of a run.
 pub(crate) fn mark_note(mark: &RunMark) -> Note {
-    let (plan, machine) = (quoted_path(Path::new(&mark.plan)), &mark.machine);
-    let settle = format!("`meta0 plan run {plan} --settle` on {machine} finishes them");
+    let plan = quoted_path(Path::new(&mark.plan));
+    let settle = format!("`meta0 plan run {plan} --settle` on {} finishes them", mark.machine);
     if mark.is_running(unix_time()) {
         Note::with_hint("running", format!("a run is under way: {mark}"), "wait for its end")
             .hint(format!("if it was killed and left half-changed bases, {settle}"))
@@ -27,22 +27,25 @@ pub(crate) fn mark_note(mark: &RunMark) -> Note {
     }
 }
 
-/// A note about the mark of a run. Without one, a note if some bases have one replica more than most,
-/// as half-changed ones do.
+/// A note about the mark of a run. Without one, a note if some bases have one replica more than
+/// most, as half-changed ones do.
 pub(crate) fn run_note(
     mark: Option<&RunMark>,
     mapping: &PrefixMapping,
     replicas: u16,
 ) -> Option<Note> {
-    mark.map(mark_note).or_else(|| {
-        let with = |size| mapping.iter().filter(|(_, row)| row.len() == size).count();
-        let (usual, surplus) = (with(replicas.into()), with(usize::from(replicas) + 1));
-        let have = agree(surplus, "base has", "bases have");
-        let text =
-            format!("{have} one replica more, as when a run is under way or was interrupted");
-        let hint = format!("if so, {SETTLE}");
-        (1..usual).contains(&surplus).then(|| Note::with_hint("half_changed", text, hint))
-    })
+    if let Some(mark) = mark {
+        return Some(mark_note(mark));
+    }
+    let bases_with = |size| mapping.iter().filter(|(_, row)| row.len() == size).count();
+    let usual_bases = bases_with(usize::from(replicas));
+    let larger_bases = bases_with(usize::from(replicas) + 1);
+    if larger_bases == 0 || larger_bases >= usual_bases {
+        return None;
+    }
+    let subject = agree(larger_bases, "base has", "bases have");
+    let text = format!("{subject} one replica more, as when a run is under way or was interrupted");
+    Some(Note::with_hint("half_changed", text, format!("if so, {SETTLE}")))
 }
 
 /// A note for each proxy that doesn't answer.

@@ -6,30 +6,35 @@ use crate::text::note::Note;
 use crate::text::words::{agree, first_names};
 
 /// Deregistering a meta0 service doesn't take it out of the peers of the others.
-pub(super) const GONE_META0: &str = "if it is gone for good, start an empty meta0 on its address, or \
-                                     store other peers as in \"A meta0 is gone\" of docs/daily.md";
+pub(super) const GONE_META0: &str = "if it is gone for good, start an empty meta0 on its \
+    address, or store other peers as in \"A meta0 is gone\" of docs/daily.md";
 
 /// A note if meta0 services are out of date.
 pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
-    let are = agree(services.len(), "meta0 service is", "meta0 services are");
-    let text = format!("{are} out of date: {}", first_names(services));
+    if services.is_empty() {
+        return None;
+    }
+    let subject = agree(services.len(), "meta0 service is", "meta0 services are");
+    let text = format!("{subject} out of date: {}", first_names(services));
     let hint = "`meta0 audit --repair` brings them up to date. If that fails, restart them";
     let moved = "if meta0 has new addresses, store them as in \"A meta0 is gone\" of docs/daily.md";
-    (!services.is_empty()).then(|| Note::with_hint("stale_meta0", text, hint).hint(moved))
+    Some(Note::with_hint("stale_meta0", text, hint).hint(moved))
 }
 
 /// A note if meta0 services are down.
 pub(crate) fn down_meta0_note(services: &[String]) -> Option<Note> {
-    let are = agree(services.len(), "meta0 service is", "meta0 services are");
-    let text = format!("{are} down: {}", first_names(services));
+    if services.is_empty() {
+        return None;
+    }
+    let subject = agree(services.len(), "meta0 service is", "meta0 services are");
+    let text = format!("{subject} down: {}", first_names(services));
     let hint = "restart each such meta0 service: no plan runs without a majority of them";
-    (!services.is_empty()).then(|| Note::with_hint("down_meta0", text, hint).hint(GONE_META0))
+    Some(Note::with_hint("down_meta0", text, hint).hint(GONE_META0))
 }
 
 /// A note if the meta0 services could not be compared.
 pub(crate) fn unseen_meta0_note(preview: &Preview) -> Option<Note> {
+    let failure = preview.meta0_failure.as_ref()?;
     let note = Note::new("unseen_meta0", "the mapping may be out of date");
-    Some(
-        note.because(preview.meta0_failure.as_ref()?).hint("check that most meta0 services are up"),
-    )
+    Some(note.because(failure).hint("check that most meta0 services are up"))
 }
