@@ -9,7 +9,8 @@
 //!
 //! # Folders
 //!
-//! Each folder uses only those before it in this list. `tests/project/architecture.rs` checks the order.
+//! Each folder uses only those before it in this list. `tests/project/architecture.rs` checks the
+//! order.
 //!
 //! - `system/`: the terminal, signals and threads.
 //! - `text/`: numbers and names in sentences, and the type of a note.
@@ -50,7 +51,7 @@ use crate::commands::health::monitor;
 use crate::commands::usage::hints::{last_value, name_hint, usage_hint};
 use crate::failure::Failure;
 use crate::output::{Output, be_quiet, is_stdout_used, print_text};
-use crate::report::{Verdict, to_line};
+use crate::report::to_line;
 use crate::system::terminal::{self, STRONG};
 use crate::text::words::escaped;
 
@@ -69,37 +70,51 @@ fn main() -> ExitCode {
     match run() {
         Ok(verdict) => verdict.status(),
         Err(failure) => {
-            let failure = match failure.rejected_name().and_then(|name| name_hint(name, &arguments))
-            {
-                Some(hints) => failure.hints(hints.lines()),
-                None => failure,
-            };
+            let failure = with_name_hint(failure, &arguments);
             print_as_json(&failure, &arguments);
             failure.print()
         }
     }
 }
 
+/// Gives the failure for an unknown name the hints that suit the command, if there are any.
+fn with_name_hint(failure: Failure, arguments: &[OsString]) -> Failure {
+    match failure.rejected_name().and_then(|name| name_hint(name, arguments)) {
+        Some(hints) => failure.hints(hints.lines()),
+        None => failure,
+    }
+}
+
 /// Prints an error of clap, which can also be the help or the version.
 fn print_usage_error(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
-    // If this fails, the error can't be reported anywhere.
+    // If printing fails, the error can't be reported anywhere.
     let _ = error.print();
     let hint = usage_hint(error, arguments);
     if let Some(hint) = &hint {
         let lines = hint.lines().map(|line| format!("\n{STRONG}hint:{STRONG:#} {line}"));
         let _ = writeln!(anstream::stderr(), "{}", lines.collect::<String>());
     }
-    if error.use_stderr() {
+
+    // The help and the version go to standard output.
+    let is_wrong_usage = error.use_stderr();
+    if is_wrong_usage {
         print_as_json(&Failure::from_usage(error, hint.as_deref()), arguments);
-    }
-    // For a plugin of Nagios, status 2 would mean that data is at risk.
-    if error.use_stderr() && !is_stdout_used() && is_plugin(arguments) {
-        let text = error.to_string();
-        let reason = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
-        let verdict = monitor::print_unknown(&escaped(reason));
-        return verdict.map_or_else(|failure| failure.print(), Verdict::status);
+        // For a plugin of Nagios, status 2 would mean that data is at risk.
+        if !is_stdout_used() && is_plugin(arguments) {
+            return print_as_plugin(error);
+        }
     }
     u8::try_from(error.exit_code()).map_or(ExitCode::FAILURE, ExitCode::from)
+}
+
+/// Prints the first line of an error of clap as the state UNKNOWN of Nagios.
+fn print_as_plugin(error: &clap::Error) -> ExitCode {
+    let text = error.to_string();
+    let reason = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
+    match monitor::print_unknown(&escaped(reason)) {
+        Ok(verdict) => verdict.status(),
+        Err(failure) => failure.print(),
+    }
 }
 
 /// Whether the arguments ask for the format of Nagios. They may misspell `--format`.
@@ -126,8 +141,9 @@ fn print_as_json(failure: &Failure, arguments: &[OsString]) {
 /// The arguments, without --help after `help`: clap would reject it there.
 fn arguments() -> Vec<OsString> {
     let mut arguments: Vec<_> = env::args_os().collect();
-    let words: Vec<_> = arguments.iter().skip(1).take(2).filter_map(|word| word.to_str()).collect();
-    if matches!(words[..], ["help", ..] | ["plan" | "meta2", "help"]) {
+    let command: Vec<_> =
+        arguments.iter().skip(1).take(2).filter_map(|word| word.to_str()).collect();
+    if matches!(command[..], ["help", ..] | ["plan" | "meta2", "help"]) {
         arguments.retain(|word| word != "--help" && word != "-h");
     }
     arguments

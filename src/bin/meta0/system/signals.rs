@@ -20,8 +20,12 @@ const SAME_SIGNAL: Duration = Duration::from_millis(200);
 const TICK: Duration = Duration::from_millis(25);
 
 /// The number of the latest signal, or 0.
-static SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(|| {
-    let (signal, has_first) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
+static SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(register_handlers);
+
+/// Returns the place where the handlers record the number of a signal.
+fn register_handlers() -> Arc<AtomicUsize> {
+    let signal = Arc::new(AtomicUsize::new(0));
+    let has_first = Arc::new(AtomicBool::new(false));
     let is_second = delayed(Arc::clone(&has_first));
     for (number, value) in [(SIGINT, 2), (SIGTERM, 15)] {
         // Handlers run in the order of their registration. A signal without handlers still ends the
@@ -30,13 +34,14 @@ static SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(|| {
             .and_then(|_| flag::register(number, Arc::clone(&has_first)))
             .and_then(|_| flag::register_usize(number, Arc::clone(&signal), value));
     }
+
     // A closed terminal can cause several hangups, so a hangup is never a second signal.
     #[cfg(unix)]
     if !is_hangup_ignored() {
         let _ = flag::register_usize(signal_hook::consts::SIGHUP, Arc::clone(&signal), 1);
     }
     signal
-});
+}
 
 /// Records interrupts from here on. Call it before you create a temporary file.
 pub(crate) fn watch_interrupts() {
@@ -45,13 +50,17 @@ pub(crate) fn watch_interrupts() {
 
 /// The number of the signal, if there was an interrupt.
 pub(crate) fn interrupt() -> Option<usize> {
-    Some(SIGNAL.load(Ordering::Relaxed)).filter(|&signal| signal != 0)
+    match SIGNAL.load(Ordering::Relaxed) {
+        0 => None,
+        signal => Some(signal),
+    }
 }
 
 /// A flag that is set [`SAME_SIGNAL`] after `flag`. If no thread can start, it is `flag` itself.
 fn delayed(flag: Arc<AtomicBool>) -> Arc<AtomicBool> {
     let later = Arc::new(AtomicBool::new(false));
-    let (watched, to_set) = (Arc::clone(&flag), Arc::clone(&later));
+    let watched = Arc::clone(&flag);
+    let to_set = Arc::clone(&later);
     let thread = thread::Builder::new().spawn(move || {
         while !watched.load(Ordering::SeqCst) {
             thread::sleep(TICK);

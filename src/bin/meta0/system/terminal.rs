@@ -35,7 +35,8 @@ fn progress() -> MutexGuard<'static, Progress> {
 
 static IS_PROGRESS_HIDDEN: AtomicBool = AtomicBool::new(false);
 
-/// Suppresses all progress from now on. Cron mails any output, and a monitor can take it for the result.
+/// Suppresses all progress from now on. Cron mails any output, and a monitor can take it for the
+/// result.
 pub(crate) fn hide_progress() {
     IS_PROGRESS_HIDDEN.store(true, Ordering::Relaxed);
     end_progress();
@@ -104,25 +105,34 @@ fn fold_line(line: &str, width: usize) -> Cow<'_, str> {
     if display_width(line.trim_end()) <= width {
         return line.into();
     }
-    let indent = match strip_str(line).to_string().rfind("  ").map_or(0, |gap| gap + 2) {
-        // This is a row of a table, which is not wrapped.
-        start if start > TEXT_COLUMN => return line.into(),
-        start if start + 2 > TEXT_COLUMN => start,
-        start => start + 2,
-    };
-    let indent = " ".repeat(indent);
+
+    // The text begins after the last gap of two spaces.
+    let text_start = strip_str(line).to_string().rfind("  ").map_or(0, |gap| gap + 2);
+    let is_table_row = text_start > TEXT_COLUMN;
+    if is_table_row {
+        return line.into();
+    }
+
+    // The text of a fact continues in its column. Other text continues two columns further in.
+    let is_fact = text_start + 2 > TEXT_COLUMN;
+    let indent = " ".repeat(if is_fact { text_start } else { text_start + 2 });
     let options = Options::new(width)
         .subsequent_indent(&indent)
         .break_words(false)
         .word_separator(WordSeparator::AsciiSpace)
         .word_splitter(WordSplitter::NoHyphenation)
         .wrap_algorithm(WrapAlgorithm::FirstFit);
-    // A command in backticks stays on one line, so that it can be pasted.
-    let parts = line.split('`').enumerate().map(|(place, part)| match place % 2 {
-        0 => part.to_owned(),
-        _ => part.replace(' ', NO_BREAK),
-    });
-    fill(&parts.collect::<Vec<_>>().join("`"), options).replace(NO_BREAK, " ").into()
+    fill(&with_unbreakable_commands(line), options).replace(NO_BREAK, " ").into()
+}
+
+/// Replaces the spaces between backticks. A command stays on one line, so that it can be pasted.
+fn with_unbreakable_commands(line: &str) -> String {
+    let mut parts = Vec::new();
+    for (place, part) in line.split('`').enumerate() {
+        let is_command = place % 2 == 1;
+        parts.push(if is_command { part.replace(' ', NO_BREAK) } else { part.to_owned() });
+    }
+    parts.join("`")
 }
 
 #[cfg(test)]
