@@ -1,6 +1,6 @@
 //! The conditions of the guarded requests. They share no code with the permits.
 
-use super::world::{Pending, SERVICES, Seen, Set, World};
+use super::world::{Master, Pending, SERVICES, Seen, Set, World};
 use crate::run::database::Kind;
 
 fn is_majority(some: Set, all: Set) -> bool {
@@ -35,7 +35,7 @@ impl World<'_> {
 
     /// The stored and the cached peers of a master that can write.
     fn lists_of_master(&self) -> Option<[Set; 2]> {
-        let (master, stored, cached) = self.master?;
+        let Master { service: master, stored, cached } = self.master?;
         let has_left = is_single(cached)
             && (self.row.count_ones() > 2 || stored != cached && stored >> master & 1 == 1);
         (is_majority(self.up(), cached) && !has_left).then_some([stored, cached])
@@ -45,7 +45,8 @@ impl World<'_> {
     fn lists(&self) -> Vec<Set> {
         let mut lists = vec![self.row];
         lists.extend(self.lists_of_master().into_iter().flatten());
-        let (stored, cached) = self.master.map_or((self.row, 0), |it| (it.1, it.2));
+        let stored = self.master.map_or(self.row, |master| master.stored);
+        let cached = self.master.map_or(0, |master| master.cached);
         let cached = if is_single(cached) { 0 } else { cached };
         let fresh = self.all(&[Seen::Current, Seen::Ahead]);
         let users = [(stored, fresh), (cached, fresh), (self.rows[0], self.all(&[Seen::Outdated]))];
@@ -55,7 +56,7 @@ impl World<'_> {
 
     /// The services whose files may have writes of their own.
     fn kept(&self) -> Set {
-        let peers = self.master.map_or(0, |(_, stored, _)| stored);
+        let peers = self.master.map_or(0, |master| master.stored);
         (self.also.kept[0] | self.also.kept[1]) & !self.empty() & !(peers & self.current())
     }
 
@@ -86,8 +87,9 @@ impl World<'_> {
         let lists = self.lists();
         let given_up = self.all(&[Seen::Dead]) & !self.rows[self.rows.len() - 1];
         let unseen = self.row & new & self.all(&[Seen::Unread, Seen::Dead, Seen::Stopped]);
-        let joined = self.rows.windows(2).rfind(|it| {
-            self.row == it[0] || self.row == it[0] | it[1] && !self.rows.contains(&self.row)
+        let joined = self.rows.windows(2).rfind(|change| {
+            let is_between = self.row == change[0] | change[1] && !self.rows.contains(&self.row);
+            self.row == change[0] || is_between
         });
         let staying = joined.map_or(self.row, |change| change[1]);
         let unseen = unseen & staying;
@@ -139,7 +141,9 @@ impl World<'_> {
 
     /// `kept` are the copies that the directory names as kept before the link.
     pub(super) fn may_link(&self, new: Set, kept: Set) -> bool {
-        let (row, up, empty) = (self.row, self.up(), self.empty());
+        let row = self.row;
+        let up = self.up();
+        let empty = self.empty();
         let follows_master = self.lists_of_master().is_some_and(|[stored, cached]| {
             new == cached && is_near(stored, cached) && is_majority(self.current(), new)
         });
@@ -161,7 +165,8 @@ impl World<'_> {
 
     /// The two exceptions: the database is restored, or starts empty.
     fn may_abandon(&self, new: Set, kept: Set) -> bool {
-        let (row, survivors) = (self.row, self.row & self.up());
+        let row = self.row;
+        let survivors = self.row & self.up();
         let is_lost = !is_majority(survivors, row)
             && row & self.all(&[Seen::Stopped]) == 0
             && !self.also.permissions.is_unannounced
@@ -174,9 +179,10 @@ impl World<'_> {
                 && !self.also.is_directory_silent
                 && (self.holders() & new == 0 || is_repeated);
         }
-        let only_survivors = (0..SERVICES)
-            .map(|it| if survivors >> it & 1 == 1 { self.seen[it] } else { Seen::Dead });
-        let seen = only_survivors.collect::<Vec<_>>().try_into().unwrap();
+        let mut seen = self.seen;
+        for service in (0..SERVICES).filter(|service| survivors >> service & 1 == 0) {
+            seen[service] = Seen::Dead;
+        }
         let known = World { seen, ..*self }.lists().into_iter().fold(0, |all, list| all | list);
         let unused = if survivors & !self.empty() == 0 { self.empty() } else { 0 };
         let ready = row | self.also.copied & self.holders() | known | unused;
@@ -200,20 +206,22 @@ impl World<'_> {
     pub(super) fn may_fetch(&self, heir: Set) -> bool {
         self.is_quiet_for_step(self.row)
             && self.lists_of_master() == Some([self.row; 2])
-            && self.master.is_some_and(|(master, ..)| 1 << master != heir)
+            && self.master.is_some_and(|master| 1 << master.service != heir)
             && self.row & self.current() & heir != 0
     }
 
     /// A move drops a service only after a check of the master. That master is the dropped service, if
     /// this service is up to date.
     fn has_inherited(&self, new: Set) -> bool {
-        let (leaver, master) = (self.row & !new, self.master.map_or(0, |it| 1 << it.0));
+        let leaver = self.row & !new;
+        let master = self.master.map_or(0, |master| 1 << master.service);
         let is_end_of_move = self.kind == Kind::Move
             && new == self.target
             && self.lists_of_master() == Some([self.row; 2])
             && self.also.receiver.is_some_and(|receiver| {
-                self.rows.windows(2).any(|it| {
-                    it[0] | 1 << receiver == self.row && it[0] != self.row && it[1] == new
+                self.rows.windows(2).any(|change| {
+                    let is_joined = change[0] | 1 << receiver == self.row && change[0] != self.row;
+                    is_joined && change[1] == new
                 })
             });
         !is_end_of_move

@@ -56,12 +56,14 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
 /// Judges the decision in every `step`th world. Each request and each situation has to occur,
 /// unless the sample is that of a quick run.
 fn check_decisions(step: usize) {
-    let (mut requests, mut situations) = (BTreeSet::new(), BTreeSet::new());
+    let mut requests = BTreeSet::new();
+    let mut situations = BTreeSet::new();
     for_each_world(step, |world| {
-        let (facts, course) = (world.facts(), world.course());
+        let facts = world.facts();
+        let course = world.course();
         let goal = world.goal(&course);
-        requests
-            .extend(decide(&facts, &goal).actions.into_iter().filter_map(|it| judge(world, it)));
+        let actions = decide(&facts, &goal).actions;
+        requests.extend(actions.into_iter().filter_map(|action| judge(world, action)));
         let situation = format!("{:?}", situation(&facts, &goal, &peers(world.row)));
         situations.insert(situation.split('(').next().unwrap().to_owned());
     });
@@ -81,10 +83,12 @@ fn check_decisions(step: usize) {
 fn check_permits(step: usize) {
     let mut granted = [0; 13];
     for_each_world(step, |world| {
-        let (facts, course) = (&world.facts(), world.course());
+        let facts = &world.facts();
+        let course = world.course();
         let goal = &world.goal(&course);
         let mut grant = |check: usize, action: Result<Action, _>| {
-            granted[check] += usize::from(action.is_ok_and(|it| judge(world, it).is_some()));
+            granted[check] +=
+                usize::from(action.is_ok_and(|action| judge(world, action).is_some()));
         };
         let near = (0..SERVICES).map(|service| world.row ^ 1 << service);
         for next in near.chain(world.rows.iter().copied()).filter(|list| *list != 0).map(peers) {

@@ -87,21 +87,31 @@ pub(super) struct Permissions {
     pub(super) is_unannounced: bool,
 }
 
+/// A master, which is current.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Master {
+    pub(super) service: usize,
+    /// The peers in its file.
+    pub(super) stored: Set,
+    /// The peers of its election.
+    pub(super) cached: Set,
+}
+
 #[derive(Debug, Clone, Copy)]
 pub(super) struct World<'a> {
     pub(super) kind: Kind,
     pub(super) rows: &'a [Set],
     pub(super) row: Set,
     pub(super) target: Set,
-    /// The master, which is current, with its stored and its cached peers.
-    pub(super) master: Option<(usize, Set, Set)>,
+    pub(super) master: Option<Master>,
     pub(super) seen: [Seen; SERVICES],
     pub(super) also: Circumstances,
 }
 
 impl World<'_> {
     pub(super) fn all(&self, states: &[Seen]) -> Set {
-        (0..SERVICES).filter(|it| states.contains(&self.seen[*it])).fold(0, |set, it| set | 1 << it)
+        let services = (0..SERVICES).filter(|&service| states.contains(&self.seen[service]));
+        services.fold(0, |set, service| set | 1 << service)
     }
 
     pub(super) fn course(&self) -> Course {
@@ -133,8 +143,8 @@ impl World<'_> {
     }
 
     fn replica(&self, service: usize) -> Replica {
-        let (stored, cached) =
-            self.master.map_or((self.row, 0), |(_, stored, cached)| (stored, cached));
+        let stored = self.master.map_or(self.row, |master| master.stored);
+        let cached = self.master.map_or(0, |master| master.cached);
         let with_file = |stored: Set, cached: Set, version| Replica {
             presence: Presence::WithFile,
             history: History { fetch: Fetch::FromMaster, has_resigned: false },
@@ -169,6 +179,8 @@ impl World<'_> {
             Pending::File(service) => Effect::File(name(service)),
             Pending::Anything => Effect::Unknown,
         };
+        let late = also.late.map(|pending| Late { request: "", effect: effect(pending) });
+        let checked = self.master.filter(|master| also.checked >> master.service & 1 == 1);
         Facts {
             row: if also.is_row_unknown { Fact::Unknown } else { Fact::Known(peers(self.row)) },
             silent_directory: also.is_directory_silent.then(|| "meta0".to_owned()),
@@ -178,17 +190,14 @@ impl World<'_> {
             hanging: Peers::new(),
             superseded: peers(self.all(&[Seen::Current, Seen::Outdated]) & !self.row),
             depth: Depth::Master,
-            master: self.master.map_or(Fact::Unknown, |(master, ..)| Fact::Known(name(master))),
-            late: Vec::from_iter(also.late.map(|it| Late { request: "", effect: effect(it) })),
+            master: self.master.map_or(Fact::Unknown, |master| Fact::Known(name(master.service))),
+            late: late.into_iter().collect(),
             memory: Memory {
-                copies: peers(also.copied).into_iter().map(|it| (it, Copied::Done)).collect(),
-                checked: self
-                    .master
-                    .filter(|it| also.checked >> it.0 & 1 == 1)
-                    .map(|it| name(it.0)),
+                copies: peers(also.copied).into_iter().map(|peer| (peer, Copied::Done)).collect(),
+                checked: checked.map(|master| name(master.service)),
                 kept: peers(also.kept[1]),
                 lists: (0..SERVICES)
-                    .filter_map(|it| Some((name(it), [peers(also.last_seen?)].into())))
+                    .filter_map(|service| Some((name(service), [peers(also.last_seen?)].into())))
                     .collect(),
                 raise: if also.is_raised { Raise::Done } else { Raise::Due },
                 ..Memory::default()
@@ -211,7 +220,8 @@ const PLANS: [(Kind, &[&str]); 8] = [
 
 /// The usual circumstances, and each of the others by itself.
 fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
-    let (usual, all) = (Circumstances::default(), 0b11111);
+    let usual = Circumstances::default();
+    let all = 0b11111;
     let allowed = |permissions| Circumstances { permissions, ..usual };
     let none = Permissions::default();
     let mut list = vec![
@@ -247,6 +257,21 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
     list
 }
 
+/// Each master that has two of these lists, and then no master.
+fn masters(lists: &[Set]) -> Vec<Option<Master>> {
+    let mut masters = Vec::new();
+    for (&stored, &cached) in itertools::iproduct!(lists, lists) {
+        let first_peer = cached.trailing_zeros() as usize;
+        let last_peer = cached.ilog2() as usize;
+        for service in [first_peer, last_peer] {
+            masters.push(Some(Master { service, stored, cached }));
+        }
+    }
+    masters.push(None);
+    masters.dedup();
+    masters
+}
+
 /// Calls `visit` for every `step`th world.
 ///
 /// The row and both lists of the master are any that the plan passes, with the joined ones. The master
@@ -256,27 +281,24 @@ pub(super) fn for_each_world(step: usize, mut visit: impl FnMut(&World<'_>)) {
     for (kind, rows) in PLANS {
         let rows: Vec<_> = rows.iter().map(|row| set([row])).collect();
         let mut lists = rows.clone();
-        lists.extend(rows.windows(2).map(|pair| pair[0] | pair[1]).filter(|it| !rows.contains(it)));
-        let pairs =
-            lists.iter().flat_map(|stored| lists.iter().map(move |cached| (*stored, *cached)));
-        let masters = pairs.flat_map(|(stored, cached)| {
-            [cached.trailing_zeros(), cached.ilog2()].map(|it| Some((it as usize, stored, cached)))
-        });
-        let mut masters: Vec<_> = masters.chain([None]).collect();
-        masters.dedup();
+        let joined = rows.windows(2).map(|pair| pair[0] | pair[1]);
+        lists.extend(joined.filter(|list| !rows.contains(list)));
+        let masters = masters(&lists);
         let places = lists.iter().flat_map(|row| rows.iter().map(move |target| (*row, *target)));
         let places =
             places.filter(|(row, target)| kind != Kind::Move || (row ^ target).count_ones() <= 2);
         for (row, target) in places {
             for (master, also) in itertools::iproduct!(&masters, circumstances(&lists)) {
                 // The master is current, so only the other services have a digit.
-                let free: Vec<_> =
-                    (0..SERVICES).filter(|it| master.is_none_or(|(own, ..)| own != *it)).collect();
+                let is_free = |&service: &usize| master.is_none_or(|own| own.service != service);
+                let free: Vec<_> = (0..SERVICES).filter(is_free).collect();
                 let states = free.iter().fold(1, |states, _| states * SEEN.len());
                 while skipped < states {
-                    let (mut seen, mut number) = ([Seen::Current; SERVICES], skipped);
+                    let mut seen = [Seen::Current; SERVICES];
+                    let mut number = skipped;
                     for &service in &free {
-                        (seen[service], number) = (SEEN[number % SEEN.len()], number / SEEN.len());
+                        seen[service] = SEEN[number % SEEN.len()];
+                        number /= SEEN.len();
                     }
                     visit(&World { kind, rows: &rows, row, target, master: *master, seen, also });
                     skipped += step;
