@@ -33,7 +33,8 @@ use crate::util::{MappingIndex, Place, serialize_object};
 /// // The loads are even, but each base is in one site.
 /// let digits = Digits::try_from(1)?;
 /// let rows = digits.bases().zip([["a1", "a2"], ["b1", "b2"]].into_iter().cycle());
-/// let (mapping, rules) = (PrefixMapping::from_rows(digits, rows)?, Rules::new(2)?);
+/// let mapping = PrefixMapping::from_rows(digits, rows)?;
+/// let rules = Rules::new(2)?;
 /// let spread = mapping.spread(&sites, rules);
 /// assert_eq!((spread.crowded().len(), spread.confined(Level::Site)), (16, 16));
 ///

@@ -317,7 +317,8 @@ pub const fn prefix_to_base(prefix: Prefix, digits: Digits) -> Base {
 /// use meta0::generate_prefixes;
 /// use meta0::parts::{prefix_siblings, prefix_to_base};
 ///
-/// let (prefix, digits) = ("BEEF".parse()?, "3".parse()?);
+/// let prefix = "BEEF".parse()?;
+/// let digits = "3".parse()?;
 /// assert_eq!(prefix_to_base(prefix, digits).to_string(), "BEE");
 /// assert_eq!(prefix_siblings(prefix, digits).next(), Some("BEE0".parse()?));
 /// assert_eq!((prefix_siblings(prefix, digits).len(), count_prefixes(digits)), (16, 4096));

@@ -272,7 +272,8 @@ impl Service {
     ///     Service::new(name, format!("{name}.d0").parse().unwrap()).with_max_load(most.try_into().ok())
     /// };
     /// let topology = Topology::new([("a", 50), ("b", 110), ("c", 110)].map(service))?;
-    /// let (digits, rules) = (Digits::try_from(2)?, Rules::new(1)?);
+    /// let digits = Digits::try_from(2)?;
+    /// let rules = Rules::new(1)?;
     /// let shares = Shares::new(&topology, digits, rules)?;
     /// assert!(shares.service_bands().map(|band| band.ceil).eq([50, 103, 103]));
     ///

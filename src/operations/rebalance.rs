@@ -38,7 +38,8 @@ impl PrefixMapping {
     /// # use meta0::*;
     /// # let host = |n| Service::new(format!("s{n}"), format!("host{n}.disk").parse().unwrap());
     /// # let four_hosts = Topology::new((1..=4).map(host))?;
-    /// # let (rules, before) = (Rules::new(3)?, Topology::new((1..=3).map(host))?);
+    /// # let rules = Rules::new(3)?;
+    /// # let before = Topology::new((1..=3).map(host))?;
     /// # let mapping = PrefixMapping::bootstrap(&before, 2.try_into()?, &BootstrapOptions::new(rules))?;
     /// // 256 bases have 3 replicas on three hosts. A fourth host joins, and gets a quarter.
     /// let plan = mapping.rebalance(&four_hosts, &RebalanceOptions::new(rules))?;

@@ -85,7 +85,8 @@ impl Plan {
     ///     let service = |n| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
     ///     Topology::new((1..=hosts).map(service))
     /// };
-    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+    /// let rules = Rules::new(3)?;
+    /// let digits = Digits::try_from(2)?;
     /// let mapping = PrefixMapping::bootstrap(&cluster(9)?, digits, &BootstrapOptions::new(rules))?;
     /// let plan = mapping.rebalance(&cluster(12)?, &RebalanceOptions::new(rules))?.max_per_service(10);
     ///

@@ -97,7 +97,8 @@ impl Plan {
     /// use meta0::{Service, Topology};
     ///
     /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
-    /// let (rules, digits) = (Rules::new(3)?.level(Level::Site), Digits::try_from(2)?);
+    /// let rules = Rules::new(3)?.level(Level::Site);
+    /// let digits = Digits::try_from(2)?;
     /// let listed = Topology::new((1..=9).map(service))?;
     /// let mapping = PrefixMapping::bootstrap(&listed, digits, &BootstrapOptions::new(rules))?;
     ///
@@ -109,7 +110,8 @@ impl Plan {
     /// assert!(plan.verify(&mapping, &listed.with_weight("s2", "2".parse()?)?).is_err());
     ///
     /// // The target has these weights, and the drained service is unavailable there.
-    /// let (after, options) = (mapping.apply(&plan)?, CheckOptions::new(rules));
+    /// let after = mapping.apply(&plan)?;
+    /// let options = CheckOptions::new(rules);
     /// assert!(after.check(&plan.target(&listed), &options).is_clean());
     /// assert!(!after.check(&listed, &options).is_clean());
     /// # Ok::<(), Box<dyn std::error::Error>>(())

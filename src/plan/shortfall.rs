@@ -63,7 +63,8 @@ impl Shortfall {
     /// # use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
     /// # let service = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
     /// # let cluster = Topology::new((1..=6).map(service))?;
-    /// # let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+    /// # let rules = Rules::new(3)?;
+    /// # let digits = Digits::try_from(2)?;
     /// # let mapping = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules))?;
     /// // One of 6 hosts is drained. So 128 bases need another one, but only 50 moves are allowed.
     /// let options = RebalanceOptions::new(rules).drain(["s1"]).max_moves(50);

@@ -39,7 +39,8 @@ impl Plan {
     /// let cluster = Topology::new(["a", "b", "c"].map(service))?;
     /// let digits = Digits::try_from(0)?;
     /// let mapping = |text: &str| PrefixMapping::from_json(text, digits);
-    /// let (old, new) = (mapping(r#"{"0000": ["a"]}"#)?, mapping(r#"{"0000": ["b"]}"#)?);
+    /// let old = mapping(r#"{"0000": ["a"]}"#)?;
+    /// let new = mapping(r#"{"0000": ["b"]}"#)?;
     ///
     /// // While `a` is down, nothing can be copied.
     /// let plan = old.diff(&new)?.starting_on(&old, &cluster.with_up("a", false)?);

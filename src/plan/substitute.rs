@@ -27,7 +27,8 @@ impl Plan {
     /// let cluster = Topology::new(["a.1", "a.2", "a.3", "b.1"].map(service))?;
     /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a.1"]}"#, Digits::try_from(0)?)?;
     /// let plan = |rules| mapping.rebalance(&cluster, &RebalanceOptions::new(rules));
-    /// let (plain, apart) = (plan(Rules::new(2)?)?, plan(Rules::new(2)?.at_most(Level::Host, 1)?)?);
+    /// let plain = plan(Rules::new(2)?)?;
+    /// let apart = plan(Rules::new(2)?.at_most(Level::Host, 1)?)?;
     ///
     /// let safer = plain.with_changes_of(&apart, &mapping, &cluster).ok_or("it costs more")?;
     /// assert!(safer.changes().eq(apart.changes()) && safer.goal() == plain.goal());

@@ -65,7 +65,7 @@ impl<'a> Candidate<'a> {
 ///     let candidates = freed.candidates();
 ///     assert_eq!(candidates.len(), 2);
 ///     let site = topology.service(topology.find(freed.leaving()[0])?)?.location().token(Level::Site);
-///     candidates.iter().position(|it| it.service().location().token(Level::Site) == site)
+///     candidates.iter().position(|candidate| candidate.service().location().token(Level::Site) == site)
 /// };
 /// let options = DecommissionOptions::new(Rules::new(2)?);
 /// let plan = mapping.decommission_with(&topology, ["a"], &options, same_site)?;

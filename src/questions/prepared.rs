@@ -23,7 +23,8 @@ use crate::proof::Goal;
 ///
 /// let service = |n: u8| Service::new(format!("s{n}"), format!("host{}.d{n}", n / 2).parse().unwrap());
 /// let topology = Topology::new((0..7).map(service))?;
-/// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+/// let rules = Rules::new(3)?;
+/// let digits = Digits::try_from(2)?;
 /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
 ///
 /// let prepared = mapping.prepare(&topology, rules);

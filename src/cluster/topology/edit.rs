@@ -256,7 +256,7 @@ impl Topology {
     ///
     /// let service = |n: u8| Service::new(format!("s{n}"), format!("h{n}.d0").parse().unwrap());
     /// let topology = Topology::new((0..3).map(service))?.with_weight_named(["h0"], "2".parse()?)?;
-    /// assert!(topology.services().iter().map(|it| it.weight().get()).eq([2, 1, 1]));
+    /// assert!(topology.services().iter().map(|service| service.weight().get()).eq([2, 1, 1]));
     /// let shares = Shares::new(&topology, Digits::try_from(2)?, Rules::new(1)?.level(Level::Site))?;
     /// assert!(shares.services().iter().map(|share| share.floor()).eq([128, 64, 64]));
     /// # Ok::<(), Box<dyn std::error::Error>>(())

@@ -132,7 +132,8 @@ impl PrefixMapping {
     ///     Service::new("s2", "host2.disk".parse()?),
     ///     Service::new("s3", "host3.disk".parse()?),
     /// ])?;
-    /// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+    /// let rules = Rules::new(3)?;
+    /// let digits = Digits::try_from(2)?;
     /// let mapping = PrefixMapping::bootstrap(&three_hosts, digits, &BootstrapOptions::new(rules))?;
     /// assert_eq!(mapping.managed_bases("s1").count(), 256);
     /// # Ok::<(), Box<dyn std::error::Error>>(())

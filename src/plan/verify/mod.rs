@@ -137,7 +137,8 @@ impl Plan {
     /// #     let service = |n| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
     /// #     Topology::new((1..=hosts).map(service))
     /// # };
-    /// # let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+    /// # let rules = Rules::new(3)?;
+    /// # let digits = Digits::try_from(2)?;
     /// # let mapping = PrefixMapping::bootstrap(&cluster(9)?, digits, &BootstrapOptions::new(rules))?;
     /// # let topology = cluster(12)?;
     /// let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules))?;

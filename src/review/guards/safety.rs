@@ -32,10 +32,12 @@ const EXAMPLES: usize = 3;
 ///
 /// let site = |n: u8| if n < 6 { "main" } else { "backup" };
 /// let service = |n: u8| Service::new(format!("s{n}"), format!("{}.r.h{n}.d", site(n)).parse().unwrap());
-/// let (rules, digits) = (Rules::new(3)?, Digits::try_from(2)?);
+/// let rules = Rules::new(3)?;
+/// let digits = Digits::try_from(2)?;
 /// let mapping = PrefixMapping::bootstrap(&Topology::new((0..9).map(service))?, digits, &BootstrapOptions::new(rules))?;
 ///
-/// let (grown, options) = (Topology::new((0..10).map(service))?, RebalanceOptions::new(rules));
+/// let grown = Topology::new((0..10).map(service))?;
+/// let options = RebalanceOptions::new(rules);
 /// let safety = mapping.rebalance(&grown, &options)?.safety(&mapping, &grown, &options)?;
 /// assert_eq!(safety.losses[0].domains, ["backup"]);
 ///

@@ -51,7 +51,8 @@ pub use operation::Operation;
 /// let operation = Operation::Rebuild { service: None };
 /// let mut run = Maintenance::new(operation, &RunOptions::new("OPENIO"), 1_800_000_000)
 ///     .of(["shop/photos".parse()?]);
-/// let (mut now, mut outcomes) = (Duration::ZERO, Vec::new());
+/// let mut now = Duration::ZERO;
+/// let mut outcomes = Vec::new();
 /// let report = loop {
 ///     match run.next(now) {
 ///         Event::Send(call) => {
