@@ -67,14 +67,8 @@ pub(crate) fn run(args: Meta2Args) -> Result<Verdict, Failure> {
 }
 
 /// The hint if an index may lack containers, and their volume can't be read.
-const LIST_ALL: &str = "to be sure, repeat the command with `--list all.txt`. Its --help shows how \
-                        to list all containers";
-
-/// The end of the help of a move and a rebuild.
-fn list_help() -> String {
-    let first = "An index can be incomplete. If the volume can't be read, add `--list all.txt`:";
-    format!("{first}\n{ALL_CONTAINERS}")
-}
+const LIST_ALL: &str = "to be sure, repeat the command with `--list all.txt`. \"A host is dead\" \
+                        of docs/daily.md shows how to list all containers";
 
 /// The containers of a move or a rebuild.
 #[derive(Debug, Args)]

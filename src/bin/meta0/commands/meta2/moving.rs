@@ -4,7 +4,7 @@ use clap::Args;
 use meta0::meta2::{Operation, Workload};
 
 use super::tally::Tally;
-use super::{CommonArgs, LIST_ALL, NamedArgs, list_help, warnings};
+use super::{CommonArgs, LIST_ALL, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
 use crate::live::running::conf_note;
@@ -19,7 +19,6 @@ const COMMAND: &str = "meta2 move";
 /// Each container gets its new service before it loses the old service. After any stop, the same
 /// command continues. Ctrl-C stops at a clean point.
 #[derive(Debug, Args)]
-#[command(after_long_help = list_help())]
 pub(super) struct MoveArgs {
     /// Service to move containers from: its address or ID, or a location or IP address with no
     /// other meta2 service

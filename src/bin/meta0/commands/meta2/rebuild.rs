@@ -4,7 +4,7 @@ use clap::{ArgGroup, Args};
 use meta0::meta2::Operation;
 
 use super::tally::Tally;
-use super::{CommonArgs, LIST_ALL, NamedArgs, list_help, warnings};
+use super::{CommonArgs, LIST_ALL, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
 use crate::report::Verdict;
@@ -20,7 +20,6 @@ const COMMAND: &str = "meta2 rebuild";
 /// moves that are half done.
 #[derive(Debug, Args)]
 #[command(group(selection()))]
-#[command(after_long_help = list_help())]
 pub(super) struct RebuildArgs {
     /// Only the containers of the service with this address, ID or location
     #[arg(long, value_name = "SERVICE", value_parser = name())]
