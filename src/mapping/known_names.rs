@@ -242,6 +242,19 @@ mod tests {
         assert_eq!(intern(&mut names, &plain, 2), Some(MappingIndex::new(0)));
     }
 
+    /// A short name shares its last word with its length.
+    #[test]
+    fn names_of_any_length_differ_in_their_last_letter() {
+        let mut names = KnownNames::new();
+        for length in 1..40 {
+            for last_letter in 'a'..='z' {
+                let name = format!("{}{last_letter}", "-".repeat(length - 1));
+                let next_index = MappingIndex::new(names.len());
+                assert_eq!(intern(&mut names, &name, 1), Some(next_index), "{name}");
+            }
+        }
+    }
+
     #[test]
     fn a_name_is_new_to_each_row_once() {
         let mut names = KnownNames::new();

@@ -425,3 +425,25 @@ impl SpareRoom {
         taken
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_service_gets_the_usual_maximum_load_or_a_lower_one_of_its_domain() {
+        let service = |location: &str, max_load| {
+            let service = Service::new(location, location.parse().unwrap());
+            service.with_max_load(NonZeroU32::new(max_load))
+        };
+        let services = [
+            service("low.h1.d", 5),
+            service("high.h2.d", 90),
+            service("usual.h3.d", 20),
+            service("usual.h4.d", 20),
+        ];
+        let topology = Topology::new(services).unwrap();
+        assert_eq!(topology.new_max_load(Some("low")), NonZeroU32::new(5));
+        assert_eq!(topology.new_max_load(Some("high")), NonZeroU32::new(20));
+    }
+}

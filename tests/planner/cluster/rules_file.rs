@@ -3,8 +3,10 @@
 use std::num::NonZeroU64;
 
 use meta0::files::{Degradation, RulesFile, RulesFileError};
+use meta0::parts::Naming;
 use meta0::questions::ScenarioFile;
 use meta0::{Base, Level, RebalanceOptions, Rules, Tolerance};
+use serde_json::json;
 
 use crate::notation::topology;
 
@@ -99,4 +101,22 @@ fn changed_rules_keep_the_level_unless_they_name_one() {
     assert_eq!(file, read(r#"{"level": "rack"}"#));
     file.change_rules(&read(r#"{"level": "host"}"#));
     assert_eq!(file, read(r#"{"level": "host"}"#));
+}
+
+#[test]
+fn the_largest_weight_is_65_535() {
+    let cluster = topology("a=h1.d b=h2.d");
+    let weigh = |weight: u32| {
+        let file: RulesFile = serde_json::from_value(json!({"weight": {"a": weight}})).unwrap();
+        file.weigh(&cluster)
+    };
+    assert_eq!(weigh(65_535).unwrap().services()[0].weight().get(), 65_535);
+    assert!(weigh(65_536).is_err());
+}
+
+#[test]
+fn a_misspelled_location_gets_a_suggestion() {
+    let cluster = &topology("a=paris.r1.h1.d b=rome.r2.h2.d");
+    let error = Naming { cluster, mapping: None }.all("", &["pariss".to_owned()]).unwrap_err();
+    assert_eq!(error.similar.join(","), "paris");
 }

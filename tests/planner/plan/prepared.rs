@@ -1,8 +1,9 @@
 //! Plans from a prepared mapping are those that a rebalance makes.
 
-use meta0::{Level, RebalanceOptions, Rules, Topology};
+use meta0::{BootstrapOptions, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::notation::{digits, topology};
 
 /// What a topology could come to: each domain drained, or down.
 fn what_ifs(topology: &Topology) -> impl Iterator<Item = Topology> {
@@ -32,4 +33,18 @@ fn plans_from_a_prepared_mapping_are_the_same() {
         }
     });
     assert_if_deep!(planned > 10_000, "{planned}");
+}
+
+/// A prepared mapping looks only at the bases of the services that have changed.
+#[test]
+fn a_prepared_mapping_finds_all_bases_of_a_changed_service() {
+    let cluster = topology("a=h1.d b=h2.d c=h3.d d=h4.d e=h5.d");
+    let rules = Rules::new(3).unwrap();
+    let bootstrap = BootstrapOptions::new(rules);
+    let mapping = PrefixMapping::bootstrap(&cluster, digits(2), &bootstrap).unwrap();
+    let prepared = mapping.prepare(&cluster, rules);
+    let options = RebalanceOptions::new(rules);
+    for changed in what_ifs(&cluster) {
+        assert_eq!(prepared.rebalance(&changed, &options), mapping.rebalance(&changed, &options));
+    }
 }
