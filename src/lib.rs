@@ -58,7 +58,7 @@
 //! 3. Create a [`PrefixMapping`], or read one. It has the services of each [`Base`], and its page
 //!    begins with the four operations: bootstrap, rebalance, decommission and check.
 //! 4. The operations plan for any valid input. For a real cluster, ask for a [`review`]: the plan
-//!    of the command line, with the [`Mistake`]s of the input, a verdict and advice.
+//!    of the command line, with the [mistakes](review::Mistake) of the input, a verdict and advice.
 //!    [`approved_plan`](review::Review::approved_plan) says whether a program may carry it out.
 //! 5. Carry the plan out with [`run`]. Don't upload the new mapping: that copies no data.
 //!
@@ -120,7 +120,6 @@ pub use operations::decommission::DecommissionError;
 pub use options::{DecommissionOptions, RebalanceOptions, Strategy};
 pub use plan::{Change, Plan};
 pub use planner::RebalanceError;
-pub use review::guards::{Mistake, Safety};
 
 #[doc(hidden)]
 pub use old_names::*;

@@ -35,7 +35,7 @@ pub use crate::reports::{
     Addition, Band, Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, FullDomain, OverCap,
     Remedy, ServiceLoad, Shares, Spread, Unsatisfiable,
 };
-pub use crate::review::{Confined, ToleranceDrop, WorstLoss};
+pub use crate::review::{Confined, Mistake, Safety, ToleranceDrop, WorstLoss};
 pub use crate::run::{
     Audit, Call, Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunMark,
     RunOptions, RunProgress, RunReport, StuckBase,

@@ -53,10 +53,10 @@ pub struct Setup {
     /// [`Plan::with_namespace`](crate::Plan::with_namespace).
     pub namespace: Option<String>,
     /// Whether the number of replicas was chosen. If it is only the default, a mapping with another
-    /// number is a [`Mistake`](crate::Mistake).
+    /// number is a [`Mistake`](crate::review::Mistake).
     pub states_replicas: bool,
     /// Whether the digits were chosen. If they are only the default, a mapping that fits any digits
-    /// is a [`Mistake`](crate::Mistake).
+    /// is a [`Mistake`](crate::review::Mistake).
     pub states_digits: bool,
     /// See [`Setup::recreate_dead_bases`].
     recreates_dead: bool,

@@ -62,13 +62,13 @@ mod tests;
 pub use advice::{Advice, Refusal, ReviewError};
 pub use concern::Concern;
 pub use drawback::{Drawback, Proposal};
-pub use guards::{Confined, ToleranceDrop, WorstLoss};
+pub use guards::{Confined, Mistake, Safety, ToleranceDrop, WorstLoss};
 pub use setting::Setting;
 pub use wish::Wish;
 
 use serde::{Serialize, Serializer};
 
-use self::guards::{Exposure, Mistake, Safety, State};
+use self::guards::{Exposure, State};
 use crate::cluster::{Base, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;

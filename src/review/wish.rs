@@ -6,7 +6,7 @@ use crate::options::Strategy;
 
 /// What to plan. Services are [named](Naming) as on the command line.
 ///
-/// A setting that the operation ignores is a [`Mistake`](crate::Mistake) of the review.
+/// A setting that the operation ignores is a [`Mistake`](super::Mistake) of the review.
 #[must_use]
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Wish {

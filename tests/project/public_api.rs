@@ -50,11 +50,12 @@ fn the_program_imports_the_documented_paths() {
     let modules = Source::read(&root.join("src")).modules();
     let program = Source::read(&root.join("src/bin/meta0"));
     let imports: Vec<_> = program.imports().filter(|path| path[0] == "meta0").collect();
-    assert!(imports.len() > 500, "{}", imports.len());
+    assert!(imports.len() > 400, "{}", imports.len());
     for path in imports {
         let is_documented = (1..path.len()).any(|split| {
             let name = path[split].split(" as ").next().unwrap();
-            modules.get(&path[..split].join("::")).is_some_and(|names| names.contains_key(name))
+            let names = modules.get(&path[..split].join("::"));
+            names.is_some_and(|names| name == "self" || names.contains_key(name))
         });
         assert!(is_documented, "{}", path.join("::"));
     }

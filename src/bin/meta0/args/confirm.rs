@@ -5,8 +5,8 @@
 
 use clap::{Args, ValueEnum};
 use meta0::files::Setup;
-use meta0::review::Wish;
-use meta0::{Base, Digits, Level, Mistake, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::review::{Mistake, Wish};
+use meta0::{Base, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::cluster::locations::level_remedy;
 use crate::cluster::topology::has_level;

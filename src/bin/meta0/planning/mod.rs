@@ -4,10 +4,9 @@ mod difference;
 mod files;
 mod journal;
 
-use meta0::Mistake;
 use meta0::files::Setup;
 use meta0::reports::BreachKind;
-use meta0::review::{Concern, Refusal, Review, ReviewError, Wish};
+use meta0::review::{Concern, Mistake, Refusal, Review, ReviewError, Wish};
 use meta0::run::RunMark;
 
 pub(crate) use self::difference::Difference;
