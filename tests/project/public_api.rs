@@ -57,7 +57,8 @@ fn the_program_imports_the_documented_paths() {
             let names = modules.get(&path[..split].join("::"));
             names.is_some_and(|names| name == "self" || names.contains_key(name))
         });
-        assert!(is_documented, "{}", path.join("::"));
+        let is_module = modules.contains_key(&path.join("::"));
+        assert!(is_documented || is_module, "{}", path.join("::"));
     }
 }
 
