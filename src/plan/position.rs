@@ -66,14 +66,14 @@ impl<'a> Position<'a> {
 
         let mut foreign = Vec::new();
         for changed in &matcher.bases {
-            let Some(done) = changed.state.done else {
+            let Some(done) = changed.done else {
                 foreign.push(changed.base);
                 continue;
             };
             for (number, &change) in matcher.changes_of(changed).iter().enumerate() {
                 let stage = if number < done {
                     Stage::Done
-                } else if number == done && changed.state.has_joined {
+                } else if number == done && changed.has_joined {
                     Stage::Joined
                 } else {
                     Stage::Open
@@ -103,12 +103,14 @@ impl<'a> Position<'a> {
     }
 }
 
-/// A base that a plan changes.
+/// A base that a plan changes. It has the fields of its [`State`] directly, which saves padding.
 struct ChangedBase {
     base: u16,
     /// Its changes in order: a range of [`Matcher::order`].
     changes: Range<usize>,
-    state: State,
+    done: Option<usize>,
+    has_joined: bool,
+    is_ambiguous: bool,
 }
 
 /// The state of a base, as far as its current row tells.
@@ -148,9 +150,10 @@ impl<'a> Matcher<'a> {
         for indices in order.chunk_by(|&a, &b| plan.changes[a].base == plan.changes[b].base) {
             let base = plan.changes[indices[0]].base;
             let changes = indices.iter().map(|&index| plan.changes[index]);
-            let state = tally.find_state(changes, current.row(base.into()), &mapping_names);
+            let State { done, has_joined, is_ambiguous } =
+                tally.find_state(changes, current.row(base.into()), &mapping_names);
             let end = start + indices.len();
-            bases.push(ChangedBase { base, changes: start..end, state });
+            bases.push(ChangedBase { base, changes: start..end, done, has_joined, is_ambiguous });
             start = end;
         }
 
@@ -166,7 +169,7 @@ impl<'a> Matcher<'a> {
     /// Checks the states against the digest, and resolves ambiguous ones. Returns whether anything
     /// has changed that the plan doesn't change; `None` if a base is foreign.
     fn check_digest(&mut self) -> Option<bool> {
-        let are_all_known = self.bases.iter().all(|changed| changed.state.done.is_some());
+        let are_all_known = self.bases.iter().all(|changed| changed.done.is_some());
         if are_all_known && self.digest_before() == self.plan.before {
             return Some(false);
         }
@@ -185,14 +188,14 @@ impl<'a> Matcher<'a> {
 
     /// The difference in the digest if the completed changes of a base are undone.
     fn undo_delta(&self, changed: &ChangedBase) -> u64 {
-        let (done, open) = self.changes_of(changed).split_at(changed.state.done.unwrap_or(0));
+        let (done, open) = self.changes_of(changed).split_at(changed.done.unwrap_or(0));
         let sum = self.sums[usize::from(changed.base)];
         let mut sum_before = sum;
         for &change in done {
             sum_before = sum_before.wrapping_sub(self.sum_delta(change));
         }
         // Of a joined change, only the addition has happened.
-        if changed.state.has_joined
+        if changed.has_joined
             && let Some(&joined) = open.first()
         {
             sum_before = sum_before.wrapping_sub(self.hash(self.plan.changes[joined].to));
@@ -213,9 +216,8 @@ impl<'a> Matcher<'a> {
 
     /// The lowest number of completed waves of the ambiguous bases with which the digest matches.
     fn waves_done_by_ambiguous(&self) -> Option<usize> {
-        let is_ambiguous = |changed: &ChangedBase| changed.state.is_ambiguous;
-        let is_foreign =
-            |changed: &ChangedBase| changed.state.done.is_none() && !is_ambiguous(changed);
+        let is_ambiguous = |changed: &ChangedBase| changed.is_ambiguous;
+        let is_foreign = |changed: &ChangedBase| changed.done.is_none() && !is_ambiguous(changed);
         if self.bases.iter().any(is_foreign) || !self.bases.iter().any(is_ambiguous) {
             return None;
         }
@@ -248,10 +250,10 @@ impl<'a> Matcher<'a> {
     /// Marks the changes of ambiguous bases in the first `waves` waves as done.
     fn mark_waves_done(&mut self, waves: usize) {
         let end = self.plan.end_of(waves);
-        for changed in self.bases.iter_mut().filter(|changed| changed.state.is_ambiguous) {
+        for changed in self.bases.iter_mut().filter(|changed| changed.is_ambiguous) {
             let changes = &self.order[changed.changes.clone()];
-            changed.state.done = Some(changes.partition_point(|&change| change < end));
-            changed.state.has_joined = false;
+            changed.done = Some(changes.partition_point(|&change| change < end));
+            changed.has_joined = false;
         }
     }
 }
