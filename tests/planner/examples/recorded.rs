@@ -74,8 +74,8 @@ fn results(instance: &Instance, seed: u64) -> Vec<(&'static str, String)> {
 
     for &strategy in Strategy::ALL {
         let options = DecommissionOptions::new(*rules).tolerance(*tolerance).strategy(strategy);
-        let plan = mapping.decommission(topology, instance.some_services(), &options);
-        results.push(("decommission", text_of(plan)));
+        let result = mapping.decommission(topology, instance.some_services(), &options);
+        results.push(("decommission", text_of(result)));
     }
     results
 }
