@@ -354,7 +354,7 @@ impl DecommissionError {
             }
             RebalanceError::TooManyNames { count } => Self::TooManyNames { count },
             RebalanceError::HeldAndDrained { .. } => {
-                unreachable!("a decommission holds no services")
+                unreachable!("a decommission doesn't hold the services that it drains")
             }
         }
     }
