@@ -213,6 +213,8 @@ impl<'a> BrokenBases<'a> {
 
     /// Gives the best waiver to a base that has no room for the `wanted` replicas. Returns the
     /// number of replicas that it then places.
+    // Few bases need this function, and `add` is faster if it isn't inlined.
+    #[inline(never)]
     fn waive_rules(
         &mut self,
         survey: &mut Survey<'_>,

@@ -207,11 +207,14 @@ impl<'a> Draft<'a> {
         wanted_moves: impl Fn(&InvalidBase) -> Option<u16>,
     ) -> Vec<Repair> {
         let mut repairs = Vec::new();
-        for (index, base) in (0..=u16::MAX).zip(&self.invalid) {
+        for (index, base) in self.invalid.iter().enumerate() {
             let Some(moves) = wanted_moves(base) else { continue };
+            if base.has_moves(moves) || usize::from(moves) > self.solver.max_moves_per_base {
+                continue;
+            }
+            let index = u16::try_from(index).expect("bases have 16 bits");
             let repair = Repair { index, moves };
-            let keeps_base_limit = usize::from(moves) <= self.solver.max_moves_per_base;
-            if keeps_base_limit && self.is_pending(repair) && self.can_afford(repair) {
+            if self.can_afford(repair) {
                 repairs.push(repair);
             }
         }
