@@ -105,13 +105,20 @@ fn changed_rules_keep_the_level_unless_they_name_one() {
 
 #[test]
 fn the_largest_weight_is_65_535() {
-    let cluster = topology("a=h1.d b=h2.d");
-    let weigh = |weight: u32| {
-        let file: RulesFile = serde_json::from_value(json!({"weight": {"a": weight}})).unwrap();
-        file.weigh(&cluster)
+    let cluster = &topology("a=h1.d b=h2.d");
+    let naming = Naming { cluster, mapping: None };
+    let file_with = |weight: u32| -> RulesFile {
+        serde_json::from_value(json!({"weight": {"a": weight}})).unwrap()
     };
-    assert_eq!(weigh(65_535).unwrap().services()[0].weight().get(), 65_535);
-    assert!(weigh(65_536).is_err());
+
+    let largest = file_with(65_535);
+    let weighed = largest.weigh(cluster).unwrap();
+    assert_eq!(weighed.services()[0].weight().get(), 65_535);
+    assert_eq!(naming.weigh_with_pairs(&largest, "[]", &[]).unwrap(), weighed);
+
+    let too_large = file_with(65_536);
+    assert!(too_large.weigh(cluster).is_err());
+    assert!(naming.weigh_with_pairs(&too_large, "[]", &[]).is_err());
 }
 
 #[test]
