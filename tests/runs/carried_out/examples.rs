@@ -395,3 +395,18 @@ fn a_way_back_that_is_stuck_keeps_the_old_data_even_with_remove_kept() {
     assert_eq!(player.stage.namespace.holders(subject.base), subject.old);
     assert_eq!(player.stage.namespace.lost(subject.base), 0);
 }
+
+/// Until the flush, a client could make the services of the empty start elect a master again.
+#[test]
+fn a_way_back_flushes_the_proxies_before_it_reads_its_link_back() {
+    let mut player = with_a_dead_base();
+    assert!(run(&mut player, &options()).unwrap().is_complete());
+    ADDRESSES[..3].iter().for_each(|address| player.stage.namespace.start(address));
+    let back = options().back(true).clients_stopped(true);
+    assert!(run(&mut player, &back).unwrap().is_complete());
+
+    let link = player.routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
+    let until_list = player.routes[link..].iter().take_while(|route| *route != "admin/meta0_list");
+    let flushes = until_list.filter(|route| route.ends_with("cache/flush/high"));
+    assert_eq!(flushes.count(), PROXIES, "{:?}", player.routes);
+}
