@@ -4,14 +4,18 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use meta0::proxy::Answer;
-use meta0::run::{Call, Hindrance, Next, Retention, Run, RunError, RunMark};
+use meta0::run::{Call, Hindrance, Next, Retention, Run, RunError, RunMark, RunReport};
 use meta0::{Base, PrefixMapping};
 
 use super::examples::{complete, mapping, moving, options, player, run};
+use super::moment::Moment;
+use super::operator::CALM;
 use super::player::{Player, Procedure};
 use super::schedule::Incident;
 use super::stage::Stage;
-use crate::namespace::{Damage, Faults, Namespace, PROXIES, Release, Request, Set, Settings};
+use crate::namespace::{
+    Damage, Faults, Namespace, PROXIES, Release, Request, Set, Settings, Writes,
+};
 
 const LONG: Duration = Duration::from_hours(1);
 
@@ -98,32 +102,78 @@ fn a_slave_that_follows_a_former_master_is_made_to_leave() {
 
 /// Clients create an unused base just before its second link, while `c` is down. Then `a` is the master
 /// of a base that it has lost, and `c` returns without a file.
+fn with_a_master_outside_the_row(release: Release) -> Player {
+    let before = mapping(1, "");
+    let [joined, after] = ["A: a b c d", "A: b c d"].map(|rows| mapping(1, rows));
+    let settings = Settings { release, ..Settings::default() };
+    let mut player = player(&before, before.diff(&after).unwrap(), settings);
+    let base = player.stage.subjects[0].base;
+    let namespace = &mut player.stage.namespace;
+    for service in ["a:1", "b:1", "c:1"] {
+        namespace.delete_file(base, service);
+    }
+    namespace.stop("c:1");
+    link(namespace, &joined);
+    namespace.write(0, base).unwrap();
+    assert!(namespace.crown(base, 0));
+    link(namespace, &after);
+    namespace.load_prefixes(0);
+    namespace.start("c:1");
+    assert!(namespace.write(0, base).is_err());
+    player
+}
+
 #[test]
 fn a_leaver_that_is_master_outside_the_row_is_made_to_leave() {
     for release in Release::SUPPORTED {
-        let before = mapping(1, "");
-        let [joined, after] = ["A: a b c d", "A: b c d"].map(|rows| mapping(1, rows));
-        let settings = Settings { release, ..Settings::default() };
-        let mut player = player(&before, before.diff(&after).unwrap(), settings);
+        let mut player = with_a_master_outside_the_row(release);
         let base = player.stage.subjects[0].base;
-        let namespace = &mut player.stage.namespace;
-        for service in ["a:1", "b:1", "c:1"] {
-            namespace.delete_file(base, service);
-        }
-        namespace.stop("c:1");
-        link(namespace, &joined);
-        namespace.write(0, base).unwrap();
-        assert!(namespace.crown(base, 0));
-        link(namespace, &after);
-        namespace.load_prefixes(0);
-        namespace.start("c:1");
-        assert!(namespace.write(0, base).is_err());
 
         let report = run(&mut player, &options()).unwrap();
         assert!(report.is_complete(), "{release:?}: {report}");
         player.stage.namespace.write(0, base).unwrap();
         assert_eq!(player.stage.namespace.file(base, 2).unwrap().writes.len(), 2);
     }
+}
+
+/// Plays a run in which only `a` and `d` have the file, and `d` stops when `a` leaves. A client then makes
+/// `b` and `c` elect a master without write 1.
+fn after_an_election_without_files() -> (Player, RunReport) {
+    let mut player = with_a_master_outside_the_row(Release::Master);
+    let base = player.stage.subjects[0].base;
+    player.stage.namespace.delete_file(base, "b:1");
+    player.writes = 60;
+    player.most_down = 1;
+    let stop = (Moment::At("leave, leave".to_owned()), Incident::Down(3));
+    let outcome = player.drive_through(&mut Run::new(&player.stage.plan, &options()), &[stop]);
+    assert_eq!(player.struck, 1);
+    assert!(!has_write_1(&player, 1) && !has_write_1(&player, 2));
+    (player, outcome.unwrap().unwrap().unwrap())
+}
+
+fn has_write_1(player: &Player, service: usize) -> bool {
+    let Stage { namespace, subjects, .. } = &player.stage;
+    namespace
+        .file(subjects[0].base, service)
+        .is_some_and(|file| (Writes::of(1) - &file.writes).is_empty())
+}
+
+#[test]
+fn a_master_outside_the_row_keeps_its_file_if_most_of_the_row_lacks_the_writes() {
+    let (player, report) = after_an_election_without_files();
+    let copies = &report.old_copies[0];
+    assert_eq!((&*copies.service, copies.reason), ("a:1", Retention::Kept));
+    assert!(has_write_1(&player, 0));
+}
+
+/// The file of `d` still has `a` among its peers, so `d` draws `a` into the election. Both then get the
+/// file of the new master. The manual says to save the kept copy first.
+#[test]
+fn known_gap_a_returning_peer_gets_the_kept_copy_of_a_dropped_master_overwritten() {
+    let (mut player, _) = after_an_election_without_files();
+    player.calm_down(Faults::default()).unwrap();
+    player.pass(CALM).unwrap();
+    assert!(!(0..4).any(|service| has_write_1(&player, service)));
 }
 
 /// Links a whole mapping, as another run would, and announces it to `d` and to the proxies.
