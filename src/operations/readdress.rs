@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use thiserror::Error;
 
-use crate::mapping::PrefixMapping;
+use crate::mapping::{AssignError, PrefixMapping};
 use crate::plan::Plan;
 use crate::util::Shown;
 
@@ -17,8 +17,8 @@ impl PrefixMapping {
     ///
     /// # Errors
     ///
-    /// [`ReaddressError`] if the mapping doesn't have an old address, or if a changed base would
-    /// have an address twice.
+    /// [`ReaddressError`] if the mapping doesn't have an old address, if a new address is empty, or
+    /// if a changed base would have an address twice.
     pub fn readdress<O: Into<String>, N: Into<String>>(
         &self,
         pairs: impl IntoIterator<Item = (O, N)>,
@@ -27,6 +27,9 @@ impl PrefixMapping {
             pairs.into_iter().map(|(old, new)| (old.into(), new.into())).collect();
         if let Some(address) = new_addresses.keys().find(|old| !self.has_name(old)) {
             return Err(ReaddressError::Unknown { address: address.clone() });
+        }
+        if let Some((old, _)) = new_addresses.iter().find(|(_, new)| new.is_empty()) {
+            return Err(ReaddressError::EmptyAddress { old: old.clone() });
         }
 
         // Rows are read from the old mapping, so two services can swap their addresses.
@@ -40,9 +43,10 @@ impl PrefixMapping {
                 Some(new_address) => new_address.as_str(),
                 None => name,
             });
-            if after.assign_services(base, new_row).is_err() {
-                return Err(ReaddressError::Taken { base: base.first_prefix().to_string() });
-            }
+            after.assign_services(base, new_row).map_err(|error| match error {
+                AssignError::TooLarge { .. } => ReaddressError::TooMany,
+                _ => ReaddressError::Taken { base: base.first_prefix().to_string() },
+            })?;
         }
 
         let plan = self.diff(&after).map_err(|_| ReaddressError::TooMany)?;
@@ -69,4 +73,10 @@ pub enum ReaddressError {
     /// The mapping would have too many services.
     #[error("a mapping can have at most 65535 services")]
     TooMany,
+    /// A new address is empty.
+    #[error("the new address of {} is empty", Shown(old))]
+    EmptyAddress {
+        /// The old address.
+        old: String,
+    },
 }

@@ -1,7 +1,7 @@
 //! `replace`: services take the place of others, like for like.
 
 use itertools::Itertools;
-use meta0::operations::{ReplaceError, ReplaceOptions};
+use meta0::operations::{ReaddressError, ReplaceError, ReplaceOptions};
 use meta0::{
     DecommissionError, DecommissionOptions, Level, Plan, RebalanceOptions, Rules, Service, Topology,
 };
@@ -229,6 +229,16 @@ fn a_service_that_only_the_mapping_knows_is_replaced_alone() {
     let options = ReplaceOptions::new(RebalanceOptions::new(rules())).only(true);
     let plan = before.replace_pairs(&topology, [("dead", "n")], &options).unwrap();
     assert_eq!(plan.count_changes_between(|name| name), [(Some("dead"), Some("n"), 16)]);
+}
+
+#[test]
+fn a_refused_change_of_address_names_its_cause() {
+    let before = mapping(0, ": a b");
+    let refused = |old, new| before.readdress([(old, new)]).unwrap_err();
+    assert_eq!(refused("x", "y"), ReaddressError::Unknown { address: "x".to_owned() });
+    assert_eq!(refused("a", "b"), ReaddressError::Taken { base: "0000".to_owned() });
+    assert_eq!(refused("a", ""), ReaddressError::EmptyAddress { old: "a".to_owned() });
+    assert_eq!(refused("a", "").to_string(), "the new address of a is empty");
 }
 
 /// Two replicas on different hosts.
