@@ -8,7 +8,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::cluster::Topology;
-use crate::mapping::PrefixMapping;
+use crate::mapping::{PrefixMapping, TABLE_LIMIT};
 use crate::options::RebalanceOptions;
 use crate::planner::{Milestone, RebalanceError, Task};
 use crate::proof::{Certificate, Goal};
@@ -45,6 +45,12 @@ pub struct Curve {
 /// Reads the points of a curve. They must start at 0 moves, and ascend.
 fn ascending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<CurvePoint>, D::Error> {
     let points = Vec::<CurvePoint>::deserialize(deserializer)?;
+    // No mapping has more replicas. Larger numbers would overflow between two points.
+    let largest = points.iter().flat_map(|point| [point.moves, point.misplaced, point.price]).max();
+    if let Some(number) = largest.filter(|number| *number > TABLE_LIMIT) {
+        return Err(D::Error::custom(format!("expected at most {TABLE_LIMIT}, not {number}")));
+    }
+
     let starts_at_zero = points.first().is_some_and(|first| first.moves == 0);
     // Only the last point can have the price 0, since no improvement follows it.
     let ascends = points.is_sorted_by(|point, next| point.moves < next.moves && point.price > 0);

@@ -150,3 +150,17 @@ fn a_curve_is_read_only_if_it_is_one() {
         assert!(serde_json::from_str::<Curve>(&text).is_err(), "{text}");
     }
 }
+
+#[test]
+fn a_curve_with_large_numbers_is_printed_or_refused() {
+    const MOST_REPLICAS: u64 = 1 << 28;
+    let numbers = [2, MOST_REPLICAS, u64::MAX];
+    for (moves, misplaced, price) in itertools::iproduct!(numbers, numbers, numbers) {
+        let curve = serde_json::json!({"to_revive": 0, "moves_to_revive": 0, "points": [
+            {"moves": 0, "to_mend": 1, "misplaced": misplaced, "price": price},
+            {"moves": moves, "to_mend": 0, "misplaced": 0, "price": 0},
+        ]});
+        let printed = serde_json::from_value::<Curve>(curve).map(|curve| curve.to_string());
+        assert_eq!(printed.is_ok(), moves.max(misplaced).max(price) <= MOST_REPLICAS);
+    }
+}
