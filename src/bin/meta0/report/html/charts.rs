@@ -83,6 +83,16 @@ impl<'a> NodeKey<'a> {
     }
 }
 
+/// The order of the ribbons, from top to bottom.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct RibbonKey<'a> {
+    source: NodeKey<'a>,
+    target: NodeKey<'a>,
+    /// Whether the replicas stay in their domain. The nodes don't tell this, since [`OTHERS`] stands
+    /// for many domains.
+    stays: bool,
+}
+
 /// The nodes on the left or on the right.
 type Side<'a> = BTreeMap<NodeKey<'a>, Node>;
 
@@ -96,7 +106,7 @@ impl Flow {
         // A node is as high as its ribbons together, and has to be placed before they are.
         let mut sources = Side::new();
         let mut targets = Side::new();
-        for (&(source, target), &replicas) in &between_nodes {
+        for (&RibbonKey { source, target, .. }, &replicas) in &between_nodes {
             sources.entry(source).or_default().widen(replicas, ribbon_width(replicas));
             targets.entry(target).or_default().widen(replicas, ribbon_width(replicas));
         }
@@ -104,13 +114,13 @@ impl Flow {
         let targets_height = place_in_column(&mut targets);
 
         let mut ribbons = Vec::new();
-        for ((source, target), replicas) in between_nodes {
+        for (RibbonKey { source, target, stays }, replicas) in between_nodes {
             let width = ribbon_width(replicas);
             let title =
                 format!("{} from {} to {}", plural(replicas, "replica"), source.name, target.name);
             let from = sources.entry(source).or_default().add_ribbon(width);
             let to = targets.entry(target).or_default().add_ribbon(width);
-            ribbons.push(Ribbon { title, stays: source == target, from, to, width });
+            ribbons.push(Ribbon { title, stays, from, to, width });
         }
         Self {
             height: sources_height.max(targets_height),
@@ -152,15 +162,16 @@ fn place_in_column(side: &mut Side<'_>) -> usize {
     y
 }
 
-/// The number of replicas that move, by their source node and their target node.
-fn replicas_between_nodes<'a>(pairs: &[Moved<'a>]) -> BTreeMap<(NodeKey<'a>, NodeKey<'a>), usize> {
+/// The number of replicas of each ribbon.
+fn replicas_between_nodes<'a>(pairs: &[Moved<'a>]) -> BTreeMap<RibbonKey<'a>, usize> {
     let shown_sources = shown_domains(pairs, |pair| pair.from);
     let shown_targets = shown_domains(pairs, |pair| pair.to);
     let mut replicas = BTreeMap::new();
     for pair in pairs {
         let source = NodeKey::new(pair.from, &shown_sources);
         let target = NodeKey::new(pair.to, &shown_targets);
-        *replicas.entry((source, target)).or_default() += pair.replicas;
+        let stays = pair.from == pair.to;
+        *replicas.entry(RibbonKey { source, target, stays }).or_default() += pair.replicas;
     }
     replicas
 }
@@ -285,5 +296,28 @@ fn add_outlines(
     }
     for part in &block.parts {
         add_outlines(part, position, outlines);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_ribbon_of_small_domains_is_grey_only_if_its_replicas_stay_in_their_domain() {
+        let large: Vec<_> = (1..MAX_NODES).map(|rack| format!("r{rack}")).collect();
+        let mut pairs: Vec<_> =
+            large.iter().map(|rack| Moved { from: rack, to: rack, replicas: 100 }).collect();
+        pairs.push(Moved { from: "x", to: "y", replicas: 2 });
+        pairs.push(Moved { from: "z", to: "z", replicas: 3 });
+
+        let ribbons = Flow::new(&pairs).ribbons;
+        let of_small = ribbons.iter().filter(|ribbon| ribbon.title.contains(OTHERS));
+        let drawn: Vec<_> = of_small.map(|ribbon| (&*ribbon.title, ribbon.stays)).collect();
+        let expected = [
+            ("2 replicas from (others) to (others)", false),
+            ("3 replicas from (others) to (others)", true),
+        ];
+        assert_eq!(drawn, expected);
     }
 }
