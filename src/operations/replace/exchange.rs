@@ -1,6 +1,8 @@
 //! Step 1 of a replacement: moves the replicas of each old service to its new service, where the
 //! rules allow it.
 
+use std::collections::BTreeSet;
+
 use super::pairs::Pairs;
 use crate::cluster::{Base, Service, ServiceIndex};
 use crate::mapping::PrefixMapping;
@@ -39,6 +41,7 @@ impl Exchange {
             receivers.push(Receiver { service, address, replaces, room });
         }
 
+        let held_bases: BTreeSet<_> = held_bases.iter().collect();
         let before: &PrefixMapping = &task.mapping;
         let mut mapping = before.clone();
         let mut moves = 0;
