@@ -26,7 +26,7 @@ const ONE_ON_EACH_LINE: &str =
 pub(crate) const ALL_CONTAINERS: &str = "\
     `openio account list --full --sharding-accounts -c Name > accounts.txt && \
     xargs -a accounts.txt -d '\\n' -I{} openio container list --full --region REGION -c CID \
-    --oio-account {} > listed.txt && test -s listed.txt && mv listed.txt all.txt` \
+    --oio-account={} > listed.txt && test -s listed.txt && mv listed.txt all.txt` \
     lists all containers\n\
     up to OpenIO 7, begin with `openio account list -f value`, and leave --region out\n\
     OpenIO 4 has no CID: write lines of ACCOUNT/NAME";

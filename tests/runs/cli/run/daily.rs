@@ -1,5 +1,5 @@
 //! The commands of `docs/daily.md`, run in their order by a shell. Its `bash` blocks need `openio`
-//! and real volumes, so only those that list the containers are run, with a stand-in for `openio`.
+//! and real volumes, so only those that list the containers are run, with stand-ins for both.
 
 use std::path::Path;
 use std::{env, fs};
@@ -89,11 +89,13 @@ fn the_daily_jobs_work_in_their_order() {
 }
 
 /// An `openio` that knows two accounts with a container each. It prints nothing if its arguments have
-/// `$SILENT`, and fails after its output if they have `$FAILING`.
+/// `$SILENT`, and fails after its output if they have `$FAILING`. Like the real one, it takes a separate
+/// argument that begins with a dash for an option.
 const OPENIO: &str = r#"#!/bin/sh
 case "$*" in
+  *"--oio-account -"*) exit 2 ;;
   *"$SILENT"*) ;;
-  account*) printf '%s\n' first "it's second" ;;
+  account*) printf '%s\n' -first "it's second" ;;
   *) echo container ;;
 esac
 case "$*" in *"$FAILING"*) exit 1 ;; esac
@@ -119,6 +121,24 @@ fn a_list_of_all_containers_exists_only_if_it_is_complete() {
             assert_eq!(listed(fault), None, "{fault}: {recipe}");
         }
     }
+}
+
+#[test]
+fn the_containers_of_a_volume_are_moved_only_if_it_can_be_listed() {
+    let lab = Lab::new();
+    let id = "AB".repeat(32);
+    fs::create_dir_all(lab.path().join("volume/ABA")).unwrap();
+    lab.write(&format!("volume/ABA/{id}.1.meta2"), "");
+    lab.write(&format!("volume/ABA/{id}.1.meta2-journal"), "");
+    let page = page();
+    let recipe =
+        blocks(&page, "bash").into_iter().find(|block| block.starts_with("find ")).unwrap();
+    let recipe = recipe.replace("meta0 meta2 move --from 10.0.1.2:6120 --list", "cat");
+
+    let listed = |volume| lab.shell(&recipe.replace("/srv/meta2-1", volume));
+    assert_eq!(listed("volume"), (Some(0), format!("{id}.1\n")));
+    let (status, text) = listed("absent");
+    assert!(status != Some(0) && !text.contains(&id), "{text}");
 }
 
 #[test]

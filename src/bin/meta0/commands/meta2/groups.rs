@@ -306,8 +306,8 @@ impl Groups {
 pub(super) fn index_hints(faults: &BTreeSet<IndexFault>) -> Vec<&'static str> {
     let remedies = faults.iter().filter_map(|fault| match fault {
         IndexFault::Failing => Some(
-            "start or repair the rdir service, or replace it with \
-             `openio rdir reassign meta2 RDIR`",
+            "start or repair the rdir service, or replace it as in \"A host is dead\" of \
+             docs/daily.md",
         ),
         IndexFault::Unassigned => Some(
             "assign rdir services with `openio rdir bootstrap meta2`, and fill the index with \
