@@ -16,6 +16,7 @@ use crate::namespace::{Flaw, Namespace, PROXIES, Release, Request, Set, Writes};
 /// The rules that a known gap breaks.
 pub(super) const LOST_WRITES: &str = "acknowledged writes are lost";
 pub(super) const WRONG_INDEX: &str = "an index is wrong";
+pub(super) const COPY_ON_VOTER: &str = "a copy lands on a voter";
 
 /// A guarantee that doesn't hold.
 #[derive(Debug, Clone)]

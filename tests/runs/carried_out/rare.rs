@@ -5,7 +5,7 @@
 use std::sync::LazyLock;
 
 use super::assert_holds;
-use super::judge::{LOST_WRITES, WRONG_INDEX};
+use super::judge::{COPY_ON_VOTER, LOST_WRITES, WRONG_INDEX};
 use super::moment::Moment;
 use super::operator::Operator;
 use super::schedule::Schedule;
@@ -491,9 +491,26 @@ fn known_gap_a_container_that_returns_before_its_killed_move_is_repeated_stays_u
     assert_eq!(play(&schedule).broken_rule, Some(WRONG_INDEX));
 }
 
-/// The random schedules that meet these two gaps, each with the rule that it breaks. The first is one of
-/// the million, and the second one of the containers with dead services.
-const EXEMPT: [(&str, &str); 2] = [
+/// An unused base without a quorum is linked, and its receiver creates a file with the new row. The late
+/// link of another base then writes the old row back. The run starts over, and copies to a receiver whose
+/// own file makes it a voter. It can't refuse every such file: see
+/// `the_peers_in_the_old_file_of_a_receiver_do_not_block_a_restoration`. No write is lost here, since the
+/// judge would report a loss first.
+#[test]
+fn known_gap_a_restoration_that_a_late_link_undoes_copies_to_a_voter() {
+    let schedule = parse(
+        r#"{"bases": [{"first": 2, "more_moves": 2, "past": "Written"}, {"more_moves": 2, "past":
+            "Unused", "surplus": -1}, {"first": 1, "more_moves": 1, "past": "Written"}], "batch": 1,
+            "digits": 1, "jobs": 8, "legs": [{"incidents": [["link, link, link, link", "LateLink"]],
+            "scope": "Whole"}], "release": "Master", "replicas": 3, "seed": 593, "state": {"Dead":
+            {"legs": 2, "services": [0, 2]}}, "writes": 20}"#,
+    );
+    assert_eq!(play(&schedule).broken_rule, Some(COPY_ON_VOTER));
+}
+
+/// The random schedules that meet these three gaps, each with the rule that it breaks. The second is one
+/// of the containers with dead services, and the others are among the million.
+const EXEMPT: [(&str, &str); 3] = [
     (
         LOST_WRITES,
         r#"{"bases": [{"more_moves": 2, "past": "Unused"}, {"is_only_resized": true, "past":
@@ -523,11 +540,23 @@ const EXEMPT: [(&str, &str); 2] = [
             "returns_singly": true, "seed": 667032, "state": {"Dead": {"legs": 3, "services": [3,
             4]}}, "wave": 1, "writes": 5}"#,
     ),
+    (
+        COPY_ON_VOTER,
+        r#"{"bases": [{"first": 2, "more_moves": 2, "past": "Written"}, {"more_moves": 2, "past":
+            "Unused", "surplus": -1}, {"first": 1, "more_moves": 1, "past": "Written"}], "batch": 1,
+            "digits": 1, "faults": {"failed_fetches": 10, "lag": 5, "late_links": 25, "orphans":
+            10}, "jobs": 8, "legs": [{"incidents": [[0, {"PageAfter": 504}]], "scope": "Whole"},
+            {"incidents": [[3, {"Down": 3}], [4, "Up"], [5, {"Down": 5}], [16, {"PushLost": 2}], [4,
+            "LateCopy"], [1, {"Down": 4}], [22, "RequestLost"], [34, "Kill"]], "removes_kept": true,
+            "replayed_links": 3, "scope": "Whole"}], "release": "Master", "removes_kept": true,
+            "replicas": 3, "returns_singly": true, "seed": 543787, "state": {"Dead": {"legs": 2,
+            "services": [0, 2]}}, "wave": 1, "writes": 5}"#,
+    ),
 ];
 
 /// Whether the searches leave this schedule out.
 pub(super) fn is_exempt(schedule: &Schedule) -> bool {
-    static TEXTS: LazyLock<[String; 2]> =
+    static TEXTS: LazyLock<[String; EXEMPT.len()]> =
         LazyLock::new(|| EXEMPT.map(|(_, json)| parse(json).to_json()));
     TEXTS.contains(&schedule.to_json())
 }

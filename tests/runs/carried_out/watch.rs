@@ -18,7 +18,7 @@ use std::time::Duration;
 use meta0::Base;
 use meta0::run::Preview;
 
-use super::judge::{Breach, Verdict, fail};
+use super::judge::{Breach, COPY_ON_VOTER, Verdict, fail};
 use super::stage::{Kind, Stage};
 use crate::namespace::{
     Destruction, Event, Fact, Flaw, Fork, ForkKind, Id, Means, Namespace, Set, Writes,
@@ -158,7 +158,7 @@ impl Watch {
         // No request shows that a list is replayed, so a run can't know the row then.
         let is_row_known = !namespace.is_list_replayed();
         let rule = match what.means {
-            Means::Copy if what.is_voter => "a copy lands on a voter",
+            Means::Copy if what.is_voter => COPY_ON_VOTER,
             Means::Removal if is_row_known && what.row.has(what.service) => {
                 "a file is removed while meta0 names its service"
             }
