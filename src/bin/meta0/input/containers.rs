@@ -27,9 +27,10 @@ pub(crate) const ALL_CONTAINERS: &str = "\
     `openio account list --full --sharding-accounts -c Name > accounts.txt && \
     xargs -a accounts.txt -d '\\n' -I{} openio container list --full --region REGION -c CID \
     --oio-account={} > listed.txt && test -s listed.txt && mv listed.txt all.txt` \
-    lists all containers\n\
+    lists the containers that the account service knows\n\
     up to OpenIO 7, begin with `openio account list -f value`, and leave --region out\n\
-    OpenIO 4 has no CID: write lines of ACCOUNT/NAME";
+    OpenIO 4 has no CID: write lines of ACCOUNT/NAME\n\
+    after the loss of a host, also list the volumes, as in \"A host is dead\" of docs/daily.md";
 
 /// The bytes of a text, in UTF-8.
 type Bytes = Box<dyn Iterator<Item = io::Result<u8>>>;
