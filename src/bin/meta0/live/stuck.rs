@@ -38,13 +38,18 @@ const DAMAGED: &[&str] = &[
     "then start them, and repeat the command with --repaired",
 ];
 
+/// A repeat checks only the files of services that are up, and renames each that is damaged.
 const MAY_BE_DAMAGED: &[&str] = &[
-    "on each service, save a COPY of the FILE, and run `sqlite3 COPY 'PRAGMA integrity_check'`",
-    "if one is ok, repeat the command with --repaired",
-    "otherwise stop the services, save the files again, and run `sqlite3 COPY '.clone NEW'`",
+    "on each service that is up, save a COPY of the FILE, and run `sqlite3 COPY 'PRAGMA \
+     integrity_check'`",
+    "only if the file of a service that is up is ok, repeat the command with --repaired",
+    "otherwise stop these services, save the files again, and run `sqlite3 COPY '.clone NEW'`",
+    "a whole file of a service that is down can serve as NEW, but lacks the later writes. Save it, \
+     and leave that service down",
     COUNT_ROWS,
-    "only if NEW has all rows, copy it to FILE on each service. Otherwise keep the files",
-    "start the services again. If you have replaced the files, repeat the command with --repaired",
+    "only if NEW has all rows, copy it to FILE on each service that you stopped. Otherwise keep the \
+     files",
+    "start these services again. If you have replaced the files, repeat the command with --repaired",
 ];
 
 /// The first hint for a database that has no file, or only an empty one.
@@ -53,8 +58,9 @@ pub(crate) const FIND_RENAMED: &str = "first search the volumes for these files 
     files\" of docs/carrying-out.md shows";
 
 /// The help of the option `--repaired`.
-pub(crate) const REPAIRED: &str = "Confirm that you have checked or restored the files of the \
-    databases that are stuck as damaged";
+pub(crate) const REPAIRED: &str = "Confirm that each database that is stuck as damaged has a whole \
+    file on a service that is up. The file of a service that is down doesn't count: OpenIO would \
+    rename the others, and leave the database empty";
 
 /// What is stuck. The ways around a service differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -305,5 +311,19 @@ fn old_copies_note(reason: Retention, old_copies: &[&OldCopies]) -> Note {
         _ => note
             .because("nothing can be removed from a service that is down")
             .hint("if the service returns, the same command removes its old copies"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_file_of_a_service_that_is_up_allows_the_repeat() {
+        let reason = Hindrance::MayBeDamaged { service: "a:1".to_owned() };
+        let hints = stuck_hints(Stuck::Bases, &reason, &BTreeSet::new(), &BTreeSet::new());
+        let first_repeat = hints.iter().find(|hint| hint.contains("--repaired")).unwrap();
+        assert!(first_repeat.contains("a service that is up"), "{first_repeat}");
+        assert!(hints.iter().any(|hint| hint.contains("a service that is down")));
     }
 }
