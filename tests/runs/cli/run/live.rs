@@ -253,6 +253,9 @@ fn a_run_updates_a_stale_meta0_or_names_it() {
     let report = lab.report("--patience 1s", 1);
     assert!(report["failure"].as_str().unwrap().contains("m1:1"), "{report}");
     assert_eq!((&report["done"], lab.server.requests("admin/copy")), (&json!(0), 0));
+    let notes = report["notes"].as_array().unwrap();
+    let failure = notes.iter().find(|note| note["about"] == "failure").unwrap();
+    assert!(failure["hint"].as_str().unwrap().contains("new addresses"), "{failure}");
 
     lab.server.before_request(|_, _| Fate::Served);
     assert_eq!(lab.report("", 0)["stale_meta0"], json!(["m1:1"]));

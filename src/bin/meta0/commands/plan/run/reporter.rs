@@ -12,7 +12,7 @@ use super::{COMMAND, RunArgs};
 use crate::args::Format;
 use crate::failure::Failure;
 use crate::live::running::{conf_note, mark_note, unflushed_notes};
-use crate::live::stale::stale_meta0_note;
+use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::live::{Namespace, ONLY_FILE, Proxy, leftover_notes, rounded, stuck_notes};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
@@ -261,7 +261,7 @@ impl Reporter<'_> {
         let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
         let head = format!("{verdict}: {done} in {}{stuck}{next}\n", rounded(time));
 
-        let problems = self.problems(report).into_iter().map(Note::problem);
+        let problems = self.problems(preview, report).into_iter().map(Note::problem);
         let mut result =
             Report::new(COMMAND, verdict, head).notes(problems).notes(leftover_notes(report));
         result.earlier_notes = self.risks(preview);
@@ -280,11 +280,10 @@ impl Reporter<'_> {
         }
     }
 
-    fn problems(&self, report: &RunReport) -> Vec<Note> {
+    fn problems(&self, preview: &Preview, report: &RunReport) -> Vec<Note> {
         let mut notes = Vec::new();
         if let Some(cause) = &report.failure {
-            let hint = "correct this, and repeat the command";
-            notes.push(Note::with_hint("failure", "the run gave up", hint).because(cause));
+            notes.push(failure_note(cause, preview));
         }
         notes.extend(stuck_notes(&report.stuck, &report.down_in_directory));
 
@@ -296,6 +295,16 @@ impl Reporter<'_> {
         }
         notes.extend(unflushed_notes(self.namespace, report));
         notes
+    }
+}
+
+/// The note that a run gave up. If its checks found a fault of meta0, that is the likely cause.
+fn failure_note(cause: &str, preview: &Preview) -> Note {
+    let note = Note::new("failure", "the run gave up").because(cause);
+    let fault = stale_meta0_note(&preview.stale_meta0).or(down_meta0_note(&preview.down_meta0));
+    match fault {
+        Some(fault) => note.hints(fault.hints).hint("then repeat the command"),
+        None => note.hint("correct this, and repeat the command"),
     }
 }
 
