@@ -49,7 +49,7 @@ pub(crate) struct AuditArgs {
     #[command(flatten)]
     rules: RuleArgs,
 
-    /// Make services fetch their missing files, and remove stray ones
+    /// Make services fetch their missing files, and remove the stray files except kept copies
     #[arg(long, help_heading = "Repair")]
     repair: bool,
 
@@ -250,7 +250,8 @@ impl<'a> Survey<'a> {
         // Stranded and damaged bases have hints of their own.
         let special_bases = self.audit.stranded.len() + self.audit.damaged.len();
         if self.changes > special_bases && self.run.is_none() {
-            let next = "next: --repair fetches the missing files, and removes the stray ones";
+            let next = "next: --repair fetches the missing files, and removes the stray files \
+                        except kept copies";
             report.outcome.push(next.to_owned());
         }
         report
