@@ -92,7 +92,8 @@ impl LateRequests {
 
     /// Records a request that another run may have sent until this time.
     pub(in crate::run) fn add_foreign(&mut self, id: DatabaseId, effect: Effect, until: Duration) {
-        let late = Late { request: "a request of an earlier run", effect };
+        // A first run waits too, since it can't always tell whether it is the first.
+        let late = Late { request: "any request from before the start", effect };
         self.add(id, late, Wait::after_failure(None, until));
     }
 

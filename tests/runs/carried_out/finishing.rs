@@ -333,7 +333,7 @@ fn a_long_wait_names_its_cause() {
     assert_eq!(obstacles(|namespace, _| namespace.stop("d:1")), "d:1 is down");
     let of_late_copy = obstacles(|namespace, _| namespace.delays_a_copy = true);
     assert!(of_late_copy.contains("admin/copy has had no answer for 10 s"), "{of_late_copy}");
-    assert!(of_late_copy.contains("admin/copy has had no answer, and may"), "{of_late_copy}");
+    assert!(of_late_copy.contains("admin/copy may still take effect"), "{of_late_copy}");
     let of_orphan = obstacles(|namespace, base| namespace.add_orphan(base, 4));
     assert!(of_orphan.contains(&Hindrance::NoMaster.to_string()), "{of_orphan}");
 }

@@ -125,10 +125,12 @@ fn texts(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> [Strin
         0 => " checked".to_owned(),
         _ => format!(" of {}", plural(changes, unit)),
     };
-    let active_count = begun.saturating_sub(done);
+    let waiting = wait(progress);
+    // A base can wait before or after its change has begun, so the two counts would overlap.
+    let active_count = if waiting.is_some() { 0 } else { begun.saturating_sub(done) };
     let active = if_any(active_count, |count| format!(", {} under way", grouped(count)));
     let finished = if_any(done.min(changes), |count| format!(", {} done", grouped(count)));
-    let end = wait(progress).or_else(|| estimate(progress, elapsed?)).unwrap_or_default();
+    let end = waiting.or_else(|| estimate(progress, elapsed?)).unwrap_or_default();
     [
         format!("{percent} %{total}{finished}{active}{end}"),
         format!("{percent} %{total}{finished}{end}"),
@@ -228,6 +230,19 @@ mod tests {
         assert_eq!(
             line(progress),
             "[++++++------] 50 %; 1,000 waiting for late requests, 65 s left"
+        );
+    }
+
+    #[test]
+    fn waiting_changes_are_not_counted_as_under_way_too() {
+        let mut progress = RunProgress::default();
+        progress.changes = 60;
+        progress.begun = 20;
+        progress.waiting = 60;
+        progress.wait_seconds = 42;
+        assert_eq!(
+            texts(progress, "change", None)[0],
+            "0 % of 60 changes; 60 waiting for late requests, 42 s left"
         );
     }
 
