@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use crate::cluster::{Domain, Level, Location, Ratio, Service, ServiceIndex};
+use crate::cluster::{DecimalWeight, Domain, Level, Location, Ratio, Service, ServiceIndex};
 use crate::placement::Band;
-use crate::util::{Shown, padded, serialize_object};
+use crate::util::{Shown, Uncompared, padded, serialize_object};
 
 /// The load of a service and its band, in bases.
 ///
@@ -32,6 +32,8 @@ pub struct ServiceLoad {
     up: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     weight: Option<NonZeroU16>,
+    #[serde(skip)]
+    unscaled_weight: Uncompared<Option<DecimalWeight>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     max_load: Option<NonZeroU32>,
     #[serde(skip)]
@@ -57,6 +59,7 @@ impl ServiceLoad {
             drained: service.listed_score().is_some(),
             up: service.is_up(),
             weight: None,
+            unscaled_weight: Uncompared(None),
             max_load: service.max_load(),
             service: Some(index),
             load,
@@ -73,6 +76,7 @@ impl ServiceLoad {
             drained: false,
             up: false,
             weight: None,
+            unscaled_weight: Uncompared(None),
             max_load: None,
             service: None,
             load,
@@ -80,8 +84,9 @@ impl ServiceLoad {
         }
     }
 
-    pub(super) fn with_weight(self, weight: NonZeroU16) -> Self {
-        Self { weight: Some(weight), ..self }
+    pub(super) fn with_weight_of(self, service: &Service) -> Self {
+        let unscaled_weight = Uncompared(Some(service.unscaled_weight()));
+        Self { weight: Some(service.weight()), unscaled_weight, ..self }
     }
 
     /// The address of the service, or its name in the mapping if the topology lacks it.
@@ -121,6 +126,12 @@ impl ServiceLoad {
     #[must_use]
     pub const fn weight(&self) -> Option<NonZeroU16> {
         self.weight
+    }
+
+    /// The [weight](Self::weight) in the unit of the rules or the list.
+    #[must_use]
+    pub const fn unscaled_weight(&self) -> Option<DecimalWeight> {
+        self.unscaled_weight.0
     }
 
     /// The [maximum load](Service::with_max_load) of the service, if it has one.

@@ -313,7 +313,7 @@ fn load_services(
         let index = ServiceIndex::new(index);
         let band = shares.map(|shares| shares.service_band(index));
         let known = ServiceLoad::known(index, service, load, band);
-        service_loads.push(if has_weights { known.with_weight(service.weight()) } else { known });
+        service_loads.push(if has_weights { known.with_weight_of(service) } else { known });
     }
 
     // An unknown name should hold no base.

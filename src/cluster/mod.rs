@@ -1,5 +1,6 @@
 //! The terms of all other modules: bases, locations, services, their topology, and rules.
 
+mod decimal_weight;
 mod input_error;
 mod location;
 mod pattern;
@@ -12,6 +13,7 @@ pub(crate) mod short_names;
 mod tolerance;
 mod topology;
 
+pub use decimal_weight::{DecimalWeight, DecimalWeightError};
 pub use input_error::InputError;
 pub use location::{Level, Location, LocationError, MinDist};
 pub use prefix::{
@@ -25,6 +27,6 @@ pub use service_list::{MissingLocation, ServiceList, ServiceListError, read_serv
 pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
-pub(crate) use ratio::{common_divisor, whole};
 pub(crate) use rules::{AtMost, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;
+pub(crate) use topology::service_label;

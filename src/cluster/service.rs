@@ -1,12 +1,13 @@
 //! Services: the meta1 servers that hold the bases.
 
 use std::fmt;
-use std::num::{NonZeroU16, NonZeroU32};
+use std::num::{NonZeroU16, NonZeroU32, NonZeroU64};
 use std::sync::Arc;
 
 use serde::de::{Deserializer, Error, Unexpected, Visitor};
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::decimal_weight::DecimalWeight;
 use crate::cluster::location::Location;
 use crate::util::{Shown, Uncompared, padded};
 
@@ -75,6 +76,9 @@ pub struct Service {
     slots: Uncompared<Option<Arc<str>>>,
     #[serde(skip)]
     weight_source: Uncompared<WeightSource>,
+    /// The number that `weight` was scaled from.
+    #[serde(skip)]
+    unscaled_weight: Uncompared<Option<DecimalWeight>>,
 }
 
 /// Where the weight of a service comes from.
@@ -164,6 +168,7 @@ impl Service {
             listed_score: Uncompared(None),
             slots: Uncompared(None),
             weight_source: Uncompared::default(),
+            unscaled_weight: Uncompared(None),
         }
     }
 
@@ -233,17 +238,28 @@ impl Service {
     pub const fn with_weight(mut self, weight: NonZeroU16) -> Self {
         self.weight = weight;
         self.weight_source = Uncompared(WeightSource::List);
+        self.unscaled_weight = Uncompared(None);
         self
     }
 
     /// Sets a weight that the rules name, even if it is 1.
     pub(crate) fn with_stated_weight(self, weight: NonZeroU16) -> Self {
-        Self { weight, weight_source: Uncompared(WeightSource::Rules), ..self }
+        Self { weight_source: Uncompared(WeightSource::Rules), ..self.with_weight(weight) }
     }
 
     /// Sets the weight of a service that has none in the list or in the rules.
     pub(crate) fn with_default_weight(self, weight: NonZeroU16) -> Self {
-        Self { weight, weight_source: Uncompared(WeightSource::Default), ..self }
+        Self { weight_source: Uncompared(WeightSource::Default), ..self.with_weight(weight) }
+    }
+
+    /// Records the number that the weight was scaled from.
+    pub(crate) fn with_unscaled_weight(self, number: DecimalWeight) -> Self {
+        Self { unscaled_weight: Uncompared(Some(number)), ..self }
+    }
+
+    /// Sets the weight of another service as the default weight of this one.
+    pub(crate) fn with_weight_of(self, other: &Self) -> Self {
+        self.with_default_weight(other.weight).with_unscaled_weight(other.unscaled_weight())
     }
 
     /// Whether the list or the rules state the weight. If not, the service inherits the weight of a
@@ -322,6 +338,13 @@ impl Service {
     #[must_use]
     pub const fn weight(&self) -> NonZeroU16 {
         self.weight
+    }
+
+    /// The weight in the unit of the rules or the list, such as 3.64. [`Service::weight`] is this
+    /// number after [scaling](crate::files::DecimalWeight::scale).
+    #[must_use]
+    pub fn unscaled_weight(&self) -> DecimalWeight {
+        self.unscaled_weight.0.unwrap_or_else(|| NonZeroU64::from(self.weight).into())
     }
 
     /// The maximum number of bases: see [`Service::with_max_load`].

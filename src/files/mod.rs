@@ -3,12 +3,11 @@
 //! [`RulesFile::apply`] turns rules, a list of services and a mapping into a [`Setup`], which is the
 //! input of a plan.
 
-mod decimal_weight;
 mod rules_file;
 mod setup;
 pub mod with_digits;
 
-pub use decimal_weight::{DecimalWeight, DecimalWeightError};
+pub use crate::cluster::{DecimalWeight, DecimalWeightError};
 pub use rules_file::{Degradation, RulesFile, RulesFileError};
 pub use setup::Setup;
 

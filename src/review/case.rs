@@ -124,7 +124,7 @@ impl Case<'_> {
         // Only a replacement passes weights on, so the heirs get their listed weights back.
         for listed in &self.shared.heirs {
             let Some(heir) = self.topology.find(listed.address()) else { continue };
-            let restore = |service: Service| service.with_default_weight(listed.weight());
+            let restore = |service: Service| service.with_weight_of(listed);
             self.topology = self.topology.with_each(&[heir], restore).into();
         }
     }

@@ -228,6 +228,12 @@ impl Topology {
         self.usual(Service::weight).unwrap_or(NonZeroU16::MIN)
     }
 
+    /// The first service with the [usual weight](Self::usual_weight).
+    pub(crate) fn usual_service(&self) -> Option<&Service> {
+        let weight = self.usual_weight();
+        self.services.iter().find(|service| service.weight() == weight)
+    }
+
     /// The value that most services have; the largest of equally frequent ones.
     pub(crate) fn usual<T: Ord>(&self, value: impl Fn(&Service) -> T) -> Option<T> {
         let mut counts = BTreeMap::<_, usize>::new();
@@ -291,18 +297,19 @@ impl Topology {
     ) -> Self {
         let old = self.sorted_by_location(old);
         let new = self.sorted_by_location(new);
-        let old_weights: Vec<_> = old.iter().map(|&service| self.at(service).weight()).collect();
-        let are_weights_equal = old_weights.windows(2).all(|pair| pair[0] == pair[1]);
+        let old_services: Vec<_> = old.iter().map(|&service| self.at(service).clone()).collect();
+        let are_weights_equal =
+            old_services.windows(2).all(|pair| pair[0].weight() == pair[1].weight());
         // Without pairs, it is unknown which weight belongs to which replacement.
         if !are_weights_equal && old.len() != new.len() {
             return self;
         }
 
         // Equal weights repeat, so they serve any number of replacements.
-        for (replacement, weight) in new.into_iter().zip(old_weights.into_iter().cycle()) {
+        for (replacement, old_service) in new.into_iter().zip(old_services.iter().cycle()) {
             let service = &mut Arc::make_mut(&mut self.services)[replacement.index()];
             if !service.has_own_weight() {
-                *service = service.clone().with_default_weight(weight);
+                *service = service.clone().with_weight_of(old_service);
             }
         }
         self

@@ -22,6 +22,8 @@ use crate::util::{Place, distinct_sorted};
 pub use domain::Domain;
 pub use error::TopologyError;
 
+pub(crate) use planned::service_label;
+
 /// The services of a cluster, by address and by location.
 ///
 /// A topology is a value: each edit returns a new one. A clone takes `O(services)`, and shares all

@@ -50,15 +50,18 @@ impl Topology {
             *counts.entry(service.location().clone()).or_default() += 1;
         }
 
-        let weight = self.usual_weight();
+        let usual_service = self.usual_service();
         let max_load = self.usual(Service::max_load).flatten();
         let mut services = self.services().to_vec();
         for location in locations {
             let count = counts.entry(location.clone()).or_default();
             *count += 1;
             let suffix = if *count == 1 { String::new() } else { format!("/{count}") };
-            let service = Service::new(format!("{PLANNED_PREFIX}{location}{suffix}"), location);
-            services.push(service.with_default_weight(weight).with_max_load(max_load));
+            let mut service = Service::new(format!("{PLANNED_PREFIX}{location}{suffix}"), location);
+            if let Some(usual_service) = usual_service {
+                service = service.with_weight_of(usual_service);
+            }
+            services.push(service.with_max_load(max_load));
         }
         self.with_services(services)
     }
@@ -70,4 +73,9 @@ impl Service {
     pub fn is_imagined(&self) -> bool {
         self.address().starts_with(PLANNED_PREFIX)
     }
+}
+
+/// The name of a service in a sentence: its address, or the location of a planned service.
+pub(crate) fn service_label(address: &str) -> &str {
+    address.strip_prefix(PLANNED_PREFIX).unwrap_or(address)
 }

@@ -24,10 +24,9 @@ use self::values::{
     read_some_parsed, read_weights,
 };
 use crate::cluster::{
-    Base, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation, PrefixError, Rules,
-    RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
+    Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation,
+    PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
 };
-use crate::files::decimal_weight::DecimalWeight;
 use crate::mapping::{Naming, PrefixMapping};
 use crate::options::RebalanceOptions;
 use crate::util::{Shown, read_whole};

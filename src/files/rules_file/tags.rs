@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::values::unquoted;
-use crate::files::decimal_weight::DecimalWeight;
+use crate::cluster::DecimalWeight;
 use crate::util::Shown;
 
 /// A service as it is in the list.

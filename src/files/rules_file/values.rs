@@ -8,8 +8,7 @@ use serde::Deserialize;
 use serde::de::{Deserializer, Error as _};
 use serde_json::Value;
 
-use crate::cluster::{Digits, Level, LoadLevel, MinDist};
-use crate::files::decimal_weight::DecimalWeight;
+use crate::cluster::{DecimalWeight, Digits, Level, LoadLevel, MinDist};
 use crate::util::{Shown, distinct, read_whole};
 
 /// A value as text, without quotes and without white space around it.

@@ -9,8 +9,7 @@ use std::slice;
 
 use super::tags::{ListedNumbers, read_numbers, unlisted_tag_hint};
 use super::{RulesFile, RulesFileError};
-use crate::cluster::{InputError, Service, ServiceIndex, Topology};
-use crate::files::decimal_weight::DecimalWeight;
+use crate::cluster::{DecimalWeight, InputError, Service, ServiceIndex, Topology};
 use crate::mapping::Naming;
 use crate::util::{first_few, grouped, plural};
 
@@ -261,28 +260,44 @@ fn check_range(numbers: &[Option<DecimalWeight>]) -> Result<(), InputError> {
     Ok(())
 }
 
-/// Turns numbers into weights. A listed service without a number has the number 1.
-fn scale(services: &[Service], numbers: &[Option<DecimalWeight>]) -> Vec<NonZeroU16> {
+/// The same services with the weights that follow from their numbers. A listed service without a
+/// number has the number 1.
+fn with_numbers(topology: &Topology, numbers: &[Option<DecimalWeight>]) -> Topology {
     let listed_default = DecimalWeight::from(NonZeroU64::MIN);
     // A planned service gets its weight later. Until then it copies an existing number, which
     // doesn't affect the scale.
     let planned_default = numbers.iter().flatten().next().copied().unwrap_or(listed_default);
-
     let mut complete_numbers = Vec::with_capacity(numbers.len());
-    for (service, number) in services.iter().zip(numbers) {
+    for (service, number) in topology.services().iter().zip(numbers) {
         let default = if service.is_imagined() { planned_default } else { listed_default };
         complete_numbers.push(number.unwrap_or(default));
     }
-    DecimalWeight::scale(&complete_numbers)
+
+    let mut weights = Vec::with_capacity(numbers.len());
+    for (place, scaled) in DecimalWeight::scale(&complete_numbers).into_iter().enumerate() {
+        let is_stated = numbers[place].is_some();
+        weights.push(Weight { scaled, number: complete_numbers[place], is_stated });
+    }
+    topology.clone().with_values(&weights, |service, weight| weight.set(service))
 }
 
-/// The same services with the weights that follow from their numbers.
-fn with_numbers(topology: &Topology, numbers: &[Option<DecimalWeight>]) -> Topology {
-    let weights: Vec<_> = scale(topology.services(), numbers).into_iter().zip(numbers).collect();
-    topology.clone().with_values(&weights, |service, &(weight, number)| match number {
-        Some(_) => service.with_stated_weight(weight),
-        None => service.with_default_weight(weight),
-    })
+/// The weight of a service, and the number that it was scaled from.
+struct Weight {
+    scaled: NonZeroU16,
+    number: DecimalWeight,
+    /// Whether the list or the file has the number.
+    is_stated: bool,
+}
+
+impl Weight {
+    fn set(&self, service: Service) -> Service {
+        let weighted = if self.is_stated {
+            service.with_stated_weight(self.scaled)
+        } else {
+            service.with_default_weight(self.scaled)
+        };
+        weighted.with_unscaled_weight(self.number)
+    }
 }
 
 /// Gives the most common weight to the planned services that have none of their own.
@@ -294,9 +309,13 @@ fn with_usual_weight_for_planned(topology: Topology) -> Topology {
     }
 
     // Only listed services count, since the weights of planned ones can be placeholders.
-    let usual_weight = topology.without(&planned).usual_weight();
+    let listed = topology.without(&planned);
+    let usual_service = listed.usual_service();
     planned.retain(|&service| !topology.at(service).has_own_weight());
-    topology.with_each(&planned, |service| service.with_default_weight(usual_weight))
+    topology.with_each(&planned, |service| match usual_service {
+        Some(usual_service) => service.with_weight_of(usual_service),
+        None => service.with_default_weight(NonZeroU16::MIN),
+    })
 }
 
 /// Fails if the list has no valid number for a service.

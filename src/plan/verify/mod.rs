@@ -259,7 +259,7 @@ pub enum VerifyError {
         service: String,
     },
     /// A service has another weight than in the plan.
-    #[error("service {} has weight {found}: the plan is for weight {plan}", Shown(service))]
+    #[error("service {} has the relative weight {found}, but {plan} in the plan", Shown(service))]
     Weight {
         /// The service.
         service: String,

@@ -12,7 +12,7 @@ use std::num::NonZeroU16;
 use serde::Serialize;
 
 use super::Context;
-use crate::cluster::{Domain, Level, Ratio, ServiceIndex};
+use crate::cluster::{DecimalWeight, Domain, Level, Ratio, ServiceIndex};
 use crate::placement::{FullDomain, Room};
 
 /// A step in the computation of a fair share: replicas that are divided, and the part of one domain
@@ -34,6 +34,8 @@ pub struct Portion {
     among: usize,
     #[serde(skip_serializing_if = "Option::is_none")]
     weight: Option<NonZeroU16>,
+    #[serde(skip)]
+    unscaled_weight: Option<DecimalWeight>,
     #[serde(skip_serializing_if = "Option::is_none")]
     weights: Option<u64>,
     water: Ratio,
@@ -108,6 +110,7 @@ impl Portion {
             level: Some(level),
             among: shares.iter().filter(|&&share| share > Ratio::ZERO).count(),
             weight: None,
+            unscaled_weight: None,
             weights: None,
             water,
             share,
@@ -141,6 +144,7 @@ impl Portion {
             level: None,
             among: services.len(),
             weight: is_weighted.then_some(weight),
+            unscaled_weight: is_weighted.then(|| topology.at(service).unscaled_weight()),
             weights: is_weighted.then_some(weights),
             water: water.times(weight.get()),
             share: context.share(service),
@@ -318,7 +322,7 @@ impl fmt::Display for Portion {
 
         let water = MixedNumber(self.water);
         let share = MixedNumber(self.share);
-        let each = match self.weight {
+        let each = match self.unscaled_weight {
             Some(weight) => format!("for weight {weight}"),
             None => "each".to_owned(),
         };

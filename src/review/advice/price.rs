@@ -1,10 +1,13 @@
 //! What advice costs in moves and in loads.
 
+use std::num::NonZeroU16;
+
 use super::Advice;
 use crate::check::{CheckReport, ServiceLoad};
+use crate::cluster::{Ratio, service_label};
 use crate::plan::Plan;
 use crate::review::{Concern, Review};
-use crate::util::{grouped, plural};
+use crate::util::{Shown, grouped, plural};
 
 /// The advice with its moves at the end of its effect, and with its side effect on the loads. `old`
 /// is the result without it.
@@ -49,23 +52,50 @@ fn cost(plan: &Plan, concern: Concern) -> usize {
     }
 }
 
-/// A sentence if the fair shares differ. It names the highest share if this rises.
+/// A sentence if the fair shares differ. It names the highest share for a weight, if this rises.
 fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<String> {
-    let shares = |check: &CheckReport| -> Vec<_> {
-        check.loads().iter().filter_map(ServiceLoad::band).map(|band| band.ceil).collect()
-    };
-    let old = shares(old_check);
-    let new = shares(new_check);
-    let old_highest = *old.iter().max()?;
-    let new_highest = *new.iter().max()?;
-    if new_highest > old_highest {
+    let old = Share::all(old_check);
+    let new = Share::all(new_check);
+    let old_highest = old.iter().max_by_key(|share| share.by_weight())?;
+    let new_highest = new.iter().max_by_key(|share| share.by_weight())?;
+    if new_highest.by_weight() <= old_highest.by_weight() {
+        let differ = old.iter().map(|share| share.bases).ne(new.iter().map(|share| share.bases));
+        return differ.then(|| "the fair shares change".to_owned());
+    }
+
+    let bases = plural(new_highest.bases, "base");
+    if new_highest.service.weight().is_none() {
         return Some(format!(
-            "the highest load is {} instead of {}",
-            plural(new_highest, "base"),
-            grouped(old_highest)
+            "the highest load is {bases} instead of {}",
+            grouped(old_highest.bases)
         ));
     }
-    (old != new).then(|| "the fair shares change".to_owned())
+    // The loads of two services with different weights can't be compared as numbers of bases.
+    let name = new_highest.service.name();
+    let without_advice = old.iter().find(|share| share.service.name() == name)?;
+    Some(format!(
+        "{} gets {bases} instead of {}, the highest load for its weight",
+        Shown(service_label(name)),
+        grouped(without_advice.bases)
+    ))
+}
+
+/// The upper end of the band of a service.
+struct Share<'a> {
+    service: &'a ServiceLoad,
+    bases: u64,
+}
+
+impl<'a> Share<'a> {
+    fn all(check: &'a CheckReport) -> Vec<Self> {
+        let share = |service: &'a ServiceLoad| Some(Self { service, bases: service.band()?.ceil });
+        check.loads().iter().filter_map(share).collect()
+    }
+
+    fn by_weight(&self) -> Ratio {
+        let weight = self.service.weight().map_or(1, NonZeroU16::get);
+        Ratio::new(self.bases, weight.into())
+    }
 }
 
 /// A sentence if the loads of services, or else those of domains, end further from their bands.

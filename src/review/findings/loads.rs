@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::shares::{level_of_services, with_level};
 use crate::check::{BreachKind, ServiceLoad};
 use crate::cluster::{Level, Topology};
 use crate::impact::{DomainsLost, WorstOptions};
@@ -144,7 +145,7 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
         return Some(note);
     }
     let effect = "divides the load among all services";
-    let by_service = Proposal::new([Setting::Level(Some(Level::Volume))], effect);
+    let by_service = Proposal::new([Setting::Level(level_of_services(&review.target))], effect);
     Some(note.with_proposals([by_service]))
 }
 
@@ -157,8 +158,9 @@ fn reason_for_rise(
 ) -> String {
     if let Some(weight) = risen.weight()
         && weight > review.target.usual_weight()
+        && let Some(number) = risen.unscaled_weight()
     {
-        return format!(", since its weight is {weight}");
+        return format!(", since its weight is {number}");
     }
     if let Some(reason) = small_domain {
         return reason.to_owned();
@@ -177,16 +179,16 @@ fn small_domain(review: &Review, load: &ServiceLoad) -> Option<String> {
     let service = load.service()?;
     let rules = options.rules;
     let level = rules.get_level();
-    let by_volume = rules.level(Level::Volume);
-    // The level of volumes is no help if it is in effect already, or if it would weaken a cap.
+    let by_service = with_level(rules, level_of_services(target));
+    // The other level is no help if it is in effect already, or if it would weaken a cap.
     let is_in_effect = level == Level::Volume || rules.is_cluster_level();
-    let weakens = by_volume.cap(level) > rules.cap(level);
+    let weakens = by_service.cap(level) > rules.cap(level);
     let has_high_weight = load.weight().is_some_and(|weight| weight > target.usual_weight());
     if is_in_effect || weakens || has_high_weight {
         return None;
     }
-    // The domain is the reason only if the service would get less at the level of volumes.
-    let shares = Shares::new(target, plan.digits(), by_volume).ok()?;
+    // The domain is the reason only if the service would get less at the other level.
+    let shares = Shares::new(target, plan.digits(), by_service).ok()?;
     if shares.service_band(service).ceil >= load.load() {
         return None;
     }

@@ -132,6 +132,19 @@ pub(super) fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) ->
     Some(note.with_proposals(proposal))
 }
 
+/// The level at which each service gets a load by its weight. `None` is the whole cluster: equal
+/// loads on all volumes would defeat weights.
+pub(super) fn level_of_services(cluster: &Topology) -> Option<Level> {
+    if cluster.has_weights() { None } else { Some(Level::Volume) }
+}
+
+pub(super) const fn with_level(rules: Rules, level: Option<Level>) -> Rules {
+    match level {
+        Some(level) => rules.level(level),
+        None => rules.cluster_level(),
+    }
+}
+
 /// Rules that divide the load among services instead of domains.
 struct RulesByService {
     rules: Rules,
@@ -142,11 +155,8 @@ struct RulesByService {
 impl RulesByService {
     /// Changes the level of the `old` rules, and keeps their caps.
     fn new(old: Rules, cluster: &Topology) -> Option<Self> {
-        let new_level = if cluster.has_weights() { None } else { Some(Level::Volume) };
-        let mut rules = match new_level {
-            Some(level) => old.level(level),
-            None => old.cluster_level(),
-        };
+        let new_level = level_of_services(cluster);
+        let mut rules = with_level(old, new_level);
         let mut settings = vec![Setting::Level(new_level)];
 
         // A degradation sets a cap at the level of the rules. If the old level loses its cap, the

@@ -175,7 +175,11 @@ impl fmt::Display for Hindrance {
             }
             Self::Failed { message } => Shown(message).fmt(f),
             Self::Unanswered { request } => {
-                write!(f, "{} may still take effect, since this run has no answer to it", Shown(request))
+                write!(
+                    f,
+                    "{} may still take effect, since this run has no answer to it",
+                    Shown(request)
+                )
             }
             Self::Stranded => {
                 f.write_str("only services that the directory doesn't name have a file")

@@ -7,7 +7,7 @@ use meta0::{MissingLocation, PrefixMapping, Topology, read_services};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::notation::digits;
+use crate::notation::{digits, filled};
 use crate::program::{answer, cluster_files, complaint, meta0, services};
 
 /// Four hosts of one rack; two have a capacity, in bytes.
@@ -240,4 +240,35 @@ fn a_plan_is_verified_with_the_weights_that_it_was_made_with() {
     run("plan verify p.json --mapping m.json --rules r.json", 0);
     let refused = run("plan verify p.json --mapping m.json", 1);
     assert!(refused.contains("a:1 has weight 1") && refused.contains("--weight"), "{refused}");
+}
+
+/// The hosts have the weights 1.82, 1.82, 3.64 and 3.64. The host `h5` has no weight.
+const DECIMALS: &str = "--replicas 1 --level cluster --weight h1=1.82 --weight h2=1.82 \
+                        --weight h3=3.64 --weight h4=3.64";
+
+#[test]
+fn the_hinted_weight_of_a_replacement_needs_no_further_move() {
+    let services = "a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v";
+    let (folder, files) = cluster_files(services, &PrefixMapping::new(digits(1)));
+    let run = |command: &str| {
+        answer(meta0(&format!("{command} {files} {DECIMALS}")).current_dir(&folder), 0)
+    };
+    let keep_result = || fs::rename(folder.path().join("new.json"), folder.path().join("m.json"));
+    run("rebalance --missing place --drain h5 -o new.json");
+    keep_result().unwrap();
+
+    let text = run("replace h1 h5 -o new.json");
+    keep_result().unwrap();
+    assert!(text.contains("hint: --weight e=1.82 keeps"), "{text}");
+    assert!(run("rebalance --drain h1 --weight e=1.82").contains("no change is needed"));
+}
+
+#[test]
+fn reports_have_weights_in_the_unit_of_the_user() {
+    let mapping = filled(1, &["a"], "0: b");
+    let (folder, files) = cluster_files("a=h1.v b=h2.v c=h3.v d=h4.v", &mapping);
+    for command in ["rebalance --all", "rebalance --add h9.v --all", "explain c"] {
+        let text = answer(meta0(&format!("{command} {files} {DECIMALS}")).current_dir(&folder), 0);
+        assert!(text.contains(" 3.64"), "{text}");
+    }
 }

@@ -1,5 +1,7 @@
 //! Notes about a plan: what users should know before they carry it out.
 
+use std::num::NonZeroU64;
+
 use meta0::files::Setup;
 use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service};
@@ -109,14 +111,15 @@ pub(crate) fn weight_note(setup: &Setup, review: &Review) -> Option<Note> {
 /// Whether the plan gives a service another weight than the list does.
 fn has_inherited_weight(service: &Service, listed: &Service) -> bool {
     // A planned service starts with the usual weight, but will be listed without one.
-    let is_planned_with_weight = service.is_imagined() && service.weight().get() != 1;
+    let is_planned_with_weight =
+        service.is_imagined() && service.unscaled_weight().whole() != Some(NonZeroU64::MIN);
     service.weight() != listed.weight() || is_planned_with_weight
 }
 
 /// The option that gives a service its weight: `--weight 10.0.0.1:6111=2`.
 fn weight_option(service: &Service) -> String {
     let option = quoted_option("--weight", &name_in_options(service));
-    format!("{option}={}", service.weight())
+    format!("{option}={}", service.unscaled_weight())
 }
 
 /// The address of a service. A planned service has no address, so it is named by its location.

@@ -4,9 +4,8 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::num::NonZeroU16;
 
-use meta0::parts::Ratio;
+use meta0::files::DecimalWeight;
 use meta0::reports::{Band, DomainLoad, ServiceLoad};
 use meta0::{Level, Location};
 
@@ -30,7 +29,7 @@ struct Row<'a> {
     name: &'a str,
     location: Option<&'a Location>,
     /// `None` for a domain, and if all services have the same weight.
-    weighted: Option<WeightedLoad>,
+    weight: Option<DecimalWeight>,
     before: Option<u64>,
     load: u64,
     /// `None` if the rules can't be satisfied.
@@ -40,25 +39,6 @@ struct Row<'a> {
     unavailable_before: u64,
     /// Why a service should be empty, such as `down`. Empty for others.
     note: &'static str,
-}
-
-/// The weight of a service, and its load divided by this weight.
-#[derive(Debug, Clone, Copy, PartialEq)]
-struct WeightedLoad {
-    weight: NonZeroU16,
-    load_by_weight: Ratio,
-}
-
-impl WeightedLoad {
-    fn of(load: &ServiceLoad) -> Option<Self> {
-        Some(Self { weight: load.weight()?, load_by_weight: load.load_by_weight()? })
-    }
-
-    /// The load by weight as a decimal. A small one gets more digits.
-    fn text(self) -> String {
-        let load = self.load_by_weight.to_f64();
-        if load < 1.0 { format!("{load:.4}") } else { format!("{load:.2}") }
-    }
 }
 
 /// The loads of a service before and after a plan. A service can be in only one of the two checks.
@@ -95,7 +75,7 @@ impl<'a> Row<'a> {
         Self {
             name: after.name(),
             location: None,
-            weighted: None,
+            weight: None,
             before: before.map(DomainLoad::load),
             load: after.load(),
             band: after.band(),
@@ -113,7 +93,7 @@ impl<'a> Row<'a> {
         Some(Self {
             name: earliest.name(),
             location: earliest.location(),
-            weighted: WeightedLoad::of(latest),
+            weight: latest.unscaled_weight(),
             before: checks.before.is_some().then_some(load_before),
             load: after.map_or(0, ServiceLoad::load),
             band: latest.band(),
@@ -125,7 +105,7 @@ impl<'a> Row<'a> {
 
     /// Whether the rows of two services differ only in name and location.
     fn has_same_values(&self, other: &Self) -> bool {
-        self.weighted == other.weighted
+        self.weight == other.weight
             && self.before == other.before
             && self.load == other.load
             && self.band == other.band
@@ -139,7 +119,7 @@ impl<'a> Row<'a> {
             && self.misplaced() + self.unavailable_before == 0
             && self.before.is_none_or(|before| band.distance(before) == 0)
             && self.note.is_empty()
-            && self.weighted.is_none()
+            && self.weight.is_none()
     }
 
     /// The location, or the name if there is none.
@@ -155,6 +135,19 @@ impl<'a> Row<'a> {
     /// The number of replicas that are missing or too many.
     fn misplaced(&self) -> u64 {
         self.distance_from_band() + self.unavailable
+    }
+
+    /// The load for each unit of weight. A small one gets more digits, or an exponent.
+    fn load_by_weight(&self) -> Option<String> {
+        let weight: f64 = self.weight?.to_string().parse().ok()?;
+        let load = f64::from(u32::try_from(self.load).ok()?) / weight;
+        Some(if load >= 1.0 || self.load == 0 {
+            format!("{load:.2}")
+        } else if load >= 0.001 {
+            format!("{load:.4}")
+        } else {
+            format!("{load:.2e}")
+        })
     }
 
     /// The cell of the column `off`.
@@ -176,10 +169,10 @@ impl<'a> Row<'a> {
         vec![
             Cell::new(self.name),
             Cell::optional(self.location),
-            Cell::optional(self.weighted.map(|weighted| weighted.weight)),
+            Cell::optional(self.weight),
             Cell::optional(self.before),
             Cell::new(self.load),
-            Cell::optional(self.weighted.map(WeightedLoad::text)),
+            Cell::optional(self.load_by_weight()),
             Cell::optional(self.band),
             self.difference(),
             Cell::positive(self.unavailable_before).bad(),

@@ -24,7 +24,8 @@ pub(crate) fn load_change(before: &CheckReport, after: &CheckReport) -> Option<S
 fn ratio_text(highest: &ServiceLoad, lowest: &ServiceLoad) -> Option<String> {
     let twentieths = (20 * relative_load(highest)).checked_div(relative_load(lowest))?;
     let tenths = twentieths.div_ceil(2);
-    if tenths <= 10 || highest.band() == lowest.band() {
+    let are_alike = highest.band() == lowest.band() && highest.weight() == lowest.weight();
+    if tenths <= 10 || are_alike {
         return None;
     }
     let whole = tenths / 10;

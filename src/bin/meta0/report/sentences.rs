@@ -117,10 +117,10 @@ pub(crate) fn max_load_text(cluster: &Topology) -> Option<String> {
 
 /// The smallest and the largest weight, if they differ.
 pub(crate) fn weights_text(topology: &Topology, rule_args: &RuleArgs) -> Option<String> {
-    let weights = topology.services().iter().map(Service::weight);
+    let weights = topology.services().iter().map(Service::unscaled_weight);
     let smallest = weights.clone().min()?;
     let largest = weights.max()?;
-    if smallest == largest {
+    if !topology.has_weights() {
         return None;
     }
     match &rule_args.weight_from {

@@ -172,6 +172,9 @@ fn overview(plan: &Plan, limit: usize) -> String {
     overview.add_by_number("at most", plan.at_most());
     overview.add_by_number("max load", plan.max_loads());
     overview.add_by_number("weight", plan.weights());
+    if plan.weights().len() > 0 {
+        overview.add("", "as whole numbers with the proportions of the given weights");
+    }
     overview.add_special_changes(plan);
     overview.add_waves(plan);
     format!("{plan}\n{claim}\n\n{}", overview.lines.concat())

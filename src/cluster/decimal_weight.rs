@@ -8,7 +8,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-use crate::cluster::{common_divisor, whole};
+use super::ratio::{common_divisor, whole};
 use crate::util::{Shown, padded};
 
 /// The maximum number of digits after the point.
