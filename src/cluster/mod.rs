@@ -29,4 +29,4 @@ pub use topology::{Domain, Topology, TopologyError};
 
 pub(crate) use rules::{AtMost, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;
-pub(crate) use topology::service_label;
+pub(crate) use topology::{JoiningRules, service_label};

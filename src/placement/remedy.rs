@@ -17,7 +17,7 @@
 //! missing replicas, and no smaller number is enough.
 
 use std::fmt::{self, Write};
-use std::num::{NonZeroU16, NonZeroU32};
+use std::num::NonZeroU16;
 
 use serde::Serialize;
 
@@ -250,15 +250,7 @@ impl Topology {
             return None;
         }
         let prefix = self.unused_prefix();
-        let mut topology = self.clone();
-        for addition in additions {
-            let larger = topology.imagine(addition.locations(&prefix)).ok()?;
-            let mut added = larger.by_location().to_vec();
-            added.retain(|&service| topology.find(larger.at(service).address()).is_none());
-            let max_load = self.new_max_load(addition.domain.as_deref());
-            topology = larger.with_each(&added, |service| service.with_max_load(max_load));
-        }
-        Some(topology)
+        self.imagine(additions.iter().flat_map(|addition| addition.locations(&prefix))).ok()
     }
 
     /// A prefix for the locations of new services that no existing location uses.
@@ -289,26 +281,9 @@ impl Topology {
         self.additions_in(&[Level::Rack, Level::Site], rules, bases as u64)
     }
 
-    /// The maximum load to expect for a new service: that of most services. If all services of its
-    /// domain have a maximum, a rule may apply to the whole domain. The result is then at most
-    /// their lowest maximum.
-    fn new_max_load(&self, domain: Option<&str>) -> Option<NonZeroU32> {
-        let members = match domain {
-            Some(name) => self.in_location(name),
-            None => self.by_location().to_vec(),
-        };
-        // `None` is the minimum, so one service without a maximum load makes this `None`.
-        let lowest = members.iter().map(|&service| self.at(service).max_load()).min().flatten();
-        let usual = self.usual(Service::max_load).flatten();
-        match (lowest, usual) {
-            (Some(lowest), Some(usual)) => Some(lowest.min(usual)),
-            _ => lowest.or(usual),
-        }
-    }
-
     /// The number of new services in a domain that can hold `replicas` replicas of `bases` bases.
     fn new_services_for(&self, replicas: u64, bases: u64, domain: Option<&str>) -> u64 {
-        let per_service = match self.new_max_load(domain) {
+        let per_service = match self.joining_rules().max_load_in(domain.unwrap_or_default()) {
             Some(max_load) => bases.min(max_load.get().into()),
             None => bases,
         };
@@ -423,27 +398,5 @@ impl SpareRoom {
             self.domains[level.index()][index] -= taken;
         }
         taken
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_new_service_gets_the_usual_maximum_load_or_a_lower_one_of_its_domain() {
-        let service = |location: &str, max_load| {
-            let service = Service::new(location, location.parse().unwrap());
-            service.with_max_load(NonZeroU32::new(max_load))
-        };
-        let services = [
-            service("low.h1.d", 5),
-            service("high.h2.d", 90),
-            service("usual.h3.d", 20),
-            service("usual.h4.d", 20),
-        ];
-        let topology = Topology::new(services).unwrap();
-        assert_eq!(topology.new_max_load(Some("low")), NonZeroU32::new(5));
-        assert_eq!(topology.new_max_load(Some("high")), NonZeroU32::new(20));
     }
 }

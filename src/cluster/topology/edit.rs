@@ -148,12 +148,16 @@ impl Topology {
         self.with_services(self.services.iter().cloned().chain([service]))
     }
 
-    /// A topology of other services, with the same caps of single domains.
+    /// A topology of other services, with the same rules for domains.
     pub(crate) fn with_services(
         &self,
         services: impl IntoIterator<Item = Service>,
     ) -> Result<Self, TopologyError> {
-        Ok(Self::new(services)?.with_named_caps(self.named_caps().clone()))
+        Ok(Self::new(services)?.with_rules_of(self))
+    }
+
+    fn with_rules_of(self, other: &Self) -> Self {
+        Self { joining: other.joining.clone(), ..self }.with_named_caps(other.named_caps().clone())
     }
 
     /// The same topology without some services, as if they had never been listed.
@@ -173,7 +177,7 @@ impl Topology {
 
         let kept = self.services.iter().zip(is_gone).filter(|(_, is_gone)| !is_gone);
         let kept_services = kept.map(|(service, _)| service.clone()).collect();
-        Self::from_distinct(kept_services).with_named_caps(self.named_caps().clone())
+        Self::from_distinct(kept_services).with_rules_of(self)
     }
 
     /// The same topology with another score for one service, given by address or ID.

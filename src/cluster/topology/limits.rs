@@ -125,10 +125,14 @@ impl Topology {
     pub(crate) fn with_max_loads_raised(&self, least: u64) -> Self {
         let least = u32::try_from(least).unwrap_or(u32::MAX);
         let least = NonZeroU32::new(least).unwrap_or(NonZeroU32::MIN);
-        self.with_each(self.by_location(), |service| {
-            let raised = service.max_load().map(|max_load| max_load.max(least));
-            service.with_max_load(raised)
-        })
+        let raised = self.with_each(self.by_location(), |service| {
+            let max_load = service.max_load().map(|max_load| max_load.max(least));
+            service.with_max_load(max_load)
+        });
+        match &self.joining.0 {
+            Some(_) => raised.with_joining_rules(self.joining_rules().with_max_loads_raised(least)),
+            None => raised,
+        }
     }
 
     /// The smallest number to which all lower maximum loads have to rise, so that `fits` accepts

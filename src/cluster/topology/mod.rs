@@ -17,12 +17,12 @@ use serde::{Serialize, Serializer};
 use self::limits::NamedCaps;
 use super::location::{Level, Location};
 use super::service::{Service, ServiceIndex};
-use crate::util::{Place, distinct_sorted};
+use crate::util::{Place, Uncompared, distinct_sorted};
 
 pub use domain::Domain;
 pub use error::TopologyError;
 
-pub(crate) use planned::service_label;
+pub(crate) use planned::{JoiningRules, service_label};
 
 /// The services of a cluster, by address and by location.
 ///
@@ -64,6 +64,8 @@ pub struct Topology {
     /// Shared with all topologies that differ only in the state of services, as after a drain.
     places: Arc<Places>,
     caps: Arc<NamedCaps>,
+    /// `None` unless a rules file has made the topology.
+    joining: Uncompared<Option<Arc<JoiningRules>>>,
 }
 
 /// The order of the services by location, and their domains.
@@ -172,7 +174,12 @@ impl Topology {
     /// Creates a topology from services with distinct names, ascending by address.
     fn from_distinct(services: Vec<Service>) -> Self {
         let places = Places::new(&services);
-        Self { services: Arc::new(services), places: Arc::new(places), caps: Arc::default() }
+        Self {
+            services: Arc::new(services),
+            places: Arc::new(places),
+            caps: Arc::default(),
+            joining: Uncompared(None),
+        }
     }
 
     /// All services, ascending by address. A [`ServiceIndex`] is an index into this slice.

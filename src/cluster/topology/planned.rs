@@ -1,22 +1,74 @@
 //! Planned services that don't exist yet.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU32;
+use std::sync::Arc;
 
 use super::{Topology, TopologyError};
 use crate::cluster::location::Location;
 use crate::cluster::service::Service;
+use crate::util::Uncompared;
 
 /// The prefix of the address of a planned service.
 const PLANNED_PREFIX: &str = "imagined:";
 
+/// What the rules of a cluster give to services that join it.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct JoiningRules {
+    /// The maximum load outside the domains of `max_loads`.
+    pub(crate) max_load: Option<NonZeroU32>,
+    /// By the name of a domain.
+    pub(crate) max_loads: BTreeMap<String, NonZeroU32>,
+    /// By the name of a domain, a service with the weight of this domain.
+    pub(crate) weights: BTreeMap<String, Service>,
+}
+
+impl JoiningRules {
+    /// The same rules, in which all maximum loads below `least` rise to it.
+    pub(super) fn with_max_loads_raised(mut self, least: NonZeroU32) -> Self {
+        for max_load in self.max_load.iter_mut().chain(self.max_loads.values_mut()) {
+            *max_load = least.max(*max_load);
+        }
+        self
+    }
+
+    /// The maximum load of a service that joins in a domain, or at a location.
+    pub(crate) fn max_load_in(&self, name: &str) -> Option<NonZeroU32> {
+        finest(&self.max_loads, name).copied().or(self.max_load)
+    }
+}
+
+/// The value of the finest domain that contains a domain or a location.
+fn finest<'a, T>(by_domain: &'a BTreeMap<String, T>, name: &str) -> Option<&'a T> {
+    let enclosing = name.rmatch_indices('.').map(|(dot, _)| &name[..dot]);
+    [name].into_iter().chain(enclosing).find_map(|domain| by_domain.get(domain))
+}
+
 impl Topology {
+    pub(crate) fn with_joining_rules(self, rules: JoiningRules) -> Self {
+        Self { joining: Uncompared(Some(Arc::new(rules))), ..self }
+    }
+
+    /// Without rules, a service that joins gets the maximum load of most services.
+    pub(crate) fn joining_rules(&self) -> JoiningRules {
+        match &self.joining.0 {
+            Some(rules) => JoiningRules::clone(rules),
+            None => JoiningRules { max_load: self.usual_max_load(), ..JoiningRules::default() },
+        }
+    }
+
+    pub(crate) fn usual_max_load(&self) -> Option<NonZeroU32> {
+        self.usual(Service::max_load).flatten()
+    }
+
     /// Adds a planned service at each location, to see a cluster after it has grown. The locations
     /// can be new.
     ///
     /// The address of a planned service is made from its location, since its real address is not
     /// known yet: `imagined:paris.rack1.host9.disk0`. The second one at the same location ends with
     /// `/2`. Planned services are available, and have the [weight](Service::with_weight) and the
-    /// [maximum load](Service::with_max_load) that most services have. Plans treat them like all
+    /// [maximum load](Service::with_max_load) that most services have. If a rules file has made the
+    /// topology, its values for their domains count instead. Plans treat planned services like all
     /// others. Use [`Service::is_imagined`] to find them, since a mapping with such addresses must
     /// not be uploaded.
     ///
@@ -51,17 +103,18 @@ impl Topology {
         }
 
         let usual_service = self.usual_service();
-        let max_load = self.usual(Service::max_load).flatten();
+        let rules = self.joining_rules();
         let mut services = self.services().to_vec();
         for location in locations {
             let count = counts.entry(location.clone()).or_default();
             *count += 1;
             let suffix = if *count == 1 { String::new() } else { format!("/{count}") };
-            let mut service = Service::new(format!("{PLANNED_PREFIX}{location}{suffix}"), location);
-            if let Some(usual_service) = usual_service {
-                service = service.with_weight_of(usual_service);
+            let name = location.to_string();
+            let mut service = Service::new(format!("{PLANNED_PREFIX}{name}{suffix}"), location);
+            if let Some(model) = finest(&rules.weights, &name).or(usual_service) {
+                service = service.with_weight_of(model);
             }
-            services.push(service.with_max_load(max_load));
+            services.push(service.with_max_load(rules.max_load_in(&name)));
         }
         self.with_services(services)
     }
