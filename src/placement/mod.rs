@@ -1,12 +1,14 @@
 //! What the rules allow on a topology: the room of one base, and the fair share of each service.
 
+mod addition;
 mod caps;
 mod filling;
 mod remedy;
 mod room;
 mod share;
 
-pub use remedy::{Addition, Remedy};
+pub use addition::Addition;
+pub use remedy::Remedy;
 pub use room::{FullDomain, Unsatisfiable};
 pub use share::{Band, Shares};
 

@@ -22,20 +22,22 @@
 //!    one, and 3 or 5 replicas need three.
 //! 5. If the replicas of a way don't fit under the maximum loads, it gets new hosts that make room.
 //! 6. The cost of each way is that of a rebalance with its rules, on the cluster with its new
-//!    services.
+//!    services. If these fit into several places, the safest place is taken.
 
+use std::cmp::Reverse;
 use std::fmt;
 
 use serde::Serialize;
 
-use crate::cluster::{Digits, Level, Rules, Topology};
+use crate::cluster::{Level, Rules, Topology};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
-use crate::placement::{Addition, Shares};
+use crate::placement::Addition;
 use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
+use crate::review::Concern;
 
 /// A change with which every base survives a loss.
 ///
@@ -63,6 +65,11 @@ impl Way {
 
     fn cost(&self) -> Cost {
         Cost { new_services: Addition::total(&self.additions), moves: self.outlook.plan().moves() }
+    }
+
+    /// The kind and the size of the worst warning. No warning sorts first, and then the mildest.
+    fn risk(&self) -> Option<(Reverse<Concern>, u64)> {
+        self.outlook.warnings().first().map(|worst| (Reverse(worst.concern), worst.bases))
     }
 }
 
@@ -138,7 +145,8 @@ impl PrefixMapping {
     /// Finds the smallest changes with which every base keeps its quorum if any `losses` domains of
     /// a level fail.
     ///
-    /// They are sorted by the number of new services, then by the number of moves.
+    /// They are sorted by the number of new services, then by the number of moves, and then by
+    /// their warnings.
     ///
     /// The plan of each way is that of [`PrefixMapping::rebalance`], with the rules of the way and
     /// all other options as given. New services are added with [`Topology::imagine`].
@@ -177,35 +185,41 @@ impl PrefixMapping {
         let target = topology.drained(&drained);
 
         let mut ways = Vec::new();
-        for candidate in candidates(&target, options.get_rules(), failure) {
-            let Candidate { rules, additions, must_save_moves } =
-                candidate.with_room(&target, self.digits());
-            // A lower bound can rule out the candidate without the time of a plan.
-            if must_save_moves {
-                let new_services = Addition::total(&additions);
-                let moves = self.moves_at_least(topology, rules, options);
-                let lowest_cost = Cost { new_services, moves };
-                if !lowest_cost.saves_moves(&ways) {
-                    continue;
+        for Candidate { rules, must_save_moves, .. } in
+            candidates(&target, options.get_rules(), failure)
+        {
+            let mut placed = Vec::new();
+            for additions in target.placements(rules, self.digits()) {
+                // A lower bound can rule out the candidate without the time of a plan.
+                if must_save_moves {
+                    let new_services = Addition::total(&additions);
+                    let moves = self.moves_at_least(topology, rules, options);
+                    let lowest_cost = Cost { new_services, moves };
+                    if !lowest_cost.saves_moves(&ways) {
+                        continue;
+                    }
+                }
+
+                let Some(larger) = topology.with_additions(&additions) else { continue };
+                let outlook = match plan(&larger, &options.clone().rules(rules)) {
+                    Ok(outlook) => outlook,
+                    Err(RebalanceError::Unsatisfiable(_)) => continue,
+                    Err(error) => return Err(error),
+                };
+                // With held services or bases, the plan may not make every base survive.
+                if self.survives(&outlook, &larger, failure) {
+                    placed.push(Way { additions, outlook });
                 }
             }
 
-            let Some(larger) = topology.with_additions(&additions) else { continue };
-            let outlook = match plan(&larger, &options.clone().rules(rules)) {
-                Ok(outlook) => outlook,
-                Err(RebalanceError::Unsatisfiable(_)) => continue,
-                Err(error) => return Err(error),
-            };
-            // With held services or bases, the plan may not make every base survive.
-            if !self.survives(&outlook, &larger, failure) {
-                continue;
-            }
-            let way = Way { additions, outlook };
-            if !must_save_moves || way.cost().saves_moves(&ways) {
+            let rank = |way: &Way| (way.cost().new_services, way.risk(), way.cost().moves);
+            if let Some(way) = placed.into_iter().min_by_key(rank)
+                && (!must_save_moves || way.cost().saves_moves(&ways))
+            {
                 ways.push(way);
             }
         }
-        ways.sort_by_key(Way::cost);
+        ways.sort_by_key(|way| (way.cost(), way.risk()));
         Ok(ways)
     }
 
@@ -241,10 +255,11 @@ impl PrefixMapping {
     }
 }
 
-/// Rules with which every base survives the loss, and the new services that they need.
+/// Rules with which every base survives the loss.
 struct Candidate {
     rules: Rules,
-    additions: Vec<Addition>,
+    /// The number of new services that the caps of the rules need.
+    new_services: usize,
     /// Whether the candidate counts only if it needs fewer moves than all earlier ones.
     must_save_moves: bool,
 }
@@ -252,29 +267,12 @@ struct Candidate {
 impl Candidate {
     /// A candidate without new services.
     const fn new(rules: Rules) -> Self {
-        Self { rules, additions: Vec::new(), must_save_moves: false }
+        Self { rules, new_services: 0, must_save_moves: false }
     }
 
     /// A candidate with the fewest new services with which the cluster can satisfy the rules.
     fn enlarged(topology: &Topology, rules: Rules) -> Self {
-        Self { additions: topology.additions(rules), ..Self::new(rules) }
-    }
-
-    fn new_services(&self) -> usize {
-        Addition::total(&self.additions)
-    }
-
-    /// The same rules with enough new services for the maximum loads.
-    fn with_room(self, topology: &Topology, digits: Digits) -> Self {
-        if !topology.has_max_loads() {
-            return self;
-        }
-        if let Some(larger) = topology.with_additions(&self.additions)
-            && Shares::new(&larger, digits, self.rules).is_ok()
-        {
-            return self;
-        }
-        Self { additions: topology.additions_for_loads(self.rules, digits.count()), ..self }
+        Self { new_services: Addition::total(&topology.additions(rules)), ..Self::new(rules) }
     }
 }
 
@@ -336,7 +334,7 @@ impl Choices {
         let requested = Candidate::enlarged(topology, self.requested);
         for choices in [self.fewer_replicas.as_slice(), self.more_replicas.as_slice()] {
             if let Some(candidate) = least_enlarged(topology, choices)
-                && candidate.new_services() < requested.new_services()
+                && candidate.new_services < requested.new_services
             {
                 candidates.push(candidate);
             }
@@ -358,5 +356,5 @@ fn least_enlarged(topology: &Topology, choices: &[Rules]) -> Option<Candidate> {
         .iter()
         .filter(|&&rules| !topology.can_keep(rules))
         .map(|&rules| Candidate::enlarged(topology, rules))
-        .min_by_key(Candidate::new_services)
+        .min_by_key(|candidate| candidate.new_services)
 }

@@ -14,7 +14,7 @@ use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::serialize_object;
 
 /// The maximum number of alternatives that are planned.
-const TRIES: usize = 32;
+const TRIES: usize = 48;
 
 /// The reason why there is no plan, and what would give one. Prints as the reason.
 ///
@@ -123,6 +123,8 @@ struct Rank {
     /// No risk comes first, and then the mildest.
     worst_risk: Option<Reverse<Concern>>,
     kind: Kind,
+    /// The number of bases of the worst risk.
+    bases_at_risk: u64,
 }
 
 impl Rank {
@@ -131,9 +133,12 @@ impl Rank {
         let is_common = |risk: &&Drawback| {
             matches!(risk.concern, Concern::EmptyStart | Concern::NewBases | Concern::LastCopies)
         };
-        let worst_risk =
-            risks.iter().find(|risk| !is_common(risk)).map(|risk| Reverse(risk.concern));
-        Self { worst_risk, kind: Kind::of(&proposal.settings) }
+        let worst = risks.iter().find(|risk| !is_common(risk));
+        Self {
+            worst_risk: worst.map(|risk| Reverse(risk.concern)),
+            kind: Kind::of(&proposal.settings),
+            bases_at_risk: worst.map_or(0, |risk| risk.bases),
+        }
     }
 }
 
@@ -241,13 +246,26 @@ impl Case<'_> {
                 }
                 Ok(_) => {}
                 Err(next_error) => {
-                    for settings in case.combined(&settings, &next_error) {
+                    let mut combined = case.combined(&settings, &next_error);
+                    combined.retain(|settings| self.has_domains_of(settings));
+                    for settings in combined {
                         queue.push_back(Candidate { settings, is_combined: true });
                     }
                 }
             }
         }
         found
+    }
+
+    /// Whether some settings name only domains of this case. Those of advised services have
+    /// invented names, which mean nothing to the user.
+    fn has_domains_of(&self, settings: &[Setting]) -> bool {
+        let exists = |name: &String| !self.topology.in_location(name).is_empty();
+        settings.iter().all(|setting| match setting {
+            Setting::Add(additions) => additions.iter().flat_map(|new| &new.domain).all(exists),
+            Setting::AtMost(_, domains) => domains.keys().all(exists),
+            _ => true,
+        })
     }
 
     /// Whether the plan for some settings does what the wish is for.

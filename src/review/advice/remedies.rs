@@ -57,7 +57,7 @@ impl Case<'_> {
             remedies.push(vec![Setting::MaxLoad(load)]);
         }
         remedies.extend(looser_rules(&self.open_topology(), self.options.rules));
-        remedies.extend(singles(self.additions(proof)));
+        remedies.extend(singles(self.additions()));
         remedies
     }
 
@@ -107,22 +107,19 @@ impl Case<'_> {
 
     /// New services. Those that keep the cluster as safe as it is come first, and then those that
     /// give each replica its own host. The fewest that the rules need come last.
-    fn additions(&self, proof: &Unsatisfiable) -> Vec<Setting> {
+    fn additions(&self) -> Vec<Setting> {
         let max_services = self.topology.services().len().max(FEW_SERVICES);
         let mut alternatives = Vec::new();
         for case in self.cases_for_additions() {
             let topology = case.open_topology();
-            let rules = case.options.rules;
-            let additions = if proof.max_load.is_some() {
-                topology.additions_for_loads(rules, self.mapping.num_bases())
-            } else {
-                topology.additions(rules)
-            };
-            if (1..=max_services).contains(&Addition::total(&additions)) {
-                alternatives.push(Setting::Add(additions));
+            for additions in topology.placements(case.options.rules, self.mapping.digits()) {
+                let has_fitting_size = (1..=max_services).contains(&Addition::total(&additions));
+                let setting = Setting::Add(additions);
+                if has_fitting_size && !alternatives.contains(&setting) {
+                    alternatives.push(setting);
+                }
             }
         }
-        alternatives.dedup();
         alternatives
     }
 
