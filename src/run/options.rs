@@ -132,7 +132,7 @@ impl RunOptions {
     /// Confirms that the files of the databases that an earlier run has stopped as
     /// [damaged](crate::Hindrance::Damaged) were checked or restored, or that their data is given up.
     ///
-    /// Only a whole file on a service that is up counts. If all files that are up are damaged,
+    /// Only a whole file on a service that has stayed up counts. If all files that are up are damaged,
     /// `OpenIO` renames them, and the database continues empty.
     #[must_use]
     pub fn repaired(self, repaired: bool) -> Self {

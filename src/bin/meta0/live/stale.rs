@@ -9,6 +9,10 @@ use crate::text::words::{agree, first_names};
 pub(super) const GONE_META0: &str = "if it is gone for good, start an empty meta0 on its \
     address, or store other peers as in \"A meta0 is gone\" of docs/daily.md";
 
+/// The peers of each meta0 service keep the old addresses, so its elections fail.
+const MOVED_META0: &str =
+    "if meta0 has new addresses, store them as in \"A meta0 is gone\" of docs/daily.md";
+
 /// A note if meta0 services are out of date.
 pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
     if services.is_empty() {
@@ -17,8 +21,7 @@ pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
     let subject = agree(services.len(), "meta0 service is", "meta0 services are");
     let text = format!("{subject} out of date: {}", first_names(services));
     let hint = "`meta0 audit --repair` brings them up to date. If that fails, restart them";
-    let moved = "if meta0 has new addresses, store them as in \"A meta0 is gone\" of docs/daily.md";
-    Some(Note::with_hint("stale_meta0", text, hint).hint(moved))
+    Some(Note::with_hint("stale_meta0", text, hint).hint(MOVED_META0))
 }
 
 /// A note if meta0 services are down.
@@ -36,5 +39,7 @@ pub(crate) fn down_meta0_note(services: &[String]) -> Option<Note> {
 pub(crate) fn unseen_meta0_note(preview: &Preview) -> Option<Note> {
     let failure = preview.meta0_failure.as_ref()?;
     let note = Note::new("unseen_meta0", "the mapping may be out of date");
-    Some(note.because(failure).hint("check that most meta0 services are up"))
+    // The conscience lists the old addresses of services that have moved, and these are down.
+    let moved = (!preview.down_meta0.is_empty()).then_some(MOVED_META0);
+    Some(note.because(failure).hint("check that most meta0 services are up").hints(moved))
 }

@@ -25,9 +25,10 @@ pub(crate) const ONLY_FILE: [&str; 2] = [
      damaged ones",
 ];
 
-/// A count reads an index, so it also counts the rows on the damaged pages of a table.
-const COUNT_ROWS: &str = "count the rows of each TABLE in the old file and in NEW: `sqlite3 NEW \
-    .tables 'SELECT count(*) FROM TABLE'`. If that fails, add NOT INDEXED";
+/// A count reads an index, so it also counts the rows on the damaged pages of a table. The table
+/// `admin` has properties of the run, in which whole files differ.
+const COUNT_ROWS: &str = "count the rows of each TABLE except admin, in the old file and in NEW: \
+    `sqlite3 NEW .tables 'SELECT count(*) FROM TABLE'`. If that fails, add NOT INDEXED";
 
 const DAMAGED: &[&str] = &[
     "clients now use an empty database. Stop its services, and save each FILE and FILE.corrupted",
@@ -38,17 +39,21 @@ const DAMAGED: &[&str] = &[
     "then start them, and repeat the command with --repaired",
 ];
 
-/// A repeat checks only the files of services that are up, and renames each that is damaged.
+/// A repeat checks only the files of services that are up, and renames each that is damaged. A
+/// service that returns is behind, so a damaged file replaces its own.
 const MAY_BE_DAMAGED: &[&str] = &[
+    "stop the clients if you can: a request that meets the damage can empty the database",
+    "save the FILE of each service that is down, and leave this service down",
     "on each service that is up, save a COPY of the FILE, and run `sqlite3 COPY 'PRAGMA \
-     integrity_check'`",
-    "only if the file of a service that is up is ok, repeat the command with --repaired",
-    "otherwise stop these services, save the files again, and run `sqlite3 COPY '.clone NEW'`",
-    "a whole file of a service that is down can serve as NEW, but lacks the later writes. Save it, \
-     and leave that service down",
+     integrity_check'`. An empty file is ok too, so check that it has its rows",
+    "only if a service that has stayed up has a file that is ok and has its rows, repeat the \
+     command with --repaired",
+    "otherwise stop these services, save the files again, and run `sqlite3 COPY '.clone NEW'`. If \
+     FILE is missing or empty, take FILE.corrupted",
+    "a whole file of a service that is down can serve as NEW, without the writes that it has missed",
     COUNT_ROWS,
-    "only if NEW has all rows, copy it to FILE on each service that you stopped. Otherwise keep the \
-     files",
+    "only if NEW lacks no row that you need, copy it to FILE on each service that you stopped. \
+     Otherwise keep the files",
     "start these services again. If you have replaced the files, repeat the command with --repaired",
 ];
 
@@ -59,7 +64,7 @@ pub(crate) const FIND_RENAMED: &str = "first search the volumes for these files 
 
 /// The help of the option `--repaired`.
 pub(crate) const REPAIRED: &str = "Confirm that each database that is stuck as damaged has a whole \
-    file on a service that is up. The file of a service that is down doesn't count: OpenIO would \
+    file on a service that has stayed up. The file of a service that is down doesn't count: OpenIO would \
     rename the others, and leave the database empty";
 
 /// What is stuck. The ways around a service differ.
@@ -323,7 +328,7 @@ mod tests {
         let reason = Hindrance::MayBeDamaged { service: "a:1".to_owned() };
         let hints = stuck_hints(Stuck::Bases, &reason, &BTreeSet::new(), &BTreeSet::new());
         let first_repeat = hints.iter().find(|hint| hint.contains("--repaired")).unwrap();
-        assert!(first_repeat.contains("a service that is up"), "{first_repeat}");
+        assert!(first_repeat.contains("a service that has stayed up"), "{first_repeat}");
         assert!(hints.iter().any(|hint| hint.contains("a service that is down")));
     }
 }
