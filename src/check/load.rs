@@ -113,6 +113,12 @@ impl ServiceLoad {
         self.up
     }
 
+    /// Whether the service is [drained](crate::Topology::drained), and had a score above 0.
+    #[must_use]
+    pub const fn is_drained(&self) -> bool {
+        self.drained
+    }
+
     /// Whether the service is available: it is up, and its score is above 0.
     #[must_use]
     pub const fn is_available(&self) -> bool {

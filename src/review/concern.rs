@@ -17,6 +17,8 @@ pub enum Concern {
     DataLoss,
     /// A loss destroys more bases after the plan than before.
     LargerDataLoss,
+    /// The plan empties much of the cluster, only because services that are up have the score 0.
+    Evacuation,
     /// A loss stops bases after the plan, and none before.
     QuorumLoss,
     /// A loss stops more bases after the plan than before. This is only a note if the
@@ -38,9 +40,11 @@ pub enum Concern {
     Absent,
     /// The cluster survives less between two waves than before and after the plan.
     Waves,
+    /// A loss destroys bases, and no warning names it.
+    DataAtRisk,
     /// The rules let the loss of one host harm bases.
     VitalHost,
-    /// The loss of a site stops bases, and a few more moves would prevent this.
+    /// The loss of a site stops bases, and more moves would prevent this.
     VitalSite,
     /// A new mapping survives fewer losses than its replicas allow.
     Degradation,
@@ -78,6 +82,7 @@ impl Concern {
             Self::LastCopies => "last_copies",
             Self::DataLoss => "data_loss",
             Self::LargerDataLoss => "larger_data_loss",
+            Self::Evacuation => "evacuation",
             Self::QuorumLoss => "quorum_loss",
             Self::LargerLoss => "larger_loss",
             Self::Waiting => "waiting",
@@ -88,6 +93,7 @@ impl Concern {
             Self::Crowding => "crowding",
             Self::Absent => "absent",
             Self::Waves => "waves",
+            Self::DataAtRisk => "data_at_risk",
             Self::VitalHost => "vital_host",
             Self::VitalSite => "vital_site",
             Self::Degradation => "degradation",
@@ -105,7 +111,7 @@ impl Concern {
         }
     }
 
-    /// Whether this is a loss or a delay. These are the worst
+    /// Whether this is a loss, an evacuation or a delay. These are the worst
     /// [warnings](super::Drawback::is_warning).
     #[must_use]
     pub fn is_grave(self) -> bool {

@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::concern::Concern;
 use super::setting::Setting;
 use crate::cluster::{Base, Level};
+use crate::impact::Harm;
 use crate::util::{first_few, plural};
 
 /// The number of bases that a text names.
@@ -21,6 +22,8 @@ pub struct Drawback {
     /// Whether a person has to accept it, since the plan can leave the cluster worse off. A plan
     /// with a warning is never [`Ok`](super::Verdict::Ok). The other drawbacks are notes.
     pub is_warning: bool,
+    /// Whether a short report has it. This has no effect on the verdict.
+    pub relevance: Relevance,
     /// The number of bases that its text names; 0 if it names none.
     pub bases: u64,
     /// The services or domains that it is about.
@@ -32,6 +35,38 @@ pub struct Drawback {
     /// What may help, the best first. A review plans these, and keeps none here. Serde skips them.
     #[serde(skip)]
     pub proposals: Vec<Proposal>,
+    /// The loss that harms the bases, if it is about one.
+    #[serde(skip)]
+    pub(super) loss: Option<LossKind>,
+}
+
+/// How much a [`Drawback`] matters beside the others of its review. The most relevant sorts first.
+/// Serializes in lower case.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Relevance {
+    /// It belongs in the first line of a report. A review has at most one such drawback.
+    Main,
+    /// A person needs it to decide.
+    Normal,
+    /// It follows from another drawback, or it was true before the plan.
+    Minor,
+}
+
+/// The loss of some domains of a level, and what it does to bases.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct LossKind {
+    pub(super) level: Level,
+    /// The number of domains that fail together.
+    pub(super) domains: u32,
+    pub(super) harm: Harm,
+}
+
+impl LossKind {
+    pub(super) const fn single(level: Level, harm: Harm) -> Self {
+        Self { level, domains: 1, harm }
+    }
 }
 
 /// Settings, and what they promise.
@@ -58,15 +93,24 @@ impl Proposal {
 }
 
 impl Drawback {
+    /// The level of the lost domain, if this is about the loss of one domain.
+    #[must_use]
+    pub fn lost_level(&self) -> Option<Level> {
+        let loss = self.loss?;
+        (loss.domains == 1).then_some(loss.level)
+    }
+
     pub(super) fn note(concern: Concern, text: impl Into<String>) -> Self {
         Self {
             concern,
             is_warning: false,
+            relevance: Relevance::Normal,
             bases: 0,
             names: Vec::new(),
             text: text.into(),
             obstacle: None,
             proposals: Vec::new(),
+            loss: None,
         }
     }
 
@@ -93,6 +137,14 @@ impl Drawback {
 
     pub(super) fn with_bases(self, bases: impl Into<u64>) -> Self {
         Self { bases: bases.into(), ..self }
+    }
+
+    pub(super) fn with_loss(self, loss: LossKind) -> Self {
+        Self { loss: Some(loss), ..self }
+    }
+
+    pub(super) fn with_relevance(self, relevance: Relevance) -> Self {
+        Self { relevance, ..self }
     }
 
     pub(super) fn with_names(self, names: impl IntoIterator<Item: Into<String>>) -> Self {

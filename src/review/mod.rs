@@ -53,15 +53,16 @@ mod concern;
 mod drawback;
 mod findings;
 
-// What helps.
+// What helps, and what a person needs to read.
 mod advice;
+mod relevance;
 
 #[cfg(test)]
 mod tests;
 
 pub use advice::{Advice, Refusal, ReviewError};
 pub use concern::Concern;
-pub use drawback::{Drawback, Proposal};
+pub use drawback::{Drawback, Proposal, Relevance};
 pub use guards::{Confined, Mistake, Safety, ToleranceDrop, WorstLoss};
 pub use setting::Setting;
 pub use wish::Wish;

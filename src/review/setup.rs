@@ -129,12 +129,8 @@ impl Setup {
 
     /// A review without mistakes, advice, and the drawbacks that don't affect plan or verdict. The
     /// wish must have exact names.
-    #[expect(
-        clippy::redundant_closure_for_method_calls,
-        reason = "the method has a fixed lifetime"
-    )]
     pub(crate) fn settle(&self, wish: &Wish) -> Result<Review, ReplaceError> {
-        self.with_case(wish.clone(), |case| case.settle())
+        self.with_case(wish.clone(), |case| case.settle().map(Review::ranked))
     }
 
     /// Derives the case of a wish with exact names from the current fields, and passes it to

@@ -35,7 +35,7 @@ impl Plan {
             needs_unlocking: false,
         };
         let feasible = case.with_obstacles(self.clone(), Vec::new());
-        let review = case.judge(feasible);
+        let review = case.judge(feasible).ranked();
 
         let mut warnings: Vec<_> =
             review.warnings().cloned().map(Drawback::without_proposals).collect();

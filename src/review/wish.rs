@@ -103,6 +103,11 @@ impl Wish {
         matches!(self.operation, Operation::Check)
     }
 
+    /// Whether the review is about a change of a mapping, and not about a mapping.
+    pub(super) const fn has_moves(&self) -> bool {
+        !self.is_bootstrap() && !self.is_check()
+    }
+
     pub(super) const fn is_decommission(&self) -> bool {
         matches!(self.operation, Operation::Decommission { .. })
     }

@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::values::{level_named, read_by_name, unquoted};
 use super::weights::set_by_name;
 use super::{Naming, RulesFile};
-use crate::cluster::{InputError, Level, ServiceIndex, Topology, TopologyError};
+use crate::cluster::{InputError, JoiningRules, Level, ServiceIndex, Topology, TopologyError};
 use crate::util::{Shown, read_whole};
 
 /// The name in `max_load` that stands for all services.
@@ -167,7 +167,8 @@ impl RulesFile {
 }
 
 impl Naming<'_> {
-    /// Gives the maximum loads and the caps of a file to a topology with the same services.
+    /// Gives the maximum loads and the caps of a file to a topology with the same services. It
+    /// has the weights of the file already.
     pub(super) fn limit(
         self,
         file: &RulesFile,
@@ -178,7 +179,42 @@ impl Naming<'_> {
         } else {
             topology.with_named_caps(self.caps(file)?)
         };
-        file.with_max_loads(capped, |name| self.services("max_load", slice::from_ref(name)))
+        let limited =
+            file.with_max_loads(capped, |name| self.services("max_load", slice::from_ref(name)))?;
+        if file.max_load.is_empty() && file.weights().is_empty() {
+            return Ok(limited);
+        }
+        let rules = self.joining_rules(file, &limited);
+        Ok(limited.with_joining_rules(rules))
+    }
+
+    /// The weights and maximum loads of a file that also apply to services which join later.
+    /// `weighted` is the cluster with the values of the file.
+    fn joining_rules(self, file: &RulesFile, weighted: &Topology) -> JoiningRules {
+        // The names are valid by now. An address stands for no service that joins.
+        let domains = |name: &String| {
+            let mut names = self.all("", slice::from_ref(name)).unwrap_or_default();
+            names.retain(|name| !self.cluster.in_location(name).is_empty());
+            names
+        };
+        let common_max = file.max_load.get(ALL_SERVICES).copied();
+        let mut rules = JoiningRules {
+            max_load: common_max.or(self.cluster.usual_max_load()),
+            ..JoiningRules::default()
+        };
+        for (name, &max_load) in file.max_load.iter().filter(|(name, _)| *name != ALL_SERVICES) {
+            rules.max_loads.extend(domains(name).into_iter().map(|domain| (domain, max_load)));
+        }
+        for (name, number) in file.weights() {
+            for domain in domains(&name) {
+                let mut members = weighted.in_location(&domain).into_iter();
+                let model = members.find(|&member| weighted.at(member).unscaled_weight() == number);
+                if let Some(model) = model {
+                    rules.weights.insert(domain, weighted.at(model).clone());
+                }
+            }
+        }
+        rules
     }
 
     /// The caps of a file, by the exact names of their domains.

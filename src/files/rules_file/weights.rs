@@ -7,10 +7,9 @@ use std::cmp::Reverse;
 use std::num::{NonZeroU16, NonZeroU64};
 use std::slice;
 
-use super::limits::ALL_SERVICES;
 use super::tags::{ListedNumbers, read_numbers, unlisted_tag_hint};
 use super::{RulesFile, RulesFileError};
-use crate::cluster::{DecimalWeight, InputError, JoiningRules, Service, ServiceIndex, Topology};
+use crate::cluster::{DecimalWeight, InputError, Service, ServiceIndex, Topology};
 use crate::mapping::Naming;
 use crate::util::{first_few, grouped, plural};
 
@@ -52,41 +51,7 @@ impl Naming<'_> {
         replaced: &[[String; 2]],
     ) -> Result<Topology, InputError> {
         let weighted = self.with_weights(file, list, replaced)?;
-        let limited = self.limit(file, weighted)?;
-        if file.max_load.is_empty() && file.weights().is_empty() {
-            return Ok(limited);
-        }
-        let rules = self.joining_rules(file, &limited);
-        Ok(limited.with_joining_rules(rules))
-    }
-
-    /// The weights and maximum loads of a file that also apply to services which join later.
-    /// `weighted` is the cluster with the values of the file.
-    fn joining_rules(self, file: &RulesFile, weighted: &Topology) -> JoiningRules {
-        // The names are valid by now. An address stands for no service that joins.
-        let domains = |name: &String| {
-            let mut names = self.all("", slice::from_ref(name)).unwrap_or_default();
-            names.retain(|name| !self.cluster.in_location(name).is_empty());
-            names
-        };
-        let common_max = file.max_load.get(ALL_SERVICES).copied();
-        let mut rules = JoiningRules {
-            max_load: common_max.or(self.cluster.usual_max_load()),
-            ..JoiningRules::default()
-        };
-        for (name, &max_load) in file.max_load.iter().filter(|(name, _)| *name != ALL_SERVICES) {
-            rules.max_loads.extend(domains(name).into_iter().map(|domain| (domain, max_load)));
-        }
-        for (name, number) in file.weights() {
-            for domain in domains(&name) {
-                let mut members = weighted.in_location(&domain).into_iter();
-                let model = members.find(|&member| weighted.at(member).unscaled_weight() == number);
-                if let Some(model) = model {
-                    rules.weights.insert(domain, weighted.at(model).clone());
-                }
-            }
-        }
-        rules
+        self.limit(file, weighted)
     }
 
     fn with_weights(

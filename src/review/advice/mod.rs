@@ -22,7 +22,7 @@ use crate::util::serialize_object;
 ///
 /// [`RulesFile::follow`](crate::files::RulesFile::follow) stores them in rules. Serializes as an
 /// object with the keys `concern`, `drawback` (its text), `settings`, `effect`, `side_effect`,
-/// `risks`, `moves` and `verdict`.
+/// `risks`, `is_advised`, `moves` and `verdict`.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Advice {
@@ -40,6 +40,15 @@ pub struct Advice {
     pub review: Review,
 }
 
+impl Advice {
+    /// False if the settings only even out loads, and are less safe. That is never worth a risk.
+    #[must_use]
+    pub const fn is_advised(&self) -> bool {
+        use Concern::{Balance, Load, Unequal, Weight};
+        self.risks.is_empty() || !matches!(self.concern, Load | Unequal | Weight | Balance)
+    }
+}
+
 impl Serialize for Advice {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serialize_object!(serializer, {
@@ -49,6 +58,7 @@ impl Serialize for Advice {
             effect: self.proposal.effect,
             side_effect: self.side_effect,
             risks: self.risks,
+            is_advised: self.is_advised(),
             moves: self.review.plan.moves(),
             verdict: self.review.verdict,
         })
@@ -82,7 +92,7 @@ impl Trial<'_> {
 
     /// Adds the notes, which are worth their time only for advice that is given.
     fn into_advice(self, drawback: Option<&Drawback>) -> Advice {
-        let mut review = self.case.with_notes(self.review);
+        let mut review = self.case.with_notes(self.review).ranked();
         review.drawbacks = review.drawbacks.into_iter().map(Drawback::without_proposals).collect();
         Advice {
             concern: drawback.map_or(Concern::Unfinished, |drawback| drawback.concern),
@@ -121,7 +131,7 @@ impl<'a> Case<'a> {
                 Err(_) => {}
             }
         }
-        Ok(Review { drawbacks, ..review })
+        Ok(Review { drawbacks, ..review }.ranked())
     }
 
     /// The first proposal that keeps its promise and is as safe as the `old` result. Otherwise the

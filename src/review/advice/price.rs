@@ -13,8 +13,14 @@ use crate::util::{Shown, grouped, plural};
 /// is the result without it.
 pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let new = &advice.review;
+    let old_check = &old.safety.check_after;
+    let new_check = &new.safety.check_after;
+    // A cap against the loss of a large domain gives its load to the small ones.
+    if matches!(advice.concern, Concern::DataAtRisk | Concern::WorstLoss) {
+        advice.side_effect = higher_share(old_check, new_check);
+    }
     // A first mapping and a check copy nothing.
-    if new.wish.is_bootstrap() || new.wish.is_check() {
+    if !new.wish.has_moves() {
         return advice;
     }
 
@@ -31,16 +37,16 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
         format!(", with {moves} instead of {}", grouped(old_moves as u64))
     };
 
-    let old_check = &old.safety.check_after;
-    let new_check = &new.safety.check_after;
     let mut side_effect = if is_complete { uneven_loads(old_check, new_check) } else { None };
     // A cap without further moves looks free, and the reader wonders why the plan lacks it.
     let looks_free = side_effect.is_none() && new_moves == old_moves;
     if looks_free && advice.concern < Concern::Load {
-        side_effect = other_shares(old_check, new_check);
+        side_effect =
+            higher_share(old_check, new_check).or_else(|| other_shares(old_check, new_check));
     }
     advice.proposal.effect += &price;
-    Advice { side_effect, ..advice }
+    advice.side_effect = side_effect.or(advice.side_effect);
+    advice
 }
 
 /// The moves that count as the price of a plan. Stricter rules cost what their complete plan needs.
@@ -52,15 +58,20 @@ fn cost(plan: &Plan, concern: Concern) -> usize {
     }
 }
 
-/// A sentence if the fair shares differ. It names the highest share for a weight, if this rises.
+/// A sentence if the fair shares differ.
 fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<String> {
+    let bases = |check| Share::all(check).into_iter().map(|share| share.bases);
+    bases(old_check).ne(bases(new_check)).then(|| "the fair shares change".to_owned())
+}
+
+/// A sentence if the highest share for a weight rises.
+fn higher_share(old_check: &CheckReport, new_check: &CheckReport) -> Option<String> {
     let old = Share::all(old_check);
     let new = Share::all(new_check);
     let old_highest = old.iter().max_by_key(|share| share.by_weight())?;
     let new_highest = new.iter().max_by_key(|share| share.by_weight())?;
     if new_highest.by_weight() <= old_highest.by_weight() {
-        let differ = old.iter().map(|share| share.bases).ne(new.iter().map(|share| share.bases));
-        return differ.then(|| "the fair shares change".to_owned());
+        return None;
     }
 
     let bases = plural(new_highest.bases, "base");

@@ -55,7 +55,7 @@ impl Promise<'_> {
                 case.load(new_check, &drawback.names) < drawback.bases
                     && self.does_as_much(old, new)
             }
-            Concern::Balance => true,
+            Concern::Evacuation | Concern::Balance => true,
             // The other promises follow from the rules, so they hold if the result keeps the rules.
             _ => new.is_clean(),
         }

@@ -122,9 +122,9 @@ fn holds_services(settings: &[Setting]) -> bool {
 struct Rank {
     /// No risk comes first, and then the mildest.
     worst_risk: Option<Reverse<Concern>>,
-    kind: Kind,
-    /// The number of bases of the worst risk.
+    /// The number of bases of this risk.
     bases_at_risk: u64,
+    kind: Kind,
 }
 
 impl Rank {
@@ -136,8 +136,8 @@ impl Rank {
         let worst = risks.iter().find(|risk| !is_common(risk));
         Self {
             worst_risk: worst.map(|risk| Reverse(risk.concern)),
-            kind: Kind::of(&proposal.settings),
             bases_at_risk: worst.map_or(0, |risk| risk.bases),
+            kind: Kind::of(&proposal.settings),
         }
     }
 }

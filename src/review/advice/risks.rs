@@ -112,6 +112,5 @@ fn vital_host(new: &Review) -> Option<Drawback> {
     }
     // The text has no earlier number, so the state is compared with itself.
     let loss = new.exposure.worst_loss(&new.exposure, Level::Host, Harm::WithoutQuorum)?;
-    let warning = Drawback::warning(Concern::QuorumLoss, loss.effect());
-    Some(warning.with_bases(loss.bases).with_names([loss.domain]))
+    Some(Drawback::warning(Concern::QuorumLoss, loss.effect()).about(&loss))
 }

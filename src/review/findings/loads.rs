@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::shares::{level_of_services, with_level};
 use crate::check::{BreachKind, ServiceLoad};
-use crate::cluster::{Level, Topology};
+use crate::cluster::{Level, Topology, service_label};
 use crate::impact::{DomainsLost, WorstOptions};
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
@@ -135,7 +135,7 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
     };
     let text = format!(
         "{} grows from {} to {}{others}{reason}",
-        Shown(highest.name()),
+        Shown(service_label(highest.name())),
         grouped(loads.before(highest)),
         plural(highest.load(), "base")
     );

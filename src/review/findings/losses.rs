@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use crate::cluster::{InputError, Level, RulesError, Topology};
 use crate::impact::Harm;
 use crate::review::case::Case;
+use crate::review::drawback::LossKind;
 use crate::review::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
-use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
 use crate::util::plural;
 
 /// A loss that does more harm in one state than in another.
@@ -39,9 +40,15 @@ impl<'a> Loss<'a> {
     fn warning(self, baseline: Baseline) -> Drawback {
         match self {
             Self::Destroys(loss) => Drawback::warning(Concern::DataLoss, loss.sentence(baseline))
+                .with_loss(LossKind::single(loss.level, Harm::Dead))
                 .with_bases(loss.bases)
                 .with_names(&loss.domain),
             Self::Stops(loss) => Drawback::warning(Concern::QuorumLoss, loss.sentence(baseline))
+                .with_loss(LossKind {
+                    level: loss.level,
+                    domains: loss.named_domains(),
+                    harm: Harm::WithoutQuorum,
+                })
                 .with_bases(loss.named_bases())
                 .with_names(&loss.domains),
             Self::Grown(loss) => {
@@ -49,11 +56,17 @@ impl<'a> Loss<'a> {
                     Harm::Dead => Concern::LargerDataLoss,
                     Harm::WithoutQuorum => Concern::LargerLoss,
                 };
-                Drawback::warning(concern, loss.sentence(baseline))
-                    .with_bases(loss.bases)
-                    .with_names([&loss.domain])
+                Drawback::warning(concern, loss.sentence(baseline)).about(loss)
             }
         }
+    }
+}
+
+impl Drawback {
+    /// Sets the loss, the domain and the bases.
+    pub(in crate::review) fn about(self, loss: &WorstLoss) -> Self {
+        let kind = LossKind::single(loss.level, loss.harm);
+        self.with_loss(kind).with_bases(loss.bases).with_names([&loss.domain])
     }
 }
 
@@ -91,7 +104,13 @@ impl Case<'_> {
             Loss::Stops(loss) => self.against_quorum_loss(loss),
             Loss::Grown(loss) => {
                 drawback.is_warning = !is_rounding(loss);
-                return drawback.with_proposals(self.against_grown_loss(loss, review));
+                drawback.relevance = Relevance::Main;
+                // Read alone, the count of a milder domain would pass for the worst one.
+                if loss.bases < review.exposure.harmed(loss.level, loss.harm, None) {
+                    let cause = format!("more bases depend on a single {}", loss.level);
+                    drawback.text = format!("{cause}: {}", drawback.text);
+                }
+                return drawback.with_proposals(self.against_loss(loss, review));
             }
         };
         match proposal {
@@ -165,7 +184,7 @@ impl Case<'_> {
 
     /// The cap with which no loss of one domain of the same level does this harm, if the cluster
     /// can satisfy it. A cap for one domain would only pass its bases on to another.
-    fn against_grown_loss(&self, loss: &WorstLoss, review: &Review) -> Option<Proposal> {
+    pub(super) fn against_loss(&self, loss: &WorstLoss, review: &Review) -> Option<Proposal> {
         let WorstLoss { level, harm, .. } = *loss;
         let rules = self.options.rules;
         let cap = rules.replicas() - harm.needed(rules.replicas());
@@ -209,76 +228,6 @@ impl Case<'_> {
         let total: u64 = room_by_domain.into_iter().map(|room| room.min(max_room)).sum();
         total >= bases * u64::from(self.options.rules.replicas())
     }
-
-    /// Notes about the worst losses that no other drawback names.
-    pub(super) fn worst_losses(&self, review: &Review) -> Vec<Drawback> {
-        // The same number of bases is the same loss, seen at another level or by another drawback.
-        let others = review.drawbacks.iter().filter(|drawback| names_loss(drawback.concern));
-        let mut named_counts: Vec<_> = others.map(|drawback| drawback.bases).collect();
-
-        let mut notes = Vec::new();
-        for loss in self.notable_losses(review) {
-            let bases = u64::from(loss.bases);
-            if named_counts.contains(&bases) {
-                continue;
-            }
-            named_counts.push(bases);
-            let has_comparison = !self.wish.is_bootstrap() && loss.bases != loss.before;
-            let text = if has_comparison { loss.to_string() } else { loss.effect() };
-            let note = Drawback::note(Concern::WorstLoss, text);
-            notes.push(note.with_bases(bases).with_names([loss.domain]));
-        }
-        notes
-    }
-
-    /// The worst losses at the levels of warnings, and at the coarsest level that has several
-    /// domains.
-    fn notable_losses(&self, review: &Review) -> Vec<WorstLoss> {
-        let worst = |level, harm| review.exposure.worst_loss(self.exposure(), level, harm);
-        let safety = &review.safety;
-        let mut losses = Vec::new();
-
-        // A warning that names a domain is about a new loss, which may not be the worst loss.
-        if let Some(finest) = safety.confined.last()
-            && finest.domain.is_some()
-            && let Some(loss) = worst(finest.level, Harm::Dead)
-        {
-            losses.push(loss);
-        }
-
-        // With up to 2 replicas, each loss stops bases.
-        let rules = self.options.rules;
-        if rules.quorum() < rules.replicas() {
-            let coarsest =
-                Level::ALL.into_iter().find_map(|level| worst(level, Harm::WithoutQuorum));
-            if let Some(loss) = coarsest
-                && self.is_up(&loss)
-            {
-                losses.push(loss);
-            }
-        }
-
-        let named_domains = safety.losses.iter().filter(|loss| !loss.domains.is_empty());
-        losses.extend(named_domains.filter_map(|loss| worst(loss.level, Harm::WithoutQuorum)));
-        if let Some(grown) = safety.grown.first()
-            && let Some(loss) = worst(grown.level, grown.harm)
-        {
-            losses.push(loss);
-        }
-        losses
-    }
-
-    /// Whether a service of the lost domain is up. Otherwise the loss has happened already.
-    fn is_up(&self, loss: &WorstLoss) -> bool {
-        let members = self.topology.in_location(&loss.domain);
-        members.into_iter().any(|member| self.topology.at(member).is_up())
-    }
-}
-
-/// Whether a drawback of this kind says how many bases a loss harms.
-fn names_loss(concern: Concern) -> bool {
-    concern.is_loss()
-        || matches!(concern, Concern::VitalHost | Concern::VitalSite | Concern::Degradation)
 }
 
 /// Whether a loss that stopped bases already stops a single one more. The rounding of fair shares

@@ -7,6 +7,7 @@ mod rules;
 mod shares;
 mod vital_site;
 mod warnings;
+mod worst_losses;
 
 pub(super) use losses::loss_warnings;
 pub(super) use rules::has_level;

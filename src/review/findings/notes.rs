@@ -5,7 +5,7 @@ use std::slice;
 use crate::cluster::{Level, Service};
 use crate::plan::Plan;
 use crate::review::case::Case;
-use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
 use crate::util::{Shown, first_few, grouped, plural};
 
 /// The numbers by which advice raises a limit on moves. If they are too small, it drops the limit.
@@ -112,7 +112,9 @@ impl Case<'_> {
         let subject = plural(bases, "base");
         let text = format!("{subject} {are} crowded: more replicas share a domain than necessary");
         let spread = Proposal::new(self.in_rebalance(Setting::Spread(true)), "spreads them");
-        Some(Drawback::note(Concern::Crowded, text).with_bases(bases).with_proposals([spread]))
+        let relevance = if self.wish.has_moves() { Relevance::Minor } else { Relevance::Normal };
+        let note = Drawback::note(Concern::Crowded, text).with_relevance(relevance);
+        Some(note.with_bases(bases).with_proposals([spread]))
     }
 
     /// The moves of a replacement that don't go from an old service to a new one.

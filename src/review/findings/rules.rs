@@ -1,13 +1,14 @@
 //! Notes about the rules themselves: what they allow, and whether they are those of the mapping.
 
-use super::shares::unequal_loads;
+use super::shares::{makes_loads_unequal, unequal_loads};
 use crate::check::{CheckOptions, CheckReport, Spread};
 use crate::cluster::{Digits, Level, MinDist, Rules, Topology};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::placement::Shares;
 use crate::review::case::Case;
+use crate::review::drawback::LossKind;
 use crate::review::guards::SEARCH_STEPS;
-use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
 use crate::util::plural;
 
 impl Drawback {
@@ -70,9 +71,14 @@ impl Case<'_> {
         if !is_warned
             && let Some(note) = vital_host(target, rules, &safety.check_after, &safety.spread_after)
         {
-            notes.push(self.with_worst_host(note, review));
+            // A plan that makes a host vital has a warning instead.
+            let relevance = if self.wish.has_moves() { Relevance::Minor } else { Relevance::Main };
+            notes.push(self.with_worst_host(note, review).with_relevance(relevance));
         }
-        if let Some(note) = unequal_loads(target, self.mapping.digits(), rules) {
+        if let Some(mut note) = unequal_loads(target, self.mapping.digits(), rules) {
+            if note.relevance != Relevance::Main && !self.is_about_shares(review) {
+                note.relevance = Relevance::Minor;
+            }
             notes.push(note);
         }
 
@@ -98,14 +104,17 @@ impl Case<'_> {
         notes
     }
 
+    /// Whether unequal shares are news: the mapping has no problem, and any plan has caused them.
+    fn is_about_shares(&self, review: &Review) -> bool {
+        review.is_clean() && (!self.wish.has_moves() || makes_loads_unequal(review))
+    }
+
     /// The note about a vital host, with the name and the harm of the worst one.
     fn with_worst_host(&self, note: Drawback, review: &Review) -> Drawback {
         let is_confined = review.safety.spread_after.confined(Level::Host) > 0;
         let harm = if is_confined { Harm::Dead } else { Harm::WithoutQuorum };
         match review.exposure.worst_loss(self.exposure(), Level::Host, harm) {
-            Some(loss) => Drawback { text: loss.effect(), ..note }
-                .with_bases(loss.bases)
-                .with_names([loss.domain]),
+            Some(loss) => Drawback { text: loss.effect(), ..note }.about(&loss),
             None => note,
         }
     }
@@ -185,13 +194,18 @@ fn degradation(review: &Review) -> Option<Drawback> {
     let bases = worst.worst().first().map_or(0, DomainsLost::hurt);
 
     let at_least = if worst.is_exact() { "" } else { "at least " };
-    let lost = if losses == 1 {
+    let domains = if losses == 1 {
         format!("one {level}")
     } else {
         plural(losses.into(), &level.to_string())
     };
-    let text = format!("the loss of {lost} would stop {at_least}{}", plural(bases.into(), "base"));
-    let effect = format!("makes the loss of {lost} harmless");
+    let text =
+        format!("the loss of {domains} would stop {at_least}{}", plural(bases.into(), "base"));
+    let effect = format!("makes the loss of {domains} harmless");
     let proposal = Proposal::new([Setting::Degradation(losses)], effect).at(level);
-    Some(Drawback::note(Concern::Degradation, text).with_bases(bases).with_proposals([proposal]))
+    let loss = LossKind { level, domains: losses.into(), harm: Harm::WithoutQuorum };
+    // The loss of several domains is too unlikely for the first line.
+    let relevance = if losses == 1 { Relevance::Main } else { Relevance::Normal };
+    let note = Drawback::note(Concern::Degradation, text).with_relevance(relevance);
+    Some(note.with_loss(loss).with_bases(bases).with_proposals([proposal]))
 }

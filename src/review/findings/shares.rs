@@ -2,9 +2,10 @@
 
 use std::num::NonZeroU16;
 
-use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Topology};
+use crate::check::{CheckReport, ServiceLoad};
+use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Topology, service_label};
 use crate::placement::Shares;
-use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
 use crate::util::{Shown, plural};
 
 /// The minimum ratio of two loads that is a drawback, in percent.
@@ -98,6 +99,22 @@ pub(in crate::review) fn more_even_loads(old: &Review, new: &Review) -> Option<S
     new_imbalance.improvement_on(&old_imbalance, new.target.has_weights())
 }
 
+/// Whether the loads of services differ clearly more after a plan than before it.
+pub(super) fn makes_loads_unequal(review: &Review) -> bool {
+    let percent = |check: &CheckReport| {
+        let by_weight = |load: &ServiceLoad| {
+            let weight = load.weight().map_or(1, NonZeroU16::get);
+            (u128::from(load.load()) << 48) / u128::from(weight)
+        };
+        let loads = || check.loads().iter().map(by_weight).filter(|&load| load > 0);
+        Some(100 * loads().max()? / loads().min()?)
+    };
+    match (percent(&review.safety.check_before), percent(&review.safety.check_after)) {
+        (Some(before), Some(after)) => 100 * after >= NOTABLE_WITH_WEIGHTS * before,
+        _ => true,
+    }
+}
+
 /// The note about unequal shares.
 ///
 /// Either domains of different sizes get equal loads, or a cap limits a large domain. The shares
@@ -118,11 +135,12 @@ pub(super) fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) ->
         None => limiting_cap(cluster, digits, by_service.rules, &best.shares, best.low),
     };
 
-    let high = Shown(cluster.at(current.high).address());
-    let low = Shown(cluster.at(current.low).address());
+    let high = Shown(service_label(cluster.at(current.high).address()));
+    let low = Shown(service_label(cluster.at(current.low).address()));
     let fact = format!("{high} gets {} the load of {low}", current.times());
     let note = if current.ignores_weights {
         Drawback::note(Concern::Weight, format!("weights have no effect: {cause}"))
+            .with_relevance(Relevance::Main)
     } else if has_weights {
         Drawback::note(Concern::Weight, format!("for its weight, {fact}: {cause}"))
     } else {

@@ -6,7 +6,8 @@ use crate::cluster::{Level, Topology};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::mapping::PrefixMapping;
 use crate::review::case::Case;
-use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::review::drawback::LossKind;
+use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
 use crate::util::{Shown, plural};
 
 /// Further moves are few if they are at most one in this many moves of the plan.
@@ -38,8 +39,7 @@ impl Case<'_> {
             || safety.grown.iter().any(|loss| loss.level == Level::Site);
         let is_vital = self.topology.domains(Level::Site).len() > 1
             && safety.check_after.tolerated(Level::Site) == Some(0);
-        let has_moves = !self.wish.is_bootstrap() && !self.wish.is_check();
-        if !has_moves || !is_vital || is_warned || !review.is_clean() {
+        if !self.wish.has_moves() || !is_vital || is_warned || !review.is_clean() {
             return None;
         }
 
@@ -57,10 +57,27 @@ impl Case<'_> {
             let still_vital = vital_sites(&self.apply(&capped), &self.topology);
             let is_harmless = !still_vital.iter().any(|other| other.domains().eq([name]));
             if is_harmless && still_vital.len() < vital.len() {
-                return Some(site_note(name, site.hurt(), caps));
+                let note = site_note(site, caps)?;
+                if site.hurt() == vital[0].hurt() && still_vital.is_empty() {
+                    return Some(note);
+                }
+                // A cap for one site passes its bases on to the others. It is only the last resort.
+                let for_all_sites = self.against_all_sites(&vital[0], review);
+                return for_all_sites.or(Some(note.with_relevance(Relevance::Minor)));
             }
         }
         None
+    }
+
+    /// The note about the worst site, if a cap for all sites makes each of them harmless.
+    fn against_all_sites(&self, worst: &DomainsLost, review: &Review) -> Option<Drawback> {
+        let rules = self.options.rules.tolerating(Level::Site, 1).ok()?;
+        let caps = Setting::caps(rules, &self.topology);
+        let capped = self.plan_with(slice::from_ref(&caps), &review.immovable)?;
+        if !vital_sites(&self.apply(&capped), &self.topology).is_empty() {
+            return None;
+        }
+        site_note(worst, caps)
     }
 
     /// The budget for an alternative to a plan with this number of moves.
@@ -102,14 +119,17 @@ impl Case<'_> {
 }
 
 /// The note about a site whose loss stops some bases, with the caps that prevent this.
-fn site_note(name: &str, bases: u32, caps: Setting) -> Drawback {
-    let stopped = plural(bases.into(), "base");
+fn site_note(site: &DomainsLost, caps: Setting) -> Option<Drawback> {
+    let name = site.domains().next()?;
+    let stopped = plural(site.hurt().into(), "base");
     let text = format!("the loss of site {} would stop {stopped}", Shown(name));
     let effect = format!("makes the loss of site {} harmless", Shown(name));
-    Drawback::note(Concern::VitalSite, text)
-        .with_bases(bases)
-        .with_names([name])
-        .with_proposals([Proposal::new([caps], effect)])
+    let note = Drawback::note(Concern::VitalSite, text)
+        .with_relevance(Relevance::Main)
+        .with_loss(LossKind::single(Level::Site, Harm::WithoutQuorum))
+        .with_bases(site.hurt())
+        .with_names([name]);
+    Some(note.with_proposals([Proposal::new([caps], effect)]))
 }
 
 /// The sites whose loss stops bases, the worst first.

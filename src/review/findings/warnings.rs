@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::check::{BreachKind, CheckOptions};
+use crate::check::{BreachKind, CheckOptions, ServiceLoad};
 use crate::cluster::{Base, Level};
 use crate::plan::WithoutSteps;
 use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
-use crate::util::{Shown, first_few, plural};
+use crate::util::{Shown, first_few, grouped, plural};
 
 /// The maximum number of waves after which the tolerated losses are checked.
 const WAVES: usize = 8;
@@ -27,6 +27,7 @@ impl Case<'_> {
                 "will start empty on new services, and only old copies have the data",
             ),
             self.new_bases(review),
+            self.evacuation(review),
             self.without_quorum(review),
             missing(review),
             self.running(review),
@@ -42,6 +43,49 @@ impl Case<'_> {
         let missing = self.mapping.missing_bases();
         let placed = missing.filter(|&base| review.after.services_of(base).len() > 0);
         Drawback::about_bases(Concern::NewBases, placed, "that the mapping lacks will start empty")
+    }
+
+    /// Warns if the plan empties several hosts with over a quarter of the replicas, only because
+    /// their scores are 0. All scores are 0 for a while after a restart of the conscience.
+    fn evacuation(&self, review: &Review) -> Option<Drawback> {
+        let Review { plan, safety, .. } = review;
+        let leaving_or_held = self.leaving_or_held();
+        let mut intended = self.addresses(&leaving_or_held);
+        intended.extend(plan.drained());
+        let is_locked = |load: &&ServiceLoad| {
+            let has_score_0 = load.is_up() && !load.is_available() && !load.is_drained();
+            has_score_0 && load.load() > 0 && !intended.contains(load.name())
+        };
+        let loads = safety.check_before.loads();
+        let locked: Vec<_> = loads.iter().filter(is_locked).collect();
+
+        // To lock one host is the usual way to empty it.
+        let services = locked.iter().filter_map(|load| load.service());
+        let hosts: BTreeSet<_> =
+            services.map(|service| self.topology.domain_at(Level::Host, service)).collect();
+        let replicas: u64 = locked.iter().map(|load| load.load()).sum();
+        let all_replicas: u64 = loads.iter().map(ServiceLoad::load).sum();
+        if hosts.len() < 2 || 4 * replicas <= all_replicas {
+            return None;
+        }
+
+        // A limited plan only begins to empty them. A decommission leaves them alone.
+        let names: Vec<_> = locked.iter().map(|load| load.name().to_owned()).collect();
+        let left = self.load(&safety.check_after, &names);
+        let has_begun = left < replicas && plan.shortfall().is_some();
+        if left > 0 && !has_begun {
+            return None;
+        }
+        let text = format!(
+            "{} would be emptied because their score is 0: they hold {} of {}",
+            plural(names.len() as u64, "service"),
+            grouped(replicas),
+            plural(all_replicas, "replica")
+        );
+        let unlock = Proposal::new([Setting::UnlockScore(names.clone())], "keeps them in use");
+        Some(
+            Drawback::warning(Concern::Evacuation, text).with_names(names).with_proposals([unlock]),
+        )
     }
 
     fn without_quorum(&self, review: &Review) -> Option<Drawback> {

@@ -89,6 +89,14 @@ impl Exposure {
         }
         Some(pair.loss(worst, harm))
     }
+
+    /// The number of bases that the loss of a named domain harms. Without a name, that of the worst
+    /// domain of the level.
+    pub(crate) fn harmed(&self, level: Level, harm: Harm, name: Option<&str>) -> u32 {
+        let domains = self.at(level).domains.iter();
+        let named = domains.filter(|domain| name.is_none_or(|name| *domain.name == *name));
+        named.map(|domain| domain.all(harm)).max().unwrap_or(0)
+    }
 }
 
 /// One level of two states.
@@ -288,6 +296,11 @@ impl ToleranceDrop {
     /// The number of bases that the sentence names.
     pub(crate) const fn named_bases(&self) -> u32 {
         self.smallest.bases
+    }
+
+    /// The number of lost domains that the sentence names.
+    pub(crate) const fn named_domains(&self) -> u32 {
+        self.smallest.domains
     }
 
     /// The words for the loss of `count` domains, or for the worst domain if some are named.

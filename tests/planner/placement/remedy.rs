@@ -84,13 +84,13 @@ fn each_remedy_works_and_nothing_less_of_its_kind_does() {
 }
 
 #[test]
-fn services_are_added_where_they_change_least() {
+fn services_are_added_where_they_change_least_and_harm_least() {
     let said =
         |cluster: &str, rules: Rules| topology(cluster).remedies(rules).last().unwrap().to_string();
     let five = Rules::new(5).unwrap();
     let hosts = "a=s1.r1.h1.v1 b=s1.r1.h2.v1 c=s2.r1.h1.v1";
-    assert_eq!(said(hosts, five), "2 more volumes in s1.r1.h1");
-    assert_eq!(said(hosts, five.min_dist(MinDist::HOST)), "2 more hosts in s1.r1");
+    assert_eq!(said(hosts, five), "2 more volumes in s2.r1.h1");
+    assert_eq!(said(hosts, five.min_dist(MinDist::HOST)), "2 more hosts in s2.r1");
     assert_eq!(
         said(hosts, five.at_most(Level::Site, 2).unwrap()),
         "1 more volume in s2.r1.h1 and 1 more site"

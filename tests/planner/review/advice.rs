@@ -107,6 +107,8 @@ fn advice_against_a_loss_reduces_this_loss() {
     });
     seen.assert_has([
         Concern::DataLoss,
+        Concern::DataAtRisk,
+        Concern::WorstLoss,
         Concern::QuorumLoss,
         Concern::LargerLoss,
         Concern::VitalHost,

@@ -6,7 +6,8 @@ use meta0::review::{Concern, Drawback};
 
 use super::recount::{LEVELS, Loss, Replicas};
 
-const LOSS_CONCERNS: [Concern; 8] = [
+const LOSS_CONCERNS: [Concern; 9] = [
+    Concern::DataAtRisk,
     Concern::LargerDataLoss,
     Concern::DataLoss,
     Concern::QuorumLoss,

@@ -242,7 +242,8 @@ fn reviews_advice_and_refusals_serialize_with_their_documented_keys() {
         };
         assert_eq!(keys(&object), expected);
         for advice in object["advice"].as_array().unwrap() {
-            let expected = "concern drawback effect moves risks settings side_effect verdict";
+            let expected =
+                "concern drawback effect is_advised moves risks settings side_effect verdict";
             assert_eq!(keys(advice), expected);
         }
     });

@@ -5,6 +5,7 @@ mod advice;
 mod counterexamples;
 mod embedders;
 mod plans;
+mod relevance;
 mod verdict;
 
 mod claim;

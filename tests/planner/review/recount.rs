@@ -49,6 +49,10 @@ impl Replicas {
         self.0.iter().flatten().map(|location| &location[..depth_of(level)]).collect()
     }
 
+    pub(super) fn domain_count(&self, level: Level) -> usize {
+        self.domains(level).len()
+    }
+
     fn harmed(&self, harm: Harm, lost: &[&[String]]) -> u64 {
         let is_left =
             |location: &&Vec<String>| !lost.iter().any(|domain| location.starts_with(domain));

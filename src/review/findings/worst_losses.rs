@@ -1,0 +1,135 @@
+//! Notes about the worst losses of a state, whether or not a plan has changed them.
+
+use crate::cluster::{Level, Topology};
+use crate::impact::{DomainsLost, Harm, WorstOptions};
+use crate::mapping::PrefixMapping;
+use crate::review::case::Case;
+use crate::review::drawback::LossKind;
+use crate::review::guards::{Exposure, SEARCH_STEPS, WorstLoss};
+use crate::review::{Concern, Drawback, Relevance, Review, Setting};
+use crate::util::{Shown, plural};
+
+impl Case<'_> {
+    /// Notes about the worst losses that no other drawback names.
+    pub(super) fn worst_losses(&self, review: &Review) -> Vec<Drawback> {
+        let mut notes: Vec<Drawback> = Vec::new();
+        for loss in self.notable_losses(review) {
+            // The same number of bases is the same loss, seen at another level or by another
+            // drawback. But a loss that only stops them doesn't tell of their data.
+            let names_loss = |other: &Drawback| {
+                let is_as_harmful =
+                    |kind: LossKind| kind.harm == loss.harm || kind.harm == Harm::Dead;
+                other.loss.is_some_and(is_as_harmful) && other.bases == u64::from(loss.bases)
+            };
+            if !review.drawbacks.iter().chain(&notes).any(names_loss) {
+                notes.push(self.loss_note(&loss, review));
+            }
+        }
+        notes
+    }
+
+    fn loss_note(&self, loss: &WorstLoss, review: &Review) -> Drawback {
+        let concern = match loss.harm {
+            Harm::Dead => Concern::DataAtRisk,
+            Harm::WithoutQuorum => Concern::WorstLoss,
+        };
+        let has_comparison = !self.wish.is_bootstrap() && loss.bases != loss.before;
+        let text = if has_comparison { loss.to_string() } else { loss.effect() };
+        let note = Drawback::note(concern, text).about(loss);
+        if self.wish.has_moves() {
+            let has_grown = loss.bases > loss.before;
+            return note.with_relevance(if has_grown {
+                Relevance::Normal
+            } else {
+                Relevance::Minor
+            });
+        }
+        // The problems of a mapping come before its risks. Only data at risk gets a line beside them.
+        if !review.is_clean() && loss.harm == Harm::WithoutQuorum {
+            return note.with_relevance(Relevance::Minor);
+        }
+
+        let mut proposal = self.against_loss(loss, review);
+        if let Some(proposal) = &mut proposal {
+            proposal.settings = Setting::merged(self.as_rebalance().as_slice(), &proposal.settings);
+        }
+        let relevance = if review.is_clean() { Relevance::Main } else { Relevance::Normal };
+        note.with_relevance(relevance).with_proposals(proposal)
+    }
+
+    /// The worst losses at the levels of warnings, and at the coarsest level that has several
+    /// domains.
+    fn notable_losses(&self, review: &Review) -> Vec<WorstLoss> {
+        let worst = |level, harm| review.exposure.worst_loss(self.exposure(), level, harm);
+        let coarsest = |harm| {
+            let loss = Level::ALL.into_iter().find_map(|level| worst(level, harm))?;
+            self.is_up(&loss).then_some(loss)
+        };
+        let safety = &review.safety;
+        let rules = self.options.rules;
+        let mut losses = Vec::new();
+
+        // Each loss destroys single replicas.
+        if rules.replicas() > 1 {
+            losses.extend(coarsest(Harm::Dead));
+        }
+        // A warning that names a domain is about a new loss, which may not be the worst loss.
+        if let Some(finest) = safety.confined.last()
+            && finest.domain.is_some()
+        {
+            losses.extend(worst(finest.level, Harm::Dead));
+        }
+        // With up to 2 replicas, each loss stops bases.
+        if rules.quorum() < rules.replicas() {
+            losses.extend(coarsest(Harm::WithoutQuorum));
+        }
+
+        let named_domains = safety.losses.iter().filter(|loss| !loss.domains.is_empty());
+        losses.extend(named_domains.filter_map(|loss| worst(loss.level, Harm::WithoutQuorum)));
+        if let Some(grown) = safety.grown.first() {
+            losses.extend(worst(grown.level, grown.harm));
+        }
+        losses
+    }
+
+    /// Whether a service of the lost domain is up. Otherwise the loss has happened already.
+    fn is_up(&self, loss: &WorstLoss) -> bool {
+        let members = self.topology.in_location(&loss.domain);
+        members.into_iter().any(|member| self.topology.at(member).is_up())
+    }
+}
+
+impl Drawback {
+    /// A note about what the same loss does to a later mapping, such as that after the last round
+    /// of a scenario. Its number of bases can be 0. `None` unless this drawback is about a loss.
+    ///
+    /// Services that are down count as up, as in a review.
+    #[must_use]
+    pub fn recounted(&self, mapping: &PrefixMapping, topology: &Topology) -> Option<Self> {
+        let loss = self.loss?;
+        let LossKind { level, domains, harm } = loss;
+        let name = self.names.first().map(String::as_str);
+        let bases = if domains == 1 {
+            Exposure::new(mapping, topology).harmed(level, harm, name)
+        } else {
+            let all_up =
+                topology.with_each(topology.by_location(), |service| service.with_up(true));
+            let count = topology.domains(level).len().min(domains as usize);
+            let search = WorstOptions::new(level, count).examples(1).max_steps(SEARCH_STEPS);
+            mapping.worst_losses(&all_up, &search).worst().first().map_or(0, DomainsLost::hurt)
+        };
+
+        let subject = match name {
+            Some(name) => format!("{level} {}", Shown(name)),
+            None if domains == 1 => format!("one {level}"),
+            None => plural(domains.into(), &level.to_string()),
+        };
+        let harmed = if bases == 0 { "no base".to_owned() } else { plural(bases.into(), "base") };
+        let (concern, verb) = match harm {
+            Harm::Dead => (Concern::DataAtRisk, "destroy"),
+            Harm::WithoutQuorum => (Concern::WorstLoss, "stop"),
+        };
+        let note = Self::note(concern, format!("the loss of {subject} would {verb} {harmed}"));
+        Some(note.with_loss(loss).with_bases(bases).with_names(name))
+    }
+}

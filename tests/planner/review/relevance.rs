@@ -1,0 +1,129 @@
+//! The drawbacks of a short report have the worst harm, by the recount.
+
+use itertools::Itertools;
+use meta0::Level;
+use meta0::questions::Harm;
+use meta0::review::{Concern, Drawback, Relevance, Review};
+
+use super::claim::Claim;
+use super::recount::{LEVELS, Loss, Replicas};
+use super::sample::{Tally, for_all_reviews};
+use super::scene::{Operation, Scene};
+
+fn shown(review: &Review) -> impl Iterator<Item = &Drawback> {
+    review.drawbacks.iter().filter(|drawback| drawback.relevance != Relevance::Minor)
+}
+
+fn main_drawbacks(review: &Review) -> Vec<&Drawback> {
+    shown(review).filter(|drawback| drawback.relevance == Relevance::Main).collect()
+}
+
+#[test]
+fn a_review_with_warnings_has_one_of_them_as_its_only_main_drawback() {
+    for_all_reviews(|_, review| {
+        let main = main_drawbacks(review);
+        assert!(main.len() <= 1, "{main:?}");
+        if review.drawbacks.iter().any(|drawback| drawback.is_warning) {
+            assert!(main[0].is_warning, "{main:?}");
+        }
+    });
+}
+
+#[test]
+fn a_mapping_shows_the_worst_loss_that_destroys_bases() {
+    let mut seen = Tally::new();
+    for_all_reviews(|scene, review| {
+        let is_about_mapping = matches!(scene.operation, Operation::Bootstrap | Operation::Check);
+        // The loss of a domain that is down has happened, and the check reports its effect.
+        let are_all_up = scene.topology.services().iter().all(meta0::Service::is_up);
+        if !is_about_mapping || !are_all_up {
+            return;
+        }
+        let state = Replicas::after(review);
+        let mut divided = LEVELS.into_iter().filter(|&level| state.domain_count(level) > 1);
+        let Some(level) = divided.next() else { return };
+        let loss = Loss { level, harm: Harm::Dead };
+        if state.worst(loss) > 0 {
+            let mut claims = shown(review).filter_map(Claim::read);
+            assert!(claims.any(|claim| claim.covers(loss, &state)), "{:?}", review.drawbacks);
+            seen.add(scene.operation);
+        }
+    });
+    seen.assert_has([Operation::Bootstrap, Operation::Check]);
+}
+
+#[test]
+fn a_plan_shows_a_warning_if_a_loss_destroys_more_bases() {
+    let mut seen = 0;
+    for_all_reviews(|scene, review| {
+        if scene.operation == Operation::Bootstrap {
+            return;
+        }
+        let before = Replicas::new(&scene.mapping, &scene.topology);
+        let after = Replicas::after(review);
+        for loss in after.grown_since(&before).into_iter().filter(|loss| loss.harm == Harm::Dead) {
+            let mut claims = shown(review).filter_map(Claim::read);
+            assert!(claims.any(|claim| claim.covers(loss, &after)), "{:?}", review.drawbacks);
+            seen += 1;
+        }
+    });
+    assert_if_deep!(seen > 0);
+}
+
+#[test]
+fn the_main_drawback_counts_the_worst_site_unless_a_harmless_one_has_become_vital() {
+    let mut seen = 0;
+    for_all_reviews(|scene, review| {
+        let Some(claim) = main_drawbacks(review).into_iter().find_map(Claim::read) else { return };
+        // The first line has only the part of a text before its colon.
+        let counts_site = claim.loss.level == Level::Site
+            && claim.domains == 1
+            && !claim.drawback.text.contains(": ");
+        let Some(site) = claim.drawback.names.first().filter(|_| counts_site) else { return };
+        let before = Replicas::new(&scene.mapping, &scene.topology);
+        let is_new = claim.drawback.is_warning && before.harmed_by(claim.loss.harm, site) == 0;
+        if !is_new {
+            assert_eq!(claim.drawback.bases, Replicas::after(review).worst(claim.loss));
+            seen += 1;
+        }
+    });
+    assert_if_deep!(seen > 0);
+}
+
+/// Whether services with the score 0 that nobody has named are on several hosts, have over a
+/// quarter of the replicas, and end up empty.
+fn is_evacuation(scene: &Scene, review: &Review) -> bool {
+    let named = [review.options.get_drain(), review.options.get_hold()].concat();
+    let load = |mapping: &meta0::PrefixMapping, address: &str| {
+        mapping.iter().filter(|(_, row)| row.clone().contains(&address)).count()
+    };
+    let mut locked = scene.topology.services().iter().collect_vec();
+    locked.retain(|service| {
+        let location = service.location().to_string();
+        let is_named =
+            |name: &String| name == service.address() || location.starts_with(&format!("{name}."));
+        let has_score_0 = service.is_up() && service.score() == 0;
+        has_score_0 && !named.iter().any(is_named) && load(&scene.mapping, service.address()) > 0
+    });
+    let hosts = locked.iter().map(|service| service.location().token(Level::Host)).unique().count();
+    let held: usize = locked.iter().map(|service| load(&scene.mapping, service.address())).sum();
+    let all: usize = scene.mapping.iter().map(|(_, row)| row.len()).sum();
+    let are_emptied = locked.iter().all(|service| load(&review.after, service.address()) == 0);
+    hosts > 1 && 4 * held > all && are_emptied
+}
+
+#[test]
+fn a_complete_plan_has_a_warning_exactly_if_it_empties_much_for_scores_of_0() {
+    let mut seen = Tally::new();
+    for_all_reviews(|scene, review| {
+        let has_warning = review.find(Concern::Evacuation).is_some();
+        if is_evacuation(scene, review) {
+            assert!(has_warning && review.approved_plan().is_err());
+        } else {
+            // A plan that leaves work undone can begin an evacuation.
+            assert!(!has_warning || review.plan.shortfall().is_some());
+        }
+        seen.add(has_warning);
+    });
+    seen.assert_has([true, false]);
+}
