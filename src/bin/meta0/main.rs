@@ -13,7 +13,7 @@
 //! order.
 //!
 //! - `system/`: the terminal, signals and threads.
-//! - `text/`: numbers and names in sentences, and the type of a note.
+//! - `text/`: numbers and names in sentences, the type of a note, and which notes a text has.
 //! - `cluster/`: queries on a list of services, and mistakes in its locations.
 //! - `failure/`: errors, with their hints and exit statuses.
 //! - `input/`: reads files.
@@ -46,18 +46,19 @@ use std::ffi::OsString;
 use std::io::Write;
 use std::process::ExitCode;
 
-use crate::commands::Cli;
 use crate::commands::health::monitor;
 use crate::commands::usage::hints::{last_value, name_hint, usage_hint};
+use crate::commands::{Cli, Parsed};
 use crate::failure::Failure;
 use crate::output::{Output, be_quiet, is_stdout_used, print_text};
 use crate::report::to_line;
 use crate::system::terminal::{self, STRONG};
+use crate::text::selection::Detail;
 use crate::text::words::escaped;
 
 fn main() -> ExitCode {
     let arguments = arguments();
-    let (Cli { quiet }, run) = match commands::parse(&arguments) {
+    let Parsed { cli: Cli { quiet }, detail, run } = match commands::parse(&arguments) {
         Ok(parsed) => parsed,
         Err(error) => return print_usage_error(&error, &arguments),
     };
@@ -72,7 +73,7 @@ fn main() -> ExitCode {
         Err(failure) => {
             let failure = with_name_hint(failure, &arguments);
             print_as_json(&failure, &arguments);
-            failure.print()
+            failure.print(detail)
         }
     }
 }
@@ -113,7 +114,7 @@ fn print_as_plugin(error: &clap::Error) -> ExitCode {
     let reason = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
     match monitor::print_unknown(&escaped(reason)) {
         Ok(verdict) => verdict.status(),
-        Err(failure) => failure.print(),
+        Err(failure) => failure.print(Detail::All),
     }
 }
 

@@ -120,7 +120,7 @@ fn a_drained_rack_is_filled_again() {
     };
     run("bootstrap -o m.json");
     let loads = |text: &str| text.contains("\nc:1      r2.h1.d1     0");
-    assert!(loads(&run("check --mapping m.json")));
+    assert!(loads(&run("check --all --mapping m.json")));
     assert!(run("rebalance --mapping m.json").starts_with("OK: no change is needed: "));
     run("decommission b:1 --mapping m.json -o n.json");
     assert!(!fs::read_to_string(folder.path().join("n.json")).unwrap().contains("c:1"));
@@ -264,11 +264,13 @@ fn a_site_goes_for_good() {
     let (folder, cluster) = cluster_files(hosts, &mapping);
     let drain = format!("rebalance {cluster} --drain s3");
     let report = answer(meta0(&drain).current_dir(&folder), 0);
-    assert!(report.starts_with("OK, BUT the loss of one site would stop 8 bases "), "{report}");
+    assert!(report.starts_with("OK, BUT the loss of one host would stop 8 bases "), "{report}");
     let hints: Vec<_> =
         report.lines().map(str::trim).filter(|line| line.starts_with("hint: ")).collect();
-    assert!(hints[0].starts_with("hint: a cap is no way out: "), "{report}");
-    assert!(hints[1].starts_with("hint: --at-most host=1 keeps the loss of one host "), "{report}");
+    assert_eq!(hints.len(), 1, "{report}");
+    assert!(hints[0].starts_with("hint: --at-most host=1 keeps the loss of one host "), "{report}");
+    let all = answer(meta0(&format!("{drain} --all")).current_dir(&folder), 0);
+    assert!(all.contains("\nwarning: the loss of one site would stop 8 bases "), "{all}");
 
     let refused = complaint(meta0(&format!("{drain} --keep-tolerance")).current_dir(&folder), 1);
     assert!(refused.starts_with("error: the rules can't be satisfied"), "{refused}");
@@ -284,7 +286,7 @@ fn the_replicas_are_forgotten() {
     let report = answer(meta0(&fewer).current_dir(&folder), 0);
     assert!(report.contains("\nnote: this plan removes 32 replicas"), "{report}");
     assert!(report.starts_with("OK, BUT the loss of 2 hosts would stop 7 bases "), "{report}");
-    assert!(report.contains("\n  hint: a cap is no way out: "), "{report}");
+    assert!(!report.contains("hint: "), "{report}");
 }
 
 /// Three of a host's four volumes go, and the fourth is to hold what all of them held.
@@ -384,7 +386,7 @@ fn a_host_dies_while_another_is_held() {
 fn the_only_copies_are_lost() {
     let mapping = filled(1, &["a", "b", "c"], "0: a d e");
     let (folder, cluster) = cluster_files("a=h1.v b=h1.w c=h1.x d=h2.v e=h3.v f=h4.v", &mapping);
-    let report = answer(meta0(&format!("lose h1 {cluster}")).current_dir(&folder), 1);
+    let report = answer(meta0(&format!("lose h1 {cluster} --all")).current_dir(&folder), 1);
     assert!(report.starts_with("NOT OK: without h1, 15 bases lose all replicas\n"), "{report}");
     assert!(report.contains("\nwarning: with the repair, 15 bases will start empty"), "{report}");
     let is_lost = |line: &str| line.starts_with("a  ") && line.ends_with("  lost");

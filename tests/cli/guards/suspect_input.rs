@@ -235,7 +235,7 @@ fn a_refusal_names_the_likely_cause() {
         complaint(meta0("bootstrap --services -").write_stdin(list), 1)
     };
     let cloned = refusal(&|_| "ubuntu.0".to_owned(), 9);
-    assert!(cloned.contains("\n  hint: 3 machines ") && cloned.contains(" ubuntu.0:"), "{cloned}");
+    assert!(cloned.contains("\n    3 machines ") && cloned.contains(" ubuntu.0:"), "{cloned}");
     let locked = refusal(&|host| format!("h{host}.0"), 0);
     assert!(locked.contains("`openio cluster unlock meta1 10.0.0.1:6001 "), "{locked}");
 }

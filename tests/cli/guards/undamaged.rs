@@ -176,7 +176,7 @@ fn beside_a_held_service_no_report_promises_more() {
     assert!(free.contains("hint: --at-most site="), "{free}");
     // With such a cap, nothing could leave c:1.
     let held = rebalance("--hold d:1");
-    assert!(held.contains("hint: a cap is no way out: "), "{held}");
+    assert!(!held.contains("hint: --at-most"), "{held}");
     assert!(
         rebalance("--curve").contains(" make every base valid and every load balanced\nproven")
     );

@@ -41,7 +41,7 @@ fn a_hint_after_a_decommission_says_that_loads_become_uneven() {
         report["after"]["outside_band"].as_u64().unwrap()
     };
     assert_eq!((outside(""), outside("--spread")), (0, 16));
-    let text = run("");
+    let text = run("--all");
     let (_, hint) = text.split_once("hint: --spread ").expect(&text);
     assert!(
         hint.contains("\n    but loads miss their bands by 16 replicas instead of 0\n"),

@@ -61,7 +61,8 @@ fn the_option_for_host_names_is_suggested_only_where_it_works() {
 
 #[test]
 fn a_rule_for_a_missing_level_names_a_looser_one_that_works() {
-    let error = complaint(meta0("bootstrap --services - --min-dist 3").write_stdin(list(HOSTS)), 1);
+    let error =
+        complaint(meta0("bootstrap --services - --min-dist 3 --all").write_stdin(list(HOSTS)), 1);
     let mut hints = error.lines().filter_map(|line| line.strip_prefix("  hint: "));
     let option = hints.find_map(|hint| hint.strip_suffix(" gives a plan")).expect(&error);
     assert_eq!(notes("location", HOSTS, option), Vec::<Value>::new());

@@ -79,8 +79,12 @@ fn only_a_rise_beyond_that_of_all_loads_is_noted() {
     let report = rebalance("--replicas 5 --max-moves-per-base 1");
     assert!(!rises(&report), "{report}");
     // With 4 replicas on 3 sites, no cap helps.
-    let wanted = "a cap is no way out: some bases would lack replicas after the plan";
-    assert!(report.contains(wanted), "{report}");
+    assert!(!report.contains("hint: --at-most"), "{report}");
+    let json = rebalance("--replicas 5 --max-moves-per-base 1 --format json");
+    assert!(
+        json.contains(r#""obstacle":"some bases would lack replicas after the plan""#),
+        "{json}"
+    );
 }
 
 #[test]

@@ -109,7 +109,7 @@ fn the_json_of_a_plan_key_by_key() {
              \"spread_after\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":0,\"host\":0,\"volume\":0}}}},\
              \"moves\":1,\"removals\":0,\"moved_bases\":1,\"multi_move_bases\":0,\
              \"lower_bound\":1,\"minimal\":true,\"waves\":1,\"drawbacks\":[{{\"concern\":\"drain\",\
-             \"is_warning\":false,\"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next rebalance fills b:1 again\",\
+             \"is_warning\":false,\"relevance\":\"normal\",\"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next rebalance fills b:1 again\",\
              \"obstacle\":null}}],\"advice\":[],\
              \"notes\":[{{\"severity\":\"note\",\"about\":\"drain\",\"text\":\
              \"the next rebalance fills b:1 again\",\"hint\":\"--drain b:1 keeps this from happening\"}}]}}\n",
@@ -282,7 +282,7 @@ fn held_services_keep_what_they_have() {
     for addr in held {
         assert_eq!(before[addr]["load"], after[addr]["load"], "{addr}");
     }
-    let text = answer(&mut meta0(&arguments), 0);
+    let text = answer(meta0(&arguments).arg("--all"), 0);
     assert!(text.contains(" 3 held or put-locked services (10.0.2.2:6111, "), "{text}");
     let both = format!("{DAMAGED} --hold par1.r01 --drain 10.0.1.1:6111");
     let text = complaint(&mut meta0(&both), 2);
@@ -293,7 +293,7 @@ fn held_services_keep_what_they_have() {
 fn held_bases_keep_their_services() {
     let held = |options: &str| {
         let folder = tempfile::tempdir().unwrap();
-        let arguments = format!("{DAMAGED} {options} --plan p.json");
+        let arguments = format!("{DAMAGED} {options} --all --plan p.json");
         let text = answer(meta0(&arguments).current_dir(&folder), 0);
         let plan = fs::read_to_string(folder.path().join("p.json")).unwrap();
         (text, plan)
@@ -304,7 +304,7 @@ fn held_bases_keep_their_services() {
     let (text, plan) = held("--hold-base 00,03");
     assert!(!is_in(&plan, "0000") && !is_in(&plan, "0300"), "{plan}");
     assert!(text.starts_with("PARTLY: "), "{text}");
-    assert!(text.contains("hint: 2 held bases can't change"), "{text}");
+    assert!(text.contains("note: 2 held bases can't change"), "{text}");
     assert!(text.contains("\nheld      2 bases: 0000, 0300\n"), "{text}");
     assert_eq!(held("--hold-base 0300 --hold-base 00").0, text, "in any order, by any name");
     let report = report_of(&format!("{DAMAGED} --hold-base 00,03"), 0);

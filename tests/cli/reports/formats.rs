@@ -108,7 +108,7 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     wanted["before"] = serde_json::to_value(mapping.check(&topology, &judge)).unwrap();
     wanted["after"] = Value::Null;
     wanted["spread_before"] = json!(mapping.spread(&topology, rules));
-    wanted["notes"] = json!(["outage", "mapping", "worst_loss", "unequal", "down"]);
+    wanted["notes"] = json!(["outage", "mapping", "data_at_risk", "worst_loss", "unequal", "down"]);
     let meant = "--missing place --unknown evacuate";
     assert_eq!(report_of(&format!("check {options} {meant}"), 1), wanted);
 }
@@ -148,8 +148,9 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
         "last_copies",
         "quorum_loss",
         "mapping",
-        "worst_loss",
+        "held",
         "load",
+        "worst_loss",
         "unequal",
         "down"
     ]);

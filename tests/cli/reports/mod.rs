@@ -8,3 +8,4 @@ mod formats;
 mod json_errors;
 mod page;
 mod traffic;
+mod two_sites;

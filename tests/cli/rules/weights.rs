@@ -157,7 +157,7 @@ fn a_plan_is_verified_by_its_own_weights() {
     let other = FOUR.replacen("\"score\"", "\"weight\": 4, \"score\"", 1);
     fs::write(folder.path().join("other.json"), other).unwrap();
     let error = complaint(meta0(&format!("{verify} other.json")).current_dir(&folder), 1);
-    assert!(error.contains("service a:1 has weight 4: the plan is for weight 5"), "{error}");
+    assert!(error.contains("service a:1 has the relative weight 4, but 5 in the plan"), "{error}");
 
     let check = format!("check {GIVEN} --replicas 1 --mapping n.json");
     assert!(run(&format!("{check} --weight a:1=5")).contains("by weight"));
@@ -239,7 +239,10 @@ fn a_plan_is_verified_with_the_weights_that_it_was_made_with() {
     run("plan verify p.json --mapping m.json --weight a:1=3", 0);
     run("plan verify p.json --mapping m.json --rules r.json", 0);
     let refused = run("plan verify p.json --mapping m.json", 1);
-    assert!(refused.contains("a:1 has weight 1") && refused.contains("--weight"), "{refused}");
+    assert!(
+        refused.contains("a:1 has the relative weight 1") && refused.contains("--weight"),
+        "{refused}"
+    );
 }
 
 /// The hosts have the weights 1.82, 1.82, 3.64 and 3.64. The host `h5` has no weight.
@@ -267,7 +270,7 @@ fn the_hinted_weight_of_a_replacement_needs_no_further_move() {
 fn reports_have_weights_in_the_unit_of_the_user() {
     let mapping = filled(1, &["a"], "0: b");
     let (folder, files) = cluster_files("a=h1.v b=h2.v c=h3.v d=h4.v", &mapping);
-    for command in ["rebalance --all", "rebalance --add h9.v --all", "explain c"] {
+    for command in ["rebalance --all", "rebalance --add h9.v --all", "explain h3"] {
         let text = answer(meta0(&format!("{command} {files} {DECIMALS}")).current_dir(&folder), 0);
         assert!(text.contains(" 3.64"), "{text}");
     }

@@ -75,8 +75,9 @@ pub(super) fn rules_file(Instance { topology, rules, .. }: &Instance) -> Value {
     file
 }
 
-/// Writes the files of an instance, and returns a command that is likely to have hints.
-fn command(instance: &Instance, seed: u64, folder: &Path) -> String {
+/// Writes the files of an instance, and returns a command that is likely to have hints. The
+/// services get these `weights` in turn.
+fn command(instance: &Instance, seed: u64, weights: &[f64], folder: &Path) -> String {
     let (Instance { topology, mapping, rules, .. }, mut file) = (instance, rules_file(instance));
     let some = |step: u64| -> &Service {
         &topology.services()[usize::try_from(seed / step).unwrap() % topology.services().len()]
@@ -85,6 +86,9 @@ fn command(instance: &Instance, seed: u64, folder: &Path) -> String {
         (some(3).address(), some(11).address(), some(13).location().token(Level::Site));
     if seed.is_multiple_of(3) {
         file["max_load"] = json!({"*": 4 + seed % 13, site.unwrap_or(new): 1 + seed % 11});
+    }
+    for (service, weight) in topology.services().iter().zip(weights.iter().cycle()) {
+        file["weight"][service.address()] = json!(weight);
     }
     fs::write(folder.join("r.json"), file.to_string()).unwrap();
     fs::write(folder.join("s.json"), json!(topology.services()).to_string()).unwrap();
@@ -159,9 +163,18 @@ fn is_kept(hint: &str, first: &Value, second: &Value) -> bool {
 
 #[test]
 fn a_hint_that_is_followed_does_what_it_says() {
+    follow_all_hints(&[]);
+}
+
+#[test]
+fn a_hint_does_what_it_says_with_decimal_weights() {
+    follow_all_hints(&[1.82, 3.64, 7.28, 0.5]);
+}
+
+fn follow_all_hints(weights: &[f64]) {
     let (folder, mut followed) = (tempfile::tempdir().unwrap(), 0);
     let mut test = |instance: Instance, seed| {
-        let (folder, command) = (folder.path(), command(&instance, seed, folder.path()));
+        let (folder, command) = (folder.path(), command(&instance, seed, weights, folder.path()));
         let (first, fatal) = outcome(folder, &command, &instance);
         let mut after = |hint: &str, is_kept: &dyn Fn(&Value) -> bool| {
             let next = &follow(&command, hint)[0];

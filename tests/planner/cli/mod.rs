@@ -5,4 +5,5 @@ mod hard_hints;
 mod hints;
 mod safer_plans;
 mod shape;
+mod two_sites;
 mod verdict;

@@ -103,7 +103,8 @@ fn assert_readable(command: &str, printed: &str) {
     }
 }
 
-/// The text has one verdict, which is that of the JSON, and both have the same findings and hints.
+/// The text of `--all` has one verdict, which is that of the JSON, and both have the same findings
+/// and hints.
 #[track_caller]
 fn assert_agree(command: &str, printed: &str, json: &Value) {
     let verdicts = ["OK:", "OK, BUT ", "NOT OK:", "AT RISK:", "DONE:", "PARTLY:"];
@@ -135,6 +136,34 @@ fn assert_agree(command: &str, printed: &str, json: &Value) {
     }
 }
 
+/// A short text has the verdict of the whole text, and only lines of its findings. It says so if it
+/// leaves any out.
+#[track_caller]
+fn assert_shortens(command: &str, short: &str, whole: &str) {
+    assert_eq!(short.lines().next(), whole.lines().next(), "{command}");
+    let (shown, all) = (finding_lines(short), finding_lines(whole));
+    for line in shown.iter().filter(|line| !line.starts_with("more: ")) {
+        assert!(all.contains(line), "{command}: --all lacks {line}");
+    }
+    let has_all = all.iter().all(|line| shown.contains(line));
+    assert!(has_all || short.contains("\nmore: --all "), "{command}\n{short}");
+}
+
+/// The lines of a report with its findings and their hints.
+pub(super) fn finding_lines(printed: &str) -> Vec<&str> {
+    let labels = ["error: ", "problem: ", "warning: ", "note: ", "more: "];
+    let mut lines = Vec::new();
+    let mut is_in_finding = false;
+    for line in printed.lines() {
+        let has_label = labels.iter().any(|label| line.starts_with(label));
+        is_in_finding = has_label || (is_in_finding && line.starts_with("  "));
+        if is_in_finding {
+            lines.push(line);
+        }
+    }
+    lines
+}
+
 #[test]
 fn an_ordinary_report_is_short_and_its_json_has_all_findings() {
     for_some_clusters(|folder, cluster, rng| {
@@ -144,7 +173,11 @@ fn an_ordinary_report_is_short_and_its_json_has_all_findings() {
             let json = report(folder, &command);
             if json["error"].is_null() {
                 assert_readable(&command, &printed);
-                assert_agree(&command, &printed, &json);
+                // `--any` has no option for more.
+                let all = if command.contains("--any") { "" } else { "--all" };
+                let whole = text(folder, &format!("{command} {all}"));
+                assert_shortens(&command, &printed, &whole);
+                assert_agree(&command, &whole, &json);
             }
         }
     });

@@ -13,6 +13,7 @@ use crate::args::confirm::ConfirmArgs;
 use crate::args::name;
 use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
+use crate::cluster::locations::location_mistakes;
 use crate::cluster::planned::short_location_note;
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, FileKind, Input};
@@ -61,39 +62,54 @@ impl InputArgs {
         self.mapping.as_ref().ok_or_else(|| missing_input("--mapping", FileKind::MAPPING))
     }
 
-    /// Reads the cluster with its weights, and the mapping. Service IDs become addresses.
+    /// Reads the cluster as it is listed, and the mapping. Service IDs become addresses.
+    pub(crate) fn read_listed(&self) -> Result<(Cluster, PrefixMapping), Failure> {
+        self.cluster.read_with(&self.rules, self.mapping()?, self.rules.digits())
+    }
+
+    /// Reads the cluster with the weights and limits of the rules, and the mapping.
     pub(crate) fn read(&self) -> Result<(Cluster, PrefixMapping), Failure> {
-        let (cluster, mapping) =
-            self.cluster.read_with(&self.rules, self.mapping()?, self.rules.digits())?;
-        let topology = self.rules.weigh(&cluster, Some(&mapping))?;
-        let naming = Naming { cluster: &topology, mapping: Some(&mapping) };
-        let obsolete = self.rules.obsolete_note(naming);
-        Ok((Cluster { topology, obsolete, ..cluster }, mapping))
+        let (listed, mapping) = self.read_listed()?;
+        Ok((self.rules.applied_to(listed, Some(&mapping))?, mapping))
     }
 
     /// Reads the input of the library.
     pub(crate) fn setup(&self) -> Result<(Cluster, Setup), Failure> {
         // Invalid rules are reported before the services and the mapping are parsed.
         self.rules.to_rules()?;
-        let (cluster, mapping) = self.read()?;
-        let setup = self.rules.setup(cluster.topology.clone(), mapping)?;
+        let (listed, mapping) = self.read_listed()?;
+        self.setup_with(&self.rules, listed, mapping)
+    }
+
+    /// The input of the library for some rules, and their cluster.
+    pub(crate) fn setup_with(
+        &self,
+        rules: &RuleArgs,
+        listed: Cluster,
+        mapping: PrefixMapping,
+    ) -> Result<(Cluster, Setup), Failure> {
+        let cluster = rules.applied_to(listed, Some(&mapping))?;
+        let setup = rules.setup(cluster.topology.clone(), mapping)?;
         Ok((cluster, self.confirm.apply(setup)))
     }
 
-    /// Like [`Self::setup`], for a report without notes about the services. Its warnings are those
-    /// of the cluster, the mistakes, the obsolete names of the rules file, and an unused
-    /// `--location-from-address`.
+    /// Like [`Self::setup`], with the [warnings](Self::warnings) of a question.
     pub(crate) fn setup_for_question(&self) -> Result<(Setup, Vec<Note>), Failure> {
         let (cluster, setup) = self.setup()?;
-        let mut warnings = cluster.warnings.clone();
-        warnings.extend(self.confirm.inspect(&setup));
-        if let Some(note) = &cluster.obsolete {
-            warnings.push(note.clone());
-        }
-        if let Some(note) = host_option_note(&cluster) {
-            warnings.push(note);
-        }
+        let warnings = self.warnings(&cluster, &setup);
         Ok((setup, warnings))
+    }
+
+    /// The warnings of a report without notes about the services: those of the cluster and its
+    /// locations, the mistakes, the obsolete names of the rules file, and an unused
+    /// `--location-from-address`.
+    pub(crate) fn warnings(&self, cluster: &Cluster, setup: &Setup) -> Vec<Note> {
+        let mut warnings = cluster.warnings.clone();
+        warnings.extend(location_mistakes(&cluster.topology));
+        warnings.extend(self.confirm.inspect(setup));
+        warnings.extend(cluster.obsolete.clone());
+        warnings.extend(host_option_note(cluster));
+        warnings
     }
 
     /// Asks the services of a running namespace, and treats those that don't answer as down.

@@ -17,7 +17,7 @@ pub(crate) struct ReportArgs {
     #[arg(long, value_enum, default_value_t)]
     pub(crate) format: Format,
 
-    /// Show all services and domains in the tables
+    /// Show all findings and hints, and all services and domains in the tables
     #[arg(long)]
     pub(crate) all: bool,
 }

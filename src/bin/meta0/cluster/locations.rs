@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
+use meta0::reports::Remedy;
 use meta0::{Domain, Level, Location, Rules, Service, Topology};
 
 use crate::cluster::topology::{are_all_up, part_count, relocated, takes_replicas};
-use crate::text::note::Note;
+use crate::text::note::{Hint, Note};
 use crate::text::words::{first_names, if_any, plural};
 
 /// A site needs this many hosts before a similar name counts as its misspelling.
@@ -26,7 +27,7 @@ pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<Note> {
 }
 
 /// A note about locations. Each has a remedy.
-pub(crate) fn location_note(text: String, remedy: impl Into<String>) -> Note {
+pub(crate) fn location_note(text: String, remedy: impl Into<Hint>) -> Note {
     Note::with_hint("location", text, remedy)
 }
 
@@ -52,18 +53,35 @@ pub(crate) fn address_mistake(cluster: &Topology) -> Option<String> {
     Some(format!("{first} is not an address like 10.0.0.1:6111{more}"))
 }
 
-/// Finds machines with the same location, if that is the only reason why the rules can't be
-/// satisfied. Returns the hints of the error.
-pub(crate) fn shared_location_as_cause(cluster: &Topology, rules: Rules) -> Option<Vec<String>> {
-    let shared = shared_location(cluster)?;
-    let apart = Topology::new(cluster.services().iter().map(on_own_host)).ok()?;
-    let has_other_cause = !apart.remedies(rules).is_empty();
-    if has_other_cause {
-        return None;
+/// The hint for an error, if the rules would leave more room with other locations: machines share
+/// one, or all lack the volume.
+pub(crate) fn location_as_cause(cluster: &Topology, rules: Rules) -> Option<Hint> {
+    let corrected = |correct: fn(&Service) -> Service| {
+        Topology::new(cluster.services().iter().map(correct)).ok()
+    };
+    let note = if let Some(shared) = shared_location(cluster) {
+        let has_other_cause = !corrected(on_own_host)?.remedies(rules).is_empty();
+        if has_other_cause {
+            return None;
+        }
+        shared
+    } else {
+        let missing = missing_volume(cluster)?;
+        if lacking_services(&corrected(with_volume)?, rules) >= lacking_services(cluster, rules) {
+            return None;
+        }
+        missing
+    };
+    let remedy = note.hints.into_iter().next()?;
+    Some(remedy.with_remark(note.text))
+}
+
+/// The number of new services that a cluster needs for some rules.
+fn lacking_services(cluster: &Topology, rules: Rules) -> usize {
+    match cluster.remedies(rules).pop() {
+        Some(Remedy::Services(additions)) => additions.iter().map(|new| new.services).sum(),
+        _ => 0,
     }
-    let mut hints = vec![shared.text];
-    hints.extend(shared.hints.into_iter().map(|hint| hint.text));
-    Some(hints)
 }
 
 /// The message if [`are_all_locked`].
@@ -99,11 +117,11 @@ fn machine_in_several_hosts(cluster: &Topology) -> Option<Note> {
     let text = format!("{machine} is in {} hosts{case}: {}", names.len(), first_names(&names));
     let remedy =
         "give all services of a machine the same host, or it can get several replicas of a base";
-    let note = location_note(text, remedy);
-    Some(match split_machines.count() {
-        0 => note,
-        more => note.hint(format!("the same applies to {}", plural(more, "more machine"))),
-    })
+    let remark = match split_machines.count() {
+        0 => None,
+        more => Some(format!("the same applies to {}", plural(more, "more machine"))),
+    };
+    Some(location_note(text, Hint { remark, ..Hint::from(remedy) }))
 }
 
 /// Finds machines with the same location. Together they can hold only one replica of a base.
@@ -169,7 +187,7 @@ fn missing_level(cluster: &Topology) -> Option<Note> {
         plural(cluster.services().len(), "service"),
     );
     let example = format!("other services have a {level}, like {longest}");
-    Some(location_note(text, level_remedy(cluster, level)).hint(example))
+    Some(location_note(text, Hint::from(level_remedy(cluster, level)).with_remark(example)))
 }
 
 /// Finds a site with one host and almost the same name as a large site.
@@ -270,6 +288,12 @@ fn on_own_host(service: &Service) -> Service {
     relocated(service, Location::new(parts).unwrap_or_else(|_| old.clone()))
 }
 
+/// The service with a volume at the end of its location.
+fn with_volume(service: &Service) -> Service {
+    let old = service.location();
+    relocated(service, Location::new(old.tokens().chain(["0"])).unwrap_or_else(|_| old.clone()))
+}
+
 #[cfg(test)]
 mod tests {
     use std::fs;
@@ -327,8 +351,8 @@ mod tests {
     #[test]
     fn a_shared_location_is_behind_a_refusal_that_it_causes() {
         let cluster = cluster("1:1=ubuntu.0 2:1=ubuntu.0 3:1=ubuntu.0");
-        let found = |replicas| shared_location_as_cause(&cluster, Rules::new(replicas).unwrap());
-        assert_eq!(found(3).unwrap()[0], shared_location(&cluster).unwrap().text);
+        let found = |replicas| location_as_cause(&cluster, Rules::new(replicas).unwrap());
+        assert_eq!(found(3).unwrap().remark.unwrap(), shared_location(&cluster).unwrap().text);
         assert_eq!(found(4), None);
     }
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use meta0::{Level, Location, Service, Topology};
 
 use crate::cluster::topology::part_count;
-use crate::text::note::Note;
+use crate::text::note::{Hint, Note};
 use crate::text::words::quoted;
 
 /// The volume that a hint offers if the host has the volume of the neighbour already.
@@ -31,12 +31,13 @@ pub(crate) fn short_location_note(
     Some(Note::with_hint("location", text, hint))
 }
 
-/// The same warning for the first planned service with a short location, as the hints of an error.
-pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Vec<String>> {
+/// The same warning for the first planned service with a short location, as the hint of an error.
+pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Hint> {
     let planned = cluster.services().iter().filter(|service| service.is_imagined());
     let shortest = planned.map(Service::location).min_by_key(|location| part_count(location))?;
     let completion = Completion::find(cluster, shortest)?;
-    Some(vec![format!("{shortest} seems to lack {}", completion.cause()), completion.hint(cluster)])
+    let cause = format!("{shortest} seems to lack {}", completion.cause());
+    Some(Hint::from(completion.hint(cluster)).with_remark(cause))
 }
 
 /// A short location, and the parts that it lacks.

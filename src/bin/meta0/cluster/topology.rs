@@ -40,6 +40,12 @@ pub(crate) fn named_levels(cluster: &Topology) -> impl Iterator<Item = Level> {
     Level::ALL.into_iter().filter(|&level| has_level(cluster, level))
 }
 
+/// The coarsest level that has a domain with this name.
+pub(crate) fn domain_level(cluster: &Topology, name: &str) -> Option<Level> {
+    let has_domain = |level| cluster.domains(level).iter().any(|domain| domain.name() == name);
+    Level::ALL.into_iter().find(|&level| has_domain(level))
+}
+
 /// The cluster with some services changed. `change` must keep their addresses, IDs and locations.
 pub(crate) fn with_changed(
     cluster: &Topology,

@@ -25,6 +25,7 @@ use self::usage::{completions, man};
 use crate::failure::Failure;
 use crate::report::Verdict;
 use crate::system::terminal::{BAD, STRONG};
+use crate::text::selection::Detail;
 
 /// The colours of the help. There is no yellow, which is hard to read on white.
 const STYLES: Styles = Styles::styled().error(BAD).invalid(BAD).valid(STRONG);
@@ -151,8 +152,15 @@ fn ignore_case(command: Command) -> Command {
     command.mut_subcommands(ignore_case)
 }
 
-/// Returns the options of the program, and the command that the arguments name.
-pub(crate) fn parse(arguments: &[OsString]) -> Result<(Cli, Run), Error> {
+/// The options of the program, and the command that the arguments name.
+pub(crate) struct Parsed {
+    pub(crate) cli: Cli,
+    /// How much an error of the command says.
+    pub(crate) detail: Detail,
+    pub(crate) run: Run,
+}
+
+pub(crate) fn parse(arguments: &[OsString]) -> Result<Parsed, Error> {
     // If the first argument names a command, the parser needs no other command.
     let mut names = commands().map(|command| command.name);
     let only = names.find(|&name| arguments.get(1).is_some_and(|word| word == name));
@@ -162,6 +170,10 @@ pub(crate) fn parse(arguments: &[OsString]) -> Result<(Cli, Run), Error> {
     let command =
         commands().find(|command| command.name == name).expect("the program has no others");
     let cli = Cli::from_arg_matches(&matches)?;
+    let detail = match command_matches.try_get_one::<bool>("all") {
+        Ok(Some(&all)) => Detail::by_option(all),
+        _ => Detail::SHORT,
+    };
     let run = (command.parse)(&mut command_matches)?;
-    Ok((cli, run))
+    Ok(Parsed { cli, detail, run })
 }

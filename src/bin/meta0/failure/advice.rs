@@ -19,6 +19,9 @@ const IN_COMMAND: usize = 4;
 /// The end of a hint that names another command without its input.
 pub(crate) const KEEP_OPTIONS: &str = " (keep your other options)";
 
+/// The same for a command that lacks some options of this one.
+pub(crate) const SAME_INPUT: &str = " (keep your input and rules)";
+
 /// The values of `--max-load` and of the rules file. The last value of a name counts.
 pub(super) type MaxLoads = [(String, NonZeroU32)];
 
@@ -67,7 +70,7 @@ impl Wording<'_> {
     pub(crate) fn hint(self, advice: &Advice) -> Hint {
         let instructions = self.instructions(advice);
         let effect = &advice.proposal.effect;
-        let mut text = if is_about_loads(advice) && !advice.risks.is_empty() {
+        let mut text = if !advice.is_advised() {
             format!("not advised: {} {effect}", instructions.options)
         } else if instructions.steps.is_empty() {
             format!("{} {effect}", instructions.options)
@@ -77,7 +80,7 @@ impl Wording<'_> {
         if instructions.has_command() {
             text += KEEP_OPTIONS;
         }
-        Hint { text, caveats: caveats(advice) }
+        Hint { is_minor: !advice.is_advised(), ..Hint::from(text).with_prices(prices(advice)) }
     }
 
     /// Advice as one of several ways to a plan.
@@ -91,11 +94,9 @@ impl Wording<'_> {
         if advice.proposal.settings.iter().any(|setting| matches!(setting, Setting::Hold(_))) {
             text += ", if these services will return";
         }
-        let mut caveats = caveats(advice);
-        if let Some(options) = self.planned_services(advice) {
-            caveats.push(format!("to try it first: {options}"));
-        }
-        Hint { text, caveats }
+        let remark =
+            self.planned_services(advice).map(|options| format!("to try it first: {options}"));
+        Hint { remark, ..Hint::from(text).with_prices(prices(advice)) }
     }
 
     /// The options for the services that advice adds. `None` if there are none, or too many.
@@ -188,39 +189,42 @@ impl Wording<'_> {
     }
 }
 
-/// Whether advice only evens out loads. That is never worth a risk.
-pub(crate) const fn is_about_loads(advice: &Advice) -> bool {
-    matches!(advice.concern, Concern::Load | Concern::Unequal | Concern::Weight | Concern::Balance)
-}
-
 /// The step that unlocks services with the score 0.
 fn unlocking(names: &[String]) -> String {
     let services = agree(names.len(), "service that is", "services that are");
+    let examples = if names.len() > IN_COMMAND {
+        format!(" ({})", first_n(2, names.iter()))
+    } else {
+        String::new()
+    };
+    format!("unlock the {services} up with the score 0{examples}: {}", unlock_command(names))
+}
+
+/// The command of `OpenIO` that unlocks these services.
+pub(crate) fn unlock_command(names: &[String]) -> String {
     if names.len() > IN_COMMAND {
-        let first = first_n(2, names.iter());
-        return format!(
-            "unlock the {services} up with the score 0 ({first}): `openio cluster unlockall`"
-        );
+        return "`openio cluster unlockall`".to_owned();
     }
-    let names = names.iter().map(quoted).collect::<Vec<_>>().join(" ");
-    format!("unlock the {services} up with the score 0: `openio cluster unlock meta1 {names}`")
+    let names: Vec<_> = names.iter().map(quoted).collect();
+    format!("`openio cluster unlock meta1 {}`", names.join(" "))
 }
 
 /// The lines below a hint: each risk of the advice, and its effect on the loads.
-fn caveats(advice: &Advice) -> Vec<String> {
-    let mut caveats: Vec<_> = advice.risks.iter().map(risk_text).collect();
+pub(crate) fn prices(advice: &Advice) -> Vec<String> {
+    let mut prices = risk_lines(&advice.risks);
     if let Some(effect) = &advice.side_effect {
-        caveats.push(format!("but {effect}"));
+        prices.push(format!("but {effect}"));
     }
-    caveats
+    prices
 }
 
-/// A risk as a line below a hint.
-pub(crate) fn risk_text(risk: &Drawback) -> String {
-    match risk.concern {
-        Concern::Waiting => format!("but {risk}"),
-        _ => format!("less safe: {risk}"),
-    }
+/// A line below a hint for each risk. A wait comes last, since a short report has only the first
+/// line, and has to say if a hint is less safe.
+pub(crate) fn risk_lines(risks: &[Drawback]) -> Vec<String> {
+    let (waits, others): (Vec<_>, Vec<_>) =
+        risks.iter().partition(|risk| risk.concern == Concern::Waiting);
+    let less_safe = others.into_iter().map(|risk| format!("less safe: {risk}"));
+    less_safe.chain(waits.into_iter().map(|wait| format!("but {wait}"))).collect()
 }
 
 /// The name that stands for all services.

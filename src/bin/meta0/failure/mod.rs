@@ -14,7 +14,8 @@ use meta0::plans::ApplyError;
 use serde::Serialize;
 
 use crate::system::terminal::{self, wrap};
-use crate::text::note::{Hint, Note, Severity, to_text};
+use crate::text::note::{Hint, Note, Severity};
+use crate::text::selection::{Detail, Selection};
 use crate::text::words::quoted;
 
 /// One or more errors that end the program.
@@ -161,9 +162,11 @@ impl Failure {
     }
 
     /// Prints the errors on standard error, and returns the exit status.
-    pub(crate) fn print(&self) -> ExitCode {
+    pub(crate) fn print(&self, detail: Detail) -> ExitCode {
         terminal::end_progress();
-        let text = to_text(&self.problems);
+        // Only the remedies of an impossible wish are alternatives, of which the best suffice.
+        let detail = if self.is_impossible() { detail } else { Detail::All };
+        let text = Selection::new(&self.problems, detail).text();
         // If this fails, the error can't be reported anywhere.
         let _ = anstream::stderr().lock().write_all(wrap(text, true).as_bytes());
         ExitCode::from(self.status)

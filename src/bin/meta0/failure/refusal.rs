@@ -9,10 +9,13 @@ use meta0::{DecommissionError, Level, RebalanceError, Topology};
 
 use super::Failure;
 use super::advice::{MaxLoads, Wording, too_low};
-use crate::cluster::locations::{level_remedy, shared_location_as_cause};
+use crate::cluster::locations::{level_remedy, location_as_cause};
 use crate::cluster::planned::short_location_as_cause;
 use crate::cluster::topology::with_own_domains;
 use crate::text::note::{Hint, Note};
+
+/// The number of hints that a short error has.
+const BEST_REMEDIES: usize = 2;
 
 impl Failure {
     /// The failure for a wish that would empty `leavers`.
@@ -34,11 +37,12 @@ impl Failure {
                 | Decommission(DecommissionError::Unsatisfiable(proof)),
             ) => {
                 let note = unsatisfiable_note(proof, wording, setup);
-                Self::of_impossible(note.hints(or_more_services(remedies)))
+                Self::of_impossible(with_remedies(note, remedies))
             }
             ReviewError::Operation(Decommission(error @ DecommissionError::NowhereToGo { .. })) => {
-                let note = Note::new("", "no plan").because(error.to_string());
-                Self::of_impossible(note.hints(or_more_services(remedies)))
+                let cause = location_as_cause(cluster, setup.options.get_rules());
+                let note = Note::new("", "no plan").because(error.to_string()).hints(cause);
+                Self::of_impossible(with_remedies(note, remedies))
             }
             ReviewError::Input(error) if error.key == "keep_tolerance" => {
                 Self::new(&error.reason).prefixed("--keep-tolerance").hints(remedies)
@@ -57,33 +61,32 @@ fn drained_cluster(setup: &Setup, leavers: &[String]) -> Topology {
     setup.topology.drained(&drained)
 }
 
-/// Why the rules can't be satisfied, with hints if the locations look like the cause.
+/// Why the rules can't be satisfied, with a hint if the locations look like the cause.
 fn unsatisfiable_note(proof: &Unsatisfiable, wording: Wording<'_>, setup: &Setup) -> Note {
     let mut reason = proof.to_string();
     if let Some(needed) = proof.max_load {
         reason += &too_low(wording.max_loads, wording.cluster, needed).text;
     }
-    let location_hints = short_location_as_cause(&setup.topology)
-        .or_else(|| wrong_locations(proof, wording.cluster, setup))
-        .unwrap_or_default();
-    Note::new("", "the rules can't be satisfied").because(reason).hints(location_hints)
+    let cause = short_location_as_cause(&setup.topology)
+        .or_else(|| wrong_locations(proof, wording.cluster, setup));
+    Note::new("", "the rules can't be satisfied").because(reason).hints(cause)
 }
 
-/// The remedies. If the library has found none, a cluster lacks more services than it plans with.
-fn or_more_services(remedies: Vec<Hint>) -> Vec<Hint> {
-    if remedies.is_empty() { vec!["add services that can get replicas".into()] } else { remedies }
+/// Adds the remedies below the hints of a note. If the library has found none, a cluster lacks more
+/// services than it plans with.
+fn with_remedies(note: Note, remedies: Vec<Hint>) -> Note {
+    if remedies.is_empty() {
+        return note.hint("add services that can get replicas");
+    }
+    note.hints(remedies).with_best_hints(BEST_REMEDIES)
 }
 
-/// Hints if the locations may be the cause: they lack a level, or machines share one.
-fn wrong_locations(
-    proof: &Unsatisfiable,
-    cluster: &Topology,
-    setup: &Setup,
-) -> Option<Vec<String>> {
+/// A hint if the locations may be the cause: they lack a part, or machines share one.
+fn wrong_locations(proof: &Unsatisfiable, cluster: &Topology, setup: &Setup) -> Option<Hint> {
     let rules = proof.rules;
     // The services that lack a level are in a domain without a name.
     let Some(unnamed) = proof.domains.iter().find(|domain| domain.name == "-") else {
-        return shared_location_as_cause(cluster, rules);
+        return location_as_cause(cluster, rules);
     };
     let level = unnamed.level;
 
@@ -92,16 +95,15 @@ fn wrong_locations(
         && let Some(on_hosts) = cluster.with_host_locations()
         && Shares::new(&on_hosts, setup.mapping.digits(), rules).is_err()
     {
-        return shared_location_as_cause(cluster, rules);
+        return location_as_cause(cluster, rules);
     }
 
-    let mut hints = vec![format!("services without a {level} count as one {level}")];
-    hints.push(level_remedy(cluster, level));
+    let mut remark = format!("services without a {level} count as one {level}");
     // The last remedy adds services.
     if let Some(completed) = with_own_domains(cluster)
         && let Some(lacking) = completed.remedies(rules).pop()
     {
-        hints.push(format!("even with the {level}s in the locations, the cluster needs {lacking}"));
+        remark = format!("{remark}. Even with their {level}s, the cluster needs {lacking}");
     }
-    Some(hints)
+    Some(Hint::from(level_remedy(cluster, level)).with_remark(remark))
 }

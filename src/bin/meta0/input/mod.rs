@@ -58,7 +58,7 @@ impl fmt::Display for Input {
 }
 
 /// The cluster of a list of services, and further facts about the list.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Cluster {
     pub(crate) topology: Topology,
     /// The number of services of other types.

@@ -6,65 +6,60 @@ use meta0::files::Setup;
 use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service};
 
-use crate::failure::advice::{Wording, is_about_loads};
-use crate::text::note::Note;
-use crate::text::words::{first_n, quoted_option, repeated_option};
+use crate::failure::advice::{Wording, prices, unlock_command};
+use crate::text::note::{Hint, Note};
+use crate::text::words::{first_n, fitting, quoted_option, repeated_option};
 
-/// A drawback with its advice. Without any, the hint says what helps outside of this command.
-pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wording<'_>) -> Note {
+/// A drawback without a hint.
+pub(crate) fn plain_note(drawback: &Drawback) -> Note {
     let about = drawback.concern.name();
     // The reason is kept apart, since the layout gives a long reason its own line.
-    let mut note = match drawback.text.split_once(": ") {
+    let note = match drawback.text.split_once(": ") {
         Some((fact, reason)) => Note::new(about, fact).because(reason),
         None => Note::new(about, &drawback.text),
     };
-
-    let remedy = advice.iter().find(|advice| advice.drawback.as_ref() == Some(drawback));
-    if let Some(remedy) = remedy
-        && !is_repeated(remedy, advice)
-    {
-        note = note.hint(wording.hint(remedy));
-    }
-    if drawback.concern == Concern::Removals && drawback.is_warning {
-        let replicas = wording.options.get_rules().replicas();
-        note = note.hint(format!("--replicas {replicas} confirms the removals"));
-    } else if remedy.is_none()
-        && let Some(hint) = hint_without_advice(drawback)
-    {
-        note = note.hint(hint);
-    }
-
+    let note = Note { relevance: drawback.relevance, ..note };
     if drawback.is_warning { note.warning() } else { note }
 }
 
-/// The hint for a drawback against which the review has no advice.
-fn hint_without_advice(drawback: &Drawback) -> Option<String> {
-    match (drawback.concern, &drawback.obstacle) {
-        (Concern::Refill, _) => {
-            Some(repeated_option("--drain", &drawback.names) + " keeps this from happening")
-        }
-        (Concern::Crowding, Some(obstacle)) => {
-            Some(format!("spreading is no way out: {}", without_details(obstacle)))
-        }
-        (Concern::DataLoss | Concern::QuorumLoss, Some(obstacle)) => {
-            Some(format!("a cap is no way out: {}", without_details(obstacle)))
-        }
-        (concern, _) => general_hint(concern).map(str::to_owned),
+/// A drawback with its advice. Without any, the hint says what helps outside of this command.
+pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wording<'_>) -> Note {
+    let mut note = plain_note(drawback);
+    let remedy = advice.iter().find(|advice| advice.drawback.as_ref() == Some(drawback));
+    if let Some(hint) = best_hint(drawback, remedy, wording) {
+        note = note.hint(hint);
     }
+    if drawback.concern == Concern::Removals && drawback.is_warning {
+        let replicas = wording.options.get_rules().replicas();
+        note = note.hint(format!("--replicas {replicas} confirms the removals")).with_best_hints(1);
+    }
+    note
 }
 
-/// The first clause of an obstacle. The rest is about rules that the user hasn't set.
-fn without_details(obstacle: &str) -> &str {
-    let clause = obstacle.split_once(": ").map_or(obstacle, |(clause, _)| clause);
-    clause.split_once("; ").map_or(clause, |(clause, _)| clause)
+/// The words for a warning in the first line of a report.
+pub(crate) fn first_line_text(warning: &Note) -> String {
+    // The reason of these warnings counts a milder loss than the worst one.
+    let is_larger_loss =
+        [Concern::LargerLoss, Concern::LargerDataLoss].map(Concern::name).contains(&warning.about);
+    if is_larger_loss { warning.text.clone() } else { fitting(warning.sentence(), &warning.text) }
 }
 
-/// Whether an earlier note about loads has the same hint.
-fn is_repeated(advice: &Advice, all_advice: &[Advice]) -> bool {
-    all_advice.iter().any(|other| {
-        let is_earlier = other.concern < advice.concern;
-        is_earlier && is_about_loads(other) && other.proposal.settings == advice.proposal.settings
-    })
+/// What to do about a drawback, if anything helps. `remedy` is the advice against it.
+fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: Wording<'_>) -> Option<Hint> {
+    match (drawback.concern, remedy) {
+        (Concern::Evacuation, _) => {
+            let unlock = unlock_command(&drawback.names);
+            let text =
+                format!("unlock them with {unlock}, or name them with --drain to empty them");
+            Some(Hint::from(text).with_prices(remedy.map(prices).unwrap_or_default()))
+        }
+        (_, Some(remedy)) => Some(wording.hint(remedy)),
+        (Concern::Refill, None) => {
+            let drain = repeated_option("--drain", &drawback.names);
+            Some(format!("{drain} keeps this from happening").into())
+        }
+        (concern, None) => general_hint(concern).map(Hint::from),
+    }
 }
 
 /// What helps against a kind of drawback, whatever the options are.

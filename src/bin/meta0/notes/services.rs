@@ -36,9 +36,12 @@ pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules
     if let Some(text) = address_mistake(topology) {
         notes.push(Note::new("address", text));
     }
-    notes.extend(location_mistakes(topology));
+    let mistakes = location_mistakes(topology);
+    // A mistake in the locations is the likely cause of a single domain.
+    let has_mistakes = !mistakes.is_empty();
+    notes.extend(mistakes);
     if let Some(note) = single_domain_note(topology, rules) {
-        notes.push(note);
+        notes.push(if has_mistakes { note.minor() } else { note });
     }
 
     if let Some(note) = host_option_note(cluster) {

@@ -54,8 +54,15 @@ pub(crate) struct Details<'a> {
     pub(super) plan: Option<&'a Plan>,
     /// The finest level whose loads and moves `--all` shows.
     pub(super) level: Level,
-    /// Whether the text has all rows of the tables.
-    pub(super) all: bool,
+    pub(crate) tables: Tables,
+}
+
+/// The tables that the text has. A page has all.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Tables {
+    None,
+    Short,
+    All,
 }
 
 /// The moves of a plan between the domains of a level.
@@ -78,9 +85,12 @@ impl<'a> ClusterView<'a> {
 
     /// The paragraphs of the text: one table, or with `--all` every breach, move and load.
     pub(super) fn paragraphs(&self) -> Vec<String> {
-        let Some(Details { level, all, .. }) = self.details else { return Vec::new() };
-        let mut paragraphs =
-            if all { self.all_paragraphs(level) } else { vec![short_loads(self.checks())] };
+        let Some(Details { level, tables, .. }) = self.details else { return Vec::new() };
+        let mut paragraphs = match tables {
+            Tables::None => Vec::new(),
+            Tables::Short => vec![short_loads(self.checks())],
+            Tables::All => self.all_paragraphs(level),
+        };
 
         // Bars of full blocks alone need no legend.
         if paragraphs.iter().any(|paragraph| paragraph.contains(['░', '▓'])) {
@@ -153,12 +163,12 @@ impl<'a> ClusterView<'a> {
 /// The one table that shows best what is wrong or what changes, and a line about the services.
 fn short_loads(checks: Checks<'_>) -> String {
     let services = Loads::for_services(checks);
-    if services.has_misplaced() || is_worth_a_short_table(&services) {
-        return services.short_text();
-    }
-
     let levels: Vec<_> =
         distinct_levels(checks.state).map(|level| Loads::for_domains(checks, level)).collect();
+    // Without a level between the cluster and its services, these are the only domains.
+    if services.has_misplaced() || (levels.is_empty() && is_worth_a_short_table(&services)) {
+        return services.short_text();
+    }
     let table = most_telling_level(&levels).map(Loads::short_text).unwrap_or_default();
     table + &services.summary(0)
 }
@@ -229,17 +239,18 @@ fn waves_section(plan: &Plan) -> Section {
 
 /// The numbers of a kind of breach before and after a plan, and a few examples from `source`.
 fn breach_text(checks: Checks<'_>, kind: BreachKind, source: &CheckReport) -> String {
+    let name = checks.kind_name(kind);
     let mut text = match checks.before {
         Some(before) if before.count(kind) > 0 => {
             let count_before = counted(before, kind);
             let count_after = grouped(checks.state.count(kind));
-            format!("{STRONG}{kind}{STRONG:#}: {count_before} before, {count_after} after\n")
+            format!("{STRONG}{name}{STRONG:#}: {count_before} before, {count_after} after\n")
         }
-        _ => format!("{BAD}{kind}{BAD:#}: {}\n", counted(checks.state, kind)),
+        _ => format!("{BAD}{name}{BAD:#}: {}\n", counted(checks.state, kind)),
     };
 
     let examples = source.examples(kind);
-    text.extend(examples.iter().map(|example| format!("  {example}\n")));
+    text.extend(examples.iter().map(|example| format!("  {}\n", checks.example(example))));
     let omitted = source.count(kind).saturating_sub(examples.len() as u64);
     text + &if_any(omitted, |count| format!("  and {} more\n", grouped(count)))
 }
@@ -252,10 +263,10 @@ fn breach_section(checks: Checks<'_>) -> Option<Section> {
         let count =
             if before.is_some() { grouped(state.count(kind)) } else { counted(state, kind) };
         [
-            Cell::new(kind.name().replace('_', " ")),
+            Cell::new(checks.kind_name(kind).replace('_', " ")),
             Cell::optional(before.map(|before| counted(before, kind))),
             Cell::new(count),
-            Cell::optional(source.examples(kind).first()),
+            Cell::optional(source.examples(kind).first().map(|first| checks.example(first))),
         ]
     });
     let count_title = if before.is_some() { "after" } else { "now" };

@@ -9,7 +9,7 @@ use crate::args::RuleArgs;
 use crate::report::copies::Copies;
 use crate::report::sentences::{kept_data, rules_lines, survived_losses, weights_text};
 use crate::report::{Checks, Fact, Medium};
-use crate::text::words::{agree, first_bases, first_names, grouped, plural};
+use crate::text::words::{agree, first_bases, first_names, grouped, if_any, plural};
 
 /// The maximum number of breaches that are shown as examples.
 const MAX_EXAMPLES: usize = 2;
@@ -68,10 +68,19 @@ impl Facts<'_> {
         let topology = self.checks.topology;
         let service_count = topology.services().len();
         let services = plural(service_count, "service");
-        let unavailable = match service_count - topology.available() {
-            0 => String::new(),
-            count => format!(" ({} unavailable)", grouped(count)),
-        };
+        let unavailable = service_count - topology.available();
+        // The check of a mapping counts its drained services as unavailable.
+        let loads = self.checks.before.unwrap_or(self.checks.state).loads().iter();
+        let drained = loads.filter(|load| load.is_drained() && load.is_up()).count();
+        let mut states = Vec::new();
+        for (count, state) in
+            [(drained, "drained"), (unavailable.saturating_sub(drained), "unavailable")]
+        {
+            if count > 0 {
+                states.push(format!("{} {state}", grouped(count)));
+            }
+        }
+        let unavailable = if_any(states.len(), |_| format!(" ({})", states.join(", ")));
         let digits = self.rule_args.digits();
         let bases = plural(digits.count(), "base");
         format!("{services}{unavailable}, {bases} ({})", plural(digits.get(), "digit"))
@@ -146,7 +155,7 @@ impl Facts<'_> {
     fn examples(&self) -> Vec<String> {
         let state = self.checks.state;
         let examples = BreachKind::ALL.into_iter().filter_map(|kind| state.examples(kind).first());
-        examples.take(MAX_EXAMPLES).map(ToString::to_string).collect()
+        examples.take(MAX_EXAMPLES).map(|breach| self.checks.example(breach)).collect()
     }
 }
 

@@ -12,7 +12,7 @@ use meta0::{Level, Location};
 use crate::report::table::{Cell, Table, bar};
 use crate::report::{Checks, WIDE};
 use crate::system::terminal::{BAD, GOOD, PLAIN};
-use crate::text::words::{agree, grouped, natural_key, plural};
+use crate::text::words::{agree, grouped, natural_key, plural, service_label};
 
 /// The maximum number of lines of a table without `--all`.
 const MAX_SHORT_LINES: usize = 12;
@@ -91,7 +91,7 @@ impl<'a> Row<'a> {
         let latest = after.or(before)?;
         let load_before = before.map_or(0, ServiceLoad::load);
         Some(Self {
-            name: earliest.name(),
+            name: service_label(earliest.name()),
             location: earliest.location(),
             weight: latest.unscaled_weight(),
             before: checks.before.is_some().then_some(load_before),
@@ -203,6 +203,8 @@ fn reason_to_be_empty(earliest: &ServiceLoad, latest: &ServiceLoad) -> &'static 
         "down"
     } else if !latest.is_up() {
         "lost"
+    } else if earliest.is_drained() {
+        "drained"
     } else if !earliest.is_available() {
         "unavailable"
     } else if latest.band().is_some_and(|band| band.ceil == 0) {
@@ -258,7 +260,8 @@ impl<'a> Loads<'a> {
     fn table_with(&self, rows: impl Iterator<Item = Vec<Cell>>) -> Table {
         let load = if self.checks.before.is_some() { ">after" } else { ">load" };
         let names = [&self.noun, "location", ">weight", ">before", load, ">by weight"];
-        let judgements = [">band", ">off", ">unavailable before", ">unavailable"];
+        let unavailable = format!(">{}", self.checks.unavailable_word());
+        let judgements = [">band", ">off", &format!("{unavailable} before"), &unavailable];
         Table::new(names.into_iter().chain(judgements)).rows(rows)
     }
 

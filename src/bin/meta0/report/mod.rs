@@ -21,17 +21,17 @@ use std::{fmt, iter};
 
 use meta0::plans::Shortfall;
 use meta0::proof::Budget;
-use meta0::reports::BreachKind;
+use meta0::reports::{Breach, BreachKind, ServiceLoad};
 use meta0::{CheckReport, Level, Plan, Topology};
 use serde::Serialize;
 
 pub(crate) use self::assessment::Assessment;
-pub(crate) use self::cluster::{ClusterView, Snapshot};
+pub(crate) use self::cluster::{ClusterView, Snapshot, Tables};
 pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::price::load_change;
-pub(crate) use self::review::ReviewKeys;
+pub(crate) use self::review::{ReviewKeys, advice_against};
 pub(crate) use self::sentences::{
     Risk, max_load_text, minimum, rules_lines, survived_losses, weights_text,
 };
@@ -42,13 +42,12 @@ use crate::args::{Format, PageArgs};
 use crate::failure::Failure;
 use crate::output::{SOURCE, Staged, is_quiet, print_text};
 use crate::system::terminal::{STRONG, wrap};
-use crate::text::note::{Note, Severity, to_text};
+use crate::text::note::{Note, Severity};
+use crate::text::selection::{Detail, Selection};
+use crate::text::words::escaped;
 
 /// The number of services above which a report shortens its tables.
 pub(crate) const WIDE: usize = 32;
-
-/// The number of characters that the first line of a report should have at most.
-const MAX_HEADLINE_LENGTH: usize = 105;
 
 /// The result of a command. The text has its parts in the order of the fields.
 #[derive(Debug)]
@@ -62,6 +61,8 @@ pub(crate) struct Report<'a> {
     pub(crate) page_head: Option<String>,
     /// The findings with their hints, the most important first.
     pub(crate) notes: Vec<Note>,
+    /// How much of the notes the text has.
+    pub(crate) detail: Detail,
     /// The lines about written files and the next command. A page leaves them out.
     pub(crate) outcome: Vec<String>,
     /// The risks that a page draws, each after the words that say when it applies.
@@ -83,6 +84,7 @@ impl Report<'_> {
             head,
             page_head: None,
             notes: Vec::new(),
+            detail: Detail::All,
             outcome: Vec::new(),
             risks: Vec::new(),
             facts: Vec::new(),
@@ -94,15 +96,19 @@ impl Report<'_> {
     }
 
     /// Adds what looks like a mistake in the input. It comes first, since it may be the cause of
-    /// all other findings.
+    /// all other findings. No text leaves it out.
     pub(crate) fn warnings(mut self, warnings: &[Note]) -> Self {
-        self.notes.splice(..0, warnings.iter().cloned().map(Note::warning));
+        self.notes.splice(..0, warnings.iter().map(|note| note.clone().warning().main()));
         self
     }
 
     pub(crate) fn notes(mut self, notes: impl IntoIterator<Item = Note>) -> Self {
         self.notes.extend(notes);
         self
+    }
+
+    pub(crate) fn detail(self, detail: Detail) -> Self {
+        Self { detail, ..self }
     }
 
     /// The report as text.
@@ -114,10 +120,12 @@ impl Report<'_> {
         }
 
         // The outcome has no paragraph of its own: it ends that of the notes, or else the head.
-        let mut paragraphs = if self.notes.is_empty() {
-            vec![self.head.clone() + &outcome]
+        let selection = Selection::new(&self.notes, self.detail);
+        let ending = selection.text() + &outcome;
+        let mut paragraphs = if selection.notes.is_empty() {
+            vec![self.head.clone() + &ending]
         } else {
-            vec![self.head.clone(), to_text(&self.notes) + &outcome]
+            vec![self.head.clone(), ending]
         };
         let facts = self.facts_for(Medium::Text).map(|fact| fact.to_string() + "\n");
         paragraphs.push(facts.collect());
@@ -162,8 +170,9 @@ impl Report<'_> {
         to_stderr: bool,
     ) -> Result<Verdict, Failure> {
         if is_quiet() {
-            let notes = self.notes.iter().filter(|note| self.is_printed_when_quiet(note));
-            print_text(&wrap(to_text(notes), true), true)?;
+            let mut notes = self.notes.clone();
+            notes.retain(|note| self.is_printed_when_quiet(note));
+            print_text(&wrap(Selection::new(&notes, self.detail).text(), true), true)?;
         } else if format == Format::Json {
             print_text(&self.json(keys), to_stderr)?;
         } else {
@@ -231,12 +240,6 @@ impl Report<'_> {
         files.commit()?;
         Ok(self.verdict)
     }
-}
-
-/// Returns `long` if it fits into the first line of a report after the verdict, and else `short`.
-pub(crate) fn fitting(long: String, short: impl Into<String>) -> String {
-    let room = MAX_HEADLINE_LENGTH - "PARTLY: ".len();
-    if long.chars().count() <= room { long } else { short.into() }
 }
 
 /// An object as one line of JSON.
@@ -364,6 +367,33 @@ impl<'a> Checks<'a> {
             let check = latest_first.find(|check| check.count(kind) > 0)?;
             Some((kind, check))
         })
+    }
+
+    /// The word for the services that should be empty and aren't: `drained` if all of them are.
+    pub(crate) fn unavailable_word(self) -> &'static str {
+        let loads = self.before.unwrap_or(self.state).loads();
+        let mut unavailable = loads.iter().filter(|load| !load.is_available() && load.load() > 0);
+        let first = unavailable.next();
+        let are_drained =
+            first.is_some_and(ServiceLoad::is_drained) && unavailable.all(ServiceLoad::is_drained);
+        if are_drained { "drained" } else { "unavailable" }
+    }
+
+    /// The title of a kind of breaches.
+    pub(crate) fn kind_name(self, kind: BreachKind) -> &'static str {
+        if kind == BreachKind::Unavailable { self.unavailable_word() } else { kind.name() }
+    }
+
+    /// A breach as a sentence. The library counts drained services as unavailable.
+    pub(crate) fn example(self, breach: &Breach) -> String {
+        let loads = self.before.unwrap_or(self.state).loads();
+        if let (BreachKind::Unavailable, [service]) = (breach.kind(), breach.services())
+            && loads.iter().any(|load| load.is_drained() && load.name() == service)
+        {
+            let base = breach.base().first_prefix();
+            return format!("base {base} is on {}, which is drained", escaped(service));
+        }
+        breach.to_string()
     }
 }
 

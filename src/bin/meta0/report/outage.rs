@@ -12,7 +12,7 @@ use meta0::review::{Advice, Setting};
 use meta0::{CheckReport, Level, Service, Topology};
 
 use crate::args::InputArgs;
-use crate::failure::advice::risk_text;
+use crate::failure::advice::risk_lines;
 use crate::report::Checks;
 use crate::text::note::{Hint, Note};
 use crate::text::words::{first_names, joined_caps, plural, quoted, sorted_names};
@@ -63,7 +63,7 @@ impl Outage {
             }
             let meanwhile = "until then, `meta0 decommission HOST` empties a dead host, if the \
                              others have room";
-            return vec![text.into(), meanwhile.into()];
+            return vec![Hint::from(text).with_remark(meanwhile)];
         }
         let Some(repair) = repair else {
             let text = format!("bring {pronoun} back: no plan repairs anything without {pronoun}");
@@ -83,7 +83,11 @@ impl Outage {
         let text = format!(
             "if {they_stay} {absent}, {first_step}`{command}` plans the repair, with {moves}"
         );
-        vec![Hint { text, caveats: repair.risks.iter().map(risk_text).collect() }]
+        vec![Hint::from(text).with_prices(risk_lines(&repair.risks))]
+    }
+
+    pub(super) const fn has_down(&self) -> bool {
+        !self.down.is_empty()
     }
 
     /// A sentence for the parts that are down, and one for those that are missing.

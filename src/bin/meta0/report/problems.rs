@@ -117,7 +117,7 @@ impl Problems {
         if let Some(first) = notes.iter().position(|note| note.about == MAPPING) {
             let cause_notes = causes.into_iter().map(|cause| Note::new("outage", cause));
             notes.splice(first..first, cause_notes);
-            notes[first].hints = hints;
+            notes[first] = notes[first].clone().hints(hints).with_best_hints(1);
         }
         notes.into_iter().map(Note::problem).collect()
     }
@@ -134,7 +134,12 @@ fn group_line(group: &[Note]) -> String {
 
 /// Says that the rules can't be satisfied, or else that the loads are uneven, if they are.
 fn loads_note(state: &CheckReport, plan: Option<&Plan>) -> Option<Note> {
-    let Some(proof) = state.unsatisfiable() else { return uneven_loads(state).map(mapping_note) };
+    let Some(proof) = state.unsatisfiable() else {
+        let note = mapping_note(uneven_loads(state)?);
+        // Loads can't be even while replicas are on services that should have none.
+        let has_cause = state.count(BreachKind::Unavailable) > 0;
+        return Some(if has_cause { note.minor() } else { note });
+    };
     let meanwhile = if plan.is_some() { " while services are away" } else { "" };
     let text = format!("the rules can't be satisfied{meanwhile}");
     Some(mapping_note(text).because(proof.to_string()))
@@ -170,10 +175,15 @@ fn invalid_phrases(state: &CheckReport, rules: Rules) -> Vec<String> {
 
     // Replicas on services that are down are counted as missing.
     let unavailable = state.loads().iter().filter(|load| load.is_up() && !load.is_available());
-    let replicas: u64 = unavailable.map(ServiceLoad::load).sum();
-    if replicas > 0 {
-        let replicas_are = agree(replicas, "replica is", "replicas are");
-        phrases.push(replicas_are + " on services that are up, but unavailable");
+    let (drained, locked): (Vec<_>, Vec<_>) = unavailable.partition(|load| load.is_drained());
+    for (loads, services) in
+        [(drained, "drained services"), (locked, "services that are up, but unavailable")]
+    {
+        let replicas: u64 = loads.into_iter().map(ServiceLoad::load).sum();
+        if replicas > 0 {
+            phrases
+                .push(format!("{} on {services}", agree(replicas, "replica is", "replicas are")));
+        }
     }
     phrases
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use meta0::parts::ServiceIndex;
 use meta0::reports::ServiceLoad;
-use meta0::{CheckReport, Level, Topology};
+use meta0::{CheckReport, Topology};
 
-use crate::cluster::topology::take_domains;
-use crate::text::words::{first_names, sorted_names};
+use crate::cluster::topology::{domain_level, take_domains};
+use crate::text::words::{first_names, service_label, sorted_names};
 
 /// A title such as `Plan to add rack r4`. `None` if the same services have replicas in both checks.
 pub(super) fn title(
@@ -44,13 +44,13 @@ fn names(cluster: &Topology, mut services: BTreeSet<ServiceIndex>) -> Vec<String
     let mut names = sorted_names(domains.into_iter().filter_map(|name| with_level(cluster, name)));
 
     let addresses = services.iter().map(|service| cluster.services()[service.index()].address());
-    names.extend(sorted_names(addresses.map(|address| format!("service {address}"))));
+    names.extend(sorted_names(
+        addresses.map(|address| format!("service {}", service_label(address))),
+    ));
     names
 }
 
 /// The name of a domain after the coarsest level that has it: `rack r4`.
 fn with_level(cluster: &Topology, name: &str) -> Option<String> {
-    let has_domain = |level| cluster.domains(level).iter().any(|domain| domain.name() == name);
-    let level = Level::ALL.into_iter().find(|&level| has_domain(level))?;
-    Some(format!("{level} {name}"))
+    Some(format!("{} {name}", domain_level(cluster, name)?))
 }

@@ -28,7 +28,7 @@ impl<'a> ReviewKeys<'a> {
 }
 
 /// The first advice against a kind of drawback.
-pub(super) fn advice_against(review: &Review, concern: Concern) -> Option<&Advice> {
+pub(crate) fn advice_against(review: &Review, concern: Concern) -> Option<&Advice> {
     review.advice.iter().find(|advice| advice.concern == concern)
 }
 

@@ -18,7 +18,7 @@ pub(crate) struct Verdict {
     ok: bool,
     #[serde(rename = "verdict")]
     name: &'static str,
-    /// The name of the original verdict, after [`Self::as_finding`].
+    /// The name of the first word, if `verdict` says something else.
     #[serde(skip_serializing_if = "Option::is_none")]
     finding: Option<&'static str>,
     #[serde(skip)]
@@ -57,6 +57,12 @@ impl Verdict {
     /// this verdict as `finding`.
     pub(crate) const fn as_finding(self) -> Self {
         Self { name: Self::DONE.name, finding: Some(self.name), ..self }
+    }
+
+    /// The verdict of a command whose JSON has only `ok` or `not_ok` as its `verdict`, and this
+    /// verdict as `finding`.
+    pub(crate) const fn as_expectation(self) -> Self {
+        Self { name: Self::ok_if(self.ok).name, finding: Some(self.name), ..self }
     }
 
     pub(crate) const fn with_status(self, status: u8) -> Self {

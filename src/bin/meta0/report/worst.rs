@@ -4,13 +4,13 @@ use meta0::Level;
 use meta0::questions::{DomainsLost, Harm, WorstLosses, WorstOptions};
 use serde::Serialize;
 
-use crate::failure::advice::KEEP_OPTIONS;
+use crate::failure::advice::SAME_INPUT;
 use crate::input::Placement;
 use crate::report::table::{Cell, Table};
 use crate::report::verdict::Verdict;
 use crate::report::{Fact, Report, Section};
 use crate::text::note::Note;
-use crate::text::words::{agree, grouped, natural_key, plural, sorted_names};
+use crate::text::words::{agree, grouped, natural_key, plural, repeated_option, sorted_names};
 
 /// The answer of `lose --any`.
 #[derive(Debug, Serialize)]
@@ -57,7 +57,7 @@ impl Worst {
 
         let mut report = Report::new("lose", verdict, head);
         if can_hurt {
-            let hint = outlive_hint(losses.count(), losses.level());
+            let hint = outlive_hint(losses.count(), losses.level(), &[]);
             report.notes.push(Note::with_hint("loss", worst, hint).problem());
             report.sections.push(losses_section(losses));
         }
@@ -123,11 +123,13 @@ fn percent(part: u64, whole: u64) -> String {
     }
 }
 
-/// The hint for a loss of some domains that stops bases.
-pub(crate) fn outlive_hint(count: usize, level: Level) -> String {
+/// The hint for a loss of some domains that stops bases, in a cluster without the services
+/// `emptied`.
+pub(crate) fn outlive_hint(count: usize, level: Level, emptied: &[String]) -> String {
+    let command = format!("meta0 outlive {count} {level} {}", repeated_option("--drain", emptied));
     format!(
-        "`meta0 outlive {count} {level}` looks for changes with which no such loss stops a \
-         base{KEEP_OPTIONS}"
+        "`{}` looks for changes with which no such loss stops a base{SAME_INPUT}",
+        command.trim_end()
     )
 }
 

@@ -1,4 +1,5 @@
 //! The parts of all messages: numbers and names in sentences, and notes.
 
 pub(crate) mod note;
+pub(crate) mod selection;
 pub(crate) mod words;

@@ -1,5 +1,6 @@
 //! A note: one finding of a report or an error, with its hints. This file lays out all of them.
 
+use meta0::review::Relevance;
 use serde::{Serialize, Serializer};
 
 use crate::system::terminal::{BAD, STRONG};
@@ -15,6 +16,8 @@ const MAX_SENTENCE_LENGTH: usize = 125;
 #[derive(Debug, Clone)]
 pub(crate) struct Note {
     pub(crate) severity: Severity,
+    /// A short report leaves out minor notes.
+    pub(crate) relevance: Relevance,
     /// The subject, for programs. A note about breaches has the name of their kind.
     pub(crate) about: &'static str,
     /// One fact.
@@ -52,19 +55,45 @@ impl Severity {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Hint {
     pub(crate) text: String,
-    /// What else happens then, such as `less safe: …`.
-    pub(crate) caveats: Vec<String>,
+    /// What else happens then, such as `less safe: …`. The worst comes first.
+    pub(crate) prices: Vec<String>,
+    /// A line that helps to follow the hint.
+    pub(crate) remark: Option<String>,
+    /// A short report leaves out minor hints.
+    pub(crate) is_minor: bool,
 }
 
 impl<T: Into<String>> From<T> for Hint {
     fn from(text: T) -> Self {
-        Self { text: text.into(), caveats: Vec::new() }
+        Self { text: text.into(), prices: Vec::new(), remark: None, is_minor: false }
+    }
+}
+
+impl Hint {
+    pub(crate) fn with_prices(self, prices: Vec<String>) -> Self {
+        Self { prices, ..self }
+    }
+
+    pub(crate) fn with_remark(self, remark: impl Into<String>) -> Self {
+        Self { remark: Some(remark.into()), ..self }
+    }
+
+    /// The lines below the hint.
+    pub(crate) fn caveats(&self) -> impl Iterator<Item = &String> {
+        self.prices.iter().chain(&self.remark)
     }
 }
 
 impl Note {
     pub(crate) fn new(about: &'static str, text: impl Into<String>) -> Self {
-        Self { severity: Severity::Note, about, text: text.into(), reason: None, hints: Vec::new() }
+        Self {
+            severity: Severity::Note,
+            relevance: Relevance::Normal,
+            about,
+            text: text.into(),
+            reason: None,
+            hints: Vec::new(),
+        }
     }
 
     pub(crate) fn with_hint(
@@ -97,6 +126,22 @@ impl Note {
         Self { severity: Severity::Warning, ..self }
     }
 
+    pub(crate) fn main(self) -> Self {
+        Self { relevance: Relevance::Main, ..self }
+    }
+
+    pub(crate) fn minor(self) -> Self {
+        Self { relevance: Relevance::Minor, ..self }
+    }
+
+    /// Makes all hints minor, except the first `count` that aren't minor already.
+    pub(crate) fn with_best_hints(mut self, count: usize) -> Self {
+        for hint in self.hints.iter_mut().filter(|hint| !hint.is_minor).skip(count) {
+            hint.is_minor = true;
+        }
+        self
+    }
+
     pub(crate) fn is_warning(&self) -> bool {
         self.severity == Severity::Warning
     }
@@ -115,9 +160,9 @@ impl Note {
             return None;
         }
         let mut lines = Vec::new();
-        for Hint { text, caveats } in &self.hints {
-            lines.push(text.clone());
-            lines.extend(caveats.iter().map(|caveat| format!("  {caveat}")));
+        for hint in &self.hints {
+            lines.push(hint.text.clone());
+            lines.extend(hint.caveats().map(|caveat| format!("  {caveat}")));
         }
         Some(lines.join("\n"))
     }
@@ -136,9 +181,9 @@ impl Note {
         }
 
         if self.hints != hints_above {
-            for Hint { text, caveats } in &self.hints {
-                lines.push(format!("  {STRONG}hint:{STRONG:#} {}", escaped(text)));
-                lines.extend(caveats.iter().map(|caveat| format!("    {}", escaped(caveat))));
+            for hint in &self.hints {
+                lines.push(format!("  {STRONG}hint:{STRONG:#} {}", escaped(&hint.text)));
+                lines.extend(hint.caveats().map(|caveat| format!("    {}", escaped(caveat))));
             }
         }
 

@@ -7,6 +7,15 @@ use std::path::Path;
 
 use meta0::{Base, Level, Rules};
 
+/// The number of characters that the first line of a report should have at most.
+const MAX_HEADLINE_LENGTH: usize = 105;
+
+/// Returns `long` if it fits into the first line of a report after the verdict, and else `short`.
+pub(crate) fn fitting(long: String, short: impl Into<String>) -> String {
+    let room = MAX_HEADLINE_LENGTH - "PARTLY: ".len();
+    if long.chars().count() <= room { long } else { short.into() }
+}
+
 /// Escapes control characters and invisible marks, such as `\n` and `\u{202e}`. Otherwise a name in
 /// an input file could forge a line of a report. Escaping a text twice doesn't change it again.
 pub(crate) fn escaped(text: &str) -> String {
@@ -48,6 +57,11 @@ pub(crate) fn if_any<N: Copy + Default + PartialEq>(
     text: impl FnOnce(N) -> String,
 ) -> String {
     if count == N::default() { String::new() } else { text(count) }
+}
+
+/// The name of a service for people: its address, or the location of a planned service.
+pub(crate) fn service_label(address: &str) -> &str {
+    address.strip_prefix("imagined:").unwrap_or(address)
 }
 
 /// The prefixes of the first bases of a list.

@@ -243,6 +243,17 @@ impl RuleArgs {
         Ok(locked.drained(&drained))
     }
 
+    /// A listed cluster with the values of [`Self::weigh`], and the note about obsolete names.
+    pub(crate) fn applied_to(
+        &self,
+        listed: Cluster,
+        mapping: Option<&PrefixMapping>,
+    ) -> Result<Cluster, Failure> {
+        let topology = self.weigh(&listed, mapping)?;
+        let obsolete = self.obsolete_note(Naming { cluster: &topology, mapping });
+        Ok(Cluster { topology, obsolete, ..listed })
+    }
+
     /// The cluster with the weights, maximum loads and named caps of these rules. The unknown
     /// services of `mapping` can be named too.
     pub(crate) fn weigh(

@@ -2,7 +2,6 @@
 
 use clap::{Args, ValueHint};
 use meta0::PrefixMapping;
-use meta0::parts::Naming;
 use meta0::review::Wish;
 
 use crate::args::no_effect::ignored_note;
@@ -128,11 +127,7 @@ impl BootstrapArgs {
     /// The services of the file or the namespace, with their weights.
     fn read_cluster(&mut self) -> Result<Cluster, Failure> {
         self.rules.fetch(Some(self.cluster.services_mut()), None)?;
-        let cluster = self.cluster.read(&self.rules)?;
-        let obsolete =
-            self.rules.obsolete_note(Naming { cluster: &cluster.topology, mapping: None });
-        let topology = self.rules.weigh(&cluster, None)?;
-        Ok(Cluster { topology, obsolete, ..cluster })
+        self.rules.applied_to(self.cluster.read(&self.rules)?, None)
     }
 
     /// The last lines of the report: where the mapping is, or how to write it.

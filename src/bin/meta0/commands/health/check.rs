@@ -83,7 +83,7 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_enum, default_value_t, help_heading = "Output")]
     format: MonitorFormat,
 
-    /// Show all services and domains in the tables
+    /// Show all findings and hints, and all services and domains in the tables
     #[arg(long, help_heading = "Output")]
     all: bool,
 }
@@ -373,7 +373,7 @@ fn print_for_cron(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdic
     let problem_notes = findings.iter().filter(|note| note.severity == Severity::Problem);
     for hint in assessment.run.iter().chain(problem_notes).flat_map(|note| &note.hints) {
         hints.push(format!("hint: {}\n", escaped(&hint.text)));
-        for caveat in &hint.caveats {
+        for caveat in hint.caveats() {
             hints.push(format!("  {}\n", escaped(caveat)));
         }
     }

@@ -16,6 +16,7 @@ use crate::live::{Namespace, duration};
 use crate::report::Verdict;
 use crate::system::signals::interrupt;
 use crate::text::note::Note;
+use crate::text::selection::Detail;
 use crate::text::words::{agree, escaped, first_names, plural};
 
 const COMMAND: &str = "meta2 index";
@@ -75,7 +76,7 @@ impl Round {
         if self == Self::First {
             return Err(failure);
         }
-        failure.print();
+        failure.print(Detail::All);
         Ok(())
     }
 }
@@ -96,7 +97,7 @@ pub(super) fn run(args: &IndexArgs) -> Result<Verdict, Failure> {
             return Ok(Verdict::DONE);
         }
         if let Err(failure) = args.index_all(Round::Later, start) {
-            failure.print();
+            failure.print(Detail::All);
         }
     }
 }

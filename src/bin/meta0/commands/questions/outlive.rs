@@ -9,12 +9,11 @@ use serde_json::{Value, json};
 
 use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level, up_to};
 use crate::failure::Failure;
-use crate::failure::advice::risk_text;
+use crate::failure::advice::risk_lines;
 use crate::output::reject_overwrites;
-use crate::report::{
-    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, load_change,
-};
+use crate::report::{Medium, Report, Risk, Snapshot, Verdict, load_change};
 use crate::text::note::{Hint, Note};
+use crate::text::selection::Detail;
 use crate::text::words::{agree, caps_text, if_any, plural};
 
 const HELP: &str = "\
@@ -141,7 +140,7 @@ impl Outlived<'_> {
         let effect = if self.risk.stopped == 0 { "keeps it so" } else { "prevents this" };
         let remedy = match self.ways.first() {
             None => format!("no change was found that {effect}: {}", self.obstacle),
-            // A page has no hints, so it names a change here.
+            // The picture of a page has no hints, so it names a change here.
             Some(way) if matches!(medium, Medium::Page) => {
                 format!("the smallest change that {effect}: {}", changes_in_words(way, rules))
             }
@@ -152,20 +151,6 @@ impl Outlived<'_> {
         format!("{}: {}\n{remedy}\n", self.verdict(), self.risk_text())
     }
 
-    /// Two facts of the page for each way: the change, and its price in load.
-    fn page_facts(&self, rules: Rules, current: &CheckReport) -> Vec<Fact> {
-        let mut facts = Vec::new();
-        for (way, number) in self.ways.iter().zip(1..) {
-            let moves = plural(way.outlook().plan().moves(), "move");
-            let change = format!("{}, with {moves}", changes_in_words(way, rules));
-            facts.push(Fact::new(format!("change {number}"), change).only(Medium::Page));
-            if let Some(loads) = load_change(current, way.outlook().report()) {
-                facts.push(Fact::new("  loads", loads).only(Medium::Page));
-            }
-        }
-        facts
-    }
-
     /// A way with its moves, its risks, and its price in load.
     fn hint(&self, way: &Way, rules: Rules, current: &CheckReport) -> Hint {
         let outlook = way.outlook();
@@ -173,12 +158,10 @@ impl Outlived<'_> {
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
         let changes = changes_as_options(way, rules, self.cluster);
-        let mut caveats: Vec<_> = outlook.warnings().iter().map(risk_text).collect();
-        caveats.extend(load_change(current, outlook.report()));
-        Hint {
-            text: format!("{changes}, with {}{removals}", plural(plan.moves(), "move")),
-            caveats,
-        }
+        let mut prices = risk_lines(outlook.warnings());
+        prices.extend(load_change(current, outlook.report()));
+        let text = format!("{changes}, with {}{removals}", plural(plan.moves(), "move"));
+        Hint::from(text).with_prices(prices)
     }
 
     /// The report. `rules` are the current ones, and `current` is the check with them.
@@ -186,11 +169,10 @@ impl Outlived<'_> {
         let head = self.head(rules, Medium::Text);
         let mut report = Report::new("outlive", self.verdict().as_finding(), head);
         report.page_head = Some(self.head(rules, Medium::Page));
-        report.facts = self.page_facts(rules, current);
         report.risks.push(("", self.risk));
 
         let hints = self.ways.iter().map(|way| self.hint(way, rules, current));
-        let risk = Note::new("loss", self.risk_text()).hints(hints);
+        let risk = Note::new("loss", self.risk_text()).hints(hints).main();
         report.notes.push(if self.is_safe() { risk } else { risk.problem() });
         // If the loss stops no further base, the text of the risk has this number already.
         if self.risk.stopped > 0 && self.risk.without_quorum > 0 {
@@ -198,23 +180,7 @@ impl Outlived<'_> {
                 agree(self.risk.without_quorum, "base has", "bases have") + " stopped already";
             report.notes.push(Note::new("not_counted", text).problem());
         }
-        if !self.ways.is_empty() {
-            report.sections.push(self.page_section(rules));
-        }
-        report
-    }
-
-    /// A table of the ways. The section has no text, since the text has the same in its hints.
-    fn page_section(&self, rules: Rules) -> Section {
-        let explanation = "After each of these changes, the loss stops no base. No plan for these \
-                           changes has fewer moves.";
-        let rows = self.ways.iter().map(|way| {
-            let plan = way.outlook().plan();
-            let changes = changes_as_options(way, rules, self.cluster);
-            [Cell::new(plan.moves()), Cell::positive(plan.removals()), Cell::new(changes)]
-        });
-        let table = Table::new([">moves", ">removals", "change"]).rows(rows);
-        Section::new("Changes", explanation).table("Rules and services", table).text(String::new())
+        report.detail(Detail::SHORT)
     }
 }
 

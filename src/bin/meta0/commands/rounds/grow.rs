@@ -5,8 +5,7 @@ use meta0::parts::Naming;
 use meta0::questions::{RoundFile, RoundRebalance};
 
 use crate::args::{FormatArgs, InputArgs, Locations, PageArgs, order};
-use crate::cluster::locations::location_mistakes;
-use crate::commands::rounds::{play, prepare};
+use crate::commands::rounds::{Source, play, prepare};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
 use crate::report::Verdict;
@@ -43,24 +42,19 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     args.input.cluster.add(&args.steps);
 
     let InputArgs { rules, confirm, .. } = &args.input;
-    let (cluster, mapping) =
-        args.input.cluster.read_with(rules, args.input.mapping()?, rules.digits())?;
+    let (listed, mapping) = args.input.read_listed()?;
     // This checks the rules too, so that errors name the options and not the keys of a rules file.
-    let setup = rules.setup(rules.weigh(&cluster, Some(&mapping))?, mapping.clone())?;
+    let (cluster, setup) = args.input.setup_with(rules, listed.clone(), mapping.clone())?;
     rules.restrict(&cluster.topology, Some(&mapping))?;
+    let warnings = args.input.warnings(&cluster, &setup);
 
-    let naming = Naming { cluster: &cluster.topology, mapping: Some(&mapping) };
-    let mut warnings = cluster.warnings.clone();
-    warnings.extend(confirm.inspect(&setup));
-    warnings.extend(location_mistakes(&cluster.topology));
-    warnings.extend(rules.obsolete_note(naming));
-
+    let naming = Naming { cluster: &listed.topology, mapping: Some(&mapping) };
     let rules_file = rules.to_file_for(naming);
     let round_files = round_files(&args.steps);
     let (mut scenario, rounds) =
-        prepare(&rules_file, &round_files, &cluster, Some(mapping), confirm.dead)?;
+        prepare(&rules_file, &round_files, &listed, Some(mapping), confirm.dead)?;
     let played = play(&mut scenario, rounds)?;
-    played.report("grow", &warnings, &scenario, &args.page, args.report.format)
+    played.report(Source::Steps(&args.steps), &warnings, &scenario, &args.page, args.report.format)
 }
 
 /// A round that rebalances the mapping as it is, and then a round for each step.

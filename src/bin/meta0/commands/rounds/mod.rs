@@ -3,27 +3,79 @@
 pub(super) mod grow;
 pub(super) mod scenario;
 
+use std::cmp::Reverse;
+
 use meta0::files::RulesFile;
 use meta0::parts::InputError;
 use meta0::plans::Shortfall;
 use meta0::questions::{ExpectedOutcome, Outcome, Round, RoundFile, Scenario};
-use meta0::review::Drawback;
+use meta0::review::{Drawback, Relevance};
 use meta0::{Level, PrefixMapping};
 use serde::Serialize;
 
-use crate::args::{Dead, Format, PageArgs};
+use crate::args::{Dead, Format, Locations, PageArgs};
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
+use crate::failure::advice::KEEP_OPTIONS;
 use crate::input::Cluster;
-use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict, fitting};
+use crate::notes::plan::{first_line_text, plain_note};
+use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict};
 use crate::text::note::Note;
-use crate::text::words::{escaped, plural};
+use crate::text::selection::Detail;
+use crate::text::words::{escaped, fitting, plural, repeated_option};
 
 /// A round with its name and its expected result.
 pub(crate) struct NamedRound {
     name: String,
     round: Round,
     expected: ExpectedOutcome,
+}
+
+/// Where the rounds come from.
+#[derive(Clone, Copy)]
+pub(crate) enum Source<'a> {
+    /// The steps of `grow`. A round without a step comes before them.
+    Steps(&'a [Locations]),
+    /// The file of `scenario`.
+    File,
+}
+
+impl Source<'_> {
+    const fn command(self) -> &'static str {
+        match self {
+            Self::Steps(_) => "grow",
+            Self::File => "scenario",
+        }
+    }
+
+    /// The words for the round at this place, if its name is too long.
+    fn round_by_number(self, place: usize) -> String {
+        match self {
+            Self::Steps(_) if place == 0 => "before step 1".to_owned(),
+            Self::Steps(_) => format!("in step {place}"),
+            Self::File => format!("in round {}", place + 1),
+        }
+    }
+
+    /// The hint for the warnings of the round at this place.
+    fn hint(self, place: usize) -> String {
+        let Self::Steps(steps) = self else {
+            return "`meta0 rebalance` plans a single round, with hints for its warnings. Name new \
+                    services with --add"
+                .to_owned();
+        };
+        let added = repeated_option("--add", steps[..place].iter().map(Locations::to_string));
+        let command = format!("meta0 rebalance {added}");
+        format!("`{}` plans this state at once, with hints{KEEP_OPTIONS}", command.trim_end())
+    }
+}
+
+/// A warning of a round, and what the same loss does after the last round.
+struct Warning<'a> {
+    place: usize,
+    drawback: &'a Drawback,
+    /// `None` in the last round, and unless the warning is about a loss.
+    at_end: Option<Drawback>,
 }
 
 /// A scenario with its rounds, as [`Scenario::of_files`] makes them.
@@ -123,23 +175,37 @@ impl PlayedRound {
 }
 
 impl PlayedRounds {
-    /// Whether all rounds ended as expected.
-    pub(crate) fn verdict(&self) -> Verdict {
-        Verdict::ok_if(self.rounds.iter().all(|round| round.missed.is_empty()))
+    /// `NOT OK` unless all rounds ended as expected.
+    fn verdict(&self) -> Verdict {
+        let has_warning = self.rounds.iter().any(|round| !round.outcome.drawbacks().is_empty());
+        let is_clean = self.rounds.last().is_none_or(|last| last.outcome.report().is_clean());
+        if self.rounds.iter().any(|round| !round.missed.is_empty()) {
+            Verdict::NOT_OK
+        } else if has_warning || !is_clean {
+            Verdict::OK_BUT
+        } else {
+            Verdict::OK
+        }
     }
 
     /// Prints the report, and writes its page. `end` is the scenario after the last round.
     pub(crate) fn report(
         &self,
-        command: &'static str,
-        warnings: &[Note],
+        source: Source<'_>,
+        mistakes: &[Note],
         end: &Scenario,
         page: &PageArgs,
         format: Format,
     ) -> Result<Verdict, Failure> {
-        let mut report = Report::new(command, self.verdict(), self.head())
-            .notes(self.notes())
-            .warnings(warnings);
+        let warnings = self.warnings(end);
+        let head = self.head(source, warnings.first());
+        let mut report = Report::new(source.command(), self.verdict().as_expectation(), head)
+            .notes(self.notes(source, &warnings))
+            .warnings(mistakes)
+            .detail(Detail::SHORT);
+        if self.verdict().is_ok() && warnings.first().is_some_and(|worst| worst.at_end.is_some()) {
+            report.outcome.push(self.end_line());
+        }
         report.sections.push(self.section());
         report.cluster = self.rounds.last().map(|last| {
             let placement = (end.mapping(), end.topology());
@@ -148,24 +214,54 @@ impl PlayedRounds {
         report.publish(self, format, page)
     }
 
-    /// The first lines of the report: the verdict, the worst warning, and the state at the end.
-    fn head(&self) -> String {
-        let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
-        let size = format!("{} and {}", plural(self.rounds.len(), "round"), plural(moves, "move"));
-        let end_line = match self.rounds.last() {
-            Some(last) => format!("after {size}, {}", self.end_text(last)),
-            None => format!("after {size}"),
+    /// The warnings of all rounds in their order, except that the worst comes first.
+    fn warnings(&self, end: &Scenario) -> Vec<Warning<'_>> {
+        let mut warnings = Vec::new();
+        for (place, round) in self.rounds.iter().enumerate() {
+            let is_last = place + 1 == self.rounds.len();
+            for drawback in round.outcome.drawbacks() {
+                let at_end =
+                    if is_last { None } else { drawback.recounted(end.mapping(), end.topology()) };
+                warnings.push(Warning { place, drawback, at_end });
+            }
+        }
+        let rank = |warning: &Warning<'_>| {
+            let Drawback { relevance, concern, bases, .. } = *warning.drawback;
+            (relevance, concern, Reverse(bases))
+        };
+        if let Some(worst) = (0..warnings.len()).min_by_key(|&place| rank(&warnings[place])) {
+            warnings[..=worst].rotate_right(1);
+        }
+        warnings
+    }
+
+    /// The first lines of the report: the verdict, the `worst` warning, and the state at the end.
+    fn head(&self, source: Source<'_>, worst: Option<&Warning<'_>>) -> String {
+        let verdict = self.verdict();
+        if verdict != Verdict::OK_BUT {
+            return format!("{verdict}: {}\n", self.end_line());
+        }
+        let Some(Warning { place, drawback, at_end }) = worst else {
+            return format!("{verdict} {}\n", self.end_line());
         };
 
-        let verdict = self.verdict();
-        let is_clean = self.rounds.last().is_none_or(|last| last.outcome.report().is_clean());
-        match self.worst_warning() {
-            Some((name, warning)) if verdict.is_ok() => {
-                let first = fitting(format!("in the round \"{name}\", {warning}"), &warning.text);
-                format!("{verdict}, BUT {first}\n{end_line}\n")
-            }
-            _ if verdict.is_ok() && !is_clean => format!("{verdict}, BUT {end_line}\n"),
-            _ => format!("{verdict}: {end_line}\n"),
+        let warning = first_line_text(&plain_note(drawback));
+        let by_name = format!("in the round \"{}\", {warning}", self.rounds[*place].name);
+        let first = fitting(by_name, format!("{}, {warning}", source.round_by_number(*place)));
+        let second = match at_end {
+            Some(loss) => format!("after the last round, {loss}"),
+            None => self.end_line(),
+        };
+        format!("{verdict} {}\n{second}\n", escaped(&first))
+    }
+
+    /// The size of all rounds, and the state after them.
+    fn end_line(&self) -> String {
+        let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
+        let size = format!("{} and {}", plural(self.rounds.len(), "round"), plural(moves, "move"));
+        match self.rounds.last() {
+            Some(last) => format!("after {size}, {}", self.end_text(last)),
+            None => format!("after {size}"),
         }
     }
 
@@ -184,37 +280,39 @@ impl PlayedRounds {
         }
     }
 
-    /// The worst warning of all rounds, with the name of its round. Among equals, it is the first.
-    fn worst_warning(&self) -> Option<(String, &Drawback)> {
-        let warnings = self.rounds.iter().flat_map(|round| {
-            round.outcome.drawbacks().iter().map(move |drawback| (round, drawback))
-        });
-        let (round, warning) = warnings.min_by_key(|(_, drawback)| drawback.concern)?;
-        Some((escaped(&round.name), warning))
-    }
-
     /// The differences from the expected results, the warnings, and the work that is left.
-    fn notes(&self) -> Vec<Note> {
-        let mut problems = Vec::new();
-        let mut others = Vec::new();
+    fn notes(&self, source: Source<'_>, warnings: &[Warning<'_>]) -> Vec<Note> {
+        let mut notes = Vec::new();
         for round in &self.rounds {
             for difference in &round.missed {
-                problems.push(round.note("unexpected", difference).problem());
-            }
-            for warning in round.outcome.drawbacks() {
-                others.push(round.note(warning.concern.name(), warning.to_string()).warning());
-            }
-            if let Some(shortfall) = round.shortfall() {
-                others.push(round.note("unfinished", shortfall.to_string()));
+                notes.push(round.note("unexpected", difference).problem().main());
             }
         }
-        // The hint is the same for all warnings, so only the first warning gets it.
-        if let Some(first) = others.iter_mut().find(|note| note.is_warning()) {
-            let hint = "`meta0 rebalance` plans a single round, with hints for its warnings. Name \
-                        new services with --add";
-            first.hints.push(hint.into());
+        for (rank, warning) in warnings.iter().enumerate() {
+            let Warning { place, drawback, at_end } = warning;
+            let round = &self.rounds[*place];
+            let note = round.note(drawback.concern.name(), drawback.to_string()).warning();
+            if rank == 0 {
+                notes.push(note.hint(source.hint(*place)));
+            } else if drawback.relevance == Relevance::Minor {
+                notes.push(note.minor());
+            } else if let Some(loss) = at_end {
+                // What remains of a loss matters more than the round in which it began.
+                let end = Note::new(loss.concern.name(), format!("after the last round, {loss}"));
+                let is_new = notes.iter().all(|other| other.text != end.text)
+                    && warnings[0].at_end.as_ref() != Some(loss);
+                notes.push(note.minor());
+                if loss.bases > 0 && is_new {
+                    notes.push(end.warning());
+                }
+            } else {
+                notes.push(note);
+            }
         }
-        [problems, others].concat()
+        for round in &self.rounds {
+            notes.extend(round.shortfall().map(|left| round.note("unfinished", left.to_string())));
+        }
+        notes
     }
 
     /// A row for each round.

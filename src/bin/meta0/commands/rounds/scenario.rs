@@ -10,7 +10,7 @@ use meta0::questions::{FilePart, Scenario, ScenarioFile};
 use crate::args::{
     ConfirmArgs, FormatArgs, Hidden, Locations, PageArgs, RuleArgs, ServicesArgs, order, reject,
 };
-use crate::commands::rounds::{NamedRound, PlayedRounds, play, prepare};
+use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
 use crate::failure::Failure;
 use crate::input::{FileKind, Input};
 use crate::output::{reject_overwrites, write_folder};
@@ -89,7 +89,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     if let Some(dir) = &args.plans {
         write_folder("--plans", dir, &plan_files(&played))?;
     }
-    played.report("scenario", &warnings, &scenario, &args.page, args.report.format)
+    played.report(Source::File, &warnings, &scenario, &args.page, args.report.format)
 }
 
 impl ScenarioArgs {

@@ -1,12 +1,14 @@
 //! The report of a review, for the commands that check or make a mapping: `check`, `bootstrap`, the
 //! planning commands, and the repair in `lose`.
 
+mod head;
+
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
 use meta0::parts::Naming;
 use meta0::reports::Spread;
-use meta0::review::{self, Concern, Drawback, Review};
+use meta0::review::{Concern, Drawback, Relevance, Review};
 use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Tolerance};
 use serde::Serialize;
 
@@ -14,19 +16,18 @@ use crate::args::{RuleArgs, RulesSource};
 use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::notes::plan::drawback_note;
-use crate::report::cluster::{ClusterView, Details, Snapshot};
+use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
 use crate::report::outage::Outage;
 use crate::report::problems::Problems;
 use crate::report::review::{ReviewKeys, advice_against};
-use crate::report::sentences::proof_text;
 use crate::report::verdict::Verdict;
-use crate::report::{Checks, PlanCounts, Report, fitting};
+use crate::report::worst::outlive_hint;
+use crate::report::{Checks, PlanCounts, Report};
 use crate::text::note::{Hint, Note};
-use crate::text::words::{agree, escaped, first_bases, first_n, plural};
-
-const CLEAN: &str = "every base is valid, every load is in its band";
+use crate::text::selection::Detail;
+use crate::text::words::{agree, first_bases, first_n, plural};
 
 /// What a command knows about a mapping, and about the plan that leads to it.
 #[derive(Debug)]
@@ -117,7 +118,7 @@ impl<'a> Assessment<'a> {
         self.subject.checks_since(self.before)
     }
 
-    /// The report. With `all`, its text has all tables.
+    /// The report. With `all`, its text has all findings and tables.
     pub(crate) fn report(&self, all: bool) -> Report<'a> {
         let findings = self.findings();
         let mut report = Report::new(self.command, self.verdict, self.head(&findings).into_text());
@@ -130,12 +131,13 @@ impl<'a> Assessment<'a> {
             copies: self.copies,
         };
         report.facts = facts.all();
+        let tables = if all { Tables::All } else { Tables::Short };
         report.cluster = Some(ClusterView {
             earlier: self.before.into_iter().collect(),
             latest: self.subject,
-            details: Some(Details { plan: self.plan(), level: self.rules().get_level(), all }),
+            details: Some(Details { plan: self.plan(), level: self.rules().get_level(), tables }),
         });
-        report.notes(findings).warnings(self.warnings)
+        report.notes(findings).warnings(self.warnings).detail(Detail::by_option(all))
     }
 
     /// The keys of the JSON.
@@ -169,111 +171,6 @@ impl<'a> Assessment<'a> {
         }
     }
 
-    /// The first lines: the verdict with the fact that matters most, and the plan with its proof.
-    fn head(&self, findings: &[Note]) -> Head {
-        let verdict = self.verdict;
-        if let Some(worst) = findings.first()
-            && worst.is_warning()
-            && self.is_headline(worst)
-        {
-            // `OK, BUT` and the warning form one sentence.
-            let colon = if self.review.verdict == review::Verdict::OkBut { "" } else { ":" };
-            let warning = escaped(&fitting(worst.sentence(), &worst.text));
-            return Head {
-                headline: format!("{verdict}{colon} {warning}"),
-                detail: self.plan_line(),
-            };
-        }
-        if verdict.word == Verdict::OK.word
-            && let Some(caveat) = self.caveat()
-        {
-            let headline = format!("{verdict}: every base is valid, but {caveat}");
-            return Head { headline, detail: self.plan_line() };
-        }
-        match self.plan() {
-            Some(plan) => self.plan_head(plan),
-            None => self.mapping_head(),
-        }
-    }
-
-    /// Whether a warning matters more than the problems that a plan leaves.
-    fn is_headline(&self, warning: &Note) -> bool {
-        if self.review.verdict == review::Verdict::OkBut {
-            return true;
-        }
-        let mut concerns = self.review.drawbacks.iter().map(|drawback| drawback.concern);
-        concerns.any(|concern| concern.is_grave() && concern.name() == warning.about)
-    }
-
-    /// What the reader of a plain `OK` wouldn't expect.
-    fn caveat(&self) -> Option<String> {
-        if let Some(misread) = self.warnings.iter().find(|note| note.about == "location") {
-            return Some(misread.text.clone());
-        }
-        let unmatched = self.drains().unmatched;
-        if !unmatched.is_empty() {
-            let names = first_n(2, unmatched.iter());
-            return Some(format!("the drain of {names} matches no service"));
-        }
-        let concerns = [Concern::LargerLoss, Concern::VitalHost, Concern::VitalSite];
-        let drawback = concerns.into_iter().find_map(|concern| self.review.find(concern))?;
-        Some(drawback.to_string())
-    }
-
-    /// The head of a report without a plan: the worst problem, after its cause if both fit.
-    fn mapping_head(&self) -> Head {
-        let problems = self.problems();
-        let state = problems.worst().unwrap_or(CLEAN);
-        let text = match self.outage() {
-            Some(outage) if problems.is_worst_about_mapping() => {
-                fitting(format!("{outage}: {state}"), state)
-            }
-            _ => state.to_owned(),
-        };
-        let detail = problems.reassurance().map(str::to_owned);
-        Head { headline: format!("{}: {text}", self.verdict), detail }
-    }
-
-    /// The head of a report with a plan: the state of the mapping after the plan, and the proof.
-    fn plan_head(&self, plan: &Plan) -> Head {
-        let verdict = self.verdict;
-        let problems = self.problems();
-        let state = problems.worst().unwrap_or(CLEAN);
-        let proof = proof_text(plan, self.bound);
-        if plan.is_empty() {
-            let reason = self.why_empty(plan);
-            let text = fitting(format!("{reason}: {state}"), reason);
-            return Head { headline: format!("{verdict}: {text}"), detail: proof };
-        }
-
-        // If the size of the plan doesn't fit into the first line, it moves to the second.
-        let without_size = format!("after this plan, {state}");
-        let text = fitting(format!("after {plan}, {state}"), &without_size);
-        let detail = if text == without_size { self.plan_line() } else { proof };
-        Head { headline: format!("{verdict}: {text}"), detail }
-    }
-
-    /// The size of the plan, and what is proven about it.
-    pub(crate) fn plan_line(&self) -> Option<String> {
-        let plan = self.plan()?;
-        let size = if plan.is_empty() { self.why_empty(plan).to_owned() } else { plan.to_string() };
-        match proof_text(plan, self.bound) {
-            Some(proof) => Some(format!("{size}; {proof}")),
-            None => Some(size),
-        }
-    }
-
-    fn why_empty(&self, plan: &Plan) -> &'static str {
-        if self.subject.check.is_clean() {
-            return "no change is needed";
-        }
-        match plan.shortfall() {
-            Some(shortfall) if shortfall.moves() > 0 => "the limits allow no change",
-            None if self.held_bases().is_empty() => "the services have no replica to move",
-            _ => "no change is possible",
-        }
-    }
-
     /// All findings except the mistakes of the input, the most important first.
     pub(crate) fn findings(&self) -> Vec<Note> {
         let mut problems = Vec::new();
@@ -291,6 +188,15 @@ impl<'a> Assessment<'a> {
             }
         }
         problems.extend(self.problem_notes());
+        warnings.sort_by_key(|warning| warning.relevance);
+        notes.sort_by_key(|note| note.relevance);
+        // An absent site is the cause of the losses of a plan, and its hint prevents them.
+        if let Some(absent) = notes.iter().position(|note| note.about == Concern::Absent.name())
+            && self.plan().is_some()
+            && !warnings.is_empty()
+        {
+            warnings.insert(1, notes.remove(absent));
+        }
 
         // If the review has a drawback about the run, the loop above has added its note.
         if let Some(run) = &self.run
@@ -301,13 +207,28 @@ impl<'a> Assessment<'a> {
 
         // Wrong locations can be the cause of the notes about losses and loads.
         let is_cause = |note: &Note| note.is_warning() || note.about == "location";
-        let (causes, other_notes): (Vec<_>, Vec<_>) =
-            self.notes.iter().cloned().partition(is_cause);
+        let (mut causes, other_notes): (Vec<_>, Vec<_>) = self.own_notes().partition(is_cause);
+        causes.extend(self.restrictions());
         if self.puts_warnings_first(&warnings) {
             [warnings, problems, causes, notes, other_notes].concat()
         } else {
             [problems, warnings, causes, notes, other_notes].concat()
         }
+    }
+
+    /// The notes of the command. Those that another finding repeats are minor.
+    fn own_notes(&self) -> impl Iterator<Item = Note> {
+        self.notes.iter().cloned().map(|note| {
+            let is_repeated = match note.about {
+                "score" => self.review.find(Concern::Evacuation).is_some(),
+                "down" => {
+                    self.outage().is_some_and(|outage| outage.has_down())
+                        || self.review.find(Concern::Absent).is_some()
+                }
+                _ => false,
+            };
+            if is_repeated { note.minor() } else { note }
+        })
     }
 
     /// Whether the warnings come before the problems.
@@ -326,8 +247,37 @@ impl<'a> Assessment<'a> {
         match &self.run {
             // The note about a run names the command that finishes it.
             Some(run) if drawback.concern == Concern::Running => run.clone().warning(),
-            _ => drawback_note(drawback, &self.review.advice, self.wording()),
+            _ => drawback_note(drawback, &self.review.advice, self.wording())
+                .hints(self.outlive_hint(drawback)),
         }
+    }
+
+    /// The hint for the main loss, if no cap prevents it. Only new services or replicas can then.
+    fn outlive_hint(&self, drawback: &Drawback) -> Option<String> {
+        let Review { advice, options, .. } = self.review;
+        let has_advice = advice.iter().any(|advice| advice.drawback.as_ref() == Some(drawback));
+        // Services that are absent or locked have better hints, and so have problems.
+        let has_other_cause = [Concern::Absent, Concern::Evacuation, Concern::Unfinished]
+            .into_iter()
+            .any(|concern| self.review.find(concern).is_some());
+        // `outlive` needs a mapping, which a bootstrap may not have written.
+        let is_first_mapping = self.command == "bootstrap";
+        if drawback.relevance != Relevance::Main
+            || has_advice
+            || has_other_cause
+            || is_first_mapping
+        {
+            return None;
+        }
+        // A rebalance has its drains among its options.
+        let emptied = if matches!(self.command, "decommission" | "replace") {
+            let mut names = options.get_drain().to_vec();
+            names.retain(|name| !self.rule_args.drain.contains(name));
+            names
+        } else {
+            Vec::new()
+        };
+        Some(outlive_hint(1, drawback.lost_level()?, &emptied))
     }
 
     fn wording(&self) -> Wording<'a> {
@@ -362,7 +312,7 @@ impl<'a> Assessment<'a> {
         lines
     }
 
-    /// What repairs the mapping, or why the plan doesn't.
+    /// What repairs the mapping, the best first.
     fn repair_hints(&self) -> Vec<Hint> {
         let repair = advice_against(self.review, Concern::Unfinished);
         if let Some(outage) = self.outage() {
@@ -373,7 +323,16 @@ impl<'a> Assessment<'a> {
         if let Some(repair) = repair {
             hints.push(self.wording().hint(repair));
         }
-        hints.extend(self.restrictions().into_iter().map(Hint::from));
+        if let Some(plan) = self.plan()
+            && let Some(shortfall) = plan.shortfall()
+            && shortfall.moves() > 0
+            && !plan.is_empty()
+        {
+            let more = agree(shortfall.moves(), "more move is", "more moves are");
+            hints.push(
+                format!("carry out this plan, and plan again: at least {more} needed").into(),
+            );
+        }
         hints
     }
 
@@ -399,15 +358,13 @@ impl<'a> Assessment<'a> {
         vec![hint, store_rules.into()]
     }
 
-    /// The limits and holds that leave work undone.
-    fn restrictions(&self) -> Vec<String> {
-        let Some(plan) = self.plan() else { return Vec::new() };
-        let Some(shortfall) = plan.shortfall() else { return Vec::new() };
-        let mut lines = Vec::new();
-        if shortfall.moves() > 0 && !plan.is_empty() {
-            let more = agree(shortfall.moves(), "more move is", "more moves are");
-            lines.push(format!("carry out this plan, and plan again: at least {more} needed"));
+    /// Notes about the holds that leave work undone.
+    fn restrictions(&self) -> Vec<Note> {
+        let Some(shortfall) = self.plan().and_then(Plan::shortfall) else { return Vec::new() };
+        if self.subject.check.is_clean() {
+            return Vec::new();
         }
+        let mut lines = Vec::new();
         if !shortfall.held().is_empty() {
             let services = plural(shortfall.held().len(), "held or put-locked service");
             let names = first_n(3, shortfall.held().iter());
@@ -418,7 +375,7 @@ impl<'a> Assessment<'a> {
             let prefixes = first_bases(shortfall.held_bases());
             lines.push(format!("{bases} can't change ({prefixes})"));
         }
-        lines
+        lines.into_iter().map(|text| Note::new("held", text)).collect()
     }
 
     fn drains(&self) -> Drains<'a> {
@@ -427,22 +384,6 @@ impl<'a> Assessment<'a> {
         let drained = self.rule_args.drain.iter();
         let (unmatched, matched) = drained.partition(|name| obsolete.contains(name));
         Drains { matched, unmatched }
-    }
-}
-
-/// The first lines of a report.
-struct Head {
-    /// The verdict, with the fact that matters most.
-    headline: String,
-    detail: Option<String>,
-}
-
-impl Head {
-    fn into_text(self) -> String {
-        match self.detail {
-            Some(detail) => format!("{}\n{detail}\n", self.headline),
-            None => self.headline + "\n",
-        }
     }
 }
 

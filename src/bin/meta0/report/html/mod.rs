@@ -51,14 +51,17 @@ impl<'a> Page<'a> {
         Self { report, args, head, title, cluster }
     }
 
-    /// The titles and texts of the findings and the facts. Their hints are left out, since the
-    /// readers of a page can't run commands.
+    /// The titles and texts of the findings with their hints, and of the facts.
     fn facts(&self) -> Vec<(&str, String)> {
         let mut facts = Vec::new();
         for note in &self.report.notes {
-            let is_in_head = self.head.iter().any(|line| line.contains(&note.text));
-            if !is_in_head {
+            let is_in_head = self.head.iter().any(|line| line.contains(&note.sentence()));
+            if !is_in_head || !note.hints.is_empty() {
                 facts.push((note.severity.label(), note.sentence()));
+            }
+            for hint in &note.hints {
+                facts.push(("  hint", hint.text.clone()));
+                facts.extend(hint.caveats().map(|caveat| ("", caveat.clone())));
             }
         }
         for fact in self.report.facts_for(Medium::Page) {

@@ -6,9 +6,8 @@ use meta0::Base;
 use meta0::run::{Audit, Preview};
 
 use crate::live::{FIND_RENAMED, stuck_notes};
-use crate::report::fitting;
 use crate::text::note::Note;
-use crate::text::words::{agree, escaped, first_bases, first_names, plural, some_bases};
+use crate::text::words::{agree, escaped, first_bases, first_names, fitting, plural, some_bases};
 
 /// The maximum number of services that get a line of their own.
 const LINES: usize = 10;

@@ -1,26 +1,27 @@
 //! `meta0 compare`: costs and benefits of other rules.
 
+mod table;
+
 use clap::{Args, ValueHint};
-use meta0::parts::Naming;
 use meta0::questions::{Comparison, Outlook};
-use meta0::reports::{Band, ServiceLoad};
-use meta0::review::Review;
-use meta0::{CheckReport, Level, Plan, Rules, Topology};
+use meta0::review::{Concern, Relevance, Review};
+use meta0::{Level, Rules, Topology};
 use serde::Serialize;
 
+use self::table::Destroyed;
 use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, default_rules_file, file, order};
 use crate::cluster::topology::named_levels;
-use crate::failure::advice::Wording;
 use crate::failure::{Failure, Kind};
 use crate::input::{Input, Placement};
-use crate::notes::plan::drawback_note;
+use crate::notes::plan::first_line_text;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Cell, Fact, Medium, Report, Risk, Section, Snapshot, Table, Verdict, max_load_text,
-    rules_lines, weights_text,
+    Assessment, Fact, Medium, Report, Risk, Snapshot, Verdict, max_load_text, rules_lines,
+    weights_text,
 };
 use crate::text::note::Note;
-use crate::text::words::{caps_text, if_any, plural, quoted_path};
+use crate::text::selection::Detail;
+use crate::text::words::{caps_text, escaped, grouped, if_any, plural, quoted_path};
 
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
@@ -100,33 +101,28 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let old_rules = from.to_rules()?;
     let new_rules = args.input.rules.to_rules()?;
 
-    // The cluster is read without the new weights, which the old rules must not get.
-    let to = args.input.rules.clone();
-    args.input.rules.weight.clear();
-    args.input.rules.weight_from = None;
-    let (cluster, mapping) = args.input.read()?;
-    let confirm = args.input.confirm;
-    let old = confirm.apply(from.setup(from.weigh(&cluster, Some(&mapping))?, mapping.clone())?);
-    let new = confirm.apply(to.setup(to.weigh(&cluster, Some(&mapping))?, mapping.clone())?);
+    let to = &args.input.rules;
+    let (listed, mapping) = args.input.read_listed()?;
+    let (old_cluster, old) = args.input.setup_with(&from, listed.clone(), mapping.clone())?;
+    let (cluster, new) = args.input.setup_with(to, listed, mapping.clone())?;
     let review = &args.input.rebalance(&new)?;
 
-    let mut warnings = cluster.warnings.clone();
-    warnings.extend(confirm.warnings(&new, &review.mistakes));
-    warnings
-        .extend(from.obsolete_note(Naming { cluster: &cluster.topology, mapping: Some(&mapping) }));
-    warnings.extend(cluster.obsolete.clone());
+    let mut warnings = args.input.warnings(&cluster, &new);
     // Both sets of rules can be from one file.
-    warnings.dedup_by(|one, other| one.text == other.text);
-    warnings.extend(restrictions_note(from_file, &from, &to));
+    let is_new = |note: &Note| warnings.iter().all(|other| other.text != note.text);
+    warnings.extend(old_cluster.obsolete.filter(is_new));
+    warnings.extend(restrictions_note(from_file, &from, to));
 
     let comparison = &old.compare(review).map_err(|error| Failure::because("no answer", &error))?;
     let planned = (&review.after, &new.topology);
     let compared = Compared {
         comparison,
         review,
+        findings: Assessment::of_plan("compare", review, &mapping, to).findings(),
+        destroyed: Destroyed::all(comparison, (&mapping, &new.topology)),
         risk: Risks::new((&mapping, &old.topology), planned),
         from: Side { rule_args: &from, rules: old_rules, cluster: &old.topology },
-        to: Side { rule_args: &to, rules: new_rules, cluster: &new.topology },
+        to: Side { rule_args: to, rules: new_rules, cluster: &new.topology },
     };
     let mut report = compared.report(from_file).warnings(&warnings);
     let check = comparison.to().report();
@@ -213,6 +209,10 @@ struct Compared<'a> {
     #[serde(flatten)]
     comparison: &'a Comparison,
     risk: Risks,
+    destroyed: Vec<Destroyed>,
+    /// Those of a rebalance with the new rules.
+    #[serde(skip)]
+    findings: Vec<Note>,
     #[serde(skip)]
     review: &'a Review,
     #[serde(skip)]
@@ -239,18 +239,25 @@ impl Compared<'_> {
         let verdict = self.verdict();
         let new = self.comparison.to();
         let changes = self.changes();
-        let warning = self.review.drawbacks.iter().find(|drawback| drawback.is_warning);
+        let main = self.findings.iter().find(|note| note.relevance == Relevance::Main);
         let change = changes.iter().find(|change| change.is_worse).or(changes.first());
-        let first = match (warning, change) {
-            (Some(warning), _) => format!("{verdict} {warning}"),
-            (_, Some(Survival { text, subject, is_worse: true })) => {
+        let data = self.destroyed.iter().find(|loss| loss.now > 0 || loss.to > 0);
+        let first = match (main, change, data) {
+            (Some(main), _, _) if main.is_warning() => {
+                format!("{verdict} {}", escaped(&first_line_text(main)))
+            }
+            (_, Some(Survival { text, subject, is_worse: true }), _) => {
                 format!("{verdict} {subject} less: {text}")
             }
             _ if !new.report().is_clean() => format!("{verdict} problems remain"),
-            (_, Some(Survival { text, subject, .. })) => {
+            (_, _, Some(loss)) => format!("{verdict}: {}", destroyed_text(loss)),
+            (_, Some(Survival { text, subject, .. }), _) => {
                 format!("{verdict}: {subject} more: {text}")
             }
-            (_, None) => format!("{verdict}: the cluster survives the same losses"),
+            (Some(main), None, _) if main.about == Concern::Weight.name() => {
+                format!("{verdict}: {}", main.text)
+            }
+            (_, None, _) => format!("{verdict}: the cluster survives the same losses"),
         };
 
         let plan = new.plan();
@@ -259,14 +266,6 @@ impl Compared<'_> {
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
         format!("{first}\nthe change costs {moves}{removals}\n")
-    }
-
-    /// The warnings of the plan for the new rules, with their hints.
-    fn warnings(&self) -> impl Iterator<Item = Note> {
-        let Review { drawbacks, advice, topology, options, .. } = self.review;
-        let wording = Wording { cluster: topology, options, max_loads: &[] };
-        let warnings = drawbacks.iter().filter(|drawback| drawback.is_warning);
-        warnings.map(move |warning| drawback_note(warning, advice, wording))
     }
 
     /// A note about the old rules that fall back to their defaults, since the new ones omit them.
@@ -295,7 +294,9 @@ impl Compared<'_> {
     /// The report. `from_file` has the old rules.
     fn report<'a>(&self, from_file: &Input) -> Report<'a> {
         let mut report = Report::new("compare", self.verdict().as_finding(), self.head());
-        report.notes.extend(self.warnings().chain(self.omissions_note(from_file)));
+        // Omitted rules can be the cause of the findings.
+        report.notes.extend(self.omissions_note(from_file).map(Note::main));
+        report.notes.extend_from_slice(&self.findings);
         report.risks = vec![("now, ", self.risk.now), ("with the new rules, ", self.risk.to)];
 
         let mut survived: Vec<_> = self.changes().into_iter().map(|change| change.text).collect();
@@ -308,11 +309,22 @@ impl Compared<'_> {
         facts.extend(Fact::list("new rules", self.to.lines()));
         facts.extend(Fact::list("costs", costs(self.comparison)));
         facts.extend(Fact::list("survives", survived));
+        facts.extend(Fact::list("data", self.destroyed.iter().map(destroyed_text)));
         facts.extend(Fact::list("risk", risks).into_iter().map(|fact| fact.only(Medium::Text)));
 
-        report.sections.extend(result_sections(self.comparison, self.to.cluster));
-        report
+        report.sections.extend(table::sections(self.comparison, &self.destroyed, self.to.cluster));
+        report.detail(Detail::SHORT)
     }
+}
+
+/// The bases that a loss destroys now, and with the new rules.
+fn destroyed_text(loss: &Destroyed) -> String {
+    let now = if loss.now == 0 { "no base".to_owned() } else { plural(loss.now, "base") };
+    let planned = if loss.to == 0 { "none".to_owned() } else { grouped(loss.to) };
+    format!(
+        "the loss of one {} would destroy {now} now, and {planned} with the new rules",
+        loss.level
+    )
 }
 
 /// A note if only the old rules drain or hold something.
@@ -402,94 +414,4 @@ fn loss_text(level: Level, survived: u32, planned: u32) -> String {
         0 => format!("the loss of one {level} can stop bases"),
         _ => format!("loss of any {}", plural(survived, level)),
     }
-}
-
-/// The table of the results, and its legend.
-fn result_sections(comparison: &Comparison, cluster: &Topology) -> [Section; 2] {
-    let explanation = "0..1 means that the rules guarantee 0, and this mapping survives 1. A new \
-                       mapping is a bootstrap with the new rules, which ignores the current \
-                       mapping.";
-    let checks = [comparison.now(), comparison.to().report()];
-    let has_stopped = checks.iter().any(|check| check.tolerated(Level::Volume).is_none());
-    let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
-    let legend = format!(
-        "0..1         the rules guarantee 0; this mapping survives 1\n{none}\
-         new mapping  a bootstrap with the new rules, which ignores the current mapping\n"
-    );
-    let results = Section::new("Costs and benefits", explanation)
-        .table("Results", table(comparison, cluster));
-    [results, Section::plain(legend)]
-}
-
-/// A mapping of the table.
-#[derive(Clone, Copy)]
-struct Column<'a> {
-    rules: Rules,
-    /// The plan that leads to the mapping. The current mapping has none.
-    plan: Option<&'a Plan>,
-    report: &'a CheckReport,
-}
-
-impl<'a> Column<'a> {
-    const fn of(outlook: &'a Outlook) -> Self {
-        Self { rules: outlook.rules(), plan: Some(outlook.plan()), report: outlook.report() }
-    }
-}
-
-/// A column for each mapping, and a row for each value.
-fn table(comparison: &Comparison, cluster: &Topology) -> Table {
-    let [old_rules, _] = comparison.rules();
-    let columns = [
-        Some(Column { rules: old_rules, plan: None, report: comparison.now() }),
-        comparison.from().map(Column::of),
-        Some(Column::of(comparison.to())),
-        comparison.anew().map(Column::of),
-    ];
-
-    let mut rows = Vec::new();
-    rows.extend(row("moves", &columns, |column| Some(column.plan?.moves())));
-    rows.extend(row("removals", &columns, |column| {
-        column.plan.map(Plan::removals).filter(|&count| count > 0)
-    }));
-    rows.extend(row("problems", &columns, |column| Some(column.report.breaches())));
-    for level in named_levels(cluster) {
-        rows.extend(row(&format!("{level}s that can fail"), &columns, |column| {
-            Some(tolerated(column.rules.tolerated(level), column.report, level))
-        }));
-    }
-    rows.extend(row("bases per service", &columns, |column| Some(loads(column.report))));
-    Table::new(["", ">now", ">old rules", ">new rules", ">new mapping"]).rows(rows)
-}
-
-/// A row with the value of each column. `None` if no column has a value.
-fn row<T: ToString>(
-    title: &str,
-    columns: &[Option<Column<'_>>; 4],
-    value: impl Fn(Column<'_>) -> Option<T>,
-) -> Option<Vec<Cell>> {
-    let values = columns.map(|column| value(column?));
-    if values.iter().all(Option::is_none) {
-        return None;
-    }
-    let mut cells = vec![Cell::new(title)];
-    for value in &values {
-        cells.push(Cell::new(value.as_ref().map(T::to_string).unwrap_or_default()));
-    }
-    Some(cells)
-}
-
-/// The number of domains that can fail: `0..1` if the rules guarantee 0 and the mapping survives 1.
-fn tolerated(guaranteed: u16, report: &CheckReport, level: Level) -> String {
-    match report.tolerated(level) {
-        None => "none".to_owned(),
-        Some(found) if found > guaranteed.into() => format!("{guaranteed}..{found}"),
-        Some(found) => found.to_string(),
-    }
-}
-
-/// The smallest and the largest load of the available services.
-fn loads(report: &CheckReport) -> Band {
-    let available = || report.loads().iter().filter(|load| load.is_available());
-    let loads = || available().map(ServiceLoad::load);
-    Band { floor: loads().min().unwrap_or(0), ceil: loads().max().unwrap_or(0) }
 }

@@ -7,21 +7,23 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::files::Setup;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
-use meta0::review::{self, Review, Wish};
+use meta0::review::{self, Concern, Relevance, Review, Wish};
 use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level};
-use crate::cluster::topology::with_changed;
+use crate::cluster::topology::{domain_level, with_changed};
 use crate::failure::Failure;
+use crate::failure::advice::{KEEP_OPTIONS, Wording};
 use crate::input::Placement;
 use crate::output::reject_overwrites;
 use crate::report::{
     Assessment, ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section,
-    Snapshot, Verdict, Worst, fitting, outlive_hint, survived_losses,
+    Snapshot, Tables, Verdict, Worst, advice_against, outlive_hint, survived_losses,
 };
-use crate::text::note::Note;
-use crate::text::words::{agree, first_names, if_any, plural};
+use crate::text::note::{Hint, Note, Severity};
+use crate::text::selection::Detail;
+use crate::text::words::{agree, first_names, fitting, if_any, plural, repeated_option};
 
 /// The help of `--level`. In this command, the option also chooses the domains that fail.
 const LEVEL: &str =
@@ -133,15 +135,16 @@ pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let unreachable = args.input.add_unreachable()?;
-    let (Setup { topology, mapping, .. }, mut warnings) = args.input.setup_for_question()?;
+    let (setup, mut warnings) = args.input.setup_for_question()?;
+    let Setup { topology, mapping, .. } = &setup;
     warnings.extend(unreachable);
 
-    let restricted = args.input.rules.restrict(&topology, Some(&mapping))?;
-    let placement = (&mapping, &restricted);
+    let restricted = args.input.rules.restrict(topology, Some(mapping))?;
+    let placement = (mapping, &restricted);
     match args.any {
         Some(count) => args.lose_any(placement, &warnings, count),
         None if args.temporary => args.restart(placement, &warnings),
-        None => args.lose(placement, &topology, &warnings),
+        None => args.lose(placement, &setup, &warnings),
     }
 }
 
@@ -179,12 +182,12 @@ impl LoseArgs {
         report.warnings(warnings).publish(&worst, self.report.format, &self.page)
     }
 
-    /// Reports the loss of the named services, and its repair. `listed` is the cluster without
+    /// Reports the loss of the named services, and its repair. The cluster of `current` has no
     /// drains and holds.
     fn lose(
         &self,
         (mapping, topology): Placement<'_>,
-        listed: &Topology,
+        current: &Setup,
         warnings: &[Note],
     ) -> Result<Verdict, Failure> {
         let InputArgs { rules, confirm, .. } = &self.input;
@@ -197,12 +200,12 @@ impl LoseArgs {
         let loss = &self.loss((mapping, before), &services)?;
         let outage = Outage { loss, mapping, before, after, already_down };
 
-        let mut setup = rules.setup(listed.with_down(&services), mapping.clone())?;
+        let mut setup = rules.setup(current.topology.with_down(&services), mapping.clone())?;
         if confirm.dead != Dead::Leave {
             setup = setup.recreate_dead_bases();
         }
         let repair = setup.review(&Wish::rebalance());
-        let mut report = self.loss_report(&outage).warnings(warnings);
+        let mut report = self.loss_report(&outage, current).warnings(warnings);
         match &repair {
             Ok(review) => self.publish_with_repair(report, &outage, review),
             // If the remaining services can satisfy the rules, the refusal is an error.
@@ -213,7 +216,8 @@ impl LoseArgs {
                 let hints = Failure::refused(refusal, &setup, &[], &rules.max_load).into_hints();
                 let note =
                     Note::new("repair", "no repair is possible").because(refusal.to_string());
-                report.notes.push(note.hints(hints).problem());
+                let note = note.hint(self.repair_hint(loss, "shows what would give a repair"));
+                report.notes.push(note.hints(hints).with_best_hints(1).problem());
                 let json = Json { loss: Some(loss), ..Json::default() };
                 report.publish(&json, self.report.format, &self.page)
             }
@@ -230,13 +234,18 @@ impl LoseArgs {
         let Outage { loss, mapping, before: topology, .. } = *outage;
         let repaired = &repair.safety.check_after;
         let survived = survived_losses(repaired, topology);
-        report.facts.push(Fact::new("", format!("after the repair: {survived}")));
+        let mut repair_facts = vec![Fact::new("", format!("after the repair: {survived}"))];
         let assessment = Assessment {
             before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
             subject: Snapshot::new("after the repair", repaired, (&repair.after, topology)),
             ..Assessment::of_plan("lose", repair, mapping, &self.input.rules)
         };
-        add_repair(&mut report, &assessment, self.report.all);
+        repair_facts.extend(Fact::list("traffic", assessment.copies.filter(Copies::are_any)));
+        for fact in repair_facts {
+            report.facts.push(if self.report.all { fact } else { fact.only(Medium::Page) });
+        }
+        let command = self.repair_hint(loss, "shows the whole repair");
+        add_repair(&mut report, &assessment, command, self.report.all);
 
         let repaired_loss = loss.clone().repaired_by(repair);
         let json = Json {
@@ -250,7 +259,28 @@ impl LoseArgs {
         report.publish(&json, self.report.format, &self.page)
     }
 
-    /// Reports the rounds in which the named services, or all, can restart.
+    /// The command that plans the repair of a loss, followed by its `effect`.
+    fn repair_hint(&self, loss: &Loss, effect: &str) -> String {
+        let down = repeated_option("--down", &self.what);
+        // A rebalance rejects dead bases unless it is told what to do with them.
+        let needs_answer = self.input.confirm.dead == Dead::Refuse && loss.meanwhile().dead() > 0;
+        let dead = if needs_answer { " --dead recreate" } else { "" };
+        format!("`meta0 rebalance {down}{dead}` {effect}{KEEP_OPTIONS}")
+    }
+
+    /// The level of the one domain that fails: the level that the user has named, or else the
+    /// finest that has all lost services. `None` if the cluster has no other such domain.
+    fn lost_level(&self, topology: &Topology, loss: &Loss) -> Option<Level> {
+        let names = Naming { cluster: topology, mapping: None }.all("", &self.what).ok()?;
+        let service = match names.as_slice() {
+            [name] => domain_level(topology, name),
+            _ => None,
+        };
+        let level = service.or_else(|| common_level(topology, loss))?;
+        (topology.domains(level).len() > 1).then_some(level)
+    }
+
+    /// Reports the rounds in which the service services, or all, can restart.
     fn restart(
         &self,
         (mapping, topology): Placement<'_>,
@@ -267,6 +297,7 @@ impl LoseArgs {
         let stopped = mapping.bases_without_quorum(topology).len();
         let head = format!("{verdict}: {}\n", restart::head(&restart, &self.what, stopped));
         let mut report = Report::new("lose", verdict, head);
+        report.notes.extend(restart::refusal_note(&restart, (mapping, topology), services));
 
         // For comparison, the report shows what happens if the named services all stop at once.
         let after = &topology.with_down(&named);
@@ -281,8 +312,8 @@ impl LoseArgs {
         report.warnings(warnings).publish(&json, self.report.format, &self.page)
     }
 
-    /// The report of a loss, without its repair.
-    fn loss_report<'a>(&self, outage: &Outage<'a>) -> Report<'a> {
+    /// The report of a loss, without its repair. `current` is the setup before the loss.
+    fn loss_report<'a>(&self, outage: &Outage<'a>, current: &Setup) -> Report<'a> {
         let Outage { loss, before: topology, already_down, .. } = *outage;
         let verdict = outage.verdict();
         let effects = effects(loss);
@@ -292,13 +323,20 @@ impl LoseArgs {
             agree(count, "of these services is", "of these services are") + " down already; "
         });
         let head = format!("{verdict}: {}\n", fitting(already + &worst_effect, worst_effect));
-        let mut report = Report::new("lose", verdict, head);
+        let mut report =
+            Report::new("lose", verdict, head).detail(Detail::by_option(self.report.all));
 
         if !verdict.is_ok() {
-            // Only the first problem, which is the worst, gets the hint.
-            let mut hint = lost_level(topology, loss).map(|level| outlive_hint(1, level));
+            // The effects are in the order of their hints: destroyed bases, then stopped ones.
+            let level = self.lost_level(topology, loss);
+            let mut hints = Vec::new();
+            if loss.hurt(Harm::Dead) > 0 {
+                hints.extend(level.and_then(|level| cap_hint(current, level)));
+            }
+            hints.extend(level.map(|level| Hint::from(outlive_hint(1, level, &[]))));
+            let mut hints = hints.into_iter();
             for effect in effects {
-                report.notes.push(Note::new("loss", effect).hints(hint.take()).problem());
+                report.notes.push(Note::new("loss", effect).hints(hints.next()).problem());
             }
         }
 
@@ -352,16 +390,40 @@ impl LoseArgs {
     }
 }
 
-/// Sums up the repair in the report of its loss: its size, its findings, and its table.
-fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, all: bool) {
+/// The hint with a cap under which the loss of one domain of a level destroys no base.
+fn cap_hint(current: &Setup, level: Level) -> Option<Hint> {
+    let review = current.review(&Wish::check()).ok()?;
+    let advice = advice_against(&review, Concern::DataAtRisk)?;
+    let wording = Wording { cluster: &review.topology, options: &review.options, max_loads: &[] };
+    // The cap of a site also limits its racks.
+    (advice.proposal.level <= level).then(|| wording.hint(advice))
+}
+
+/// Adds the repair to the report of its loss. Without `all`, the text has only its size, its worst
+/// finding, and the `command` that shows the rest.
+fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: String, all: bool) {
     if let Some(line) = repair.plan_line() {
         report.head = format!("{}repair: {line}\n", report.head);
     }
 
     let mut repair_report = repair.report(all);
-    let prefixed = |note: Note| Note { text: format!("with the repair, {}", note.text), ..note };
-    report.notes.extend(repair_report.notes.into_iter().map(prefixed));
-    report.facts.extend(Fact::list("traffic", repair.copies.filter(Copies::are_any)));
+    let mut command = Some(command);
+    for note in repair_report.notes {
+        let mut note = Note { text: format!("with the repair, {}", note.text), ..note };
+        let is_serious = note.severity != Severity::Note && note.relevance != Relevance::Minor;
+        if let Some(command) = command.take_if(|_| is_serious) {
+            note.hints.insert(0, command.into());
+            report.notes.push(note.with_best_hints(1));
+        } else {
+            report.notes.push(note.minor());
+        }
+    }
+    if let Some(command) = command
+        && !repair.review.plan.is_empty()
+    {
+        report.outcome.push(format!("next: {command}"));
+    }
+
     if all {
         // The loss has its own lines about what the cluster survives, and about the traffic.
         repair_report
@@ -373,6 +435,9 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, all: bool) {
         lost.earlier.push(lost.latest);
         lost.latest = repaired.latest;
         lost.details = repaired.details;
+        if !all && let Some(details) = &mut lost.details {
+            details.tables = Tables::None;
+        }
     }
 }
 
@@ -383,15 +448,14 @@ fn fitting_names(names: &[String], services: usize) -> String {
     if names.chars().count() <= ROOM { names } else { plural(services, "service") }
 }
 
-/// The finest level at which the lost services are all in one domain, unless this is the only one.
-fn lost_level(topology: &Topology, loss: &Loss) -> Option<Level> {
+/// The finest level at which the lost services are all in one domain.
+fn common_level(topology: &Topology, loss: &Loss) -> Option<Level> {
     let services: Vec<_> = loss.services().filter_map(|name| topology.find(name)).collect();
     let is_one_domain = |&level: &Level| {
         let domain = |service| topology.domain_of(level, service);
         services.windows(2).all(|pair| domain(pair[0]) == domain(pair[1]))
     };
-    let finest = Level::ALL.into_iter().rev().find(is_one_domain)?;
-    (topology.domains(finest).len() > 1).then_some(finest)
+    Level::ALL.into_iter().rev().find(is_one_domain)
 }
 
 /// The fact of a page that says why no repair is possible.

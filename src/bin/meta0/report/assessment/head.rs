@@ -1,0 +1,140 @@
+//! The first lines of an assessment: the verdict with the fact that matters most, and the plan.
+
+use meta0::Plan;
+use meta0::review::{self, Concern, Relevance};
+
+use super::Assessment;
+use crate::notes::plan::first_line_text;
+use crate::report::sentences::proof_text;
+use crate::report::verdict::Verdict;
+use crate::text::note::Note;
+use crate::text::words::{escaped, first_n, fitting};
+
+const CLEAN: &str = "every base is valid, every load is in its band";
+
+/// The first lines of a report.
+pub(super) struct Head {
+    /// The verdict, with the fact that matters most.
+    headline: String,
+    detail: Option<String>,
+}
+
+impl Head {
+    pub(super) fn into_text(self) -> String {
+        match self.detail {
+            Some(detail) => format!("{}\n{detail}\n", self.headline),
+            None => self.headline + "\n",
+        }
+    }
+}
+
+impl Assessment<'_> {
+    /// The first lines: the verdict with the fact that matters most, and the plan with its proof.
+    pub(super) fn head(&self, findings: &[Note]) -> Head {
+        let verdict = self.verdict;
+        if let Some(worst) = findings.first()
+            && worst.is_warning()
+            && self.is_headline(worst)
+        {
+            // `OK, BUT` and the warning form one sentence.
+            let colon = if self.review.verdict == review::Verdict::OkBut { "" } else { ":" };
+            let warning = escaped(&first_line_text(worst));
+            return Head {
+                headline: format!("{verdict}{colon} {warning}"),
+                detail: self.plan_line(),
+            };
+        }
+        if verdict.word == Verdict::OK.word
+            && let Some(caveat) = self.caveat()
+        {
+            let headline = format!("{verdict}: every base is valid, but {caveat}");
+            return Head { headline, detail: self.plan_line() };
+        }
+        match self.plan() {
+            Some(plan) => self.plan_head(plan),
+            None => self.mapping_head(),
+        }
+    }
+
+    /// Whether a warning matters more than the problems that a plan leaves.
+    pub(super) fn is_headline(&self, warning: &Note) -> bool {
+        if self.review.verdict == review::Verdict::OkBut {
+            return true;
+        }
+        let mut concerns = self.review.drawbacks.iter().map(|drawback| drawback.concern);
+        concerns.any(|concern| concern.is_grave() && concern.name() == warning.about)
+    }
+
+    /// What the reader of a plain `OK` wouldn't expect.
+    fn caveat(&self) -> Option<String> {
+        if let Some(misread) = self.warnings.iter().find(|note| note.about == "location") {
+            return Some(misread.text.clone());
+        }
+        let unmatched = self.drains().unmatched;
+        if !unmatched.is_empty() {
+            let names = first_n(2, unmatched.iter());
+            return Some(format!("the drain of {names} matches no service"));
+        }
+        let main =
+            self.review.drawbacks.iter().find(|drawback| drawback.relevance == Relevance::Main)?;
+        Some(escaped(&self.note_for(main).text))
+    }
+
+    /// The head of a report without a plan: the worst problem, after its cause if both fit.
+    fn mapping_head(&self) -> Head {
+        let problems = self.problems();
+        let state = problems.worst().unwrap_or(CLEAN);
+        let text = match self.outage() {
+            Some(outage) if problems.is_worst_about_mapping() => {
+                fitting(format!("{outage}: {state}"), state)
+            }
+            _ => state.to_owned(),
+        };
+        let data_at_risk = self.review.find(Concern::DataAtRisk);
+        let detail = match (problems.reassurance(), data_at_risk) {
+            (Some(reassurance), Some(risk)) => Some(format!("{reassurance}, but {risk}")),
+            (reassurance, _) => reassurance.map(str::to_owned),
+        };
+        Head { headline: format!("{}: {text}", self.verdict), detail }
+    }
+
+    /// The head of a report with a plan: the state of the mapping after the plan, and the proof.
+    fn plan_head(&self, plan: &Plan) -> Head {
+        let verdict = self.verdict;
+        let problems = self.problems();
+        let state = problems.worst().unwrap_or(CLEAN);
+        let proof = proof_text(plan, self.bound);
+        if plan.is_empty() {
+            let reason = self.why_empty(plan);
+            let text = fitting(format!("{reason}: {state}"), reason);
+            return Head { headline: format!("{verdict}: {text}"), detail: proof };
+        }
+
+        // If the size of the plan doesn't fit into the first line, it moves to the second.
+        let without_size = format!("after this plan, {state}");
+        let text = fitting(format!("after {plan}, {state}"), &without_size);
+        let detail = if text == without_size { self.plan_line() } else { proof };
+        Head { headline: format!("{verdict}: {text}"), detail }
+    }
+
+    /// The size of the plan, and what is proven about it.
+    pub(crate) fn plan_line(&self) -> Option<String> {
+        let plan = self.plan()?;
+        let size = if plan.is_empty() { self.why_empty(plan).to_owned() } else { plan.to_string() };
+        match proof_text(plan, self.bound) {
+            Some(proof) => Some(format!("{size}; {proof}")),
+            None => Some(size),
+        }
+    }
+
+    fn why_empty(&self, plan: &Plan) -> &'static str {
+        if self.subject.check.is_clean() {
+            return "no change is needed";
+        }
+        match plan.shortfall() {
+            Some(shortfall) if shortfall.moves() > 0 => "the limits allow no change",
+            None if self.held_bases().is_empty() => "the services have no replica to move",
+            _ => "no change is possible",
+        }
+    }
+}
