@@ -63,6 +63,8 @@ fn the_five_questions_of_the_readme_have_answers() {
 #[test]
 fn the_first_steps_show_what_their_commands_print() {
     let folder = folder_with_services_of_the_readme();
+    let two_sites = &blocks("docs/first-steps.md", "json")[0];
+    fs::write(folder.path().join("sites.json"), two_sites).unwrap();
     let steps = blocks("docs/first-steps.md", "console");
     assert!(steps.len() > 5, "{steps:?}");
     for step in steps {
@@ -70,6 +72,7 @@ fn the_first_steps_show_what_their_commands_print() {
         let output = meta0(command).current_dir(&folder).output().unwrap();
         let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert!(printed.starts_with(shown), "{command}:\n{printed}");
-        assert_eq!(output.status.success(), !shown.starts_with("error: "), "{command}");
+        let fails = shown.starts_with("error: ") || shown.starts_with("NOT OK");
+        assert_eq!(output.status.success(), !fails, "{command}");
     }
 }
