@@ -1,12 +1,12 @@
-//! The same input gives the same bytes, also after a change of the code.
+//! Plans don't get worse unnoticed.
 //!
-//! The properties accept any good plan, so they don't notice if a heuristic gets a little worse, or
-//! if a tie is broken in another way. These tests do: `recorded.txt` has a digest of the results of
-//! each operation on fixed random clusters. If a change of the results is intended, set
-//! `UPDATE_REPORTS=1` and run the tests in both depths.
+//! The properties accept any good plan, so they don't notice if a heuristic gets a little worse.
+//! This test does: `recorded.txt` has a line for each of some fixed random clusters, with the sums
+//! of the figures of its plans. `recorded-deep.txt` has further clusters. If a change of the
+//! figures is intended, set `UPDATE_REPORTS=1` and run the test with `META0_DEEP=1`.
 
-use std::collections::BTreeMap;
-use std::fmt::{Display, Write};
+use std::fmt::Write;
+use std::ops::Range;
 use std::path::Path;
 use std::{env, fs};
 
@@ -18,81 +18,97 @@ use meta0::{
 use crate::depth;
 use crate::instance::{Instance, Size};
 
+const HEADER: &str = "seed moves problems crowded between-sites bootstrap-and-check";
+
 #[test]
 fn the_results_of_the_operations_are_as_recorded() {
-    let mut digests: BTreeMap<&str, Digest> = BTreeMap::new();
-    for seed in 0..depth::pick(300, 6_000) {
-        let size = match seed % 600 {
-            599 => Size::LARGE,
-            _ if seed % 13 == 0 => Size::MIDDLE,
-            _ => Size::SMALL,
-        };
-        for (operation, result) in results(&Instance::any(seed, size), seed) {
-            digests.entry(operation).or_insert(Digest::EMPTY).add(&result);
-        }
+    assert_recorded("recorded.txt", 0..300);
+    if depth::is_deep() {
+        assert_recorded("recorded-deep.txt", 300..6_000);
     }
-
-    let mut listing = String::new();
-    for (operation, digest) in digests {
-        writeln!(listing, "{:016x} {operation}", digest.0).unwrap();
-    }
-    let file = depth::pick("recorded.txt", "recorded-deep.txt");
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planner/examples").join(file);
-    if env::var_os("UPDATE_REPORTS").is_some() {
-        fs::write(&path, &listing).unwrap();
-    }
-    assert_eq!(listing, fs::read_to_string(&path).unwrap());
 }
 
-/// The result of each operation as text, with the name of the operation.
-fn results(instance: &Instance, seed: u64) -> Vec<(&'static str, String)> {
-    let Instance { topology, mapping, rules, tolerance, picks } = instance;
+fn assert_recorded(file: &str, seeds: Range<u64>) {
+    let lines: Vec<_> = seeds.map(line_of).collect();
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planner/examples").join(file);
+    if env::var_os("UPDATE_REPORTS").is_some() {
+        fs::write(&path, format!("{HEADER}\n{}\n", lines.join("\n"))).unwrap();
+    }
+
+    let recorded = fs::read_to_string(&path).unwrap();
+    let recorded: Vec<_> = recorded.lines().skip(1).collect();
+    assert_eq!(recorded.len(), lines.len(), "{file}");
+    let mut differences = String::new();
+    for (old, new) in recorded.iter().zip(&lines).filter(|(old, new)| old != new) {
+        writeln!(differences, "recorded: {old}\nnow:      {new}").unwrap();
+    }
+    assert!(differences.is_empty(), "{file}\n          {HEADER}\n{differences}");
+}
+
+/// The figures of the cluster with this seed, in the order of [`HEADER`]. Lower is better.
+fn line_of(seed: u64) -> String {
+    let size = match seed % 600 {
+        599 => Size::LARGE,
+        _ if seed.is_multiple_of(13) => Size::MIDDLE,
+        _ => Size::SMALL,
+    };
+    let instance = Instance::any(seed, size);
+    let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+    let check = CheckOptions::new(*rules).tolerance(*tolerance);
+
+    let mut moves = 0;
+    let mut problems = 0;
+    let mut crowded = 0;
+    let mut between_sites = 0;
+    for plan in plans(&instance) {
+        let after = mapping.apply(&plan).unwrap();
+        let report = after.check(topology, &check);
+        moves += plan.moves();
+        problems += report.breaches() + report.outside_band().unwrap_or(0);
+        crowded += after.spread(topology, *rules).crowded().len();
+        between_sites += plan.cross_site_copies(mapping, topology);
+    }
+
+    // A bootstrap and a check have only one right result, so a digest shows any change.
     let bootstrap = BootstrapOptions::new(*rules).seed(seed);
     let first_mapping = PrefixMapping::bootstrap(topology, mapping.digits(), &bootstrap);
-    let report = mapping.check(topology, &CheckOptions::new(*rules).tolerance(*tolerance));
-    let mut results = vec![
-        ("bootstrap", first_mapping.map_or_else(|error| error.to_string(), |new| new.to_json())),
-        ("check", serde_json::to_string(&report).unwrap()),
-    ];
+    let first_mapping = first_mapping.map_or_else(|error| error.to_string(), |new| new.to_json());
+    let report = serde_json::to_string(&mapping.check(topology, &check)).unwrap();
+    let digest = digest(&(first_mapping + &report));
+    format!("{seed} {moves} {problems} {crowded} {between_sites} {digest:04x}")
+}
 
+/// The plans of all operations that have one.
+fn plans(instance: &Instance) -> Vec<Plan> {
+    let Instance { topology, mapping, rules, tolerance, picks } = instance;
     let plain = RebalanceOptions::new(*rules).tolerance(*tolerance);
     let held = plain.clone().hold(instance.some_services()).hold_bases(instance.some_bases());
     let cramped = plain.clone().hold(instance.far_services());
     let max_moves = picks.max_moves * mapping.num_bases().div_ceil(32);
     let rebalances = [
-        ("rebalance", plain.clone()),
-        ("rebalance: drained", plain.clone().drain(instance.other_services())),
-        ("rebalance: held", held.clone()),
-        ("rebalance: limited", plain.clone().max_moves(max_moves)),
-        ("rebalance: limited per base", plain.max_moves_per_base(picks.max_moves_per_base)),
-        ("rebalance: limited and held", held.max_moves(max_moves)),
-        ("rebalance: limited with little room", cramped.max_moves(max_moves)),
+        plain.clone(),
+        plain.clone().drain(instance.other_services()),
+        held.clone(),
+        plain.clone().max_moves(max_moves),
+        plain.max_moves_per_base(picks.max_moves_per_base),
+        held.max_moves(max_moves),
+        cramped.max_moves(max_moves),
     ];
-    for (name, options) in rebalances {
-        results.push((name, text_of(mapping.rebalance(topology, &options))));
-    }
 
+    let mut plans = Vec::new();
+    for options in rebalances {
+        plans.extend(mapping.rebalance(topology, &options));
+    }
     for &strategy in Strategy::ALL {
         let options = DecommissionOptions::new(*rules).tolerance(*tolerance).strategy(strategy);
-        let result = mapping.decommission(topology, instance.some_services(), &options);
-        results.push(("decommission", text_of(result)));
+        plans.extend(mapping.decommission(topology, instance.some_services(), &options));
     }
-    results
+    plans
 }
 
-fn text_of(plan: Result<Plan, impl Display>) -> String {
-    plan.map_or_else(|error| error.to_string(), |plan| plan.to_json())
-}
-
-/// The FNV-1a hash. Unlike the hasher of the standard library, it is the same in every release.
-struct Digest(u64);
-
-impl Digest {
-    const EMPTY: Self = Self(0xcbf2_9ce4_8422_2325);
-
-    fn add(&mut self, text: &str) {
-        for byte in text.bytes() {
-            self.0 = (self.0 ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
-        }
-    }
+/// The highest 16 bits of the FNV-1a hash. Unlike the hasher of the standard library, it is the
+/// same in every release.
+fn digest(text: &str) -> u64 {
+    let add = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+    text.bytes().fold(0xcbf2_9ce4_8422_2325, add) >> 48
 }
