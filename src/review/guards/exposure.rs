@@ -14,6 +14,7 @@ use crate::check::withstands;
 use crate::cluster::{Level, Topology};
 use crate::impact::Harm;
 use crate::mapping::{PrefixMapping, distinct};
+use crate::util::MappingIndex;
 
 /// The effects of losses on a mapping, at each level.
 #[derive(Debug, Clone)]
@@ -113,18 +114,30 @@ impl Exposure {
 
         let mut is_used = vec![false; places.len()];
         let mut tallies = Level::ALL.map(|level| Tally::new(topology.domains(level).len()));
+        let bits: Vec<_> = domains_of_names.iter().copied().map(domain_bits).collect();
+        // For each level, the fewest replicas of a base that has them apart from this level on.
+        let mut fewest_apart = [usize::MAX; 5];
         let mut listed = Vec::new();
         for row in mapping.rows() {
-            listed.clear();
-            let mut replicas = 0;
-            for name in distinct(row) {
-                replicas += 1;
+            for name in row {
                 is_used[name.index()] = true;
-                if let Some(domains) = domains_of_names[name.index()] {
-                    listed.push(domains);
-                }
             }
-            add_base(&mut tallies, replicas, &listed);
+            let shared_levels = count_shared_levels(row, &bits);
+            fewest_apart[shared_levels] = fewest_apart[shared_levels].min(row.len());
+            if shared_levels > 0 {
+                listed.clear();
+                listed.extend(distinct(row).filter_map(|name| domains_of_names[name.index()]));
+                add_base(&mut tallies[..shared_levels], distinct(row).count(), &listed);
+            }
+        }
+
+        // No single loss harms a base whose replicas are apart, so it only limits the tolerance.
+        let mut replicas = usize::MAX;
+        for (tally, fewest) in tallies.iter_mut().zip(fewest_apart) {
+            replicas = replicas.min(fewest);
+            if replicas != usize::MAX {
+                tally.lower_tolerated(u32::try_from((replicas - 1) / 2).unwrap_or(u32::MAX));
+            }
         }
 
         // A mapping can have names that no base uses.
@@ -156,26 +169,43 @@ impl Exposure {
 /// The domain of a service at each level.
 type Domains = [usize; 4];
 
-/// Counts a base with `replicas` replicas at all levels. `listed` has those on listed services.
-fn add_base(tallies: &mut [Tally; 4], replicas: usize, listed: &[Domains]) {
-    let is_damaged = replicas == 0 || listed.len() < replicas;
-    if is_damaged {
-        for (level, tally) in tallies.iter_mut().enumerate() {
-            tally.add_damaged(replicas, listed.iter().map(|domains| domains[level]));
-        }
-        return;
-    }
+/// A bit for the domain of a service at each level. Domains can share a bit. A service that isn't
+/// listed has all bits.
+fn domain_bits(domains: Option<Domains>) -> [u64; 4] {
+    domains.map_or([u64::MAX; 4], |domains| domains.map(|domain| 1 << (domain % 64)))
+}
 
-    // The number of replicas that the base can lose and keep its quorum.
-    let spare = u32::try_from((replicas - 1) / 2).unwrap_or(u32::MAX);
-    let mut are_apart = false;
+/// The number of levels, from the coarsest on, at which the loss of one domain may harm a base.
+/// At the other levels, its replicas are listed and in different domains, and it can spare one.
+#[inline]
+fn count_shared_levels(row: &[MappingIndex], bits: &[[u64; 4]]) -> usize {
+    if row.len() < 3 {
+        return Level::ALL.len();
+    }
+    let is_shared = |&level: &usize| {
+        let mut seen = 0;
+        let mut repeated = 0;
+        for name in row {
+            let bit = bits[name.index()][level];
+            repeated |= seen & bit;
+            seen |= bit;
+        }
+        repeated != 0
+    };
+    // Replicas in different domains are in different finer domains too.
+    (0..Level::ALL.len()).take_while(is_shared).count()
+}
+
+/// Counts a base with `replicas` replicas at the coarsest levels. `listed` has those on listed
+/// services.
+fn add_base(tallies: &mut [Tally], replicas: usize, listed: &[Domains]) {
+    let is_damaged = replicas == 0 || listed.len() < replicas;
     for (level, tally) in tallies.iter_mut().enumerate() {
-        // Replicas in different domains are in different finer domains too. If the base can spare
-        // a replica, no single loss harms it, and there is nothing to count. Most bases end here.
-        if are_apart && spare > 0 {
-            tally.lower_tolerated(spare);
+        let domains = listed.iter().map(|domains| domains[level]);
+        if is_damaged {
+            tally.add_damaged(replicas, domains);
         } else {
-            are_apart = tally.add_intact(listed.iter().map(|domains| domains[level]));
+            tally.add_intact(domains);
         }
     }
 }
@@ -218,8 +248,8 @@ impl Tally {
         self.tolerated = Some(self.tolerated.map_or(losses, |fewest| fewest.min(losses)));
     }
 
-    /// Adds a base with a replica in each of these domains. Returns whether they all differ.
-    fn add_intact(&mut self, domains: impl ExactSizeIterator<Item = usize> + Clone) -> bool {
+    /// Adds a base with a replica in each of these domains.
+    fn add_intact(&mut self, domains: impl ExactSizeIterator<Item = usize> + Clone) {
         let replicas = domains.len();
         for domain in domains.clone() {
             self.replicas[domain] += 1;
@@ -243,7 +273,6 @@ impl Tally {
             let losses = withstands(&mut self.sizes, replicas / 2 + 1);
             self.lower_tolerated(losses.expect("an intact base has its quorum"));
         }
-        largest == 1
     }
 
     /// Adds a base with `replicas` replicas, of which only those in `domains` are listed.
