@@ -125,6 +125,11 @@ impl Case<'_> {
         if !is_harm || review.plan.lower_bound().is_none() {
             return None;
         }
+        // A free rebalance crowds a base only if every plan with as many moves does.
+        let is_restricted = self.is_limited() || self.has_holds() || !review.immovable.is_empty();
+        if drawback.concern == Concern::Crowding && self.wish.is_rebalance() && !is_restricted {
+            return None;
+        }
         let proposal = drawback.proposals.first()?;
         let stricter = self.with(&proposal.settings)?;
         if !stricter.may_keep_loads_of(review) {

@@ -99,6 +99,10 @@ impl Wish {
         matches!(self.operation, Operation::Bootstrap { .. })
     }
 
+    pub(super) const fn is_rebalance(&self) -> bool {
+        matches!(self.operation, Operation::Rebalance)
+    }
+
     pub(super) const fn is_check(&self) -> bool {
         matches!(self.operation, Operation::Check)
     }
