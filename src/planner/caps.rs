@@ -38,6 +38,12 @@ impl CappedDomain {
         place.bits().wrapping_sub(first) < self.end.wrapping_sub(first)
     }
 
+    /// The smaller of two domains that have a place in common.
+    #[inline]
+    pub(crate) const fn narrower(self, other: Self) -> Self {
+        if self.end - self.first.bits() <= other.end - other.first.bits() { self } else { other }
+    }
+
     /// Its first place, and the one after its last.
     pub(crate) const fn interval(self) -> (Place, u16) {
         (self.first, self.end)
@@ -235,6 +241,15 @@ impl Caps {
         Some(finest)
     }
 
+    /// Whether a row has reached a cap of exactly this domain.
+    #[inline]
+    pub(crate) fn is_full(&self, row: &[Place], domain: CappedDomain) -> bool {
+        let mut around = self.tiers.iter().filter_map(|tier| tier.around(domain.first));
+        around.any(|capped| {
+            capped.interval() == domain.interval() && capped.count_in(row) >= capped.cap.into()
+        })
+    }
+
     /// Whether the replica at a place is in a domain in which a row has more than the cap.
     #[inline]
     pub(crate) fn is_crowded(&self, row: &[Place], place: Place) -> bool {
@@ -302,6 +317,15 @@ impl Floors {
     pub(crate) fn lacking(levels: &[Self], row: &[Place]) -> Option<CappedDomain> {
         let mut large = levels.iter().rev().flat_map(|level| &level.large);
         large.find(|domain| domain.count_in(row) < domain.cap.into()).copied()
+    }
+
+    /// Whether a domain has a floor, and a row has no more replicas there.
+    #[inline]
+    pub(crate) fn is_at_floor(levels: &[Self], row: &[Place], domain: CappedDomain) -> bool {
+        let mut large = levels.iter().flat_map(|level| &level.large);
+        large.any(|floor| {
+            floor.interval() == domain.interval() && floor.count_in(row) <= floor.cap.into()
+        })
     }
 
     /// The cell whose replica should move to a domain in which the row is below the floor. `choose`

@@ -113,15 +113,23 @@ impl FullDomains {
 
     /// Marks all places outside `domain` as full, so that a new replica has to be inside it.
     pub(crate) fn confine(&mut self, domain: CappedDomain) {
-        if domain == CappedDomain::ALL {
-            return;
+        if domain != CappedDomain::ALL {
+            self.confine_to_any(std::iter::once(domain));
         }
-        let inside = Interval::of(domain);
-        if inside.first.bits() > 0 {
-            self.intervals.push(Interval { first: Place::new(0), end: inside.first.bits() });
+    }
+
+    /// Marks all places outside some domains as full. The domains have to ascend.
+    pub(crate) fn confine_to_any(&mut self, domains: impl Iterator<Item = CappedDomain>) {
+        let mut first = 0;
+        for inside in domains.map(Interval::of) {
+            if first < inside.first.bits() {
+                let end = inside.first.bits();
+                self.intervals.push(Interval { first: Place::new(first.into()), end });
+            }
+            first = inside.end;
         }
-        if inside.end < u16::MAX {
-            self.intervals.push(Interval { first: Place::new(inside.end.into()), end: u16::MAX });
+        if first < u16::MAX {
+            self.intervals.push(Interval { first: Place::new(first.into()), end: u16::MAX });
         }
         // Only the binary search of `around` needs an order.
         if self.intervals.len() > FEW {
@@ -195,6 +203,12 @@ impl FullDomains {
     #[inline]
     fn find(&self, place: Place) -> Option<u16> {
         self.intervals.iter().find(|interval| interval.has(place)).map(|interval| interval.end)
+    }
+
+    /// Whether a domain is within a full one.
+    pub(crate) fn covers(&self, domain: CappedDomain) -> bool {
+        let (first, end) = domain.interval();
+        self.around(first).is_some_and(|full_end| full_end >= end)
     }
 
     /// Whether no domain around a place is full.

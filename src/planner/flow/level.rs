@@ -116,7 +116,7 @@ impl Solver<'_> {
         }
     }
 
-    fn strictest_cap_kind(&self) -> CapKind {
+    pub(super) fn strictest_cap_kind(&self) -> CapKind {
         USUAL_CAP_KINDS.into_iter().find(|&kind| self.differs(kind)).unwrap_or(CapKind::Rules)
     }
 

@@ -46,7 +46,8 @@
 //!    With a tolerance, it then brings loads near their shares ([`level`]). [`random`] numbers
 //!    break other ties.
 //! 6. In a small plan, second moves are transferred to bases without a move. A move is also
-//!    transferred if it lets two hosts share too many bases ([`transfers`]).
+//!    transferred if it lets two hosts share too many bases ([`transfers`]). Between these two
+//!    passes, bases take needless copies between sites back ([`traffic`]).
 //!
 //! The residual arc between two services is a base: "`b` holds `s` and could hold `t` instead", at
 //! cost `new(t) - new(s)`. [`vacancy`] finds these arcs without looking at each `t`. So a search
@@ -143,6 +144,7 @@
 
 mod bases;
 mod by_service;
+mod copies;
 mod direct;
 mod invariants;
 mod level;
@@ -154,6 +156,7 @@ mod search;
 mod solver;
 mod sorted_services;
 mod spread;
+mod traffic;
 mod transfers;
 mod vacancy;
 

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use super::bases::Bases;
 use super::by_service::BasesByService;
+use super::copies::Copies;
 use super::invariants::{debug_check_bases, debug_check_tree, debug_count_moves};
 use super::load_tree::LoadTree;
 use super::path::Path;
@@ -28,6 +29,8 @@ pub(crate) struct Solver<'a> {
     pub(super) hosts: &'a [u16],
     /// See [`TieBreakers::fair`].
     pub(super) shares: Vec<RangeInclusive<i64>>,
+    /// Whether few copies between sites are preferred. False if there is one site.
+    pub(super) saves_traffic: bool,
     /// The caps that searches and paths keep at the moment.
     pub(crate) cap_kind: CapKind,
     pub(super) crowding: Crowding,
@@ -53,6 +56,8 @@ pub(crate) struct Solver<'a> {
     pub(super) candidates: SortedServices,
     /// The full domains of the base that was looked at last.
     pub(crate) full_domains: FullDomains,
+    /// The copies between sites of the base that was looked at last.
+    pub(super) copies: Copies,
     /// The domains in which every base has reached the cap. Empty until a search is long.
     pub(super) sealed: Vec<CappedDomain>,
     /// The number of bases that the current search has looked at.
@@ -77,6 +82,7 @@ impl<'a> Solver<'a> {
             floors: ties.floors,
             hosts: ties.hosts,
             shares: ties.fair,
+            saves_traffic: caps.sites.all().nth(1).is_some(),
             cap_kind: CapKind::Rules,
             crowding: Crowding::default(),
             random: ties.random,
@@ -91,6 +97,7 @@ impl<'a> Solver<'a> {
             path: Path::default(),
             candidates: SortedServices::default(),
             full_domains: FullDomains::default(),
+            copies: Copies::default(),
             sealed: Vec::new(),
             visits: 0,
             max_moves_per_base: usize::MAX,
@@ -150,16 +157,21 @@ impl<'a> Solver<'a> {
         if passes == 1 {
             self.spread_second_moves();
         }
+        if mixing == Mixing::Free && self.bases.is_any_changed {
+            self.save_traffic();
+        }
         self.separate_pairs();
 
         debug_assert!(!self.has_source(), "breaking ties left a source");
         debug_assert_eq!(moves, debug_count_moves(&self.bases), "a tie was not free");
     }
 
-    /// Stops preferring the even caps and the floors. The number of moves doesn't depend on them.
+    /// Stops preferring the even caps, the floors and copies within sites. The number of moves
+    /// doesn't depend on them.
     pub(crate) const fn ignore_spread(&mut self) {
         self.even = None;
         self.floors = &[];
+        self.saves_traffic = false;
     }
 
     /// Replaces the load tree. Bases may have changed since the last path.
@@ -199,6 +211,7 @@ impl<'a> Solver<'a> {
     /// Whether a kind of caps needs its own search: false if the next looser kind is the same.
     pub(crate) const fn differs(&self, cap_kind: CapKind) -> bool {
         match cap_kind {
+            CapKind::Local => self.saves_traffic,
             CapKind::Floors => !self.floors.is_empty(),
             CapKind::Even | CapKind::Former => self.even.is_some(),
             CapKind::Rules => true,
@@ -276,6 +289,8 @@ pub(crate) enum Mixing {
 /// The caps that a change of a base has to keep. Each kind allows more than the one before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum CapKind {
+    /// Like `Floors`, and no change adds a copy between sites.
+    Local,
     /// The even caps, and the [`Floors`].
     Floors,
     /// The even caps.

@@ -49,19 +49,34 @@ impl<'a> Solver<'a> {
     /// stores them in `full_domains`.
     #[inline]
     pub(crate) fn find_full_domains(&mut self, base: usize, leaving: Place, cap_kind: CapKind) {
-        let Self { bases, full_domains, caps, .. } = self;
+        let Self { bases, full_domains, copies, caps, .. } = self;
         let held = || bases.without(base, leaving).chain(bases.stays(base).iter().copied());
 
         // The even caps are at least as strict as all rules, so they replace the rules and waivers.
         match (self.even, cap_kind) {
-            (Some(even), CapKind::Floors | CapKind::Even) => full_domains.fill(held(), even, None),
+            (Some(even), CapKind::Local | CapKind::Floors | CapKind::Even) => {
+                full_domains.fill(held(), even, None);
+            }
             _ => bases.find_full_domains(base, leaving, caps, full_domains),
         }
 
-        // The floors and the former caps close further domains.
+        // The floors, the sites and the former caps close further domains.
         match (self.even, cap_kind) {
-            (_, CapKind::Floors) => {
-                full_domains.confine(Floors::confining(self.floors, bases.row(base), leaving));
+            (_, CapKind::Local | CapKind::Floors) => {
+                let confining = Floors::confining(self.floors, bases.row(base), leaving);
+                // A short base may have no room in the domain that it lacks. It would then stay
+                // short until a path happens to move one of its replicas, a few in each round.
+                if leaving.is_some() || !full_domains.covers(confining) {
+                    full_domains.confine(confining);
+                }
+                if cap_kind == CapKind::Local {
+                    if bases.is_changed(base) {
+                        copies.count(bases, base, caps);
+                        copies.close_far_sites(leaving, full_domains);
+                    } else if let Some(site) = caps.sites.around(leaving) {
+                        full_domains.confine(site);
+                    }
+                }
             }
             (Some(even), CapKind::Former) => {
                 full_domains.add_former_caps(held(), &bases.before.places(base), even);
@@ -162,7 +177,7 @@ impl<'a> Solver<'a> {
     }
 
     /// Prepares [`Solver::change_for_free`]. It ignores loads, so each open service is a candidate.
-    fn prepare_free_changes(&mut self) {
+    pub(super) fn prepare_free_changes(&mut self) {
         self.outdate_index();
         self.layers.fill(Layer::NONE);
         let potentials = &self.tree.potential;

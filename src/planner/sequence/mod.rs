@@ -18,16 +18,15 @@
 //! 2. otherwise, one that is down, so that the base regains its quorum earlier, or else one that
 //!    may not stay because it is unavailable or drained;
 //! 3. otherwise none, if the base lacks replicas;
-//! 4. otherwise the first removed service by task index.
+//! 4. otherwise any removed service.
 //!
 //! While a peer is down, a run can't drop a service that is up: the peer could return, and elect a
 //! second master with this service. So if the next step would do so, and a new service can replace
 //! a removed one that is down, this exchange comes first. A matroid has such an exchange for each
 //! removed service, if `T` keeps the caps.
 //!
-//! Traffic between sites is slow or paid. A new service *depends* on the removed ones in its site
-//! if only these can send it a local copy. Among the new services in no full domain, dependent
-//! services come first. No service of another site replaces their senders.
+//! Traffic between sites is slow or paid, and a removed service that is up sends its own file. So
+//! among the exchanges that these cases allow, one with the least [`Traffic`] is next.
 //!
 //! **No step breaks a rule that the base keeps.** There are two cases for a domain:
 //!
@@ -78,10 +77,21 @@ struct Turn {
     /// The result of [`Sequencer::finest_full`], or `usize::MAX`. The finest full domain has the
     /// fewest replicas to replace, so it chooses first.
     finest_full: usize,
-    /// A dependent service has to get its copy before its senders are removed.
-    is_independent: bool,
+    traffic: Traffic,
     /// The index of the service in `to_add`.
     index: usize,
+    /// The index in `to_remove` of the service that it replaces.
+    replaced: Option<usize>,
+}
+
+/// The effect of a step on the copies between sites, the best first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Traffic {
+    /// The number of its two services that a local exchange would need.
+    spoiled_exchanges: u8,
+    /// Whether it removes the last service that can send a local copy to a new one.
+    removes_last_sender: bool,
+    crosses_sites: bool,
 }
 
 /// A new service in place of a removed one.
@@ -139,8 +149,8 @@ impl<'a> Sequencer<'a> {
         // Step 1: extra replicas that are down only make the quorum larger.
         self.drop_surplus(&mut push);
         // Step 2
-        while let Some(turn) = (0..self.to_add.len()).map(|index| self.turn(index)).min() {
-            self.add_service(&turn, &may_stay, &mut push);
+        while let Some(turn) = (0..self.to_add.len()).map(|new| self.turn(new, &may_stay)).min() {
+            self.add_service(&turn, &mut push);
         }
         // Step 3: the other removals come last, so that these replicas can send copies until then.
         for &old in &self.to_remove {
@@ -198,25 +208,19 @@ impl<'a> Sequencer<'a> {
     }
 
     /// The turn of the new service with this index in `to_add`.
-    fn turn(&self, index: usize) -> Turn {
+    fn turn(&self, index: usize, may_stay: impl Fn(TaskIndex) -> bool) -> Turn {
         let new = self.to_add[index];
-        Turn {
-            finest_full: self.finest_full(new).unwrap_or(usize::MAX),
-            is_independent: !self.depends_on_removed(new),
-            index,
-        }
+        let finest_full = self.finest_full(new);
+        let full_tier = finest_full.map(|finest| &self.caps.by_rule[finest].tier);
+        let replaced = self.choose_replaced(new, full_tier, may_stay);
+        let old = replaced.map_or(TaskIndex::NONE, |old| self.to_remove[old]);
+        let traffic = self.traffic(Exchange { old, new });
+        Turn { finest_full: finest_full.unwrap_or(usize::MAX), traffic, index, replaced }
     }
 
     /// Adds one new service, usually the one whose turn it is.
-    fn add_service(
-        &mut self,
-        turn: &Turn,
-        may_stay: impl Fn(TaskIndex) -> bool,
-        push: &mut impl FnMut(TaskIndex, TaskIndex),
-    ) {
-        let full_tier = self.caps.by_rule.get(turn.finest_full).map(|rule| &rule.tier);
-        let replaced = self.choose_replaced(self.to_add[turn.index], full_tier, may_stay);
-
+    fn add_service(&mut self, turn: &Turn, push: &mut impl FnMut(TaskIndex, TaskIndex)) {
+        let replaced = turn.replaced;
         // While a peer is down, a run can't drop a service that is up.
         let drops_running = replaced.is_some_and(|index| self.caps.is_up(self.to_remove[index]));
         if drops_running && let Some(Exchange { old, new }) = self.replace_down_service() {
@@ -240,8 +244,7 @@ impl<'a> Sequencer<'a> {
         let exchanges =
             down.flat_map(|old| self.to_add.iter().map(move |&new| Exchange { old, new }));
         let allowed = exchanges.filter(|&exchange| self.allows(exchange));
-        // A new service that can replace a running one in its site is saved for that exchange.
-        let best = allowed.min_by_key(|exchange| self.has_local_predecessor(exchange.new))?;
+        let best = allowed.min_by_key(|&exchange| self.traffic(exchange))?;
 
         self.to_add.retain(|&id| id != best.new);
         self.to_remove.retain(|&id| id != best.old);
@@ -257,11 +260,6 @@ impl<'a> Sequencer<'a> {
         full_tier.is_none_or(stays_in_domain) && self.tiers_over_cap(old).all(stays_in_domain)
     }
 
-    /// Whether a removed service is up, and in the site of `new`.
-    fn has_local_predecessor(&self, new: TaskIndex) -> bool {
-        self.to_remove.iter().any(|&old| self.caps.is_up(old) && self.site(old) == self.site(new))
-    }
-
     /// Chooses the service that `new` replaces, as an index into `to_remove`. `full_tier` has the
     /// finest full domain around `new`. The documentation of the module lists the cases.
     fn choose_replaced(
@@ -270,51 +268,55 @@ impl<'a> Sequencer<'a> {
         full_tier: Option<&Tier>,
         may_stay: impl Fn(TaskIndex) -> bool,
     ) -> Option<usize> {
-        if let Some(index) = self.first_replaceable(new, full_tier, |old| !self.caps.is_up(old)) {
+        if let Some(index) = self.best_replaceable(new, full_tier, |old| !self.caps.is_up(old)) {
             return Some(index);
         }
-        if let Some(index) = self.first_replaceable(new, full_tier, |old| !may_stay(old)) {
+        if let Some(index) = self.best_replaceable(new, full_tier, |old| !may_stay(old)) {
             return Some(index);
         }
         let lacks_replicas = self.held.len() < self.replicas.min(self.wanted.len());
         if lacks_replicas && full_tier.is_none() {
             return None;
         }
-        self.first_replaceable(new, full_tier, |_| true)
+        self.best_replaceable(new, full_tier, |_| true)
     }
 
-    /// The index of the first removed service that `new` may replace, and that passes a test.
-    fn first_replaceable(
+    /// The index of the best removed service that `new` may replace, and that passes a test.
+    fn best_replaceable(
         &self,
         new: TaskIndex,
         full_tier: Option<&Tier>,
         is_wanted: impl Fn(TaskIndex) -> bool,
     ) -> Option<usize> {
-        self.to_remove.iter().position(|&old| {
-            let makes_room = full_tier.is_none_or(|tier| domain(tier, old) == domain(tier, new));
-            makes_room && is_wanted(old) && !self.is_sender_elsewhere(old, new)
-        })
+        let makes_room = |old| full_tier.is_none_or(|tier| domain(tier, old) == domain(tier, new));
+        let removed = self.to_remove.iter().copied().enumerate();
+        let candidates = removed.filter(|&(_, old)| makes_room(old) && is_wanted(old));
+        let best = candidates.min_by_key(|&(_, old)| self.traffic(Exchange { old, new }));
+        best.map(|(index, _)| index)
     }
 
-    /// Whether a removed service has to send a local copy, in another site than that of `new`.
-    /// Removing it now would force that copy to cross sites.
-    fn is_sender_elsewhere(&self, old: TaskIndex, new: TaskIndex) -> bool {
-        if !self.caps.is_up(old) || self.site(old) == self.site(new) {
-            return false;
+    /// The effect of an exchange on the copies between sites. `old` is none for an addition.
+    fn traffic(&self, Exchange { old, new }: Exchange) -> Traffic {
+        let is_sender = self.caps.is_up(old);
+        if is_sender && self.site(old) == self.site(new) {
+            return Traffic {
+                spoiled_exchanges: 0,
+                removes_last_sender: false,
+                crosses_sites: false,
+            };
         }
-        let mut receivers = self.to_add.iter().filter(|&&id| self.site(id) == self.site(old));
-        receivers.any(|&receiver| self.depends_on_removed(receiver))
-    }
 
-    /// Whether `new` can get its copy within its site, but only from services that are to be
-    /// removed.
-    fn depends_on_removed(&self, new: TaskIndex) -> bool {
-        let Some(site) = self.caps.sites.around(as_place(new)) else { return false };
-        let count_senders = |ids: &[TaskIndex]| {
-            ids.iter().filter(|&&id| site.has(as_place(id)) && self.caps.is_up(id)).count()
+        let up_near = |ids: &[TaskIndex], near: TaskIndex| {
+            let is_near = |id: TaskIndex| self.site(id) == self.site(near);
+            ids.iter().filter(|&&id| self.caps.is_up(id) && is_near(id)).count()
         };
-        let removed_senders = count_senders(&self.to_remove);
-        removed_senders > 0 && removed_senders == count_senders(&self.held)
+        let needs_new = up_near(&self.to_remove, new) >= up_near(&self.to_add, new);
+        let needs_old = is_sender && up_near(&self.to_add, old) >= up_near(&self.to_remove, old);
+        Traffic {
+            spoiled_exchanges: u8::from(needs_new) + u8::from(needs_old),
+            removes_last_sender: needs_old && up_near(&self.held, old) == 1,
+            crosses_sites: is_sender || up_near(&self.held, new) == 0,
+        }
     }
 
     /// The index in `by_rule` of the finest tier whose domain around a new service is full.

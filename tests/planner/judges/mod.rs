@@ -5,3 +5,4 @@ pub(crate) mod exhaustive;
 pub(crate) mod flow;
 pub(crate) mod judge;
 pub(crate) mod oracle;
+pub(crate) mod sites;

@@ -4,6 +4,7 @@ mod max_load;
 mod put_locked;
 mod remedy;
 pub(crate) mod share;
+mod sites;
 mod spread;
 mod tolerance;
 mod weights;

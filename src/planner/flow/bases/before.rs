@@ -47,6 +47,13 @@ impl Before<'_> {
         ids.map(|id| Place::new(id.index()))
     }
 
+    /// The place of the service in a cell, as in [`Before::places`]. None for an empty cell.
+    #[inline]
+    pub(crate) fn place(&self, base: usize, cell: usize) -> Place {
+        let id = self.names(base).get(cell).and_then(|name| self.ids.get(name.index()));
+        id.map_or(Place::NONE, |id| Place::new(id.index()))
+    }
+
     /// Whether a name stands for the service at a place.
     #[inline]
     pub(super) fn is_named(&self, place: Place, name: MappingIndex) -> bool {

@@ -8,6 +8,8 @@
 //!
 //! All these changes keep the even caps and the [floors](crate::planner::caps::Floors). Bases that
 //! are crowded or below a floor move first. Other bases and all new services are drawn at random.
+//! A replica leaves its site only if the spread needs this, or if its site has too many replicas
+//! and the other site too few.
 //!
 //! # The number of passes
 //!
@@ -43,9 +45,11 @@
 //! Fixed replicas never leave. A service that has fixed replicas in bases that take part has no
 //! movable ones. So it has no excess.
 
+mod domains;
 mod mover;
 mod receivers;
 
+use domains::Sites;
 pub(crate) use mover::most_overloaded;
 use mover::{Mover, OptionalMoves};
 use receivers::Receivers;
@@ -127,19 +131,36 @@ impl Solver<'_> {
         self.short.retain(|&(_, lacking)| lacking > 0);
     }
 
+    /// Whether replicas may leave several sites. Otherwise the loads of the receivers decide how
+    /// many copies cross sites.
+    fn may_several_sites_send(&self) -> bool {
+        let may_send =
+            |&place: &Place| self.tree.excess[place.index()] > 0 || !self.caps.is_open(place);
+        let mut senders = Place::all(self.caps.places()).filter(may_send);
+        let site = senders.next().and_then(|first| self.caps.sites.around(first));
+        // A changed base may have lost any own service.
+        self.bases.is_any_changed || site.is_some_and(|site| senders.any(|other| !site.has(other)))
+    }
+
     /// The part of [`Solver::move_to`] that is compiled for each usual width.
     #[inline(never)]
     fn move_in_rows<const WIDTH: usize>(&mut self, receivers: Receivers, optional: OptionalMoves) {
         let even = self.even_caps();
+        let has_sites = self.saves_traffic && self.may_several_sites_send();
         self.bases.is_any_changed = true;
         let excess = &mut self.tree.excess;
+        let service_excess = &excess[..self.caps.places()];
+        let sites =
+            has_sites.then(|| Sites::new(self.caps, &self.bases, &self.short, service_excess));
+        let bases = &mut self.bases;
         let mut mover =
-            Mover::<WIDTH>::new(&mut self.bases, excess, even, self.floors, receivers, &optional);
+            Mover::<WIDTH>::new(bases, excess, even, self.floors, sites, receivers, &optional);
 
         // Bases with the least choice come first, while most receivers are left.
         mover.fill_all(&mut self.short);
         mover.move_all_crowded(optional.crowded, optional.mixing);
         mover.move_all_to_floors(optional.below_floors, optional.mixing);
+        mover.leave_sites_to_floors();
         if optional.max_moves > 0 {
             mover.relieve_domains(&mut self.random);
         }

@@ -2,8 +2,9 @@
 
 use std::ops::Range;
 
+use super::domains::{DomainExcess, Gap, Sites};
 use super::receivers::{Move, Receivers};
-use crate::planner::caps::{CappedDomain, Caps, Floors};
+use crate::planner::caps::{CappedDomain, Caps, Floors, Tier};
 use crate::planner::flow::bases::{Bases, Changed};
 use crate::planner::flow::random::Random;
 use crate::planner::flow::solver::Mixing;
@@ -55,6 +56,8 @@ pub(super) struct Mover<'s, const WIDTH: usize> {
     floors: &'s [Floors],
     /// The excess of the domains, for each level with floors.
     levels: Vec<DomainExcess<'s>>,
+    /// `None` if copies between sites don't matter.
+    sites: Option<Sites<'s>>,
     /// Whether a base may move again while others have not moved.
     is_mixing: bool,
     receivers: Receivers,
@@ -69,11 +72,13 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         excess: &'s mut [i64],
         even: &'s Caps,
         floors: &'s [Floors],
+        sites: Option<Sites<'s>>,
         receivers: Receivers,
         optional: &OptionalMoves,
     ) -> Self {
         let service_excess = &excess[..even.places()];
-        let levels = floors.iter().map(|level| DomainExcess::new(level, service_excess)).collect();
+        let levels =
+            floors.iter().map(|level| DomainExcess::new(&level.domains, service_excess)).collect();
         Self {
             rows: &mut bases.rows,
             width: bases.width,
@@ -82,6 +87,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             even,
             floors,
             levels,
+            sites,
             is_mixing: optional.passes > 1,
             receivers,
             moves_left: optional.max_moves,
@@ -100,41 +106,56 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         self.changed[base] != Changed::Nowhere
     }
 
-    /// Gives bases the replicas that they lack: first those that they need for the floors.
+    /// Whether a move needs no copy between sites, or one that the loads of the sites need anyway.
+    #[inline]
+    fn is_economical(sites: Option<&Sites<'_>>, from: Place, to: Place) -> bool {
+        sites.is_none_or(|sites| sites.excess.allows(from, to))
+    }
+
+    /// Gives bases the replicas that they lack: first those that they need for the floors, then
+    /// those without a needless copy between sites.
     pub(super) fn fill_all(&mut self, short: &mut [(u32, u16)]) {
         if !self.floors.is_empty() {
-            for (base, lacking) in &mut *short {
-                while *lacking > 0 && self.fill_to_floor(*base as usize) {
-                    *lacking -= 1;
-                }
-            }
+            self.fill_each(short, |mover, gap| {
+                let row = &mover.rows[mover.cells(gap.base)];
+                let Some(goal) = Floors::lacking(mover.floors, row) else { return false };
+                mover.fill(gap, |_, to| goal.has(to))
+            });
         }
-        for (base, lacking) in short {
-            while *lacking > 0 && self.fill(*base as usize, CappedDomain::ALL) {
+        if self.sites.is_some() {
+            self.fill_each(short, |mover, gap| {
+                mover.fill(gap, |sites, to| sites.is_none_or(|sites| sites.allows_filling(gap, to)))
+            });
+        }
+        self.fill_each(short, |mover, gap| mover.fill(gap, |_, _| true));
+    }
+
+    /// Calls `fill` for each replica that a base lacks, until it fails for this base.
+    #[inline]
+    fn fill_each(&mut self, short: &mut [(u32, u16)], fill: impl Fn(&mut Self, Gap) -> bool) {
+        for (index, (base, lacking)) in short.iter_mut().enumerate() {
+            let base = *base as usize;
+            while *lacking > 0 && fill(self, Gap { index, base, lacking: (*lacking).into() }) {
                 *lacking -= 1;
             }
         }
     }
 
-    /// Gives a base a replica that it lacks, in a domain where it is below the floor. Returns
-    /// whether it could.
+    /// Gives a base a replica that it lacks, on a service that passes a test. Returns whether it
+    /// could.
     #[inline]
-    fn fill_to_floor(&mut self, base: usize) -> bool {
-        let row = &self.rows[self.cells(base)];
-        let Some(goal) = Floors::lacking(self.floors, row) else { return false };
-        self.fill(base, goal)
-    }
-
-    /// Gives a base a replica that it lacks, in a domain. Returns whether it could.
-    #[inline]
-    fn fill(&mut self, base: usize, goal: CappedDomain) -> bool {
-        let row = &self.rows[self.cells(base)];
+    fn fill(&mut self, gap: Gap, is_wanted: impl Fn(Option<&Sites<'_>>, Place) -> bool) -> bool {
+        let row = &self.rows[self.cells(gap.base)];
         let Some(cell) = row.iter().position(|place| place.is_none()) else { return false };
-        let fits = |to| goal.has(to) && self.even.allows_replacing(row, Place::NONE, to);
+        let sites = self.sites.as_ref();
+        let fits = |to| is_wanted(sites, to) && self.even.allows_replacing(row, Place::NONE, to);
         let Some(drawn) = self.receivers.draw(TRIES_TO_FILL, |to| fits(to).then_some(cell)) else {
             return false;
         };
-        self.apply(base, drawn);
+        if let Some(sites) = &mut self.sites {
+            sites.assign_sender(gap, drawn.to);
+        }
+        self.apply(gap.base, drawn);
         true
     }
 
@@ -202,11 +223,28 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         let has_deficit =
             goal != CappedDomain::ALL && self.levels.iter().any(|level| level.excess_of(goal) < 0);
         let tries = if has_deficit { TRIES_TO_REACH_FLOOR } else { TRIES_TO_SPREAD };
-        let Some(drawn) = self.receivers.draw(tries, |to| fits(to).then_some(cell)) else {
-            return false;
-        };
+
+        // The spread is worth a copy between sites, but another receiver may need none.
+        let economical = self.sites.as_ref().and_then(|sites| {
+            let is_best = |to| sites.excess.allows(from, to) && fits(to);
+            self.receivers.draw(tries, |to| is_best(to).then_some(cell))
+        });
+        let drawn =
+            economical.or_else(|| self.receivers.draw(tries, |to| fits(to).then_some(cell)));
+        let Some(drawn) = drawn else { return false };
         self.apply(base, drawn);
         true
+    }
+
+    /// Stops looking at the sites if they have floors. The further moves keep these, which is
+    /// stricter.
+    pub(super) fn leave_sites_to_floors(&mut self) {
+        let intervals = |tier: &'s Tier| tier.all().map(CappedDomain::interval);
+        let is_of_sites =
+            |level: &'s Floors| intervals(&level.domains).eq(intervals(&self.even.sites));
+        if self.floors.iter().any(is_of_sites) {
+            self.sites = None;
+        }
     }
 
     /// Moves replicas out of the overloaded domains that have a floor. Only bases above the floor
@@ -244,6 +282,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                 && !domain.has(to)
                 && self.even.allows_replacing(row, from, to)
                 && self.levels.iter().all(|level| level.allows(from, to))
+                && Self::is_economical(self.sites.as_ref(), from, to)
         };
         if let Some(drawn) = self.receivers.draw(TRIES_TO_SPREAD, |to| fits(to).then_some(cell)) {
             self.apply(base, drawn);
@@ -292,14 +331,26 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         }
 
         let cell_for = |to| {
-            let full_domain = self.even.to_leave(row, to)?;
-            // This case gets its own loop, which has no test of the floors.
-            if self.levels.is_empty() {
-                return most_overloaded(row, self.excess, |from| full_domain.has(from));
+            let mut sources = self.even.to_leave(row, to)?;
+            // A site with a deficit takes replicas from sites with an excess. Others take none.
+            let mut sites = None;
+            if let Some(Sites { excess, .. }) = &self.sites {
+                let site = excess.around(to);
+                if excess.excess_of(site) >= 0 {
+                    sources = sources.narrower(site);
+                } else {
+                    sites = self.sites.as_ref();
+                }
+            }
+
+            // This case gets its own loop, which has no test of floors or sites.
+            if self.levels.is_empty() && sites.is_none() {
+                return most_overloaded(row, self.excess, |from| sources.has(from));
             }
             let may_leave = |from| {
-                full_domain.has(from)
+                sources.has(from)
                     && self.levels.iter().all(|level| level.allows_in_row(row, from, to))
+                    && Self::is_economical(sites, from, to)
             };
             most_overloaded(row, self.excess, may_leave)
         };
@@ -326,60 +377,10 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             level.add(from, -1);
             level.add(to, 1);
         }
-    }
-}
-
-/// The domains of a level with floors, and the total excess of each.
-struct DomainExcess<'s> {
-    floors: &'s Floors,
-    /// By the first place of the domain.
-    excess: Vec<i64>,
-}
-
-impl<'s> DomainExcess<'s> {
-    fn new(floors: &'s Floors, service_excess: &[i64]) -> Self {
-        let services = service_excess.len();
-        let mut level = Self { floors, excess: vec![0; services] };
-        for (place, &excess) in Place::all(services).zip(service_excess) {
-            level.add(place, excess);
+        if let Some(sites) = &mut self.sites {
+            sites.excess.add(from, -1);
+            sites.excess.add(to, 1);
         }
-        level
-    }
-
-    /// The excess of the domain of this level that has the same first place; 0 if there is none.
-    #[inline]
-    fn excess_of(&self, domain: CappedDomain) -> i64 {
-        self.excess[domain.first.index()]
-    }
-
-    /// Adds replicas to the domain around a place. Does nothing for [`Place::NONE`].
-    #[inline]
-    fn add(&mut self, place: Place, replicas: i64) {
-        if let Some(domain) = self.floors.domains.domain(place) {
-            self.excess[domain.index()] += replicas;
-        }
-    }
-
-    /// Whether a move stays in its domain, or goes from an overloaded domain to an underloaded one.
-    /// Any other move would take a base below its floor, and few bases could make the opposite
-    /// move.
-    #[inline]
-    fn allows(&self, from: Place, to: Place) -> bool {
-        let (old_domain, _) = self.floors.domains.interval(from);
-        let (new_domain, _) = self.floors.domains.interval(to);
-        old_domain == new_domain
-            || (self.excess[old_domain.index()] > 0 && self.excess[new_domain.index()] < 0)
-    }
-
-    /// Like [`Self::allows`], but the base must also keep the floor of the domain that it leaves.
-    #[inline]
-    fn allows_in_row(&self, row: &[Place], from: Place, to: Place) -> bool {
-        let old_domain = self.floors.domains.around(from).unwrap_or(CappedDomain::ALL);
-        if old_domain.has(to) {
-            return true;
-        }
-        let floor = usize::from(old_domain.cap);
-        self.allows(from, to) && old_domain.count_in(row) > floor
     }
 }
 

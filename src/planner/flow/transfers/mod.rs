@@ -10,6 +10,7 @@
 mod pairs;
 mod second_moves;
 
+use super::copies::Copies;
 use super::solver::Solver;
 use crate::util::Place;
 
@@ -17,5 +18,14 @@ impl Solver<'_> {
     /// Whether both bases keep their spread if `base` makes the move and `giver` undoes it.
     fn can_take_over(&self, base: usize, giver: usize, from: Place, to: Place) -> bool {
         self.keeps_spread(base, from, to) && self.keeps_spread(giver, to, from)
+    }
+
+    /// The number of copies between sites that a change of a base adds: -1, 0 or 1.
+    fn added_copies(&self, base: usize, from: Place, to: Place) -> isize {
+        let sites = &self.caps.sites;
+        if !self.saves_traffic || sites.domain(from) == sites.domain(to) {
+            return 0;
+        }
+        Copies::new(&self.bases, base, self.caps).added_by(from, to)
     }
 }

@@ -158,7 +158,10 @@ impl Solver<'_> {
                 continue;
             }
             let can_return = |&service: &Place| self.keeps_spread(base, to, service);
-            if let Some(from) = self.bases.lost(base).find(can_return) {
+            // A service that has sent its copy within its site belongs to that move.
+            let is_other_sender = |&service: &Place| self.added_copies(base, to, service) > 0;
+            if let Some(from) = self.bases.lost(base).filter(can_return).min_by_key(is_other_sender)
+            {
                 moves_by_service[from.index()].push(Move { base, to });
             }
         }

@@ -93,17 +93,17 @@ impl Solver<'_> {
     /// The target is new to `base` too. Otherwise the transfer would save a move, but the flow
     /// already has the minimum cost.
     fn take_over(&mut self, base: usize, giver: usize, from: Place) -> bool {
-        for cell in 0..self.bases.width {
-            let to = self.bases.row(giver)[cell];
-            if self.bases.before.is_new(giver, cell, to)
-                && self.can_take_over(base, giver, from, to)
-            {
-                self.bases.set(giver, cell, from);
-                self.bases.replace(base, from, to);
-                return true;
-            }
-        }
-        false
+        let cells = self.bases.row(giver).iter().copied().enumerate();
+        let moves = cells.filter(|&(cell, to)| {
+            self.bases.before.is_new(giver, cell, to) && self.can_take_over(base, giver, from, to)
+        });
+        let added_copies = |&(_, to): &(usize, Place)| {
+            self.added_copies(base, from, to) + self.added_copies(giver, to, from)
+        };
+        let Some((cell, to)) = moves.min_by_key(added_copies) else { return false };
+        self.bases.set(giver, cell, from);
+        self.bases.replace(base, from, to);
+        true
     }
 }
 

@@ -1,0 +1,166 @@
+//! The fewest copies between sites, by a textbook flow.
+//!
+//! The flow looks for another result of a plan. Each service has the same load in it, and no base
+//! is spread worse. It has the fewest moves, and among those the fewest copies between sites:
+//!
+//! ```text
+//! source -> base -> base in site -> base in rack -> base in host -> base in volume
+//!        -> service -> sink
+//! ```
+
+use std::collections::BTreeMap;
+
+use meta0::{Base, Level, PrefixMapping, Rules, Service, Topology};
+
+use super::flow::Network;
+use crate::bands::{self, Exact};
+use crate::judge;
+
+/// Beyond any number of copies between sites.
+const MOVE_COST: i64 = 1 << 20;
+/// Beyond any number of moves. A replica that a domain must have earns this.
+const FLOOR_REWARD: i64 = 1 << 40;
+
+/// The fewest copies between sites that lead from `before` to a mapping as good as `after`. The
+/// services that the plan empties have to be unavailable in `topology`.
+pub(crate) fn fewest_copies(
+    before: &PrefixMapping,
+    after: &PrefixMapping,
+    topology: &Topology,
+    rules: Rules,
+) -> u64 {
+    let mut network = Network::default();
+    let source = network.vertex();
+    let sink = network.vertex();
+    let mut vertices = BTreeMap::new();
+    for service in topology.services() {
+        let load = after.managed_bases(service.address()).count();
+        let vertex = network.vertex();
+        network.arc(vertex, sink, load as u64, 0);
+        vertices.insert(service.address(), vertex);
+    }
+
+    let shares = bands::shares(topology, before.digits(), rules).expect("satisfiable rules");
+    let mut builder = Builder { network, vertices, shares, bases: before.num_bases() };
+    let available: Vec<_> = topology.services().iter().filter(|s| s.is_available()).collect();
+    let mut bases = Vec::new();
+    for base in before.digits().bases() {
+        let rows = Rows::new(base, before, after, topology);
+        let vertex = builder.network.vertex();
+        builder.network.arc(source, vertex, rows.after.len() as u64, 0);
+        let arcs = builder.add_domains(vertex, &available, &Level::ALL, &rows);
+        bases.push((rows, arcs));
+    }
+
+    let mut network = builder.network;
+    let replicas: usize = after.iter().map(|(_, services)| services.len()).sum();
+    assert_eq!(network.send(source, sink), replicas as u64, "`after` is such a flow");
+    let copies_of = |(rows, arcs): &(Rows, Vec<(usize, &Service)>)| {
+        let taken = arcs.iter().filter(|(arc, _)| network.flow(*arc) > 0);
+        rows.copies_to(&taken.map(|(_, service)| *service).collect::<Vec<_>>())
+    };
+    bases.iter().map(copies_of).sum::<usize>() as u64
+}
+
+/// The services of a base before and after the plan.
+struct Rows<'a> {
+    /// Only those that are up, since only they can send a copy.
+    before: Vec<&'a Service>,
+    after: Vec<&'a Service>,
+}
+
+impl<'a> Rows<'a> {
+    fn new(
+        base: Base,
+        before: &PrefixMapping,
+        after: &PrefixMapping,
+        topology: &'a Topology,
+    ) -> Self {
+        let known = |name| judge::find(topology, name);
+        Self {
+            before: before.services_of(base).filter_map(known).filter(|s| s.is_up()).collect(),
+            after: after.services_of(base).filter_map(known).collect(),
+        }
+    }
+
+    /// The number of new replicas for which no service that is up leaves. A peer sends these.
+    fn sent_by_peers(&self) -> usize {
+        self.after.len().saturating_sub(self.before.len())
+    }
+
+    /// The cost of the nth replica in the site of a service.
+    fn cost(&self, replica: usize, member: &Service) -> i64 {
+        let had = count_near(&self.before, member, Level::Site);
+        let is_gain = replica > had;
+        let has_no_peer = had == 0 && self.sent_by_peers() > 0;
+        i64::from(is_gain) + i64::from(has_no_peer)
+    }
+
+    /// The fewest copies between sites that give the base these services.
+    fn copies_to(&self, services: &[&Service]) -> usize {
+        let mut gains = 0;
+        let mut beside_a_peer = 0;
+        for members in bands::cut(services, Level::Site) {
+            let had = count_near(&self.before, members[0], Level::Site);
+            let gained = members.len().saturating_sub(had);
+            gains += gained;
+            // The first replica of a site is a peer for the others.
+            beside_a_peer += if had == 0 { gained - 1 } else { gained };
+        }
+        gains - beside_a_peer.min(self.sent_by_peers())
+    }
+}
+
+/// The number of these services that share a domain with `member`.
+fn count_near(services: &[&Service], member: &Service, level: Level) -> usize {
+    services.iter().filter(|service| service.location().shares(member.location(), level)).count()
+}
+
+struct Builder<'a> {
+    network: Network,
+    /// The vertex of each service, by address.
+    vertices: BTreeMap<&'a str, usize>,
+    shares: BTreeMap<&'a str, Exact>,
+    bases: usize,
+}
+
+impl Builder<'_> {
+    /// Connects a vertex of a base to these services, through their domains of these levels.
+    /// Returns the arc to each service.
+    fn add_domains<'s>(
+        &mut self,
+        above: usize,
+        services: &[&'s Service],
+        levels: &[Level],
+        rows: &Rows,
+    ) -> Vec<(usize, &'s Service)> {
+        let mut arcs = Vec::new();
+        let Some((&level, finer)) = levels.split_first() else {
+            for &service in services {
+                let cost = if rows.before.contains(&service) { 0 } else { MOVE_COST };
+                let arc = self.network.arc(above, self.vertices[service.address()], 1, cost);
+                arcs.push((arc, service));
+            }
+            return arcs;
+        };
+
+        for members in bands::cut(services, level) {
+            // A bootstrap gives each base the share of the domain, rounded down or up. Only what
+            // the plan itself leaves outside this range may be outside.
+            let shares = members.iter().map(|member| self.shares[member.address()]);
+            let share = shares.fold(Exact::ZERO, |sum, share| sum + share).over(self.bases);
+            let planned = count_near(&rows.after, members[0], level);
+            let least = planned.min(share.floor().try_into().unwrap());
+            let most = planned.max(share.ceil().try_into().unwrap());
+
+            let vertex = self.network.vertex();
+            for replica in 1..=most {
+                let reward = if replica <= least { FLOOR_REWARD } else { 0 };
+                let cost = if level == Level::Site { rows.cost(replica, members[0]) } else { 0 };
+                self.network.arc(above, vertex, 1, cost - reward);
+            }
+            arcs.extend(self.add_domains(vertex, &members, finer, rows));
+        }
+        arcs
+    }
+}
