@@ -14,6 +14,7 @@ use meta0::{
 struct Series {
     name: &'static str,
     digits: u8,
+    has_sites: bool,
     /// The domain of a host: its site, or its rack if there is one site.
     domain: fn(usize) -> usize,
     weight: fn(usize) -> u16,
@@ -26,6 +27,7 @@ struct Series {
 /// Three sites, without weights or a limit on moves.
 const SITES: Series = Series {
     name: "",
+    has_sites: true,
     digits: 3,
     domain: |host| host % 3,
     weight: |_| 1,
@@ -35,7 +37,7 @@ const SITES: Series = Series {
 
 const ONE_FOR_EACH: &[(usize, usize)] = &[(0, 12), (0, 13), (0, 14), (0, 15)];
 
-const SERIES: [Series; 10] = [
+const SERIES: [Series; 12] = [
     Series {
         name: "2 sites, 6 → 12 hosts",
         digits: 2,
@@ -68,7 +70,20 @@ const SERIES: [Series; 10] = [
         ..SITES
     },
     Series {
+        name: "5 sites, 20 → 30 → 60 hosts",
+        domain: |host| host % 5,
+        hosts: &[(0, 20), (0, 30), (0, 60)],
+        ..SITES
+    },
+    Series {
+        name: "2 unequal sites, 12 hosts renewed, 3 at a time",
+        domain: |host| usize::from(host % 3 == 0),
+        hosts: &[(0, 12), (0, 15), (3, 15), (3, 18), (6, 18), (6, 21), (9, 21), (9, 24), (12, 24)],
+        ..SITES
+    },
+    Series {
         name: "4 → 7 racks of 6 hosts",
+        has_sites: false,
         digits: 4,
         domain: |host| host / 6,
         hosts: &[(0, 24), (0, 30), (0, 36), (0, 42)],
@@ -76,6 +91,7 @@ const SERIES: [Series; 10] = [
     },
     Series {
         name: "5 racks, 20 → 30 → 60 hosts",
+        has_sites: false,
         digits: 4,
         domain: |host| host % 5,
         hosts: &[(0, 20), (0, 30), (0, 60)],
@@ -83,6 +99,7 @@ const SERIES: [Series; 10] = [
     },
     Series {
         name: "4 racks, 16 hosts renewed, 4 at a time",
+        has_sites: false,
         digits: 4,
         domain: |host| host % 4,
         hosts: &[
@@ -103,7 +120,8 @@ const SERIES: [Series; 10] = [
 impl Series {
     fn topology(&self, (first, end): (usize, usize)) -> Topology {
         let service = |host: usize| {
-            let location = format!("domain{}.host{host}.disk", (self.domain)(host));
+            let rack = if self.has_sites { ".rack" } else { "" };
+            let location = format!("domain{}{rack}.host{host}.disk", (self.domain)(host));
             Service::new(host.to_string(), location.parse().unwrap())
                 .with_weight((self.weight)(host).try_into().unwrap())
         };

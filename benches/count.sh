@@ -8,8 +8,13 @@ cd "$(dirname "$0")/.."
 
 one=$(cargo bench --bench one --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))/\1/p')
 : "${one:?cargo bench --bench one does not build}"
-out=$(mktemp)
-trap 'rm -f "$out"' EXIT
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+out=$folder/callgrind.out
+
+print_millions() {
+    awk '/^(summary|totals):/ { printf " %.1f |", $2 / 1e6; exit }' "$out"
+}
 
 # Prints a title, and the millions of instructions of each further argument.
 row() {
@@ -18,7 +23,7 @@ row() {
     for name; do
         valgrind --quiet --tool=callgrind --toggle-collect='one::counted*' --callgrind-out-file="$out" \
             "$one" "$name"
-        awk '/^(summary|totals):/ { printf " %.1f |", $2 / 1e6; exit }' "$out"
+        print_millions
     done
     echo
 }
@@ -73,3 +78,46 @@ row '9x5, two more replicas' rebalance-unequal-exact-9x5
 row '9x5, the same with a tolerance of 10 %' rebalance-unequal-tolerance-9x5
 row '8x3, a held site leaves no room for the rules' $limited-no-room-8x3
 row '8x3, the bases without steps after the loss of a rack' lose-rack-steps-8x3
+
+cat <<END
+
+## Whole commands
+
+The release build of the program, with reading its input and writing its report.
+
+| command | instructions |
+|---|--:|
+END
+cargo build --quiet --release --features cli
+program=$PWD/target/release/meta0
+cd "$folder"
+
+# Prints a title, and the millions of instructions of the program with the further arguments.
+command_row() {
+    printf '| %s |' "$1"
+    shift
+    valgrind --quiet --tool=callgrind --callgrind-out-file="$out" "$program" "$@" > /dev/null
+    print_millions
+    echo
+}
+
+# Prints the conscience's list of services, with one for each location on standard input.
+services() {
+    awk '{ printf "%s{\"addr\":\"10.0.%d.%d:6001\",\"score\":90,\"tags\":{\"tag.loc\":\"%s\"}}",
+        (NR == 1 ? "[" : ","), NR / 250, NR % 250 + 1, $0 } END { print "]" }'
+}
+
+for count in 1000 1100; do
+    awk -v count=$count 'BEGIN { for (n = 0; n < count; n++) { host = int(n / 4)
+        printf "site%d.rack%d.host%d.disk%d\n", host % 5, host / 40, host, n % 4 } }' |
+        services > $count.json
+done
+"$program" bootstrap --services 1000.json --min-dist 2 --quiet --output mapping.json
+command_row '100 services join five sites of 200, with --plan' \
+    rebalance --services 1100.json --mapping mapping.json --min-dist 2 --plan plan.json
+
+printf '%s.d0\n' a.r0.h0 a.r1.h0 a.r2.h0 a.r2.h1 a.r2.h2 a.r3.h0 b.r0.h0 c.r0.h0 c.r0.h1 c.r0.h2 \
+    c.r0.h3 c.r1.h0 c.r1.h1 c.r2.h0 c.r2.h1 d.r0.h0 d.r0.h1 d.r0.h2 d.r0.h3 | services > 19.json
+"$program" bootstrap --services 19.json --min-dist 2 --quiet --output mapping.json
+command_row '19 services in four unequal sites get five replicas' \
+    rebalance --services 19.json --mapping mapping.json --min-dist 2 --replicas 5

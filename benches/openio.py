@@ -3,8 +3,8 @@
     cargo build --release --features cli && python3 benches/openio.py target/release/meta0
 
 It needs the Python package `oio` of OpenIO SDS, which fails with Python 3.11 or later, and no
-namespace. A cluster grows by racks of 6 hosts with 2 services each. It has 65,536 bases with 3
-replicas on different hosts.
+namespace. A cluster grows by racks of 6 hosts with 2 services each, which take turns among its
+sites. It has 65,536 bases with 3 replicas on different hosts.
 """
 
 import json
@@ -23,18 +23,19 @@ from typing import Any
 from oio.directory.meta0 import Meta0PrefixMapping
 
 Mapping = dict[str, list[str]]
+Services = list[dict[str, Any]]
 
-# The number of racks before and after.
-GROWTHS = [(3, 4), (4, 5), (4, 7)]
+# The number of sites, and of racks before and after.
+GROWTHS = [(1, 3, 4), (1, 4, 5), (1, 4, 7), (2, 6, 8)]
 
 
-def services(racks: int) -> list[dict[str, Any]]:
-    """The list of the conscience. The second number of an address is the rack."""
+def services(sites: int, racks: int) -> Services:
+    """The list of the conscience. An address is 10.RACK.SITE.HOST."""
     return [
         {
-            "addr": f"10.{rack}.0.{host}:600{disk}",
+            "addr": f"10.{rack}.{rack % sites}.{host}:600{disk}",
             "score": 90,
-            "tags": {"tag.loc": f"site.rack{rack}.host{host}.disk{disk}"},
+            "tags": {"tag.loc": f"site{rack % sites}.rack{rack}.host{host}.disk{disk}"},
         }
         for rack in range(racks)
         for host in range(1, 7)
@@ -42,25 +43,26 @@ def services(racks: int) -> list[dict[str, Any]]:
     ]
 
 
-def run(program: str, racks: int, arguments: str) -> None:
-    options = f"--services {racks}.json --min-dist 2 --quiet"
+def run(program: str, cluster: Services, arguments: str) -> None:
+    Path("services.json").write_text(json.dumps(cluster))
+    options = "--services services.json --min-dist 2 --quiet"
     subprocess.run([program, *f"{arguments} {options}".split()], check=True)
 
 
-def rebalance_by_meta0(program: str, racks: int) -> tuple[Mapping, float]:
+def rebalance_by_meta0(program: str, cluster: Services) -> tuple[Mapping, float]:
     """The new mapping, and the seconds of the whole program."""
     start = time.perf_counter()
-    run(program, racks, "rebalance --mapping old.json --output new.json")
+    run(program, cluster, "rebalance --mapping old.json --output new.json")
     seconds = time.perf_counter() - start
     return json.loads(Path("new.json").read_text()), seconds
 
 
-def rebalance_by_openio(racks: int) -> tuple[Mapping, float]:
+def rebalance_by_openio(cluster: Services) -> tuple[Mapping, float]:
     """The new mapping, and the seconds of the planning alone."""
     random.seed(0)
     mapping = Meta0PrefixMapping(
         SimpleNamespace(conf={}),
-        conscience_client=SimpleNamespace(all_services=lambda _: services(racks)),
+        conscience_client=SimpleNamespace(all_services=lambda _: cluster),
         min_dist=2,
         logger=logging.getLogger("openio"),
     )
@@ -71,25 +73,34 @@ def rebalance_by_openio(racks: int) -> tuple[Mapping, float]:
     return json.loads(mapping.to_json()), seconds
 
 
+def sites_of(peers: list[str]) -> Counter[str]:
+    return Counter(service.split(".")[2] for service in peers)
+
+
 def row(name: str, old: Mapping, new: Mapping, seconds: float) -> str:
     moves = sum(len(set(new[base]) - set(old[base])) for base in old)
+    # Each replica that a site gains has to come from another site.
+    crossing = sum((sites_of(new[base]) - sites_of(old[base])).total() for base in old)
     loads = Counter(service for peers in new.values() for service in peers).values()
     racks = [{service.split(".")[1] for service in peers} for peers in new.values()]
     crowded = sum(len(used) < 3 for used in racks)
-    return f"| {name} | {moves} | {min(loads)}..{max(loads)} | {crowded} | {seconds:.2f} |"
+    figures = f"{moves} | {crossing} | {min(loads)}..{max(loads)} | {crowded} | {seconds:.2f}"
+    return f"| {name} | {figures} |"
 
 
 def compare(program: str) -> None:
-    print("| racks | planner | moves | loads | bases with two replicas in a rack | seconds |")
-    print("|---|---|--:|--:|--:|--:|")
-    for before, after in GROWTHS:
-        for racks in before, after:
-            Path(f"{racks}.json").write_text(json.dumps(services(racks)))
-        run(program, before, "bootstrap --output old.json")
+    print(
+        "| sites | racks | planner | moves | between sites | loads "
+        "| bases with two replicas in a rack | seconds |"
+    )
+    print("|--:|---|---|--:|--:|--:|--:|--:|")
+    for sites, before, after in GROWTHS:
+        run(program, services(sites, before), "bootstrap --output old.json")
         old = json.loads(Path("old.json").read_text())
-        growth = f"{before} → {after}"
-        print(row(f"{growth} | meta0", old, *rebalance_by_meta0(program, after)))
-        print(row(f"{growth} | openio", old, *rebalance_by_openio(after)), flush=True)
+        grown = services(sites, after)
+        growth = f"{sites} | {before} → {after}"
+        print(row(f"{growth} | meta0", old, *rebalance_by_meta0(program, grown)))
+        print(row(f"{growth} | openio", old, *rebalance_by_openio(grown)), flush=True)
 
 
 if __name__ == "__main__":
