@@ -117,6 +117,17 @@ fn as_conscience(servers: &[Server]) -> String {
     format!("[{}]\n", entries.collect::<Vec<_>>().join(",\n"))
 }
 
+/// Services as a spreadsheet saves an inventory. The disks of the last rack are larger.
+fn as_inventory(servers: &[Server]) -> String {
+    let mut text = String::from("IP,Port,Site,Rack,Host,Disk,Size TB\n");
+    for Server { address, location, .. } in servers {
+        let size = if location.contains(".r03.") { "7.68" } else { "3.84" };
+        let cells = [address.replace(':', ","), location.replace('.', ",")].join(",");
+        writeln!(text, "{cells},{size}").unwrap();
+    }
+    text
+}
+
 /// Services as `openio cluster list meta1 -f json` prints them.
 fn as_cluster_list(servers: &[Server]) -> String {
     let entries = servers.iter().map(|Server { address, id, location, score }| {
@@ -199,10 +210,11 @@ fn entry(prefix: u16, row: &[String]) -> String {
 }
 
 /// Every file and what is in it.
-fn files() -> [(&'static str, String); 11] {
+fn files() -> [(&'static str, String); 12] {
     [
         ("services-12.conscience.json", as_conscience(&twelve())),
         ("services-12-one-down.conscience.json", as_conscience(&twelve_one_down())),
+        ("services-12.csv", as_inventory(&twelve())),
         ("services-18-uneven.openio.json", as_cluster_list(&uneven())),
         ("services-96-with-ids.openio.json", as_cluster_list(&ninety_six())),
         ("services-1000-some-ids.conscience.json", as_conscience(&thousand())),

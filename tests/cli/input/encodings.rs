@@ -91,7 +91,7 @@ fn swapped_files_are_called_what_they_are() {
 #[test]
 fn a_foreign_file_is_named_with_its_first_line_and_the_right_command() {
     let folder = folder();
-    let table = b"+-------+\n| Type  |\n+-------+\n";
+    let page = b"<html>\n<body>\n";
     for ((_, command), source) in COMMANDS.into_iter().zip([
         "openio cluster",
         "openio directory",
@@ -99,9 +99,9 @@ fn a_foreign_file_is_named_with_its_first_line_and_the_right_command() {
         "scenario",
         "--plan",
     ]) {
-        let (status, text) = run(&folder, command, table);
+        let (status, text) = run(&folder, command, page);
         assert_eq!(status, Some(2), "{text}");
-        assert!(text.starts_with("error: f is a table") && text.contains("+-------+)"), "{text}");
+        assert!(text.starts_with("error: f is HTML") && text.contains("<html>)"), "{text}");
         assert!(text.split_once("hint: ").unwrap().1.contains(source), "{text}");
         let (_, text) = run(&folder, command, b"");
         assert!(text.starts_with("error: f is empty: "), "{text}");

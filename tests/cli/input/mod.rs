@@ -6,4 +6,5 @@ mod file_values;
 mod host_names;
 mod names;
 mod planned;
+mod rows;
 mod short_forms;

@@ -158,12 +158,14 @@ pub(crate) struct ClusterArgs {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Input")]
 pub(crate) struct ServicesArgs {
-    /// Services: output of `openio cluster list meta1 -f json` or of the conscience; - is standard
-    /// input
+    /// Services as JSON, CSV or a table, such as the output of `openio cluster list meta1`; - is
+    /// standard input
     ///
     /// A list that is written by hand needs only addresses and locations:
     ///
     /// [{"address": "10.0.0.1:6111", "location": "dc.r1.h1.d1"}]
+    ///
+    /// CSV needs a header, such as address,location or ip,port,site,rack,host,disk.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) services: Option<Input>,
 }

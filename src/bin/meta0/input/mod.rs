@@ -1,9 +1,10 @@
 //! Reads input files. All kinds of files are read in the same way: the text is UTF-8 or UTF-16, has
-//! a maximum size, and is JSON. If it isn't JSON of the right kind, the error says what it is
-//! instead.
+//! a maximum size, and is JSON. A list of services can also be [`rows`]. If a text is neither, the
+//! error says what it is instead.
 
 pub(crate) mod containers;
 mod not_json;
+mod rows;
 mod text;
 pub(crate) mod volume;
 
@@ -21,11 +22,12 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde_path_to_error::Segment;
 
 use self::not_json::WrongContent;
+use self::rows::RowsError;
 pub(crate) use self::text::FileKind;
 use self::text::{Decoder, Pieces, ReadError};
 use crate::failure::{Failure, Kind, RejectedName};
 use crate::text::note::Note;
-use crate::text::words::{escaped, first_names};
+use crate::text::words::{escaped, first_names, grouped};
 
 /// A mapping, and the cluster that it is for.
 pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);
@@ -67,7 +69,7 @@ pub(crate) struct Cluster {
     pub(crate) without_score: usize,
     /// Whether --location-from-address is given, and has changed no location.
     pub(crate) is_host_option_unused: bool,
-    /// The text of the list, which has the numbers for --weight-from.
+    /// The list as JSON, which has the numbers for --weight-from.
     pub(crate) list: String,
     /// A note about names of the rules file that the list lacks.
     pub(crate) obsolete: Option<Note>,
@@ -101,9 +103,15 @@ impl Input {
         &self,
         without_location: MissingLocation,
     ) -> Result<Cluster, Failure> {
-        let text = self.read(FileKind::SERVICES)?;
-        let services = meta0::read_services(&text, without_location)
-            .map_err(|error| self.invalid_services(&text, &error))?;
+        let mut text = self.read(FileKind::SERVICES)?;
+        let mut services = meta0::read_services(&text, without_location);
+        if let Err(ServiceListError::Syntax { .. }) = services
+            && let Some(json) = self.convert_rows(&text)?
+        {
+            text = json;
+            services = meta0::read_services(&text, without_location);
+        }
+        let services = services.map_err(|error| self.invalid_services(&text, &error))?;
         if services.services().is_empty() {
             return Err(self.without_services(&services));
         }
@@ -131,6 +139,15 @@ impl Input {
         })
     }
 
+    /// The JSON for a table or CSV. `None` if the text is neither.
+    fn convert_rows(&self, text: &str) -> Result<Option<String>, Failure> {
+        let max_bytes = usize::try_from(FileKind::SERVICES.max_bytes()).unwrap_or(usize::MAX);
+        rows::to_json(text, max_bytes).transpose().map_err(|RowsError { line, what, hints }| {
+            let failure = Failure::new(format!("{self}, line {} {what}", grouped(line)));
+            failure.of_kind(Kind::Input).hints(hints.iter().copied())
+        })
+    }
+
     /// The failure for a text that the library rejects as a list of services.
     fn invalid_services(&self, text: &str, error: &ServiceListError) -> Failure {
         let failure = self.failure(error);
@@ -140,10 +157,20 @@ impl Input {
             }
             ServiceListError::NoScores => failure.hints([
                 "`openio cluster list meta1 -f json` prints scores if it has no option -c",
-                "a list that is written by hand needs no scores if it has the key \"address\"",
+                "a list that is written by hand needs no scores if its key or column is \"address\"",
             ]),
             ServiceListError::Weight { text: weight, .. } if weight == "0" => {
                 failure.hint("to empty a service, use --drain, or `drained` in a rules file")
+            }
+            ServiceListError::Score { text: number, .. }
+            | ServiceListError::MaxLoad { text: number, .. }
+            | ServiceListError::Weight { text: number, .. }
+                if number.contains(',') =>
+            {
+                failure.hint("write the number without a comma")
+            }
+            ServiceListError::Weight { text: weight, .. } if weight.contains('.') => {
+                failure.hint("for decimals, give the key or column another name, and use --weight-from")
             }
             // The file is of the right kind, so it needs no hint on where to get one.
             ServiceListError::Location { .. }

@@ -11,6 +11,8 @@ const ABOVE: usize = 50;
 
 const MESSAGE: &str = "is an error message, not JSON";
 
+const CSV: &str = "is CSV, not JSON";
+
 const WRITER_FAILED: &str = "the command that wrote it may have failed";
 
 /// Words that an error message has.
@@ -127,6 +129,11 @@ pub(crate) fn recognize(text: &str) -> Option<WrongContent> {
     }
 }
 
+/// Whether a text looks like CSV, whatever its columns are.
+pub(super) fn is_separated(text: &str) -> bool {
+    recognize(text).is_some_and(|content| content.what == CSV)
+}
+
 /// Describes a text that begins like JSON, and has a syntax error at the byte `place`.
 fn broken_json(text: &str, place: usize) -> Option<WrongContent> {
     let (before, rest) = text.split_at(place);
@@ -239,7 +246,7 @@ fn describe(text: &str) -> &'static str {
     } else if text.trim_end().ends_with(['}', ']']) {
         "lacks the start of its JSON"
     } else if is_csv(first, &lines) {
-        "is CSV, not JSON"
+        CSV
     } else if lines.iter().all(|line| line.split_whitespace().any(is_address)) {
         "is a list of plain values, not JSON"
     } else if serde_json::from_str::<IgnoredAny>(text).is_ok() {

@@ -9,6 +9,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use crate::input::not_json::{JsonState, WrongContent};
+use crate::input::rows;
 
 type Keys<'a> = BTreeMap<String, &'a RawValue>;
 
@@ -32,6 +33,7 @@ impl FileKind {
         megabytes: 100,
         source: concat!(
             "`openio cluster list meta1 -f json` prints such a list\n",
+            "or save a spreadsheet as CSV, with the header address,location\n",
             r#"or write it by hand: [{"address": "10.0.0.1:6111", "location": "dc.r1.h1.d1"}]"#
         ),
         usage: "use it with --services",
@@ -64,6 +66,19 @@ impl FileKind {
         source: "`meta0 rebalance --plan FILE` writes such a plan",
         usage: "use it with `meta0 plan`",
     };
+
+    pub(super) const fn max_bytes(self) -> u64 {
+        self.megabytes * 1_000_000
+    }
+
+    /// Whether a file of this kind can begin with these bytes.
+    fn may_begin(self, start: &[u8]) -> bool {
+        is_start_of_json(start)
+            || (self == Self::SERVICES
+                && rows::has_header(
+                    String::from_utf8_lossy(start).trim_start_matches(BYTE_ORDER_MARK),
+                ))
+    }
 
     /// Recognizes a JSON document that is not of this kind.
     pub(crate) fn mistaken_for(self, text: &str) -> Option<WrongContent> {
@@ -140,10 +155,10 @@ pub(crate) enum ReadError {
 }
 
 impl Decoder {
-    /// Reads the start of an input. If that can't be the start of JSON, the text ends there, and
+    /// Reads the start of an input. If no such file can begin like this, the text ends there, and
     /// the rest is not read. `size` is the size of the file, or 0 if it is unknown.
     pub(crate) fn open(input: Box<dyn Read>, size: u64, kind: FileKind) -> Result<Self, ReadError> {
-        let limit = kind.megabytes * 1_000_000;
+        let limit = kind.max_bytes();
         let mut decoder = Self { kind, start: Vec::new(), rest: input.take(limit + 1) };
         decoder.rest.by_ref().take(START as u64).read_to_end(&mut decoder.start)?;
         if let Some(mistake) = detect_non_text(&decoder.start) {
@@ -151,7 +166,7 @@ impl Decoder {
         }
 
         let byte_order = utf16(&decoder.start);
-        if byte_order.is_none() && !is_start_of_json(&decoder.start) {
+        if byte_order.is_none() && !kind.may_begin(&decoder.start) {
             // The limit stays above 0, which would mean that the text is too long.
             let nothing: Box<dyn Read> = Box::new(io::empty());
             decoder.rest = nothing.take(1);

@@ -113,8 +113,8 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
     pub(crate) weight: Vec<(String, DecimalWeight)>,
 
-    /// Take the weights from a number in the list of services, such as tag.capacity. --weight
-    /// overrides it
+    /// Take the weights from a number in the list of services, such as tag.capacity or a column of
+    /// CSV. --weight overrides it
     ///
     /// `openio cluster list` prints tags only with --tags, and statistics only with --stats.
     #[arg(long, value_name = "TAG", value_parser = name())]

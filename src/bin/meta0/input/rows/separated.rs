@@ -1,0 +1,91 @@
+//! CSV: cells between commas, semicolons or tabs.
+
+use std::cmp::Reverse;
+
+use csv::{Reader, ReaderBuilder, StringRecord};
+
+use super::columns::count_known;
+use super::{ABOVE, Row, Rows, RowsError};
+
+const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
+
+/// A longer line is no header.
+const MAX_HEADER_BYTES: usize = 1 << 16;
+
+/// Where a header is, and how it is written.
+#[derive(Clone, Copy)]
+pub(super) struct Header {
+    /// The number of its line, from 1.
+    line: usize,
+    /// The offset of its line.
+    start: usize,
+    separator: u8,
+}
+
+/// Finds the header: the first of the lines at the top that names the most known columns.
+pub(super) fn find(text: &str) -> Option<Header> {
+    let mut candidates = Vec::new();
+    let mut start = 0;
+    for (line, content) in (1..=ABOVE).zip(text.split_inclusive('\n')) {
+        for separator in SEPARATORS.into_iter().filter(|_| content.len() <= MAX_HEADER_BYTES) {
+            let first_record = reader(content, separator).into_records().flatten().next();
+            let known = count_known(&cells_of(&first_record.unwrap_or_default()));
+            if known > 0 {
+                candidates.push((known, Header { line, start, separator }));
+            }
+        }
+        start += content.len();
+    }
+    let (_, header) = candidates.into_iter().min_by_key(|&(known, _)| Reverse(known))?;
+    Some(header)
+}
+
+/// The rows from the header on.
+pub(super) fn rows(text: &str, header: Header) -> Rows<'_> {
+    let text = &text[header.start..];
+    let mut line = header.line;
+    let mut counted_to = 0;
+    let mut width = None;
+    // The text is UTF-8 and rows may differ in length, so the reader has no errors.
+    let records = reader(text, header.separator).into_records().flatten();
+    Box::new(records.map(move |record| {
+        // The position of a record is before the empty lines above it.
+        let offset = record.position().map_or(0, csv::Position::byte);
+        let rest = &text[usize::try_from(offset).unwrap_or(0)..];
+        let start = text.len() - rest.trim_start_matches('\n').len();
+        line += text[counted_to..start].matches('\n').count();
+        counted_to = start;
+
+        let row = Row { line, cells: cells_of(&record) };
+        let width = *width.get_or_insert(row.cells.len());
+        check_quotes(&row, header.separator, width)?;
+        Ok(row)
+    }))
+}
+
+fn reader(text: &str, separator: u8) -> Reader<&[u8]> {
+    let mut builder = ReaderBuilder::new();
+    builder.has_headers(false).flexible(true).delimiter(separator).from_reader(text.as_bytes())
+}
+
+fn cells_of(record: &StringRecord) -> Vec<String> {
+    let clean = |cell: &str| {
+        let cell = cell.trim();
+        // The reader keeps the quotes of a cell that has a space before them.
+        let unquoted = cell.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+        unquoted.unwrap_or(cell).trim().to_owned()
+    };
+    record.iter().map(clean).collect()
+}
+
+/// Rejects a cell that has swallowed other rows. A note can have several lines too, but these don't
+/// have a separator for each column.
+fn check_quotes(row: &Row, separator: u8, width: usize) -> Result<(), RowsError> {
+    let is_row = |line: &str| line.split(char::from(separator)).count() >= width;
+    if row.cells.iter().any(|cell| cell.lines().skip(1).any(is_row)) {
+        return Err(
+            row.error("opens a quote that it doesn't close", &["remove or close the quote"])
+        );
+    }
+    Ok(())
+}
