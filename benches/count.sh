@@ -89,7 +89,7 @@ The release build of the program, with reading its input and writing its report.
 |---|--:|
 END
 cargo build --quiet --release --features cli
-program=$PWD/target/release/meta0
+program=${CARGO_TARGET_DIR:-$PWD/target}/release/meta0
 cd "$folder"
 
 # Prints a title, and the millions of instructions of the program with the further arguments.
