@@ -303,8 +303,13 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                 if self.moves_left == left_at_goal || self.receivers.is_empty() {
                     break;
                 }
-                if may_move_again || !self.is_changed(base) {
-                    self.move_any(base);
+                if !may_move_again && self.is_changed(base) {
+                    continue;
+                }
+                if self.sites.is_some() {
+                    self.move_any::<true>(base);
+                } else {
+                    self.move_any::<false>(base);
                 }
             }
 
@@ -320,9 +325,10 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
     }
 
     /// Draws a new service for a base, and moves a replica there. If several replicas can make
-    /// room, the one on the service with the most excess moves.
+    /// room, the one on the service with the most excess moves. Without `HAS_SITES`, the code has
+    /// no test of sites.
     #[inline]
-    fn move_any(&mut self, base: usize) {
+    fn move_any<const HAS_SITES: bool>(&mut self, base: usize) {
         let row = &self.rows[self.cells(base)];
         let has_excess =
             |place: &Place| self.excess.get(place.index()).is_some_and(|&excess| excess > 0);
@@ -334,7 +340,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             let mut sources = self.even.to_leave(row, to)?;
             // A site with a deficit takes replicas from sites with an excess. Others take none.
             let mut sites = None;
-            if let Some(Sites { excess, .. }) = &self.sites {
+            if HAS_SITES && let Some(Sites { excess, .. }) = &self.sites {
                 let site = excess.around(to);
                 if excess.excess_of(site) >= 0 {
                     sources = sources.narrower(site);
