@@ -1,30 +1,18 @@
-//! Distinguishes the bases that the user holds from *immovable* bases, which are held because
-//! OpenIO can't move them.
+//! Held bases. Some are *immovable*: they are held only because OpenIO can't move them.
 //!
-//! The options of a setup hold both kinds, so that the plain operations spare dead bases too. But
-//! which bases are dead changes with the topology, so the options remember the reason for each
-//! hold.
+//! The options of a setup hold these too, so that the plain operations spare dead bases. But which
+//! bases are dead changes with the topology, so the options name the immovable ones among the held.
 
 use std::collections::BTreeSet;
 
-use super::rebalance::RebalanceOptions;
+use super::{DecommissionOptions, RebalanceOptions};
 use crate::cluster::Base;
-use crate::util::Uncompared;
 
 impl RebalanceOptions {
     /// The bases that the user has asked to hold.
     pub(crate) fn asked_holds(&self) -> BTreeSet<Base> {
-        // An immovable base that the user holds too is in `hold_bases` twice. So each immovable
-        // base cancels only one occurrence.
-        let mut immovable: BTreeSet<_> = self.immovable.0.iter().collect();
-        let mut asked = Vec::new();
-        for base in &self.hold_bases {
-            let is_automatic = immovable.remove(base);
-            if !is_automatic {
-                asked.push(*base);
-            }
-        }
-        asked.into_iter().collect()
+        let immovable = BTreeSet::from_iter(&self.immovable_bases);
+        self.hold_bases.iter().copied().filter(|base| !immovable.contains(base)).collect()
     }
 
     /// The same options with other immovable bases. The held bases then ascend.
@@ -34,7 +22,7 @@ impl RebalanceOptions {
             bases.into_iter().filter(|base| !asked.contains(base)).collect();
         Self {
             hold_bases: asked.union(&immovable).copied().collect(),
-            immovable: Uncompared(immovable.into_iter().collect()),
+            immovable_bases: immovable.into_iter().collect(),
             ..self.clone()
         }
     }
@@ -42,6 +30,18 @@ impl RebalanceOptions {
     /// Stops holding the bases for which `keep` is false.
     pub(crate) fn retain_holds(&mut self, keep: impl Fn(&Base) -> bool) {
         self.hold_bases.retain(&keep);
-        self.immovable.0.retain(&keep);
+        self.immovable_bases.retain(&keep);
+    }
+}
+
+impl DecommissionOptions {
+    /// The same options with some bases left as they are. A decommission can't hold bases, so it
+    /// names the others. `freed` are all bases of the services that leave.
+    pub(crate) fn sparing(mut self, held: &[Base], freed: impl Iterator<Item = Base>) -> Self {
+        if !held.is_empty() {
+            let held = BTreeSet::from_iter(held);
+            self.bases.get_or_insert_with(|| freed.collect()).retain(|base| !held.contains(base));
+        }
+        self
     }
 }

@@ -1,9 +1,10 @@
 //! The options of a rebalance.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Base, Rules, Tolerance, short_names};
-use crate::util::Uncompared;
 
 /// Options of [`PrefixMapping::rebalance`](crate::PrefixMapping::rebalance): the rules and the
 /// restrictions.
@@ -24,6 +25,8 @@ use crate::util::Uncompared;
 /// With serde, the options are an object with a key for each setter: `rules`, `tolerance`, `drain`,
 /// `hold`, `hold_bases`, `max_moves` and `max_moves_per_base`. Absent keys have their defaults, and
 /// unknown keys are an error. Bases have their short names, such as `"0A"` for a base of 2 digits.
+/// The options of a [`Setup`](crate::files::Setup) can also have the key `immovable_bases`: the held
+/// bases that the caller hasn't asked to hold.
 ///
 /// # Examples
 ///
@@ -60,10 +63,10 @@ pub struct RebalanceOptions {
     pub(crate) max_moves: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) max_moves_per_base: Option<usize>,
-    /// The bases that are held only because OpenIO couldn't move them when a setup was made,
-    /// ascending. A review finds such bases again, since the services can have changed.
-    #[serde(skip)]
-    pub(crate) immovable: Uncompared<Vec<Base>>,
+    /// Those of `hold_bases` that are held only because OpenIO couldn't move them when a setup was
+    /// made. A review finds such bases again, since the services can have changed.
+    #[serde(with = "short_names", skip_serializing_if = "Vec::is_empty")]
+    pub(crate) immovable_bases: Vec<Base>,
 }
 
 impl RebalanceOptions {
@@ -125,7 +128,10 @@ impl RebalanceOptions {
     /// times: the bases accumulate. Defaults to none.
     #[must_use]
     pub fn hold_bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
-        self.hold_bases.extend(bases);
+        // An immovable base is listed already. It now stays held when it can move again.
+        let mut immovable = BTreeSet::from_iter(self.immovable_bases);
+        self.hold_bases.extend(bases.into_iter().filter(|base| !immovable.remove(base)));
+        self.immovable_bases = immovable.into_iter().collect();
         self
     }
 

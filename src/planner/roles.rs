@@ -121,6 +121,8 @@ impl NamedServices {
                 options.drain = names(&self.drained);
                 options.hold = names(&self.held);
                 sort_distinct(&mut options.hold_bases);
+                // The goal of a plan doesn't say why it holds a base.
+                options.immovable_bases.clear();
             }
             Goal::Decommission { services, options } => {
                 options.drain = names(&self.drained);

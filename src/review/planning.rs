@@ -14,7 +14,6 @@ use crate::operations::{
 use crate::options::RebalanceOptions;
 use crate::plan::{Plan, WithoutSteps};
 use crate::planner::RebalanceError;
-use crate::util::Uncompared;
 
 /// The maximum number of plans that are tried before all bases without a quorum are left out.
 const TRIES: usize = 4;
@@ -77,11 +76,8 @@ impl Case<'_> {
     /// The plain operation, in which further bases stay. Each input is planned only once.
     pub(super) fn plan(&self, immovable: &[Base]) -> Result<Plan, ReplaceError> {
         let input = PlanInput {
-            // The goal of a plan doesn't say why it holds a base.
-            options: RebalanceOptions {
-                immovable: Uncompared::default(),
-                ..self.holding(immovable)
-            },
+            // A plain operation ignores why a base is held.
+            options: RebalanceOptions { immovable_bases: Vec::new(), ..self.holding(immovable) },
             // A plain operation ignores this setting, so it must not tell two inputs apart.
             wish: self.wish.clone().keep_tolerance(false),
             topology: Rc::clone(&self.topology),
@@ -136,12 +132,8 @@ impl Case<'_> {
         let mut decommission = same_restrictions(options).drain(self.wish.emptied());
         decommission.strategy = self.wish.strategy;
         decommission.bases.clone_from(&self.wish.bases);
-        // A decommission can't hold bases, so it names the others.
-        if !options.hold_bases.is_empty() {
-            let all_bases = || self.mapping.digits().bases().filter(self.may_change()).collect();
-            let bases = decommission.bases.get_or_insert_with(all_bases);
-            bases.retain(|base| options.hold_bases.binary_search(base).is_err());
-        }
+        let freed = self.mapping.digits().bases().filter(self.may_change());
+        let decommission = decommission.sparing(&options.hold_bases, freed);
         Ok(self.mapping.decommission(&self.topology, services, &decommission)?)
     }
 
@@ -159,7 +151,7 @@ impl Case<'_> {
     /// The options that also hold the bases `immovable`. The held bases ascend, and include only
     /// bases that the wish may change.
     pub(super) fn holding(&self, immovable: &[Base]) -> RebalanceOptions {
-        let all_immovable = self.options.immovable.0.iter().chain(immovable).copied();
+        let all_immovable = self.options.immovable_bases.iter().chain(immovable).copied();
         let mut options = self.options.with_immovable(all_immovable);
         options.retain_holds(self.may_change());
         options

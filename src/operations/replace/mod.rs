@@ -25,13 +25,11 @@
 mod exchange;
 mod pairs;
 
-use std::collections::BTreeSet;
-
 use thiserror::Error;
 
 use self::exchange::Exchange;
 use self::pairs::{NamePair, Pairs};
-use crate::cluster::{Base, Topology};
+use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::operations::DecommissionError;
 use crate::options::{DecommissionOptions, RebalanceOptions};
@@ -261,16 +259,9 @@ impl ReplacePlanner<'_> {
 
     /// The options of a decommission of the old services with the same restrictions.
     fn decommission_options(&self, mapping: &PrefixMapping) -> DecommissionOptions {
-        let options = same_restrictions(self.options);
-        let held: BTreeSet<_> = self.options.get_hold_bases().iter().collect();
-        if held.is_empty() {
-            return options;
-        }
-
-        // A decommission can't hold bases, so it names all other bases of the old services.
         let is_old = |name: &str| self.pairs.old.contains(&name);
-        let is_freed = |base: &Base| !held.contains(base) && mapping.services_of(*base).any(is_old);
-        options.bases(mapping.digits().bases().filter(is_freed))
+        let freed = mapping.digits().bases().filter(|&base| mapping.services_of(base).any(is_old));
+        same_restrictions(self.options).sparing(self.options.get_hold_bases(), freed)
     }
 }
 

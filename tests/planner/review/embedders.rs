@@ -248,3 +248,16 @@ fn reviews_advice_and_refusals_serialize_with_their_documented_keys() {
         }
     });
 }
+
+#[test]
+fn stored_options_hold_a_dead_base_only_while_it_is_dead() {
+    let Setup { topology: all_up, mapping, .. } = balanced(THREE_SITES);
+    let outage = all_up.with_down_named(["a1", "b1", "c1"]).unwrap();
+    let during = Setup::new(outage, mapping.clone(), options()).options;
+    let dead = during.get_hold_bases().to_vec();
+    assert!(dead.len() > 1);
+
+    let stored = serde_json::to_string(&during.hold_bases([dead[0]])).unwrap();
+    let afterwards = Setup::new(all_up, mapping, serde_json::from_str(&stored).unwrap());
+    assert_eq!(afterwards.options.get_hold_bases(), [dead[0]]);
+}
