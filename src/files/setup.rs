@@ -37,6 +37,15 @@ use crate::run::RunMark;
 /// assert!(review.approved_plan().unwrap_err().to_string().contains("are dead"));
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
+///
+/// # In a controller
+///
+/// The guide has an example for each of these [traps](crate::guide::guards#three-traps):
+///
+/// - A limited plan that leaves work is never approved. Accept exactly this objection.
+/// - A new `topology` has no weights or maximum loads of the rules, and new `options` have no
+///   drains. So for a fresh list of services, call [`RulesFile::apply`] again.
+/// - A drained or held name that matches nothing has no effect. A review has a note about it.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Setup {

@@ -36,6 +36,8 @@ pub(super) struct Shared {
     /// The services that inherit a weight in a replacement, as the setup has them.
     pub(super) heirs: Vec<Service>,
     pub(super) namespace: String,
+    /// The names in the rules file that match no service.
+    pub(super) gone: Vec<String>,
     pub(super) run: Option<SeenRun>,
     /// The effects of losses before any plan.
     pub(super) exposure: OnceCell<Exposure>,

@@ -70,6 +70,8 @@ pub enum Concern {
     Balance,
     /// The next rebalance fills emptied services again, unless they are drained.
     Refill,
+    /// The rules file has names that match no service: [`Setup::gone`](crate::files::Setup::gone).
+    Gone,
 }
 
 impl Concern {
@@ -108,6 +110,7 @@ impl Concern {
             Self::Pair => "pair",
             Self::Balance => "balance",
             Self::Refill => "drain",
+            Self::Gone => "gone",
         }
     }
 

@@ -156,6 +156,7 @@ impl Setup {
         let shared = Shared {
             heirs,
             namespace: self.namespace.clone().unwrap_or_default(),
+            gone: self.gone.clone(),
             run: self.run.clone(),
             ..Shared::default()
         };

@@ -14,9 +14,10 @@ pub(super) use rules::has_level;
 pub(super) use shares::more_even_loads;
 
 use super::case::Case;
-use super::{Drawback, Review};
+use super::{Concern, Drawback, Review};
 use crate::cluster::Base;
 use crate::plan::WithoutSteps;
+use crate::util::{Shown, first_few};
 
 impl Case<'_> {
     /// The drawbacks that decide on plan and verdict: all warnings, whether problems are left, and
@@ -32,6 +33,17 @@ impl Case<'_> {
         drawbacks.extend(others.into_iter().flatten());
         drawbacks.sort_by_key(|drawback| drawback.concern);
         drawbacks
+    }
+
+    /// Notes the names in the rules that have no effect. A misspelled drain empties nothing.
+    fn gone(&self) -> Option<Drawback> {
+        let gone = &self.shared.gone;
+        if gone.is_empty() {
+            return None;
+        }
+        let names = first_few(gone.iter().map(|name| Shown(name)), 4);
+        let text = format!("the rules name {names}, which the list of services lacks");
+        Some(Drawback::note(Concern::Gone, text).with_names(gone))
     }
 
     /// Adds the other drawbacks to the review of this case.
@@ -52,6 +64,7 @@ impl Case<'_> {
         {
             notes.push(note);
         }
+        notes.extend(self.gone());
         review.drawbacks.extend(notes);
 
         // These notes come last, since they leave out the losses that other drawbacks name.
