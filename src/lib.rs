@@ -106,6 +106,7 @@ pub mod proxy;
 pub mod questions;
 pub mod review;
 pub mod run;
+mod superseded;
 mod util;
 
 pub use any_error::AnyError;

@@ -1,26 +1,38 @@
 //! Plans: the changes that turn one mapping into another, as data that other programs carry out.
 //!
-//! This file has the type [`Plan`] and its queries. The other files of this folder apply, write,
-//! diff, verify and continue plans, and divide them into waves.
+//! This file has the type [`Plan`]. The other files of this folder query, apply, write, diff,
+//! verify and continue plans, and divide them into waves.
 
-mod apply;
-mod course;
-mod diff;
-mod display;
-mod file;
-mod obstacles;
-mod partial;
-mod position;
-mod progress;
-mod rest;
-mod schedule;
+// The order of the modules is that of the methods on the page of `Plan`. Blank lines keep rustfmt
+// from sorting them.
+mod changes;
 mod senders;
+mod wave;
+
+mod goal;
 mod settings;
-mod shortfall;
 mod starting_empty;
 mod substitute;
 mod verify;
-mod wave;
+
+mod subject;
+
+mod file;
+
+mod progress;
+mod rest;
+
+mod apply;
+mod diff;
+mod partial;
+
+mod obstacles;
+
+mod course;
+mod display;
+mod position;
+mod schedule;
+mod shortfall;
 
 use schedule::{Capacity, Schedule};
 
@@ -180,26 +192,6 @@ impl Plan {
         self
     }
 
-    /// Whether bases are copied to their new services. False for a plan that only gives services
-    /// [new addresses](PrefixMapping::readdress).
-    #[must_use]
-    pub const fn has_copies(&self) -> bool {
-        self.has_copies
-    }
-
-    /// Returns the plan with the name of its namespace, which its file then has. Plans that are
-    /// made from this one don't have the name.
-    pub fn with_namespace(mut self, namespace: &str) -> Self {
-        self.namespace = if namespace.is_empty() { None } else { Some(namespace.into()) };
-        self
-    }
-
-    /// The name from [`Plan::with_namespace`].
-    #[must_use]
-    pub fn namespace(&self) -> Option<&str> {
-        self.namespace.as_deref()
-    }
-
     pub(crate) fn with_proof(mut self, proof: Proof) -> Self {
         self.proof = Some(Box::new(proof));
         self
@@ -220,39 +212,6 @@ impl Plan {
         self
     }
 
-    /// The service IDs that the mapping named when the plan was made, each with the address that
-    /// the plan uses instead; ascending. The plan also applies to a mapping with these IDs.
-    #[must_use]
-    pub fn replaced_names(&self) -> impl ExactSizeIterator<Item = (&str, &str)> + Clone {
-        self.aliases.iter().map(|(name, address)| (&**name, &**address))
-    }
-
-    /// The goal of the plan: the operation that made it, with its options.
-    ///
-    /// Every name in it is resolved: it is the address of a service, or a name that only the
-    /// mapping has. `None` for a diff, an inverse, and a part of a plan.
-    #[must_use]
-    pub fn goal(&self) -> Option<&Goal> {
-        match &self.origin {
-            Origin::Goal(goal) => Some(goal),
-            Origin::Diff | Origin::Undo | Origin::Part => None,
-        }
-    }
-
-    /// The number of digits that name a base.
-    #[must_use]
-    pub const fn digits(&self) -> Digits {
-        self.digits
-    }
-
-    /// All changes, wave by wave. Within a wave they ascend by base.
-    #[must_use]
-    pub fn changes(
-        &self,
-    ) -> impl DoubleEndedIterator<Item = Change<'_>> + ExactSizeIterator + Clone {
-        self.changes.iter().map(|change| self.named(*change))
-    }
-
     fn base(&self, index: u16) -> Base {
         self.digits.base(usize::from(index)).expect("a plan changes bases of its digits")
     }
@@ -267,99 +226,6 @@ impl Plan {
         // `PlanIndex::NONE` is out of range, so it becomes `None`.
         let name = |name: PlanIndex| self.names.get(name.index()).map(AsRef::as_ref);
         Change { base: self.base(change.base), from: name(change.from), to: name(change.to) }
-    }
-
-    /// Counts the changes between classes of services, such as racks.
-    ///
-    /// Returns `(from, to, number of changes)` for each pair of classes with changes, ascending.
-    /// `None` in place of a class means no service: the replica is added or removed. `class` is
-    /// called once for each service of the plan, with its name.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// # use meta0::{Digits, PrefixMapping};
-    /// # let mut old = PrefixMapping::new(Digits::try_from(0)?);
-    /// # let base = old.digits().base(0).ok_or("no such base")?;
-    /// # old.assign_services(base, ["r1.a", "r1.b"])?;
-    /// # let mut new = old.clone();
-    /// # new.assign_services(base, ["r2.a", "r2.b", "r2.c"])?;
-    /// let plan = old.diff(&new)?;
-    /// let racks = plan.count_changes_between(|name| &name[..2]);
-    /// assert!(racks.into_iter().eq([(None, Some("r2"), 1), (Some("r1"), Some("r2"), 2)]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    #[must_use]
-    pub fn count_changes_between<'a, C: Ord + Copy>(
-        &'a self,
-        class: impl FnMut(&'a str) -> C,
-    ) -> Vec<(Option<C>, Option<C>, usize)> {
-        // The last entry stands for "no service".
-        let mut class_of: Vec<_> =
-            self.names.iter().map(AsRef::as_ref).map(class).map(Some).collect();
-        class_of.push(None);
-
-        let classes = distinct_sorted(class_of.iter().copied());
-        let rank_of_class = |class| classes.partition_point(|other| other < class);
-        let ranks: Vec<_> = class_of.iter().map(rank_of_class).collect();
-        // `PlanIndex::NONE` is beyond all names, so it gets the last entry.
-        let rank = |name: PlanIndex| ranks[name.index().min(self.names.len())];
-
-        // A pair of ranks becomes one number, which is faster to sort than two classes.
-        let pair_of =
-            |change: &RawChange<PlanIndex>| rank(change.from) * classes.len() + rank(change.to);
-        let mut pairs: Vec<_> = self.changes.iter().map(pair_of).collect();
-        pairs.sort_unstable();
-
-        let mut counts = Vec::new();
-        for equal_pairs in pairs.chunk_by(usize::eq) {
-            let from = classes[equal_pairs[0] / classes.len()];
-            let to = classes[equal_pairs[0] % classes.len()];
-            counts.push((from, to, equal_pairs.len()));
-        }
-        counts
-    }
-
-    /// The number of moves: changes in which a service receives a replica. `O(changes)`.
-    #[must_use]
-    pub fn moves(&self) -> usize {
-        self.changes.iter().filter(|change| change.to.is_some()).count()
-    }
-
-    /// The number of removals: changes that only remove an extra replica. `O(changes)`.
-    #[must_use]
-    pub fn removals(&self) -> usize {
-        self.changes.len() - self.moves()
-    }
-
-    /// The number of moves of each base that has any, ascending by base.
-    fn moves_by_base(&self) -> impl Iterator<Item = usize> {
-        let mut counts = vec![0_u16; self.digits.count()];
-        for change in self.changes.iter().filter(|change| change.to.is_some()) {
-            let count = &mut counts[usize::from(change.base)];
-            *count = count.saturating_add(1);
-        }
-        counts.into_iter().filter(|&moves| moves > 0).map(usize::from)
-    }
-
-    /// The number of bases with a move. `O(changes + bases)`.
-    #[must_use]
-    pub fn moved_bases(&self) -> usize {
-        self.moves_by_base().count()
-    }
-
-    /// The number of bases with more than one move. `O(changes + bases)`.
-    #[must_use]
-    pub fn multi_move_bases(&self) -> usize {
-        self.moves_by_base().filter(|&moves| moves > 1).count()
-    }
-
-    /// The bases that the plan changes; ascending. `O(changes * log(changes))`.
-    #[must_use]
-    pub fn changed_bases(
-        &self,
-    ) -> impl DoubleEndedIterator<Item = Base> + ExactSizeIterator + Clone {
-        self.changed_numbers().into_iter().map(|base| self.base(base))
     }
 
     /// For each base, whether the plan changes it.
@@ -381,81 +247,6 @@ impl Plan {
     /// The numbers of the bases that the plan changes; ascending.
     fn changed_numbers(&self) -> Vec<u16> {
         distinct_sorted(self.changes.iter().map(|change| change.base))
-    }
-
-    /// The services that the plan drains: they lose all replicas and get none. Ascending.
-    ///
-    /// Each is named by its address, or as in the mapping if the topology doesn't have it.
-    /// [`Plan::target`] is the cluster with these services drained.
-    pub fn drained(&self) -> impl ExactSizeIterator<Item = &str> + Clone {
-        let drained: &[String] = match self.goal() {
-            Some(Goal::Rebalance(options)) => options.get_drain(),
-            Some(Goal::Decommission { options, .. }) => options.get_drain(),
-            None => &[],
-        };
-        drained.iter().map(AsRef::as_ref)
-    }
-
-    /// The services that the plan holds: they keep their replicas and get no new ones. Ascending,
-    /// with the same names as in [`Plan::drained`].
-    pub fn held(&self) -> impl ExactSizeIterator<Item = &str> + Clone {
-        let held: &[String] = match self.goal() {
-            Some(Goal::Rebalance(options)) => options.get_hold(),
-            Some(Goal::Decommission { options, .. }) => options.get_hold(),
-            None => &[],
-        };
-        held.iter().map(AsRef::as_ref)
-    }
-
-    /// The numbers from which anyone can recompute the lower bound.
-    ///
-    /// `None` for plans that don't look for the fewest moves: a diff, an inverse, a part of a plan,
-    /// and a decommission with a strategy other than the optimal one.
-    #[must_use]
-    pub fn certificate(&self) -> Option<&Certificate> {
-        self.proof.as_ref().map(|proof| &proof.certificate)
-    }
-
-    /// A lower bound on the moves of every plan with the same goal, proven by the certificate.
-    ///
-    /// `None` without a certificate. If the number of moves is limited, the bound is for the
-    /// complete plan.
-    #[must_use]
-    pub fn lower_bound(&self) -> Option<usize> {
-        self.proof.as_ref().map(|proof| proof.lower_bound)
-    }
-
-    /// Whether the plan is proven to have the fewest moves: their number equals the lower bound.
-    #[must_use]
-    pub fn is_minimal(&self) -> bool {
-        self.lower_bound() == Some(self.moves())
-    }
-
-    /// Whether the plan changes nothing. An empty plan has no waves.
-    #[must_use]
-    pub const fn is_empty(&self) -> bool {
-        self.changes.is_empty()
-    }
-
-    /// The problems that the plan leaves, with the reasons.
-    ///
-    /// `None` if nothing is left. A plan without restrictions leaves nothing. Also `None` for a
-    /// plan that was read from a file: [`Verified::report`] has the check of its result.
-    #[must_use]
-    pub fn shortfall(&self) -> Option<&Shortfall> {
-        self.shortfall.as_deref()
-    }
-
-    /// The digest of the mapping that the plan applies to: its [`PrefixMapping::digest`].
-    #[must_use]
-    pub const fn digest(&self) -> u64 {
-        self.before
-    }
-
-    /// The digest of the mapping after the plan.
-    #[must_use]
-    pub const fn digest_afterwards(&self) -> u64 {
-        self.after
     }
 }
 

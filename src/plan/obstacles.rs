@@ -13,6 +13,7 @@ use super::{ApplyError, Plan};
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 
+/// # Safety
 impl Plan {
     /// Returns the bases of the plan that the present services can't change, with the reason;
     /// ascending.

@@ -83,6 +83,7 @@ pub struct WavePartial {
     pub rollback: Partial,
 }
 
+/// # Objects for `meta0_force`
 impl Plan {
     /// Returns the object that writes the plan to meta0: the changed bases with their new services.
     ///
@@ -149,67 +150,11 @@ impl Plan {
         Ok((0..self.ends.len()).map(move |wave| writer.next_wave(self, wave)))
     }
 
-    /// Returns only the JSON of [`Plan::partial`].
-    ///
-    /// Prefer `partial`, which also names the bases that no object can express.
-    ///
-    /// Besides the text, allocates at most 4 bytes per replica, 100 per service, and 4 KiB.
-    ///
-    /// # Errors
-    ///
-    /// [`ApplyError`] when the plan was made for another mapping.
-    pub fn partial_json(&self, mapping: &PrefixMapping) -> Result<Option<String>, ApplyError> {
-        self.partial(mapping).map(Partial::into_json)
-    }
-
-    /// Returns the object of [`Plan::rollback`], without the bases that no object can express.
-    ///
-    /// # Errors
-    ///
-    /// [`ApplyError`] when the plan was made for another mapping.
-    pub fn rollback_json(&self, mapping: &PrefixMapping) -> Result<Option<String>, ApplyError> {
-        self.rollback(mapping).map(Partial::into_json)
-    }
-
-    /// Returns the object of one wave, counted from 0: its bases with their services after the
-    /// wave. All earlier waves are done.
-    ///
-    /// `None` if there is nothing to write, or no such wave. For several waves, use
-    /// [`Plan::wave_partials`], which takes less time than two calls of this method.
-    ///
-    /// # Errors
-    ///
-    /// [`ApplyError`] when the plan was made for another mapping. `mapping` is the one before the
-    /// first wave.
-    pub fn wave_json(
-        &self,
-        mapping: &PrefixMapping,
-        wave: usize,
-    ) -> Result<Option<String>, ApplyError> {
-        let after = mapping.apply_waves(self, wave.saturating_add(1))?;
-        Ok(partial(&after, self.bases_of_wave(wave)).json)
-    }
-
-    /// Returns the object that undoes [`Plan::wave_json`]: the bases of the wave with their
-    /// services before it. All earlier waves are done.
-    ///
-    /// # Errors
-    ///
-    /// [`ApplyError`] when the plan was made for another mapping. `mapping` is the one before the
-    /// first wave.
-    pub fn wave_rollback_json(
-        &self,
-        mapping: &PrefixMapping,
-        wave: usize,
-    ) -> Result<Option<String>, ApplyError> {
-        let before = mapping.apply_waves(self, wave)?;
-        Ok(partial(&before, self.bases_of_wave(wave)).json)
-    }
-
-    /// The bases of a wave, ascending. There are none if the plan has no such wave.
-    fn bases_of_wave(&self, number: usize) -> impl Iterator<Item = Base> {
-        let changes = self.wave(number).into_iter().flat_map(|wave| wave.changes());
-        changes.map(|change| change.base)
+    /// The object for the bases of a wave, as they are in a mapping. `None` if the plan has no such
+    /// wave.
+    pub(crate) fn object_of_wave(&self, mapping: &PrefixMapping, number: usize) -> Option<String> {
+        let bases = self.wave(number)?.changes().map(|change| change.base);
+        partial(mapping, bases).json
     }
 }
 

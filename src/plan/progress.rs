@@ -31,6 +31,7 @@ pub struct Progress {
     misfit: Option<ApplyError>,
 }
 
+/// # Progress, rest and undo
 impl Plan {
     /// Returns how much of the plan is done. `now` is the current mapping.
     ///

@@ -36,6 +36,7 @@ const FORMAT: &str = "meta0-plan/1";
 /// The number of bytes that are written at once.
 const BUFFER_SIZE: usize = 64 << 10;
 
+/// # Read and write JSON
 impl Plan {
     /// The plan as a JSON object, with one change on each line.
     ///

@@ -13,6 +13,7 @@ use crate::run::bases::state::Bases;
 use crate::run::engine::{Call, Machine};
 use crate::run::options::RunOptions;
 
+/// # Steps
 impl Plan {
     /// Returns the requests that a [`Run`](crate::Run) sends after its checks, if all goes well and every base
     /// is in use. Its options are the defaults, with the [sites](RunOptions::sites) of `topology`.

@@ -1,0 +1,123 @@
+//! The changes of a plan, and their numbers.
+
+use super::{Change, Plan};
+use crate::cluster::Base;
+use crate::mapping::RawChange;
+use crate::util::{PlanIndex, distinct_sorted};
+
+/// # Changes and waves
+impl Plan {
+    /// All changes, wave by wave. Within a wave they ascend by base.
+    #[must_use]
+    pub fn changes(
+        &self,
+    ) -> impl DoubleEndedIterator<Item = Change<'_>> + ExactSizeIterator + Clone {
+        self.changes.iter().map(|change| self.named(*change))
+    }
+
+    /// Whether the plan changes nothing. An empty plan has no waves.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.changes.is_empty()
+    }
+
+    /// The number of moves: changes in which a service receives a replica. `O(changes)`.
+    #[must_use]
+    pub fn moves(&self) -> usize {
+        self.changes.iter().filter(|change| change.to.is_some()).count()
+    }
+
+    /// The number of removals: changes that only remove an extra replica. `O(changes)`.
+    #[must_use]
+    pub fn removals(&self) -> usize {
+        self.changes.len() - self.moves()
+    }
+
+    /// The number of moves of each base that has any, ascending by base.
+    pub(super) fn moves_by_base(&self) -> impl Iterator<Item = usize> {
+        let mut counts = vec![0_u16; self.digits.count()];
+        for change in self.changes.iter().filter(|change| change.to.is_some()) {
+            let count = &mut counts[usize::from(change.base)];
+            *count = count.saturating_add(1);
+        }
+        counts.into_iter().filter(|&moves| moves > 0).map(usize::from)
+    }
+
+    /// The number of bases with a move. `O(changes + bases)`.
+    #[must_use]
+    pub fn moved_bases(&self) -> usize {
+        self.moves_by_base().count()
+    }
+
+    /// The number of bases with more than one move. `O(changes + bases)`.
+    #[must_use]
+    pub fn multi_move_bases(&self) -> usize {
+        self.moves_by_base().filter(|&moves| moves > 1).count()
+    }
+
+    /// The bases that the plan changes; ascending. `O(changes * log(changes))`.
+    #[must_use]
+    pub fn changed_bases(
+        &self,
+    ) -> impl DoubleEndedIterator<Item = Base> + ExactSizeIterator + Clone {
+        self.changed_numbers().into_iter().map(|base| self.base(base))
+    }
+
+    /// Counts the changes between classes of services, such as racks.
+    ///
+    /// Returns `(from, to, number of changes)` for each pair of classes with changes, ascending.
+    /// `None` in place of a class means no service: the replica is added or removed. `class` is
+    /// called once for each service of the plan, with its name.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::{Digits, PrefixMapping};
+    /// # let mut old = PrefixMapping::new(Digits::try_from(0)?);
+    /// # let base = old.digits().base(0).ok_or("no such base")?;
+    /// # old.assign_services(base, ["r1.a", "r1.b"])?;
+    /// # let mut new = old.clone();
+    /// # new.assign_services(base, ["r2.a", "r2.b", "r2.c"])?;
+    /// let plan = old.diff(&new)?;
+    /// let racks = plan.count_changes_between(|name| &name[..2]);
+    /// assert!(racks.into_iter().eq([(None, Some("r2"), 1), (Some("r1"), Some("r2"), 2)]));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn count_changes_between<'a, C: Ord + Copy>(
+        &'a self,
+        class: impl FnMut(&'a str) -> C,
+    ) -> Vec<(Option<C>, Option<C>, usize)> {
+        // The last entry stands for "no service".
+        let mut class_of: Vec<_> =
+            self.names.iter().map(AsRef::as_ref).map(class).map(Some).collect();
+        class_of.push(None);
+
+        let classes = distinct_sorted(class_of.iter().copied());
+        let rank_of_class = |class| classes.partition_point(|other| other < class);
+        let ranks: Vec<_> = class_of.iter().map(rank_of_class).collect();
+        // `PlanIndex::NONE` is beyond all names, so it gets the last entry.
+        let rank = |name: PlanIndex| ranks[name.index().min(self.names.len())];
+
+        // A pair of ranks becomes one number, which is faster to sort than two classes.
+        let pair_of =
+            |change: &RawChange<PlanIndex>| rank(change.from) * classes.len() + rank(change.to);
+        let mut pairs: Vec<_> = self.changes.iter().map(pair_of).collect();
+        pairs.sort_unstable();
+
+        let mut counts = Vec::new();
+        for equal_pairs in pairs.chunk_by(usize::eq) {
+            let from = classes[equal_pairs[0] / classes.len()];
+            let to = classes[equal_pairs[0] % classes.len()];
+            counts.push((from, to, equal_pairs.len()));
+        }
+        counts
+    }
+
+    /// Whether bases are copied to their new services. False for a plan that only gives services
+    /// [new addresses](crate::PrefixMapping::readdress).
+    #[must_use]
+    pub const fn has_copies(&self) -> bool {
+        self.has_copies
+    }
+}
