@@ -6,6 +6,7 @@ mod fixtures;
 mod openio_names;
 mod public_api;
 mod readme;
+mod released;
 
 #[cfg(feature = "cli")]
 #[path = "../support/notation.rs"]

@@ -382,3 +382,27 @@ pub(super) async fn refresh(handle: &Handle) -> Result<(), Hindrance> {
     }
     list(handle).await
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_properties_of_released_versions_are_read() {
+        let properties = [
+            ("sys.meta0.run", r#"{"plan":"p","machine":"m","time":9,"has_ended":false}"#),
+            ("sys.meta0.damage.1000", r#"{"checking":"a:1"}"#),
+            ("sys.meta0.damage.2000", r#"{"suspected":"b:1"}"#),
+            ("sys.meta0.damage.3000", r#"{"emptied":"c:1"}"#),
+        ];
+        let properties =
+            properties.into_iter().map(|(key, text)| (key.into(), text.into())).collect();
+        assert_eq!(mark_in(&properties, None), Some(RunMark::new("p", "m", 9)));
+        let damage = [
+            Damage::Checking("a:1".into()),
+            Damage::Suspected("b:1".into()),
+            Damage::Emptied("c:1".into()),
+        ];
+        assert!(damage_in(&properties, Digits::MAX).into_values().eq(damage));
+    }
+}

@@ -4,4 +4,5 @@ mod commands;
 mod diff;
 mod file;
 mod ids;
+mod released;
 mod rest_undo;

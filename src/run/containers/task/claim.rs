@@ -303,3 +303,16 @@ async fn delete(subject: &Subject<'_>, keys: Vec<String>) -> Attempt<()> {
     let Subject { handle, id, .. } = *subject;
     Ok(persist(handle, || reference::delete(handle, id, keys.clone())).await?)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_claim_of_a_released_version_is_read() {
+        assert_eq!(key_of(MOVE), "meta2.meta0.move.");
+        let text = r#"{"peers":["a:1"],"to":"b:1","has_ended":false}"#;
+        let claim: Claim = serde_json::from_str(text).unwrap();
+        assert_eq!(claim, Claim::new(only("a:1"), Some("b:1".into())));
+    }
+}

@@ -1,0 +1,60 @@
+//! The files of released versions open, whole. Version 0.5.1 has written the rules and the plan in
+//! `tests/released/`. With the services and the mapping, the rules are also a dump.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::program::{answer, complaint, meta0, names_in};
+
+const CLUSTER: &str = "--services services.json --mapping mapping.json";
+
+/// A copy of the files, so that no test changes them.
+fn released() -> TempDir {
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
+    let folder = tempfile::tempdir().unwrap();
+    for name in names_in(&source) {
+        fs::copy(source.join(&name), folder.path().join(&name)).unwrap();
+    }
+    folder
+}
+
+#[track_caller]
+fn json_of(command: &str) -> Value {
+    let folder = released();
+    serde_json::from_str(&answer(meta0(command).current_dir(&folder), 0)).unwrap()
+}
+
+#[test]
+fn a_rules_file_keeps_every_key() {
+    let stored: Value = serde_json::from_str(include_str!("../../released/rules.json")).unwrap();
+    assert_eq!(json_of("rules --rules rules.json"), stored);
+}
+
+#[test]
+fn a_dump_has_the_same_fewest_moves() {
+    let report = json_of(&format!("rebalance {CLUSTER} --rules rules.json --format json"));
+    assert_eq!(report["moves"], 9);
+}
+
+#[test]
+fn a_plan_is_still_proven() {
+    let report = json_of(&format!("plan verify plan.json {CLUSTER} --format json"));
+    assert_eq!([&report["moves"], &report["lower_bound"]], [9, 9]);
+}
+
+#[test]
+fn a_scenario_meets_its_expectations() {
+    let report = json_of("scenario scenario.json --format json");
+    assert_eq!(report["rounds"].as_array().unwrap().len(), 5);
+}
+
+#[test]
+fn a_journal_protects_its_interrupted_plan() {
+    let mut command = meta0(&format!("rebalance {CLUSTER} --rules rules.json --plan plan.json"));
+    let folder = released();
+    let text = complaint(command.current_dir(&folder), 2);
+    assert!(text.contains("interrupted"), "{text}");
+}
