@@ -82,8 +82,9 @@ impl<'a> Receiver<'a> {
         if needs_room && self.room == 0 {
             return false;
         }
-        let other_services = row[..column].iter().chain(&row[column + 1..]).copied();
-        if !task.needs_replica_on(other_services, self.service) {
+        // The old service has to leave, so it takes no room.
+        debug_assert_eq!(task.roles.role(task.id(self.replaces)), Role::Leaving);
+        if !task.needs_replica_on(row.iter().copied(), self.service) {
             return false;
         }
 

@@ -245,3 +245,14 @@ fn a_refused_change_of_address_names_its_cause() {
 fn rules() -> Rules {
     Rules::new(2).unwrap().min_dist("2".parse().unwrap())
 }
+
+#[test]
+fn a_diff_keeps_each_service_id_that_stood_for_one_address() {
+    let with_ids = |pairs: [(&str, &str); 3]| {
+        let service = |(id, address)| Service::new(address, "h.v".parse().unwrap()).with_id(id);
+        mapping(0, ": x y z").resolve(&Topology::new(pairs.map(service)).unwrap())
+    };
+    let old = with_ids([("x", "a"), ("y", "b"), ("z", "c")]);
+    let new = with_ids([("x", "a"), ("y", "b"), ("z", "d")]);
+    assert_eq!(old.diff(&new).unwrap().replaced_names().collect_vec(), [("x", "a"), ("y", "b")]);
+}
