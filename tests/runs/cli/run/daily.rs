@@ -16,7 +16,11 @@ use crate::program::isolated;
 const SERVICES: [&str; 6] = ["a:1", "b:1", "c:1", "d:1", "e:1", "f:1"];
 
 fn page() -> String {
-    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/daily.md")).unwrap()
+    read("docs/daily.md")
+}
+
+fn read(page: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(page)).unwrap()
 }
 
 /// The blocks of code in a language.
@@ -105,7 +109,7 @@ case "$*" in *"$FAILING"*) exit 1 ;; esac
 fn a_list_of_all_containers_exists_only_if_it_is_complete() {
     let lab = Lab::new();
     lab.write("openio", OPENIO);
-    let page = page();
+    let page = page() + &read("docs/rare-jobs.md");
     let recipes = blocks(&page, "bash").into_iter().filter(|block| block.contains("account list"));
     let recipes: Vec<_> = recipes.map(|block| block.split("meta0 meta2").next().unwrap()).collect();
     assert_eq!(recipes.len(), 2);
@@ -137,6 +141,8 @@ fn the_containers_of_a_volume_are_moved_only_if_it_can_be_listed() {
 
     let listed = |volume| lab.shell(&recipe.replace("/srv/meta2-1", volume));
     assert_eq!(listed("volume"), (Some(0), format!("{id}.1\n")));
+    std::os::unix::fs::symlink("volume", lab.path().join("link")).unwrap();
+    assert_eq!(listed("link"), listed("volume"));
     let (status, text) = listed("absent");
     assert!(status != Some(0) && !text.contains(&id), "{text}");
 }
