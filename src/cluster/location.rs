@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 /// A level of a location, from coarse to fine.
@@ -265,7 +266,7 @@ fn to_token(text: &str) -> Box<str> {
 
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.tokens().collect::<Vec<_>>().join("."))
+        f.pad(&self.tokens().join("."))
     }
 }
 

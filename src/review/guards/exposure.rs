@@ -10,6 +10,8 @@
 use std::mem;
 use std::sync::Arc;
 
+use itertools::Itertools;
+
 use crate::check::withstands;
 use crate::cluster::{Level, Topology};
 use crate::impact::Harm;
@@ -300,9 +302,7 @@ impl Tally {
 
     /// `used` has the domains of each service that holds a replica.
     fn finish(&self, topology: &Topology, level: Level, used: &[Domains]) -> LevelExposure {
-        let mut used_domains: Vec<_> = used.iter().map(|domains| domains[level.index()]).collect();
-        used_domains.sort_unstable();
-        used_domains.dedup();
+        let used_domains = used.iter().map(|domains| domains[level.index()]).sorted_unstable();
 
         let exposure = |domain: usize| {
             let mut damaged = self.damaged[domain];
@@ -310,7 +310,7 @@ impl Tally {
             let name = topology.domains(level)[domain].shared_name();
             DomainExposure { name, intact: self.intact[domain], damaged }
         };
-        let domains = used_domains.into_iter().map(exposure).collect();
+        let domains = used_domains.dedup().map(exposure).collect();
         LevelExposure {
             tolerated: self.tolerated,
             domains,

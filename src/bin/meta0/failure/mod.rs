@@ -9,6 +9,7 @@ use std::io::Write;
 use std::iter;
 use std::process::ExitCode;
 
+use itertools::Itertools;
 use meta0::parts::InputError;
 use meta0::plans::ApplyError;
 use serde::Serialize;
@@ -233,5 +234,5 @@ impl From<InputError> for Failure {
 /// An error and its sources: `can't read x: not found`.
 fn with_sources(error: &dyn Error) -> String {
     let chain = iter::successors(Some(error), |&error| error.source());
-    chain.map(ToString::to_string).collect::<Vec<_>>().join(": ")
+    chain.map(ToString::to_string).join(": ")
 }

@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::num::NonZeroU16;
 use std::path::Path;
 
+use itertools::Itertools;
 use meta0::{Base, Level, Rules};
 
 /// The number of characters that the first line of a report should have at most.
@@ -175,8 +176,7 @@ pub(crate) fn quoted_option(option: &str, value: &str) -> String {
 
 /// An option once for each value, quoted for a shell.
 pub(crate) fn repeated_option(option: &str, values: impl IntoIterator<Item: AsRef<str>>) -> String {
-    let options = values.into_iter().map(|value| quoted_option(option, value.as_ref()));
-    options.collect::<Vec<_>>().join(" ")
+    values.into_iter().map(|value| quoted_option(option, value.as_ref())).join(" ")
 }
 
 #[cfg(test)]

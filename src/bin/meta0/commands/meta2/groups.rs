@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::Path;
 
+use itertools::Itertools;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, IndexFault};
 use meta0::run::Retention;
 
@@ -69,7 +70,7 @@ impl Group {
 
     /// The first containers, as the arguments of a command.
     fn arguments(&self) -> String {
-        self.first.iter().map(quoted).collect::<Vec<_>>().join(" ")
+        self.first.iter().map(quoted).join(" ")
     }
 }
 

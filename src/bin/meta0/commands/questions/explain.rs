@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use clap::Args;
+use itertools::Itertools;
 use meta0::files::Setup;
 use meta0::parts::Naming;
 use meta0::questions::{Alternative, Cost, ExplainedBase, ExplainedLoad, Obstacle, Partner};
@@ -357,8 +358,8 @@ fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) ->
 
     let bases = explained.bases();
     if !bases.is_empty() {
-        let names = bases.iter().map(|base| base.first_prefix().to_string());
-        let names = if all { names.collect::<Vec<_>>().join(", ") } else { first_bases(bases) };
+        let mut prefixes = bases.iter().map(|base| base.first_prefix());
+        let names = if all { prefixes.join(", ") } else { first_bases(bases) };
         let count = plural(bases.len(), "base");
         facts.push(Fact::new("holds", format_args!("{count}: {names}")));
     }
