@@ -62,10 +62,11 @@ fn line_of(seed: u64) -> String {
     let mut between_sites = 0;
     for plan in plans(&instance) {
         let after = mapping.apply(&plan).unwrap();
-        let report = after.check(topology, &check);
+        let target = plan.target(topology);
+        let report = after.check(&target, &check);
         moves += plan.moves();
         problems += report.breaches() + report.outside_band().unwrap_or(0);
-        crowded += after.spread(topology, *rules).crowded().len();
+        crowded += after.spread(&target, *rules).crowded().len();
         between_sites += plan.cross_site_copies(mapping, topology);
     }
 
