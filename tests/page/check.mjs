@@ -112,7 +112,7 @@ async function open(browser, url, look) {
 
 async function look(page, report) {
   const verdict = await page.locator('h1 strong').textContent();
-  assert.equal(verdict.toLowerCase().replaceAll(/\W+/g, '_'), report.verdict);
+  assert.equal(verdict.toLowerCase().replaceAll(/\W+/g, '_'), report.finding ?? report.verdict);
   compare(await page.evaluate(readRows), report);
   assert.deepEqual(await page.evaluate(findCut), []);
   for (const width of [390, 1024, 1920]) {
