@@ -417,7 +417,10 @@ mod tests {
     fn sound_clusters_have_none() {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures");
         let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-        let is_list = |path: &std::path::PathBuf| path.to_string_lossy().contains("/services-");
+        let is_list = |path: &std::path::PathBuf| {
+            path.to_string_lossy().contains("/services-")
+                && path.extension() == Some("json".as_ref())
+        };
         let mut list_count = 0;
         for path in files.filter(is_list) {
             let list = read_services(fs::read(&path).unwrap(), MissingLocation::Refuse).unwrap();
