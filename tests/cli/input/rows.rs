@@ -280,6 +280,7 @@ fn rows_that_are_in_doubt_are_rejected() {
         ("address,location\na:1,\"h\n1.d\"\n", "line 2 has a line break"),
         ("address,location\n#a:1,h.d\n", "line 2 looks like a comment"),
         ("address,location,note\na:1,h.d,\"new\nb:1,h.e,old\n", "line 2 opens a quote"),
+        ("address,location,note\na:1,h.d,\"new\nb:1,h.e\n", "line 2 opens a quote"),
         ("address;location;max_load\na:1;h.d;5,000\n", "without a comma"),
         ("Addr,Location\na:1,h.d\n", "no service in the list has a score"),
         ("host,rack\nh,r\n", "--add"),

@@ -46,6 +46,7 @@ pub(super) fn rows(text: &str, header: Header) -> Rows<'_> {
     let mut line = header.line;
     let mut counted_to = 0;
     let mut width = None;
+    let has_unpaired_quote = text.matches('"').count() % 2 == 1;
     // The text is UTF-8 and rows may differ in length, so the reader has no errors.
     let records = reader(text, header.separator).into_records().flatten();
     Box::new(records.map(move |record| {
@@ -58,7 +59,9 @@ pub(super) fn rows(text: &str, header: Header) -> Rows<'_> {
 
         let row = Row { line, cells: cells_of(&record) };
         let width = *width.get_or_insert(row.cells.len());
-        check_quotes(&row, header.separator, width)?;
+        // With an unpaired quote, each further line of a cell may be a row, however short.
+        let min_cells = if has_unpaired_quote { 1 } else { width };
+        check_quotes(&row, header.separator, min_cells)?;
         Ok(row)
     }))
 }
@@ -78,10 +81,10 @@ fn cells_of(record: &StringRecord) -> Vec<String> {
     record.iter().map(clean).collect()
 }
 
-/// Rejects a cell that has swallowed other rows. A note can have several lines too, but these don't
-/// have a separator for each column.
-fn check_quotes(row: &Row, separator: u8, width: usize) -> Result<(), RowsError> {
-    let is_row = |line: &str| line.split(char::from(separator)).count() >= width;
+/// Rejects a cell that has swallowed other rows. A note can have several lines too, so only a line
+/// with at least `min_cells` cells counts as a row.
+fn check_quotes(row: &Row, separator: u8, min_cells: usize) -> Result<(), RowsError> {
+    let is_row = |line: &str| line.split(char::from(separator)).count() >= min_cells;
     if row.cells.iter().any(|cell| cell.lines().skip(1).any(is_row)) {
         return Err(
             row.error("opens a quote that it doesn't close", &["remove or close the quote"])
