@@ -89,6 +89,16 @@ fn swapped_files_are_called_what_they_are() {
 }
 
 #[test]
+fn only_a_list_of_services_can_be_a_table() {
+    let folder = folder();
+    for (_, command) in COMMANDS.into_iter().filter(|(kind, _)| *kind != "services") {
+        let (status, text) = run(&folder, command, b"+-------+\n| Type  |\n+-------+\n");
+        assert_eq!(status, Some(2), "{text}");
+        assert!(text.starts_with("error: f is a table") && text.contains("+-------+)"), "{text}");
+    }
+}
+
+#[test]
 fn a_foreign_file_is_named_with_its_first_line_and_the_right_command() {
     let folder = folder();
     let page = b"<html>\n<body>\n";
