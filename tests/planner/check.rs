@@ -7,8 +7,9 @@ use meta0::reports::{Band, BreachKind, BrokenRule, CheckSummary};
 use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, Service, Topology};
 use serde_json::{Value, json};
 
+use crate::domains;
 use crate::instance::{Instance, Size, for_all, instances};
-use crate::judge::{self, Rule};
+use crate::judge::Rule;
 use crate::notation::{self, mapping, topology};
 
 /// Every base of one digit on the same services, but for those said.
@@ -280,7 +281,7 @@ fn a_breach_has_the_numbers_that_it_is_broken_by() {
                 BrokenRule::Degradation(over) | BrokenRule::Crowded(over) => {
                     let is_crowded = matches!(breach.kind(), BreachKind::Crowded);
                     let rule = if is_crowded { Rule::AtMost } else { Rule::Degradation };
-                    let near = judge::find(topology, &breach.services()[0]).unwrap();
+                    let near = domains::find(topology, &breach.services()[0]).unwrap();
                     assert_eq!(caps.by(rule, over.level, near), Some(over.cap.into()));
                     assert!(count > over.cap.into());
                     assert!(places.iter().all(|place| place.shares(places[0], over.level)));

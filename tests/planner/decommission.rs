@@ -13,7 +13,7 @@ use crate::examples::vectors::{Decommission, vectors};
 use crate::instance::{Instance, Leavers, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{base, digits, mapping, show, topology};
-use crate::oracle;
+use crate::oracle::{self, DecommissionCost};
 
 /// What is asked for: services, and the bases that they lose (`None`: all).
 #[derive(Debug, Clone, Copy)]
@@ -33,7 +33,7 @@ impl Request<'_> {
         }
     }
 
-    fn least(&self, mapping: &PrefixMapping, topology: &Topology) -> Option<(u64, u64)> {
+    fn least(&self, mapping: &PrefixMapping, topology: &Topology) -> Option<DecommissionCost> {
         let Self { services, bases, rules, tolerance } = *self;
         oracle::least_decommission(mapping, topology, rules, tolerance, services, bases)
     }
@@ -41,7 +41,13 @@ impl Request<'_> {
     /// Panics unless the plan frees what is asked for, touches nothing else,
     /// keeps the rules, and costs that much.
     #[track_caller]
-    fn judge(&self, mapping: &PrefixMapping, topology: &Topology, plan: &Plan, least: (u64, u64)) {
+    fn judge(
+        &self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        plan: &Plan,
+        least: DecommissionCost,
+    ) {
         let after = mapping.apply(plan).expect("a plan for this mapping").resolve(topology);
         let before = mapping.resolve(topology);
         judge::assert_max_loads_kept(&before, &after, topology);
@@ -71,9 +77,11 @@ impl Request<'_> {
                 &self.services.iter().filter_map(|s| topology.find(s)).collect::<Vec<_>>(),
             ),
         };
-        let (distance, _) =
-            judge::distance_beside(&after, &stays, self.rules, self.tolerance, absent);
-        assert_eq!((plan.moves() as u64, distance), least);
+        let distance = judge::distance_beside(&after, &stays, self.rules, self.tolerance, absent);
+        assert_eq!(
+            DecommissionCost { moves: plan.moves() as u64, service_distance: distance.services },
+            least
+        );
         assert_eq!(judge::moves_between(&before, &after), plan.moves());
     }
 }

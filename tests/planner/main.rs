@@ -39,4 +39,4 @@ mod notation;
 #[expect(dead_code, reason = "other test programs use the rest")]
 mod program;
 
-use self::judges::{bands, exhaustive, judge, oracle};
+use self::judges::{bands, domains, exhaustive, judge, oracle};

@@ -8,7 +8,7 @@ use rand::seq::SliceRandom;
 use crate::examples::vectors::vectors;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::judge;
-use crate::notation::{digits, mapping, show, topology, with_services};
+use crate::notation::{digits, mapping, rules, show, topology, with_services};
 use crate::oracle;
 
 /// Plans, applies, and judges everything that a whole rebalance promises but
@@ -34,11 +34,6 @@ fn rebalance_within(
     assert_eq!(plan.lower_bound(), Some(moves), "the dual proves it");
     assert!(plan.is_minimal());
     (plan, after)
-}
-
-pub(crate) fn rules(replicas: u16, min_dist: u8) -> Rules {
-    let min_dist = min_dist.try_into().expect("a distance");
-    Rules::new(replicas).expect("replicas").min_dist(min_dist)
 }
 
 #[test]

@@ -53,6 +53,13 @@ fn service(text: &str) -> Service {
     }
 }
 
+/// Rules with only a number of replicas and a minimum distance.
+#[track_caller]
+pub(crate) fn rules(replicas: u16, min_dist: u8) -> Rules {
+    let min_dist = min_dist.try_into().expect("a distance");
+    Rules::new(replicas).expect("a number of replicas").min_dist(min_dist)
+}
+
 #[track_caller]
 pub(crate) fn digits(digits: u8) -> Digits {
     Digits::try_from(digits).expect("0 to 4 digits")

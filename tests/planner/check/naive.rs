@@ -12,8 +12,9 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::index::sample;
 
-use crate::bands::{Bands, cut};
+use crate::bands::Bands;
 use crate::depth;
+use crate::domains;
 
 use crate::instance::{Size, for_all, instances};
 use crate::judge::{Caps, Standing};
@@ -148,7 +149,7 @@ impl<'a> Naive<'a> {
         let known = distinct.iter().filter_map(|name| self.service(name));
         let alive: Vec<_> = known.filter(|service| service.is_up()).collect();
         for level in Level::ALL {
-            let sizes: Vec<_> = cut(&alive, level).iter().map(Vec::len).collect();
+            let sizes: Vec<_> = domains::group(&alive, level).iter().map(Vec::len).collect();
             let withstands = withstands(&sizes, distinct.len() / 2 + 1);
             let least = &mut self.tolerated[level.index()];
             *least = least.zip(withstands).map(|(a, b)| a.min(b));

@@ -10,8 +10,8 @@ use meta0::{
 };
 use proptest::prelude::*;
 
+use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge;
 
 /// The same in more words: the level is said, the caps that can't bind are, and of the
 /// degradations with one cap the largest is.
@@ -86,7 +86,7 @@ proptest! {
     fn a_cap_is_the_smallest_of_all_rules_and_lets_a_base_have_a_replica(rules in said()) {
         let Ok(rules) = rules else { return Ok(()) };
         let caps = Level::ALL.map(|level| rules.cap(level));
-        prop_assert_eq!(caps.map(usize::from), Level::ALL.map(|level| judge::cap(rules, level)));
+        prop_assert_eq!(caps.map(usize::from), Level::ALL.map(|level| domains::cap(rules, level)));
         prop_assert!(caps.iter().all(|cap| (1..=rules.replicas()).contains(cap)));
         prop_assert_eq!(caps[3], 1);
         prop_assert!(rules.degradation_cap().is_none_or(|cap| cap > 0));

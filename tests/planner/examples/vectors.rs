@@ -10,6 +10,7 @@ use meta0::{Base, MissingLocation, PrefixMapping, Rules, Topology, read_services
 use serde_json::Value;
 
 use crate::notation;
+use crate::oracle::DecommissionCost;
 
 /// One folder of `tests/vectors`.
 #[derive(Debug)]
@@ -34,9 +35,8 @@ pub(crate) struct Decommission {
     pub(crate) services: Vec<String>,
     /// All of theirs, when none are named.
     pub(crate) bases: Option<Vec<Base>>,
-    /// The moves and the least distance of services to their bands, unless it
-    /// is refused.
-    pub(crate) cost: Option<(u64, u64)>,
+    /// `None` if it is rejected.
+    pub(crate) cost: Option<DecommissionCost>,
 }
 
 /// Every instance, by name, but for those whose rules can't be said.
@@ -108,7 +108,10 @@ fn decommission(value: &Value, digits: meta0::Digits) -> Option<Decommission> {
     Some(Decommission {
         services: texts(&value["services"]),
         bases: named.map(|names| names.iter().map(|n| notation::base(digits, n)).collect()),
-        cost: value["moves"].as_u64().zip(value["min_outside_band"].as_u64()),
+        cost: value["moves"]
+            .as_u64()
+            .zip(value["min_outside_band"].as_u64())
+            .map(|(moves, service_distance)| DecommissionCost { moves, service_distance }),
     })
 }
 

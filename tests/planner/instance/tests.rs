@@ -8,6 +8,7 @@ use proptest::test_runner::TestError;
 use super::draw::{Draw, Start};
 use super::strategy::run;
 use super::{Instance, Picks, Size, for_all, instances, satisfiable};
+use crate::domains;
 use crate::{bands, judge, notation};
 
 #[test]
@@ -42,7 +43,7 @@ fn every_kind_of_cap_comes_up() {
     let binds = |rules: Rules| {
         let others = Rules::new(rules.replicas()).unwrap().min_dist(rules.get_min_dist());
         let others = others.level(rules.get_level()).degradation(rules.get_degradation()).unwrap();
-        caps(rules).iter().any(|&level| judge::cap(rules, level) < judge::cap(others, level))
+        caps(rules).iter().any(|&level| domains::cap(rules, level) < domains::cap(others, level))
     };
     let kinds: [&dyn Fn(Rules) -> bool; 7] = [
         &|rules| caps(rules).is_empty(),

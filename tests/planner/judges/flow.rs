@@ -1,17 +1,11 @@
-//! The graph of [`crate::oracle`]: a plain min-cost flow, of no use to anything
-//! else.
+//! A textbook min-cost flow, by successive shortest paths with potentials.
 //!
-//! It sends the flow by successive shortest paths with potentials:
+//! 1. Bellman–Ford finds the first potentials. Arcs may have negative costs, but cycles may not.
+//! 2. Dijkstra finds the cheapest paths, and among them the shortest. Their arcs form layers.
+//! 3. Paths through the layers are filled until none is left.
 //!
-//! 1. Bellman and Ford find the first potentials, for arcs of negative cost
-//!    (there must be no negative cycle).
-//! 2. Dijkstra finds the cheapest paths, by cost and then by number of arcs;
-//!    the arcs on them form layers.
-//! 3. Paths are filled through the layers until none is left; then again from
-//!    2, until the sink is out of reach.
-//!
-//! Every path filled is a cheapest one, so no negative cycle ever arises: the
-//! flow is the cheapest of its value at every step.
+//! Steps 2 and 3 repeat until the sink is unreachable. Each filled path is a cheapest one, so the
+//! flow always has the lowest cost for its value.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -19,8 +13,9 @@ use std::collections::{BinaryHeap, VecDeque};
 /// A directed graph whose arcs have room and cost.
 #[derive(Debug, Default)]
 pub(crate) struct Network {
-    /// Arc `i ^ 1` is the way back of arc `i`.
+    /// Arc `i ^ 1` is the reverse of arc `i`.
     arcs: Vec<Arc>,
+    /// The numbers of the arcs that leave each vertex.
     out: Vec<Vec<usize>>,
 }
 
@@ -31,16 +26,21 @@ struct Arc {
     cost: i64,
 }
 
-/// Cost, then number of arcs.
-type Length = (i64, u32);
+/// The length of a path. Its cost counts first.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Length {
+    cost: i64,
+    arcs: u32,
+}
 
 impl Network {
+    /// Adds a vertex, and returns its number.
     pub(crate) fn vertex(&mut self) -> usize {
         self.out.push(Vec::new());
         self.out.len() - 1
     }
 
-    /// Adds an arc, and says its number.
+    /// Adds an arc, and returns its number.
     pub(crate) fn arc(&mut self, from: usize, to: usize, room: u64, cost: i64) -> usize {
         let number = self.arcs.len();
         self.out[from].push(number);
@@ -54,7 +54,7 @@ impl Network {
         self.arcs[arc ^ 1].room
     }
 
-    /// Sends as much as fits, at the least cost, and says how much.
+    /// Sends as much as fits, at the lowest cost. Returns the amount.
     pub(crate) fn send(&mut self, source: usize, sink: usize) -> u64 {
         let mut potentials = self.bellman_ford(source);
         let mut sent = 0;
@@ -64,7 +64,7 @@ impl Network {
                 return sent;
             }
             for (potential, length) in potentials.iter_mut().zip(&lengths) {
-                *potential += length.map_or(0, |(cost, _)| cost);
+                *potential += length.map_or(0, |length| length.cost);
             }
             let mut layers = Layers {
                 potentials: &potentials,
@@ -90,21 +90,21 @@ impl Network {
                 }
             }
         }
-        // What is out of reach stays so: no path ever enters it.
+        // No path ever enters an unreachable vertex, so its potential doesn't matter.
         costs.into_iter().map(Option::unwrap_or_default).collect()
     }
 
     fn dijkstra(&self, source: usize, potentials: &[i64]) -> Vec<Option<Length>> {
         let mut lengths: Vec<Option<Length>> = vec![None; self.out.len()];
-        lengths[source] = Some((0, 0));
-        let mut heap = BinaryHeap::from([Reverse(((0, 0), source))]);
+        lengths[source] = Some(Length::default());
+        let mut heap = BinaryHeap::from([Reverse((Length::default(), source))]);
         while let Some(Reverse((length, from))) = heap.pop() {
             if lengths[from] != Some(length) {
                 continue;
             }
             for arc in self.out[from].iter().map(|&arc| &self.arcs[arc]) {
                 let cost = arc.cost + potentials[from] - potentials[arc.to];
-                let longer = (length.0 + cost, length.1 + 1);
+                let longer = Length { cost: length.cost + cost, arcs: length.arcs + 1 };
                 if arc.room > 0 && lengths[arc.to].is_none_or(|old| longer < old) {
                     lengths[arc.to] = Some(longer);
                     heap.push(Reverse((longer, arc.to)));
@@ -114,7 +114,7 @@ impl Network {
         lengths
     }
 
-    /// Fills one path through the layers, by at most `limit`.
+    /// Sends at most `limit` along one path through the layers. Returns the amount.
     fn fill(&mut self, from: usize, sink: usize, limit: u64, layers: &mut Layers) -> Option<u64> {
         if from == sink {
             return Some(limit);
@@ -135,25 +135,25 @@ impl Network {
     }
 }
 
-/// The arcs of the cheapest paths, and for each vertex the first of its arcs
-/// that may still lead to the sink.
+/// The arcs of the cheapest paths.
 struct Layers<'a> {
     potentials: &'a [i64],
     lengths: &'a [Option<Length>],
+    /// For each vertex, the first of its arcs that may still lead to the sink.
     next: Vec<usize>,
 }
 
 impl Layers<'_> {
+    /// Whether an arc leads to the next layer, on a cheapest path.
     fn connect(&self, from: usize, to: usize, cost: i64) -> bool {
-        let (Some((_, near)), Some((_, far))) = (self.lengths[from], self.lengths[to]) else {
-            return false;
-        };
-        far == near + 1 && cost + self.potentials[from] == self.potentials[to]
+        let Some(near) = self.lengths[from] else { return false };
+        let Some(far) = self.lengths[to] else { return false };
+        far.arcs == near.arcs + 1 && cost + self.potentials[from] == self.potentials[to]
     }
 }
 
 #[test]
-fn a_cheaper_path_gives_way() {
+fn the_second_path_can_undo_a_part_of_the_first() {
     // The cheapest path is s-a-b-t alone; two units need s-a-t and s-b-t.
     let mut network = Network::default();
     let [s, a, b, t] = std::array::from_fn(|_| network.vertex());

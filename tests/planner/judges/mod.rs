@@ -1,8 +1,21 @@
-//! Slow and simple code that judges the results. It shares nothing with the planner.
+//! Slow and simple code that judges the results of the planner.
+//!
+//! The judges read topologies, rules and mappings through the library's types. They compute all
+//! caps, shares, loads and optima themselves. Each module builds on those above it:
+//!
+//! | module | answers |
+//! |---|---|
+//! | [`domains`] | Which services share a domain, and what is its cap? |
+//! | [`bands`] | What is the fair load of each service and domain? |
+//! | [`judge`] | Is a mapping valid and balanced? Is a base worse than before? |
+//! | [`oracle`] | What is the best result of a plan? It solves a textbook [`flow`]. |
+//! | [`sites`] | How few copies between sites are enough? It solves a [`flow`] too. |
+//! | [`exhaustive`] | Is the oracle right? It tries every mapping of a tiny cluster. |
 
 pub(crate) mod bands;
+pub(crate) mod domains;
 pub(crate) mod exhaustive;
-pub(crate) mod flow;
+mod flow;
 pub(crate) mod judge;
 pub(crate) mod oracle;
 pub(crate) mod sites;

@@ -14,11 +14,11 @@ use meta0::{Base, Level, PrefixMapping, Rules, Service, Topology};
 
 use super::flow::Network;
 use crate::bands::{self, Exact};
-use crate::judge;
+use crate::domains::{self, count_near};
 
-/// Beyond any number of copies between sites.
+/// It outweighs any number of copies between sites.
 const MOVE_COST: i64 = 1 << 20;
-/// Beyond any number of moves. A replica that a domain must have earns this.
+/// The reward for a replica that a domain must have. It outweighs any number of moves.
 const FLOOR_REWARD: i64 = 1 << 40;
 
 /// The fewest copies between sites that lead from `before` to a mapping as good as `after`. The
@@ -42,24 +42,26 @@ pub(crate) fn fewest_copies(
 
     let shares = bands::shares(topology, before.digits(), rules).expect("satisfiable rules");
     let mut builder = Builder { network, vertices, shares, bases: before.num_bases() };
-    let available: Vec<_> = topology.services().iter().filter(|s| s.is_available()).collect();
+    let available = domains::available(topology.services());
     let mut bases = Vec::new();
     for base in before.digits().bases() {
         let rows = Rows::new(base, before, after, topology);
         let vertex = builder.network.vertex();
         builder.network.arc(source, vertex, rows.after.len() as u64, 0);
-        let arcs = builder.add_domains(vertex, &available, &Level::ALL, &rows);
-        bases.push((rows, arcs));
+        let placements = builder.add_domains(vertex, &available, &Level::ALL, &rows);
+        bases.push((rows, placements));
     }
 
     let mut network = builder.network;
     let replicas: usize = after.iter().map(|(_, services)| services.len()).sum();
     assert_eq!(network.send(source, sink), replicas as u64, "`after` is such a flow");
-    let copies_of = |(rows, arcs): &(Rows, Vec<(usize, &Service)>)| {
-        let taken = arcs.iter().filter(|(arc, _)| network.flow(*arc) > 0);
-        rows.copies_to(&taken.map(|(_, service)| *service).collect::<Vec<_>>())
-    };
-    bases.iter().map(copies_of).sum::<usize>() as u64
+    let mut copies = 0;
+    for (rows, placements) in bases {
+        let taken = placements.iter().filter(|placement| network.flow(placement.arc) > 0);
+        let services: Vec<_> = taken.map(|placement| placement.service).collect();
+        copies += rows.copies_to(&services) as u64;
+    }
+    copies
 }
 
 /// The services of a base before and after the plan.
@@ -76,9 +78,10 @@ impl<'a> Rows<'a> {
         after: &PrefixMapping,
         topology: &'a Topology,
     ) -> Self {
-        let known = |name| judge::find(topology, name);
+        let known = |name| domains::find(topology, name);
+        let holders = before.services_of(base).filter_map(known);
         Self {
-            before: before.services_of(base).filter_map(known).filter(|s| s.is_up()).collect(),
+            before: holders.filter(|service| service.is_up()).collect(),
             after: after.services_of(base).filter_map(known).collect(),
         }
     }
@@ -100,7 +103,7 @@ impl<'a> Rows<'a> {
     fn copies_to(&self, services: &[&Service]) -> usize {
         let mut gains = 0;
         let mut beside_a_peer = 0;
-        for members in bands::cut(services, Level::Site) {
+        for members in domains::group(services, Level::Site) {
             let had = count_near(&self.before, members[0], Level::Site);
             let gained = members.len().saturating_sub(had);
             gains += gained;
@@ -111,9 +114,10 @@ impl<'a> Rows<'a> {
     }
 }
 
-/// The number of these services that share a domain with `member`.
-fn count_near(services: &[&Service], member: &Service, level: Level) -> usize {
-    services.iter().filter(|service| service.location().shares(member.location(), level)).count()
+/// The arc that puts a replica of some base on a service.
+struct Placement<'a> {
+    service: &'a Service,
+    arc: usize,
 }
 
 struct Builder<'a> {
@@ -133,22 +137,22 @@ impl Builder<'_> {
         services: &[&'s Service],
         levels: &[Level],
         rows: &Rows,
-    ) -> Vec<(usize, &'s Service)> {
-        let mut arcs = Vec::new();
+    ) -> Vec<Placement<'s>> {
+        let mut placements = Vec::new();
         let Some((&level, finer)) = levels.split_first() else {
             for &service in services {
                 let cost = if rows.before.contains(&service) { 0 } else { MOVE_COST };
                 let arc = self.network.arc(above, self.vertices[service.address()], 1, cost);
-                arcs.push((arc, service));
+                placements.push(Placement { service, arc });
             }
-            return arcs;
+            return placements;
         };
 
-        for members in bands::cut(services, level) {
-            // A bootstrap gives each base the share of the domain, rounded down or up. Only what
-            // the plan itself leaves outside this range may be outside.
+        for members in domains::group(services, level) {
+            // A bootstrap gives each base the share of the domain, rounded down or up. The range
+            // widens only as far as the plan itself is outside it.
             let shares = members.iter().map(|member| self.shares[member.address()]);
-            let share = shares.fold(Exact::ZERO, |sum, share| sum + share).over(self.bases);
+            let share = shares.sum::<Exact>().over(self.bases);
             let planned = count_near(&rows.after, members[0], level);
             let least = planned.min(share.floor().try_into().unwrap());
             let most = planned.max(share.ceil().try_into().unwrap());
@@ -159,8 +163,8 @@ impl Builder<'_> {
                 let cost = if level == Level::Site { rows.cost(replica, members[0]) } else { 0 };
                 self.network.arc(above, vertex, 1, cost - reward);
             }
-            arcs.extend(self.add_domains(vertex, &members, finer, rows));
+            placements.extend(self.add_domains(vertex, &members, finer, rows));
         }
-        arcs
+        placements
     }
 }

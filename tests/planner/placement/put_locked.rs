@@ -6,8 +6,7 @@ use meta0::{
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{filled, mapping, show, topology};
-use crate::rebalance::rules;
+use crate::notation::{filled, mapping, rules, show, topology};
 
 /// The addresses of the services that are put-locked, but for some.
 fn locked_but<'a>(instance: &'a Instance, others: &[&str]) -> Vec<&'a str> {

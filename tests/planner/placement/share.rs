@@ -7,8 +7,8 @@ use proptest::prelude::*;
 
 use crate::bands::{self, Exact};
 use crate::depth;
+use crate::domains::cap;
 use crate::examples::vectors::{Vector, vectors};
-use crate::judge::cap;
 use crate::notation;
 
 #[test]

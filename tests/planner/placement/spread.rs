@@ -4,7 +4,7 @@
 
 mod aged;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use itertools::Itertools;
 use meta0::reports::{BreachKind, Shares};
@@ -105,16 +105,9 @@ impl Case {
         let cap = |level: Level, domain: usize, had: usize| {
             even.caps[level.index()][domain].max(if keeps_former { had } else { 0 })
         };
-        let (rules, held) =
-            ((self.rules, self.tolerance), Restrictions { held: &held, ..Restrictions::default() });
-        let least = oracle::least_within(
-            &self.mapping,
-            &self.topology,
-            rules,
-            held,
-            |_| BTreeSet::new(),
-            &cap,
-        )?;
+        let held = Restrictions { held: &held, ..Restrictions::default() };
+        let Self { mapping, topology, rules, tolerance, .. } = self;
+        let least = oracle::least_within(mapping, topology, *rules, *tolerance, held, &cap)?;
         (judge::count_invalid(&least.mapping, &self.topology, self.rules) == 0).then_some(least)
     }
 
@@ -122,8 +115,7 @@ impl Case {
     fn is_as_good(&self, least: &Least, plan: &Plan, after: &PrefixMapping) -> bool {
         let distances =
             judge::distance_from_bands(after, &self.topology, self.rules, self.tolerance);
-        (distances, plan.moves() as u64)
-            == ((least.service_distance, least.domain_distance), least.moves)
+        (distances, plan.moves() as u64) == (least.distance, least.moves)
     }
 }
 

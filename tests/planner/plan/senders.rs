@@ -7,8 +7,8 @@ use meta0::proxy::{Step, StepKind};
 use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Service, Topology};
 use serde_json::Value;
 
+use crate::domains;
 use crate::instance::{Size, for_all, satisfiable};
-use crate::judge;
 use crate::notation::{filled, topology};
 
 const SITES: &str = "a1=a.r.h1.v a2=a.r.h2.v a3=a.r.h3.v b1=b.r.h1.v";
@@ -83,7 +83,8 @@ fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
         let after = before.apply(&plan).unwrap();
         let new_sites = |base| {
             let [was, is] = [&before, &after].map(|mapping| -> BTreeSet<_> {
-                let services = mapping.services_of(base).filter_map(|it| judge::find(cluster, it));
+                let services =
+                    mapping.services_of(base).filter_map(|it| domains::find(cluster, it));
                 services
                     .filter(|it| it.is_up())
                     .map(|it| it.location().token(Level::Site))
@@ -93,7 +94,7 @@ fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
         };
         let unavoidable: usize = before.digits().bases().map(new_sites).sum();
         let site = |name| {
-            judge::find(cluster, name)
+            domains::find(cluster, name)
                 .filter(|it| it.is_up())
                 .map(|it| it.location().token(Level::Site))
         };

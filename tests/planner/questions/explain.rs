@@ -10,6 +10,7 @@ use meta0::{
     Tolerance, Topology,
 };
 
+use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{base, digits, filled, mapping, topology};
@@ -85,7 +86,7 @@ fn may_exchange(instance: &Instance, base: Base, to: &str, from: Option<&str>) -
     let after = exchanged(mapping, base, to, from);
     let place = topology.find(to).unwrap();
     let known = after.services_of(base).filter_map(|name| topology.find(name)).collect_vec();
-    let (caps, near) = (instance.caps(), judge::find(topology, to).unwrap());
+    let (caps, near) = (instance.caps(), domains::find(topology, to).unwrap());
     let keeps_caps = Level::ALL.into_iter().all(|level| {
         let domain = topology.domain_of(level, place);
         let inside = known.iter().filter(|other| topology.domain_of(level, **other) == domain);
@@ -197,7 +198,7 @@ fn a_load_is_what_a_recount_says() {
                 );
                 if is_at_max_load && portion.level().is_none() {
                     let most =
-                        judge::find(topology, load.name()).and_then(Service::max_load).unwrap();
+                        domains::find(topology, load.name()).and_then(Service::max_load).unwrap();
                     assert_eq!(portion.share(), Ratio::whole(most.get().into()));
                 }
                 let Some(full) = portion.full() else { continue };

@@ -8,11 +8,10 @@ use meta0::{Level, Plan, RebalanceOptions, Rules};
 
 use crate::bands::Bands;
 use crate::depth;
-use crate::exhaustive::{self, Left};
+use crate::exhaustive::{self, Left, Repairs};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, assert_valid_and_balanced};
-use crate::notation::{filled, mapping, topology};
-use crate::rebalance::rules;
+use crate::notation::{filled, mapping, rules, topology};
 use crate::verify::forged::{FORGERIES, Forger};
 
 fn options(instance: &Instance) -> RebalanceOptions {
@@ -54,10 +53,7 @@ fn is_harmless(instance: &Instance, loads: &[u64]) -> bool {
     let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance).unwrap();
     let before = judge::loads(&mapping.resolve(topology), topology);
-    let [before, after] = [&*before, loads].map(|loads| {
-        let (services, domains) = judge::distances_of_loads(loads, topology, &bands);
-        [services, domains].concat()
-    });
+    let [before, after] = [&*before, loads].map(|loads| bands.distances(loads));
     before.iter().zip(after).all(|(before, after)| after <= *before)
 }
 
@@ -68,7 +64,9 @@ fn no_plan_beats_a_budget_and_hardly_any_that_makes_nothing_worse_does() {
         let Some(free) = exhaustive::curve(&instance, |_| true) else { return };
         let harmless = exhaustive::curve(&instance, |loads| is_harmless(&instance, loads));
         let harmless = harmless.expect("the balanced mapping is harmless");
-        for (most, Left { bases, misplaced, .. }) in free.into_iter().enumerate() {
+        for (most, Left { repairs, misplaced, .. }) in free.into_iter().enumerate() {
+            let Repairs { to_revive: least_to_revive, to_mend: least_to_mend } = repairs;
+            let bases = (least_to_revive, least_to_mend);
             let budget = budget(&instance, &plan(&instance, most));
             let least = (budget.least_to_revive(), budget.least_to_mend());
             // `within_loads` judges a higher bound, which is for plans that make no load worse.

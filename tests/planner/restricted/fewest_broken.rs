@@ -16,6 +16,7 @@ use itertools::Itertools;
 use meta0::{Base, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 
 use crate::bands;
+use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Rule, Standing, crowded_by};
 use crate::oracle::{self, Restrictions, takes_too_much};
@@ -71,7 +72,7 @@ impl<'a> Search<'a> {
     /// The rules by which some domain is more crowded in one row than in another.
     fn crowded(&self, before: &BTreeSet<&str>, after: &BTreeSet<&str>) -> BTreeSet<Rule> {
         let services = |row: &BTreeSet<&str>| -> Vec<&Service> {
-            row.iter().filter_map(|name| judge::find(self.topology, name)).collect()
+            row.iter().filter_map(|name| domains::find(self.topology, name)).collect()
         };
         crowded_by(&services(before), &services(after), &self.caps)
     }
@@ -116,8 +117,9 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
             mapping.digits().bases().map(|base| search.fewest(&row(&before, base))).collect();
         let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
         let waives = |base: Base| fewest[base.index()].waives.clone();
-        let least = oracle::least_waiving(mapping, whole, *rules, *tolerance, restrictions, waives)
-            .unwrap();
+        let least =
+            oracle::least_waiving(mapping, whole, *rules, *tolerance, restrictions, &waives)
+                .unwrap();
         assert_eq!(plan.is_err(), least.overloads, "{held:?} {drained:?}");
         let Ok(plan) = plan else { return };
         let after = mapping.apply(&plan).unwrap().resolve(topology);
@@ -131,11 +133,7 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
             without_room += usize::from(!fewest.waives.is_empty());
         }
         let distance = judge::distance_beside(&after, topology, *rules, *tolerance, absent);
-        assert_eq!(
-            distance,
-            (least.service_distance, least.domain_distance),
-            "{held:?} {drained:?}"
-        );
+        assert_eq!(distance, least.distance, "{held:?} {drained:?}");
         assert_eq!(plan.moves() as u64, least.moves, "{held:?} {drained:?}");
         assert!(plan.is_minimal(), "{:?}", plan.lower_bound());
         plan.verify(mapping, whole).unwrap();

@@ -65,10 +65,8 @@ impl<'a> Judge<'a> {
         if let Some(from) = from.and_then(|name| self.topology.find(name)) {
             moved[from.index()] -= 1;
         }
-        let [before, after] = [&self.loads, &moved].map(|loads| {
-            let (services, domains) = judge::distances_of_loads(loads, self.topology, &self.bands);
-            [services, domains].concat().into_iter().map(u64::cast_signed)
-        });
+        let [before, after] = [&self.loads, &moved]
+            .map(|loads| self.bands.distances(loads).into_iter().map(u64::cast_signed));
         before.zip(after).map(|(before, after)| after - before).collect()
     }
 }

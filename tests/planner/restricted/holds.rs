@@ -7,9 +7,8 @@ use meta0::{
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
-use crate::notation::{filled, mapping, show, topology};
+use crate::notation::{filled, mapping, rules, show, topology};
 use crate::oracle::{self, Restrictions};
-use crate::rebalance::rules;
 
 #[test]
 fn held_and_drained_services_cost_what_the_oracle_says() {
@@ -99,7 +98,7 @@ fn costs_what_the_oracle_says(
     let absent = crate::bands::absent(&before, topology, |name| held.contains(&name));
     let found =
         judge::distance_beside(&after, &topology.drained(&drained), *rules, *tolerance, absent);
-    let wanted = (least.service_distance, least.domain_distance);
+    let wanted = least.distance;
     assert_eq!(found, wanted, "the loads, by {restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
     true

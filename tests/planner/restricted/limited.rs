@@ -29,8 +29,7 @@ fn makes_a_load_worse(
     let bands = Bands::new(topology, before.digits(), rules, Tolerance::ZERO).unwrap();
     let [before, after] = [before, &before.apply(plan).unwrap()].map(|mapping| {
         let loads = judge::loads(&mapping.resolve(topology), topology);
-        let (services, domains) = judge::distances_of_loads(&loads, topology, &bands);
-        [services, domains].concat()
+        bands.distances(&loads)
     });
     before.iter().zip(after).any(|(before, after)| after > *before)
 }

@@ -8,9 +8,8 @@ use meta0::{
 use super::{assert_no_worse, count_invalid, worse_load};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
-use crate::notation::{digits, mapping, topology};
+use crate::notation::{digits, mapping, rules, topology};
 use crate::plan::assert_waves_are_safe;
-use crate::rebalance::rules;
 
 #[test]
 fn most_moves_at_once_are_kept_to_and_nearly_all_are_made() {

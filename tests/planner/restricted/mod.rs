@@ -13,8 +13,7 @@ use meta0::{Level, PrefixMapping, Rules, Tolerance, Topology};
 
 use crate::bands::Bands;
 use crate::judge::{self, Caps, Standing, count_invalid};
-use crate::notation::{filled, topology};
-use crate::rebalance::rules;
+use crate::notation::{filled, rules, topology};
 
 #[track_caller]
 fn assert_no_worse(
@@ -52,8 +51,7 @@ fn worse_load(
     let bands = Bands::new(topology, before.digits(), rules, tolerance).unwrap();
     let distances = |mapping: &PrefixMapping| {
         let loads = judge::loads(mapping, topology);
-        let (services, domains) = judge::distances_of_loads(&loads, topology, &bands);
-        [services, domains].concat()
+        bands.distances(&loads)
     };
     let (was, is) = (others.iter().map(distances).collect::<Vec<_>>(), distances(after));
     (0..is.len()).find(|&at| was.iter().all(|was| is[at] > was[at]))

@@ -5,8 +5,7 @@ use meta0::{Level, RebalanceOptions, Rules, Tolerance};
 use super::{assert_no_worse, count_invalid, crowded_rack};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 
-use crate::notation::{base, digits, filled, mapping, show, topology};
-use crate::rebalance::rules;
+use crate::notation::{base, digits, filled, mapping, rules, show, topology};
 
 #[test]
 fn a_base_without_a_service_is_repaired_before_loads_are() {

@@ -10,10 +10,10 @@ use meta0::proof::Budget;
 use meta0::{Base, Level, RebalanceOptions, Service};
 
 use super::{is_harmless, options};
+use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Standing};
-use crate::notation::{mapping, topology};
-use crate::rebalance::rules;
+use crate::notation::{mapping, rules, topology};
 
 /// The maximum number of moves that the judge tries.
 const MOST: u8 = 4;
@@ -29,7 +29,8 @@ fn rows_of(instance: &Instance, base: Base, held: &[&str]) -> BTreeSet<(Effect, 
     let (Instance { topology, mapping, rules, .. }, caps) = (instance, instance.caps());
     let old = mapping.services_of(base).unique().collect_vec();
     let standing = |row: &[&str]| Standing::of(row.iter().copied(), &caps);
-    let known = |row: &[&str]| row.iter().filter_map(|it| judge::find(topology, it)).collect_vec();
+    let known =
+        |row: &[&str]| row.iter().filter_map(|it| domains::find(topology, it)).collect_vec();
     let (was, wanted) = (standing(&old), usize::from(rules.replicas()));
     let was_valid = judge::judge_base(mapping, &caps, base).is_ok();
     let held_down = old.iter().filter(|it| held.contains(it) && standing(&[it]).up == 0).count();

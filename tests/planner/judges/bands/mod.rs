@@ -1,0 +1,150 @@
+//! The fair load of each service and domain.
+//!
+//! A *band* is a fair share, widened by the tolerance and rounded outwards. A load is balanced if
+//! it is inside its band.
+
+mod exact;
+mod room;
+mod shares;
+
+use meta0::reports::Band;
+use meta0::{Digits, Level, Rules, Service, Tolerance, Topology};
+
+pub(crate) use self::exact::Exact;
+pub(crate) use self::room::{absent, has_room, is_satisfiable};
+pub(crate) use self::shares::{shares, shares_beside};
+use crate::domains;
+
+/// The bands of all services and domains of a topology.
+#[derive(Debug)]
+pub(crate) struct Bands {
+    topology: Topology,
+    /// In the order of the topology.
+    pub(crate) services: Vec<Band>,
+    /// By level, in the order of the topology.
+    domains: [Vec<Band>; 4],
+}
+
+/// The number of replicas by which loads are outside their bands. Services count before domains.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Distance {
+    /// The sum over the available services.
+    pub(crate) services: u64,
+    /// The sum over the domains of all levels.
+    pub(crate) domains: u64,
+}
+
+impl Distance {
+    /// Every load is balanced.
+    pub(crate) const ZERO: Self = Self { services: 0, domains: 0 };
+}
+
+impl Bands {
+    /// `None` if the rules can't be satisfied.
+    pub(crate) fn new(
+        topology: &Topology,
+        digits: Digits,
+        rules: Rules,
+        tolerance: Tolerance,
+    ) -> Option<Self> {
+        Self::beside(topology, digits, rules, tolerance, 0)
+    }
+
+    /// The bands for a plan that leaves some replicas [`absent`].
+    pub(crate) fn beside(
+        topology: &Topology,
+        digits: Digits,
+        rules: Rules,
+        tolerance: Tolerance,
+        absent: usize,
+    ) -> Option<Self> {
+        let shares = shares_beside(topology, digits, rules, absent)?;
+        let share_of =
+            |service: &Service| shares.get(service.address()).copied().unwrap_or(Exact::ZERO);
+        let tolerance = Exact::from(tolerance);
+
+        let mut services = Vec::new();
+        for service in topology.services() {
+            let mut band = band_around(share_of(service), tolerance);
+            if let Some(max_load) = service.max_load() {
+                band.ceil = band.ceil.min(max_load.get().into());
+            }
+            services.push(band);
+        }
+
+        let band_of_domain = |domain| {
+            let members = topology.members(domain).iter();
+            let share = members.map(|member| share_of(&topology.services()[member.index()])).sum();
+            band_around(share, tolerance)
+        };
+        let domains =
+            Level::ALL.map(|level| topology.domains(level).iter().map(band_of_domain).collect());
+        Some(Self { topology: topology.clone(), services, domains })
+    }
+
+    /// The bands of the domains of a level, in the order of the topology.
+    pub(crate) fn domains(&self, level: Level) -> &[Band] {
+        &self.domains[level.index()]
+    }
+
+    /// How far these loads of the services are from balance.
+    pub(crate) fn distance(&self, loads: &[u64]) -> Distance {
+        Distance {
+            services: self.service_distances(loads).iter().sum(),
+            domains: self.domain_distances(loads).iter().sum(),
+        }
+    }
+
+    /// The distance of each available service from its band, followed by that of each domain.
+    pub(crate) fn distances(&self, loads: &[u64]) -> Vec<u64> {
+        [self.service_distances(loads), self.domain_distances(loads)].concat()
+    }
+
+    fn service_distances(&self, loads: &[u64]) -> Vec<u64> {
+        let available = (0..self.services.len()).filter(|&index| self.is_available(index));
+        available.map(|index| distance(loads[index], self.services[index])).collect()
+    }
+
+    /// Replicas on unavailable services don't count towards the load of a domain.
+    fn domain_distances(&self, loads: &[u64]) -> Vec<u64> {
+        let mut distances = Vec::new();
+        for level in Level::ALL {
+            for (domain, band) in self.topology.domains(level).iter().zip(self.domains(level)) {
+                let members = self.topology.members(domain).iter().map(|member| member.index());
+                let available = members.filter(|&index| self.is_available(index));
+                let load = available.map(|index| loads[index]).sum();
+                distances.push(distance(load, *band));
+            }
+        }
+        distances
+    }
+
+    fn is_available(&self, service: usize) -> bool {
+        domains::is_available(&self.topology.services()[service])
+    }
+}
+
+fn band_around(share: Exact, tolerance: Exact) -> Band {
+    let margin = share * tolerance;
+    Band { floor: (share - margin).floor(), ceil: (share + margin).ceil() }
+}
+
+/// The number of replicas by which a load is below or above its band.
+fn distance(load: u64, band: Band) -> u64 {
+    band.floor.saturating_sub(load) + load.saturating_sub(band.ceil)
+}
+
+#[test]
+fn a_tolerance_widens_a_band() {
+    use crate::notation::{digits, topology};
+
+    let topology = topology("a=h1.v b=h2.v c=h3.v d=h3.w");
+    let rules = Rules::new(1).unwrap();
+    let bands_of_a_and_h3 = |tolerance: &str| {
+        let bands = Bands::new(&topology, digits(1), rules, tolerance.parse().unwrap()).unwrap();
+        [bands.services[0], bands.domains(Level::Host)[2]].map(|band| band.floor..=band.ceil)
+    };
+    assert_eq!(bands_of_a_and_h3("0"), [4..=4, 8..=8]);
+    assert_eq!(bands_of_a_and_h3("1/3"), [2..=6, 5..=11]);
+    assert_eq!(bands_of_a_and_h3("1"), [0..=8, 0..=16]);
+}

@@ -1,0 +1,82 @@
+//! How many replicas a set of services can hold under the caps and the maximum loads.
+
+use std::collections::BTreeSet;
+
+use meta0::{Level, PrefixMapping, Rules, Service, Topology};
+
+use crate::domains::{self, NamedCaps};
+
+/// Counts the room for a number of bases.
+pub(super) struct Room<'a> {
+    named_caps: NamedCaps<'a>,
+    rules: Rules,
+    bases: usize,
+}
+
+impl<'a> Room<'a> {
+    pub(super) fn new(topology: &'a Topology, rules: Rules, bases: usize) -> Self {
+        Self { named_caps: NamedCaps::new(topology), rules, bases }
+    }
+
+    /// A service holds each base at most once.
+    pub(super) fn of_service(&self, service: &Service) -> usize {
+        match service.max_load() {
+            Some(max_load) => self.bases.min(max_load.get() as usize),
+            None => self.bases,
+        }
+    }
+
+    /// A domain has the room of its parts, unless its cap allows less.
+    pub(super) fn of_domain(&self, members: &[&Service], level: Level) -> usize {
+        let of_parts = match Level::ALL.get(level.index() + 1) {
+            Some(&finer) => self.of_domains(members, finer),
+            None => members.iter().map(|service| self.of_service(service)).sum(),
+        };
+        let named_cap = self.named_caps.of(level, members[0]).unwrap_or(usize::MAX);
+        let cap = domains::cap(self.rules, level).min(named_cap);
+        of_parts.min(self.bases * cap)
+    }
+
+    fn of_domains(&self, services: &[&Service], level: Level) -> usize {
+        let groups = domains::group(services, level);
+        groups.iter().map(|members| self.of_domain(members, level)).sum()
+    }
+
+    /// The room on all available services.
+    pub(super) fn of_cluster(&self, services: &[Service]) -> usize {
+        self.of_domains(&domains::available(services), Level::Site)
+    }
+
+    /// Whether every base can have all its replicas.
+    pub(super) fn is_enough(&self, services: &[Service]) -> bool {
+        self.of_cluster(services) >= self.bases * usize::from(self.rules.replicas())
+    }
+}
+
+/// Whether one base can have all its replicas on these services, if no named domain has a cap.
+pub(crate) fn is_satisfiable(services: &[Service], rules: Rules) -> bool {
+    Room { named_caps: NamedCaps::default(), rules, bases: 1 }.is_enough(services)
+}
+
+/// Whether this many bases can have all their replicas in a topology.
+pub(crate) fn has_room(topology: &Topology, rules: Rules, bases: usize) -> bool {
+    Room::new(topology, rules, bases).is_enough(topology.services())
+}
+
+/// The number of *absent* replicas: a plan leaves them on unavailable or unknown services.
+///
+/// `stays` says whether the plan leaves the replicas of a service in place.
+pub(crate) fn absent(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    stays: impl Fn(&str) -> bool,
+) -> usize {
+    let available = domains::available(topology.services());
+    let addresses: BTreeSet<_> = available.iter().map(|service| service.address()).collect();
+    let mut count = 0;
+    for (_, row) in &mapping.resolve(topology) {
+        let names: BTreeSet<_> = row.collect();
+        count += names.difference(&addresses).filter(|name| stays(name)).count();
+    }
+    count
+}

@@ -1,0 +1,151 @@
+//! How many replicas of one base each domain may hold.
+
+use std::collections::BTreeSet;
+
+use itertools::Itertools;
+use meta0::{Digits, Level, Rules, Service, Topology};
+
+use crate::bands::{self, Exact};
+use crate::domains::{self, NamedCaps, count_near};
+
+/// A rule that caps the replicas of a base in a domain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rule {
+    Distance,
+    Degradation,
+    /// The caps of levels and of named domains, and the even caps of the rule `spread`.
+    AtMost,
+}
+
+impl Rule {
+    pub(crate) const ALL: [Self; 3] = [Self::Distance, Self::Degradation, Self::AtMost];
+}
+
+/// The cap of each domain of a topology, by each rule.
+pub(crate) struct Caps<'a> {
+    pub(crate) topology: &'a Topology,
+    pub(crate) rules: Rules,
+    named: NamedCaps<'a>,
+    /// Empty without the rule `spread`.
+    even: Vec<EvenCap<'a>>,
+}
+
+/// The share of a domain in one base, rounded up. The rule `spread` allows no more replicas there.
+struct EvenCap<'a> {
+    level: Level,
+    /// Any service of the domain.
+    member: &'a Service,
+    cap: usize,
+}
+
+impl<'a> Caps<'a> {
+    pub(crate) fn new(topology: &'a Topology, digits: Digits, rules: Rules) -> Self {
+        Self::draining(topology, digits, rules, [])
+    }
+
+    /// The caps for a plan that drains some services. The even caps follow from the shares of the
+    /// other services.
+    pub(crate) fn draining<'n>(
+        topology: &'a Topology,
+        digits: Digits,
+        rules: Rules,
+        drained: impl IntoIterator<Item = &'n str>,
+    ) -> Self {
+        Self::beside(topology, digits, rules, drained, 0)
+    }
+
+    /// The caps for a plan that drains some services, and leaves some replicas [`bands::absent`].
+    pub(crate) fn beside<'n>(
+        topology: &'a Topology,
+        digits: Digits,
+        rules: Rules,
+        drained: impl IntoIterator<Item = &'n str>,
+        absent: usize,
+    ) -> Self {
+        let mut caps = Self { topology, rules, named: NamedCaps::new(topology), even: Vec::new() };
+        if !rules.is_spread() {
+            return caps;
+        }
+        let remaining = domains::drained(topology, drained);
+        let Some(shares) = bands::shares_beside(&remaining, digits, rules, absent) else {
+            return caps;
+        };
+        let services = topology.services().iter().collect_vec();
+        // Volumes need no even cap: two replicas in a volume break the minimum distance.
+        for level in [Level::Site, Level::Rack, Level::Host] {
+            for members in domains::group(&services, level) {
+                let of_members = members.iter().filter_map(|member| shares.get(member.address()));
+                let share: Exact = of_members.copied().sum();
+                let cap = share.over(digits.count()).ceil().max(1);
+                caps.even.push(EvenCap { level, member: members[0], cap: cap.try_into().unwrap() });
+            }
+        }
+        caps
+    }
+
+    /// The cap of the domain that contains `member` at a level: the smallest of all rules.
+    pub(crate) fn of(&self, level: Level, member: &Service) -> usize {
+        let caps = Rule::ALL.into_iter().filter_map(|rule| self.by(rule, level, member));
+        caps.min().unwrap_or(self.rules.replicas().into())
+    }
+
+    /// The cap that one rule sets for the domain that contains `member` at a level.
+    pub(crate) fn by(&self, rule: Rule, level: Level, member: &Service) -> Option<usize> {
+        match rule {
+            Rule::Distance => domains::distance_cap(self.rules, level),
+            Rule::Degradation => domains::degradation_cap(self.rules, level),
+            Rule::AtMost => self.at_most(level, member),
+        }
+    }
+
+    fn at_most(&self, level: Level, member: &Service) -> Option<usize> {
+        let mut of_level = self.even.iter().filter(|even| even.level == level);
+        let even = of_level.find(|even| even.member.location().shares(member.location(), level));
+        let caps = [
+            self.rules.get_at_most(level).map(usize::from),
+            self.named.of(level, member),
+            even.map(|even| even.cap),
+        ];
+        let smallest = caps.into_iter().flatten().min()?;
+        // A cap that admits all replicas is no rule, even for a base with too many replicas.
+        (smallest < self.rules.replicas().into()).then_some(smallest)
+    }
+
+    /// Whether a base on these services exceeds a cap of this rule.
+    pub(super) fn is_exceeded(&self, rule: Rule, services: &[&Service]) -> bool {
+        self.is_exceeded_further(rule, &[], services)
+    }
+
+    /// Whether some domain has more replicas than a cap of this rule, and more than before.
+    fn is_exceeded_further(&self, rule: Rule, before: &[&Service], after: &[&Service]) -> bool {
+        Level::ALL.into_iter().cartesian_product(after).any(|(level, member)| {
+            let Some(cap) = self.by(rule, level, member) else { return false };
+            let allowed = cap.max(count_near(before, member, level));
+            count_near(after, member, level) > allowed
+        })
+    }
+}
+
+/// The rules whose caps a base exceeds after a change, and by more than before.
+pub(crate) fn crowded_by(
+    before: &[&Service],
+    after: &[&Service],
+    caps: &Caps<'_>,
+) -> BTreeSet<Rule> {
+    Rule::ALL.into_iter().filter(|&rule| caps.is_exceeded_further(rule, before, after)).collect()
+}
+
+#[test]
+fn named_and_even_caps_differ_between_domains() {
+    use crate::notation::{digits, topology};
+
+    let topology = topology("a=h1.v1 b=h1.v2 c=h2.v1 d=h2.v2 e=h2.v3 f=h3.v1 @h1=1");
+    let rules = Rules::new(3).unwrap();
+    let of_hosts = |rules, drained: &[&str]| {
+        let caps = Caps::draining(&topology, digits(1), rules, drained.iter().copied());
+        ["a", "c", "f"].map(|name| caps.of(Level::Host, domains::find(&topology, name).unwrap()))
+    };
+    assert_eq!(of_hosts(rules, &[]), [1, 3, 3]);
+    assert_eq!(of_hosts(rules.spread(true), &[]), [1, 2, 1]);
+    assert_eq!(of_hosts(rules.spread(true), &["d", "e"]), [1, 1, 1]);
+}
