@@ -3,24 +3,37 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::{Base, Digits, Level, MinDist, PrefixMapping, Rules, Service, Topology};
+use meta0::{Base, Digits, Domain, Level, MinDist, PrefixMapping, Rules, Service, Topology};
 use serde_json::{Value, json};
 
-/// Reads `a=s1.r1.h1.v1 b#id=s1.r2.h2*4<9!0 @s1=2`: address, service id, location, weight (1 unless
-/// said), maximum load, score (100 unless said), `!down`, or `!locked` for one that is put-locked.
-/// `@` begins the cap of a named domain.
+/// Reads services and caps, such as `a=s1.r1.h1.v1 b#id=s1.r2.h2.v1*4<9!0 @s1=2`.
+///
+/// A service is `address=location`. It may have these parts, in this order:
+///
+/// | part | meaning |
+/// |---|---|
+/// | `#id`, after the address | its service ID |
+/// | `*4` | its weight; the default is 1 |
+/// | `<9` | its maximum load |
+/// | `!0`, `!down` or `!locked` | its score, or that it is down or put-locked; the default score is 100 |
+///
+/// `@s1=2` caps the domain `s1` at 2 replicas of each base.
 #[track_caller]
 pub(crate) fn topology(text: &str) -> Topology {
-    let (caps, services): (Vec<_>, Vec<_>) =
-        text.split_whitespace().partition(|it| it.starts_with('@'));
-    let caps = caps.iter().map(|it| it[1..].split_once('=').expect("@domain=cap"));
-    let topology = Topology::new(services.into_iter().map(service)).expect("a topology");
-    topology
-        .with_at_most(caps.map(|(name, cap)| (name, cap.parse().expect("a cap"))))
-        .expect("domains")
+    let mut services = Vec::new();
+    let mut caps = Vec::new();
+    for word in text.split_whitespace() {
+        if let Some(cap) = word.strip_prefix('@') {
+            let (domain, cap) = cap.split_once('=').expect("@domain=cap");
+            caps.push((domain, cap.parse().expect("a cap")));
+        } else {
+            services.push(service(word));
+        }
+    }
+    Topology::new(services).expect("a topology").with_at_most(caps).expect("known domains")
 }
 
-/// A topology of other services, with the caps of the named domains that it still has.
+/// Replaces the services of a topology. The named domains that remain keep their caps.
 #[track_caller]
 pub(crate) fn with_services(
     topology: &Topology,
@@ -28,28 +41,37 @@ pub(crate) fn with_services(
 ) -> Topology {
     let other = Topology::new(services).expect("a topology");
     let domains = Level::ALL.into_iter().flat_map(|level| other.domains(level));
-    let caps = topology.at_most().filter(|(name, _)| domains.clone().any(|it| it.name() == *name));
-    other.with_at_most(caps).expect("domains that it has")
+    let names: BTreeSet<&str> = domains.map(Domain::name).collect();
+    let caps = topology.at_most().filter(|(name, _)| names.contains(name));
+    other.with_at_most(caps).expect("known domains")
 }
 
 #[track_caller]
 fn service(text: &str) -> Service {
-    let (name, place) = text.split_once('=').expect("address=location");
-    let (location, state) = place.split_once('!').unwrap_or((place, "100"));
-    let (location, max_load) = location.split_once('<').unwrap_or((location, ""));
-    let (location, weight) = location.split_once('*').unwrap_or((location, "1"));
-    let (address, id) = name.split_once('#').map_or((name, None), |(name, id)| (name, Some(id)));
-    let service = Service::new(address, location.parse().expect("a location"))
-        .with_weight(weight.parse().expect("a weight"))
-        .with_max_load(max_load.parse().ok());
-    let service = match state {
+    let (name, rest) = text.split_once('=').expect("address=location");
+    let (address, id) = split_off(name, '#');
+    let (rest, state) = split_off(rest, '!');
+    let (rest, max_load) = split_off(rest, '<');
+    let (location, weight) = split_off(rest, '*');
+
+    let mut service = Service::new(address, location.parse().expect("a location"))
+        .with_weight(weight.unwrap_or("1").parse().expect("a weight"))
+        .with_max_load(max_load.map(|load| load.parse().expect("a maximum load")));
+    if let Some(id) = id {
+        service = service.with_id(id);
+    }
+    match state.unwrap_or("100") {
         "down" => service.with_up(false),
         "locked" => service.with_put_locked(true),
         score => service.with_score(score.parse().expect("a score")),
-    };
-    match id {
-        Some(id) => service.with_id(id),
-        None => service,
+    }
+}
+
+/// The text before a mark, and the text after it if there is such a mark.
+fn split_off(text: &str, mark: char) -> (&str, Option<&str>) {
+    match text.split_once(mark) {
+        Some((before, after)) => (before, Some(after)),
+        None => (text, None),
     }
 }
 
@@ -70,8 +92,7 @@ pub(crate) fn base(digits: Digits, name: &str) -> Base {
     Base::parse(name, digits).expect("a base of these digits")
 }
 
-/// Reads `0: a b c | 1: b c d`: bases by short name; those that are absent are
-/// missing.
+/// Reads bases and their services, such as `0: a b c | 1: b c d`. All other bases are missing.
 #[track_caller]
 pub(crate) fn mapping(digits: u8, text: &str) -> PrefixMapping {
     let mut mapping = PrefixMapping::new(self::digits(digits));
@@ -84,7 +105,7 @@ pub(crate) fn mapping(digits: u8, text: &str) -> PrefixMapping {
     mapping
 }
 
-/// Writes what [`mapping`] reads; bases and services ascend.
+/// Writes a mapping as [`mapping`] reads it. Bases and services are in ascending order.
 pub(crate) fn show(mapping: &PrefixMapping) -> String {
     mapping
         .digits()
@@ -94,46 +115,59 @@ pub(crate) fn show(mapping: &PrefixMapping) -> String {
         .join(" | ")
 }
 
-/// Writes what [`topology`] reads.
+/// Writes a topology as [`topology`] reads it.
 pub(crate) fn show_topology(topology: &Topology) -> String {
-    let service = |service: &Service| {
-        let id = service.id().map(|id| format!("#{id}")).unwrap_or_default();
-        let state = match service.score() {
-            _ if !service.is_up() => "!down".to_owned(),
-            _ if service.is_put_locked() => "!locked".to_owned(),
-            100 => String::new(),
-            score => format!("!{score}"),
-        };
-        let weight = match service.weight().get() {
-            1 => String::new(),
-            weight => format!("*{weight}"),
-        };
-        let max_load = service.max_load().map(|most| format!("<{most}")).unwrap_or_default();
-        format!("{}{id}={}{weight}{max_load}{state}", service.address(), service.location())
-    };
     let caps = topology.at_most().unique().map(|(name, cap)| format!("@{name}={cap}"));
-    topology.services().iter().map(service).chain(caps).join(" ")
+    topology.services().iter().map(show_service).chain(caps).join(" ")
 }
 
-/// Writes the calls that build some rules.
+fn show_service(service: &Service) -> String {
+    let mut parts = vec![service.address().to_owned()];
+    if let Some(id) = service.id() {
+        parts.push(format!("#{id}"));
+    }
+    parts.push(format!("={}", service.location()));
+    if service.weight().get() != 1 {
+        parts.push(format!("*{}", service.weight()));
+    }
+    if let Some(max_load) = service.max_load() {
+        parts.push(format!("<{max_load}"));
+    }
+    if !service.is_up() {
+        parts.push("!down".to_owned());
+    } else if service.is_put_locked() {
+        parts.push("!locked".to_owned());
+    } else if service.score() != 100 {
+        parts.push(format!("!{}", service.score()));
+    }
+    parts.concat()
+}
+
+/// Writes the code that builds these rules.
 pub(crate) fn show_rules(rules: Rules) -> String {
-    let (min_dist, level) = (rules.get_min_dist(), rules.get_level());
-    let degradation = rules.get_degradation();
-    let calls = [
-        (min_dist != MinDist::default())
-            .then(|| format!(".min_dist(\"{}\".parse().unwrap())", min_dist.get())),
-        (level != min_dist.level()).then(|| format!(".level(Level::{level:?})")),
-        (degradation > 0).then(|| format!(".degradation({degradation}).unwrap()")),
-        rules.is_spread().then(|| ".spread(true)".to_owned()),
-    ];
-    let caps = Level::ALL.into_iter().filter_map(|level| {
-        Some(format!(".at_most(Level::{level:?}, {}).unwrap()", rules.get_at_most(level)?))
-    });
-    let calls = calls.into_iter().flatten().chain(caps);
-    format!("Rules::new({}).unwrap(){}", rules.replicas(), calls.format(""))
+    let mut calls = vec![format!("Rules::new({}).unwrap()", rules.replicas())];
+    let min_dist = rules.get_min_dist();
+    if min_dist != MinDist::default() {
+        calls.push(format!("min_dist(\"{}\".parse().unwrap())", min_dist.get()));
+    }
+    if rules.get_level() != min_dist.level() {
+        calls.push(format!("level(Level::{:?})", rules.get_level()));
+    }
+    if rules.get_degradation() > 0 {
+        calls.push(format!("degradation({}).unwrap()", rules.get_degradation()));
+    }
+    if rules.is_spread() {
+        calls.push("spread(true)".to_owned());
+    }
+    for level in Level::ALL {
+        if let Some(cap) = rules.get_at_most(level) {
+            calls.push(format!("at_most(Level::{level:?}, {cap}).unwrap()"));
+        }
+    }
+    calls.join(".")
 }
 
-/// Every base on the same services, but for those that a text says.
+/// Reads `others` like [`mapping`], and puts all remaining bases on the services in `names`.
 #[track_caller]
 pub(crate) fn filled(digits: u8, names: &[&str], others: &str) -> PrefixMapping {
     let mut mapping = mapping(digits, others);

@@ -90,20 +90,21 @@ pub(crate) fn meta0(arguments: &str) -> Command {
     command
 }
 
-/// What a run says on standard error. Standard output is empty, or has the error as JSON.
+/// Runs a command, and returns its standard error. Its standard output has to be empty, or the error
+/// as JSON.
 #[track_caller]
 pub(crate) fn complaint(command: &mut Command, status: i32) -> String {
     let output = command.assert().code(status).get_output().clone();
     let printed = String::from_utf8_lossy(&output.stdout);
-    if printed.is_empty() || command.get_args().all(|word| word != "json") {
-        assert_eq!(printed, "");
-    } else {
-        assert!(serde_json::from_str::<Value>(&printed).unwrap()["error"].is_object(), "{printed}");
+    if !printed.is_empty() {
+        assert!(command.get_args().any(|word| word == "json"), "{printed}");
+        let json: Value = serde_json::from_str(&printed).unwrap();
+        assert!(json["error"].is_object(), "{printed}");
     }
     String::from_utf8(output.stderr).unwrap()
 }
 
-/// What a run prints on standard output; nothing on standard error.
+/// Runs a command, and returns its standard output. Its standard error has to be empty.
 #[track_caller]
 pub(crate) fn answer(command: &mut Command, status: i32) -> String {
     let output = command.assert().code(status).stderr("").get_output().clone();
@@ -118,7 +119,7 @@ pub(crate) fn folder_with(name: &str, text: &str) -> (TempDir, PathBuf) {
     (folder, path)
 }
 
-/// The services of a mapping as a report judges it, by their addresses.
+/// The entries of `services` in a JSON report, by address.
 pub(crate) fn services(state: &Value) -> BTreeMap<&str, &Value> {
     let services = state["services"].as_array().unwrap();
     services.iter().map(|service| (service["addr"].as_str().unwrap(), service)).collect()
@@ -126,10 +127,12 @@ pub(crate) fn services(state: &Value) -> BTreeMap<&str, &Value> {
 
 /// The kinds of the steps in a plan file that change peers, files or rows.
 pub(crate) fn changing_kinds(plan: &Value) -> Vec<&str> {
-    let kinds = plan["steps"].as_array().unwrap().iter().map(|it| it["kind"].as_str().unwrap());
+    let steps = plan["steps"].as_array().unwrap();
+    let kinds = steps.iter().map(|step| step["kind"].as_str().unwrap());
     kinds.filter(|kind| ["set peers", "copy", "link", "remove"].contains(kind)).collect()
 }
 
+/// The names of the files in a folder, sorted.
 pub(crate) fn names_in(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).unwrap();
     let mut names: Vec<_> =
@@ -138,7 +141,8 @@ pub(crate) fn names_in(folder: &Path) -> Vec<String> {
     names
 }
 
-/// A folder with the services and the mapping of one digit, and their names as arguments.
+/// Writes services and a mapping of one digit into a new folder. Also returns the arguments that
+/// name these files.
 pub(crate) fn cluster_files(services: &str, mapping: &PrefixMapping) -> (TempDir, &'static str) {
     let folder = tempfile::tempdir().unwrap();
     let services = json!(topology(services).services());
@@ -147,7 +151,7 @@ pub(crate) fn cluster_files(services: &str, mapping: &PrefixMapping) -> (TempDir
     (folder, "--services s.json --mapping m.json --digits 1")
 }
 
-/// The list of some services, `a b!down`, as the command line of `OpenIO` prints it.
+/// Writes services such as `a b!down` as the command line of OpenIO lists them. Each has its own host.
 pub(crate) fn list(services: &str) -> String {
     let service = |text: &str| {
         let (name, state) = text.split_once('!').unwrap_or((text, "up"));
@@ -157,7 +161,8 @@ pub(crate) fn list(services: &str) -> String {
     Value::from(services.split(' ').map(service).collect::<Vec<_>>()).to_string()
 }
 
-/// A mapping in which each base has the next services of a circle.
+/// Puts the first base on the first `replicas` services. Each further base starts one service later,
+/// and wraps around.
 pub(crate) fn circle(digits: u8, services: &str, replicas: usize) -> PrefixMapping {
     let digits = Digits::new(digits).unwrap();
     let names: Vec<_> = services.split(' ').map(|name| format!("{name}:1")).collect();

@@ -8,24 +8,25 @@ use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{Winsize, tcsetwinsize};
 
-/// A terminal of 80 columns: the side of its person, and that of a program.
+/// Opens a terminal of 80 columns. Returns the user's side and the program's side.
 pub(crate) fn terminal() -> (File, File) {
-    let person = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
+    let user = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
     // A program that inherits this side would keep the terminal open.
-    fcntl_setfd(&person, FdFlags::CLOEXEC).unwrap();
-    grantpt(&person).unwrap();
-    unlockpt(&person).unwrap();
+    fcntl_setfd(&user, FdFlags::CLOEXEC).unwrap();
+    grantpt(&user).unwrap();
+    unlockpt(&user).unwrap();
     let size = Winsize { ws_row: 24, ws_col: 80, ws_xpixel: 0, ws_ypixel: 0 };
-    tcsetwinsize(&person, size).unwrap();
-    let name = ptsname(&person, Vec::new()).unwrap();
+    tcsetwinsize(&user, size).unwrap();
+    let name = ptsname(&user, Vec::new()).unwrap();
     let program = open(name, OFlags::RDWR | OFlags::NOCTTY, Mode::empty()).unwrap();
-    (person.into(), program.into())
+    (user.into(), program.into())
 }
 
-/// Reads until something is there, or until nobody can write any more.
-pub(crate) fn read_until(person: &mut File, wanted: &str) -> String {
-    let (mut seen, mut byte) = (Vec::new(), [0]);
-    while !seen.ends_with(wanted.as_bytes()) && person.read(&mut byte).is_ok_and(|read| read > 0) {
+/// Reads until the text ends with `wanted`, or until the program has closed the terminal.
+pub(crate) fn read_until(user: &mut File, wanted: &str) -> String {
+    let mut seen = Vec::new();
+    let mut byte = [0];
+    while !seen.ends_with(wanted.as_bytes()) && user.read(&mut byte).is_ok_and(|read| read > 0) {
         seen.extend(byte);
     }
     String::from_utf8(seen).unwrap()

@@ -1,16 +1,17 @@
-//! Random clusters, rules, and mappings in need of work, each from a seed.
+//! Random clusters, each with rules and with a mapping that needs work. A seed determines each.
 //!
-//! Tokens are few, so that domains collide; depths, scores and sizes of domains
-//! differ. Half of all rules cap some levels outright, and some topologies have
-//! hardly more services than the rules need. A third of the instances have the rule
-//! `spread`, caps of named domains or maximum loads. A mapping starts from something
-//! orderly, then is damaged.
+//! Many services share a domain, and domains differ in size. Half of all rules cap some levels, and
+//! some topologies have hardly more services than the rules need. A third of the instances have the
+//! rule `spread`, caps of named domains, or maximum loads.
 //!
-//! An [`Instance`] prints as the lines that build it, so that one that fails
-//! pastes as a test.
+//! Tests get their instances from [`for_all`]. A failure prints its [`Instance`] as code, which can
+//! be pasted into a new test.
 
 mod draw;
 mod picks;
+mod random;
+mod rows;
+mod shrink;
 mod strategy;
 #[cfg(test)]
 mod tests;
@@ -22,16 +23,15 @@ use meta0::{
     Base, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules, Tolerance, Topology,
 };
 use rand::rngs::StdRng;
-
 use rand::{RngExt, SeedableRng};
 
-use self::draw::Draw;
+use self::draw::{Draw, Fit};
 pub(crate) use self::picks::Picks;
 pub(crate) use self::strategy::{for_all, instances, satisfiable};
 use crate::judge::{self, Caps};
 use crate::{bands, notation};
 
-/// How large instances get.
+/// The maximum size of an instance.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Size {
     services: usize,
@@ -40,13 +40,13 @@ pub(crate) struct Size {
 }
 
 impl Size {
-    /// Few enough to try everything.
+    /// Small enough to try every mapping.
     pub(crate) const TINY: Self = Self { services: 5, max_digits: 1, replicas: 4 };
-    /// Enough for every kind of trouble.
+    /// Large enough for every kind of breach.
     pub(crate) const SMALL: Self = Self { services: 14, max_digits: 1, replicas: 6 };
-    /// Loads of some dozens.
+    /// A service has some dozen bases.
     pub(crate) const MIDDLE: Self = Self { services: 30, max_digits: 2, replicas: 6 };
-    /// So many bases that they are repaired together.
+    /// Up to 4,096 bases, so that many bases need the same repair.
     pub(crate) const LARGE: Self = Self { services: 60, max_digits: 3, replicas: 5 };
 }
 
@@ -61,7 +61,7 @@ pub(crate) struct Instance {
 }
 
 impl fmt::Debug for Instance {
-    /// The lines that build it.
+    /// Prints the code that builds the instance.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { topology, mapping, rules, tolerance, .. } = self;
         writeln!(f, "let topology = topology(\"{}\");", notation::show_topology(topology))?;
@@ -72,10 +72,11 @@ impl fmt::Debug for Instance {
     }
 }
 
-/// Services that are to lose bases: all of theirs, when none are named.
+/// The arguments of a decommission.
 #[derive(Debug, Clone)]
 pub(crate) struct Leavers {
     pub(crate) services: Vec<String>,
+    /// The bases that the services lose. `None` means all their bases.
     pub(crate) bases: Option<Vec<Base>>,
 }
 
@@ -85,20 +86,20 @@ impl Instance {
         Self { topology, mapping, rules, tolerance: Tolerance::ZERO, picks: Picks::default() }
     }
 
-    /// An instance whose rules can perhaps not be satisfied.
+    /// An instance whose rules may be impossible to satisfy.
     pub(crate) fn any(seed: u64, size: Size) -> Self {
-        Draw::new(seed, size).any()
+        Draw::new(seed, size).instance(Fit::Any)
     }
 
     /// An instance whose rules can be satisfied.
     pub(crate) fn satisfiable(seed: u64, size: Size) -> Self {
-        Draw::new(seed, size).satisfiable()
+        Draw::new(seed, size).instance(Fit::Satisfiable)
     }
 
-    /// The same with up to three services put-locked.
+    /// Makes up to three services put-locked.
     pub(crate) fn with_put_locked(mut self) -> Self {
         for name in &self.picks.put_locked {
-            self.topology = self.topology.with_put_locked(name, true).expect("a service of it");
+            self.topology = self.topology.with_put_locked(name, true).expect("a known service");
         }
         self
     }
@@ -110,16 +111,16 @@ impl Instance {
 
     /// Whether it has the rule `spread`, caps of named domains or maximum loads.
     pub(crate) fn has_further_rules(&self) -> bool {
-        let is_named = self.topology.at_most().next().is_some();
-        self.rules.is_spread() || is_named || judge::has_max_loads(&self.topology)
+        let has_named_caps = self.topology.at_most().next().is_some();
+        self.rules.is_spread() || has_named_caps || judge::has_max_loads(&self.topology)
     }
 
     pub(crate) fn caps(&self) -> Caps<'_> {
         Caps::new(&self.topology, self.mapping.digits(), self.rules)
     }
 
-    /// A rebalance that drains nothing. `None` if its holds leave no room under the maximum loads;
-    /// `restricted::holds` and `max_load` judge such errors.
+    /// Plans a rebalance that drains nothing. `None` if its holds leave no room under the maximum
+    /// loads: `restricted::holds` and `placement::max_load` judge these errors.
     #[track_caller]
     pub(crate) fn rebalance(&self, options: &RebalanceOptions) -> Option<Plan> {
         let holds = !options.get_hold().is_empty() || !options.get_hold_bases().is_empty();
@@ -139,49 +140,51 @@ impl Instance {
         self.picks.services.iter().map(String::as_str).collect()
     }
 
-    /// Another such list. The two may overlap.
+    /// A second list of addresses. It may overlap with [`Self::some_services`].
     pub(crate) fn other_services(&self) -> Vec<&str> {
         self.picks.others.iter().map(String::as_str).collect()
     }
 
-    /// All services but those that share a domain of some level with one of them: who holds
-    /// them leaves little room.
+    /// All services outside one domain. A plan that holds them has little room.
     pub(crate) fn far_services(&self) -> Vec<&str> {
         self.picks.far.iter().map(String::as_str).collect()
     }
 
-    /// One of the other services, or none.
+    /// At most one service that is not among the [`Self::far_services`].
     pub(crate) fn near_one(&self) -> Option<&str> {
         self.picks.near.first().map(String::as_str)
     }
 
-    /// Services, known or not, that lose bases; every base that loses something
-    /// is sound but for them.
+    /// Draws the arguments of a decommission. The services may be unknown to the topology.
+    ///
+    /// Each affected base is valid, apart from the replicas that it loses.
     pub(crate) fn leavers(&self, seed: u64) -> Leavers {
-        let mut services = self.picks.services.clone();
         let mut rng = StdRng::seed_from_u64(seed + 1);
         let mapping = self.mapping.resolve(&self.topology);
-        let is_unknown = |name: &&str| self.topology.find(name).is_none();
-        let unknown = mapping.names().filter(is_unknown).filter(|_| rng.random_bool(0.3));
-        services.extend(unknown.map(str::to_owned));
-        let leaves = |name: &str| services.iter().any(|service| service == name);
-        let is_held = |base: &Base| mapping.services_of(*base).any(leaves);
-        let is_sound = |base: &Base, caps: &Caps<'_>| {
-            let stay = mapping.services_of(*base).filter(|name| !leaves(name));
-            let row = mapping.services_of(*base);
-            row.len() == usize::from(self.rules.replicas())
-                && row.clone().all_unique()
-                && judge::judge_row(stay, caps).is_ok()
+        let mut services = self.picks.services.clone();
+        for name in mapping.names() {
+            if self.topology.find(name).is_none() && rng.random_bool(0.3) {
+                services.push(name.to_owned());
+            }
+        }
+        let leaving = services.iter().map(String::as_str).collect_vec();
+        let mut bases = mapping.digits().bases().collect_vec();
+        bases.retain(|&base| mapping.services_of(base).any(|name| leaving.contains(&name)));
+
+        let is_valid_otherwise = |base: Base, caps: &Caps<'_>| {
+            let row = mapping.services_of(base);
+            let is_complete =
+                row.len() == usize::from(self.rules.replicas()) && row.clone().all_unique();
+            let staying = row.filter(|name| !leaving.contains(name));
+            is_complete && judge::judge_row(staying, caps).is_ok()
         };
-        let held: Vec<_> = mapping.digits().bases().filter(is_held).collect();
-        let names = services.iter().map(String::as_str);
-        let caps = Caps::draining(&self.topology, mapping.digits(), self.rules, names);
-        if held.iter().all(|base| is_sound(base, &caps)) && rng.random_bool(0.5) {
+        // Services that lose all their bases lose their shares too, which changes the even caps.
+        let caps = Caps::draining(&self.topology, mapping.digits(), self.rules, leaving.clone());
+        if bases.iter().all(|&base| is_valid_otherwise(base, &caps)) && rng.random_bool(0.5) {
             return Leavers { services, bases: None };
         }
         let caps = self.caps();
-        let sound = held.into_iter().filter(|base| is_sound(base, &caps));
-        let bases = sound.filter(|_| rng.random_bool(0.7)).collect();
+        bases.retain(|&base| is_valid_otherwise(base, &caps) && rng.random_bool(0.7));
         Leavers { services, bases: Some(bases) }
     }
 }

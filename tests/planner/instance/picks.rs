@@ -6,6 +6,8 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
+use super::random::pick;
+
 /// Services are named by address, and bases by index. Each list may be empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Picks {
@@ -23,32 +25,28 @@ pub(crate) struct Picks {
 
 impl Picks {
     pub(super) fn new(seed: u64, topology: &Topology, digits: Digits) -> Self {
-        let stream = |offset: u64| StdRng::seed_from_u64(seed + offset);
-        let all = topology.services();
-        let address = |service: &Service| service.address().to_owned();
-        let some = |mut rng: StdRng| {
-            let count = rng.random_range(0..=all.len().min(3));
-            all.sample(&mut rng, count).map(address).collect()
-        };
+        let generator = |offset: u64| StdRng::seed_from_u64(seed + offset);
+        let services = topology.services();
 
-        let mut rng = stream(3);
-        let one = all.choose(&mut rng).expect("a topology has services");
-        let level = *Level::ALL.choose(&mut rng).expect("there are four");
-        let (near, far): (Vec<_>, Vec<_>) =
-            all.iter().partition(|it| it.location().shares(one.location(), level));
-        let near = near.into_iter().nth(usize::from(seed.is_multiple_of(3)));
+        let mut rng = generator(3);
+        let member = services.choose(&mut rng).expect("a topology has services");
+        let level = pick(&mut rng, &Level::ALL);
+        let is_near = |service: &&Service| service.location().shares(member.location(), level);
+        let (near, far): (Vec<_>, Vec<_>) = services.iter().partition(is_near);
+        let near_index = usize::from(seed.is_multiple_of(3));
 
-        let mut rng = stream(2);
-        let rate = [0.1, 0.5][usize::from(rng.random_bool(0.5))];
+        let mut rng = generator(2);
+        let rate = if rng.random_bool(0.5) { 0.5 } else { 0.1 };
         let bases = (0..digits.count()).filter(|_| rng.random_bool(rate)).collect();
-        // Consecutive seeds try all pairs of limits.
-        let turn = usize::try_from(seed % 160).expect("a small number");
+
+        // Any 160 consecutive seeds have each pair of 0 to 39 moves and 0 to 3 moves per base.
+        let turn = usize::try_from(seed % 160).unwrap();
         Self {
-            services: some(stream(0)),
-            others: some(stream(1_000_000)),
-            put_locked: some(stream(3)),
-            far: far.into_iter().map(address).collect(),
-            near: near.into_iter().map(address).collect(),
+            services: up_to_three(services, generator(0)),
+            others: up_to_three(services, generator(1_000_000)),
+            put_locked: up_to_three(services, generator(3)),
+            far: addresses(far),
+            near: addresses(near.get(near_index).copied()),
             bases,
             max_moves: turn % 20 + turn / 80 * 20,
             max_moves_per_base: turn / 20 % 4,
@@ -60,7 +58,7 @@ impl Picks {
         [services, others, put_locked, far, near]
     }
 
-    /// The same without the services that a topology lacks.
+    /// Drops the services that a topology lacks.
     pub(super) fn within(mut self, topology: &Topology) -> Self {
         for list in self.lists() {
             list.retain(|name| topology.find(name).is_some());
@@ -68,7 +66,7 @@ impl Picks {
         self
     }
 
-    /// The same for a mapping of the `count` bases from `first` on.
+    /// Renumbers the bases for a mapping that has only the `count` bases from `first` on.
     pub(super) fn of_bases(mut self, first: usize, count: usize) -> Self {
         let indices = self.bases.iter().filter_map(|base| base.checked_sub(first));
         self.bases = indices.filter(|base| *base < count).collect();
@@ -77,22 +75,35 @@ impl Picks {
 
     /// The picks that are one step simpler, the largest steps first.
     pub(super) fn simpler(&self) -> Vec<Self> {
-        let edited = |edit: &dyn Fn(&mut Self)| {
+        let mut all = vec![Self::default()];
+        let mut add = |edit: &dyn Fn(&mut Self)| {
             let mut picks = self.clone();
             edit(&mut picks);
-            picks
+            all.push(picks);
         };
-        let mut all = vec![Self::default(), edited(&|it| it.bases.clear())];
-        for (list, count) in self.clone().lists().map(|it| it.len()).into_iter().enumerate() {
-            all.push(edited(&|it| it.lists()[list].clear()));
-            all.extend((0..count).map(|at| edited(&|it| drop(it.lists()[list].remove(at)))));
+        add(&|picks| picks.bases.clear());
+        for (list, names) in self.clone().lists().into_iter().enumerate() {
+            add(&|picks| picks.lists()[list].clear());
+            for name in &*names {
+                add(&|picks| picks.lists()[list].retain(|other| other != name));
+            }
         }
-        for part in self.bases.chunks(self.bases.len().div_ceil(16).max(1)) {
-            all.push(edited(&|it| it.bases.retain(|base| !part.contains(base))));
+        let sixteenth = self.bases.len().div_ceil(16).max(1);
+        for part in self.bases.chunks(sixteenth) {
+            add(&|picks| picks.bases.retain(|base| !part.contains(base)));
         }
-        all.push(edited(&|it| it.max_moves /= 2));
-        all.push(edited(&|it| it.max_moves = it.max_moves.saturating_sub(1)));
-        all.push(edited(&|it| it.max_moves_per_base = it.max_moves_per_base.saturating_sub(1)));
+        add(&|picks| picks.max_moves /= 2);
+        add(&|picks| picks.max_moves = picks.max_moves.saturating_sub(1));
+        add(&|picks| picks.max_moves_per_base = picks.max_moves_per_base.saturating_sub(1));
         all
     }
+}
+
+fn up_to_three(services: &[Service], mut rng: StdRng) -> Vec<String> {
+    let count = rng.random_range(0..=services.len().min(3));
+    addresses(services.sample(&mut rng, count))
+}
+
+fn addresses<'a>(services: impl IntoIterator<Item = &'a Service>) -> Vec<String> {
+    services.into_iter().map(|service| service.address().to_owned()).collect()
 }

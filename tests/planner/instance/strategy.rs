@@ -4,19 +4,17 @@
 use std::cell::{Cell, RefCell};
 use std::{env, fmt};
 
-use itertools::Itertools;
-use meta0::{Digits, PrefixMapping, Rules, Service, Tolerance};
 use proptest::prelude::*;
 use proptest::strategy::{NewTree, ValueTree};
 use proptest::test_runner::{TestError, TestRunner};
 
-use super::draw::Draw;
+use super::draw::{Draw, Fit};
 use super::{Instance, Size};
 use crate::depth;
-use crate::notation;
 
-/// Runs a test on instances, and panics with the smallest one that fails. The test also gets a seed
-/// for its own choices. `cases` is their number in a deep run.
+/// Runs a test on instances, and panics with the smallest one that fails.
+///
+/// `cases` is the number of instances in a deep run. The test also gets a seed for its own choices.
 #[track_caller]
 #[expect(clippy::needless_pass_by_value, reason = "it uses up the seeds")]
 pub(crate) fn for_all(cases: u32, instances: Instances, test: impl FnMut(Instance, u64)) {
@@ -44,7 +42,7 @@ pub(crate) fn satisfiable(size: Size) -> Instances {
     Instances {
         size,
         other_size: None,
-        is_satisfiable: true,
+        fit: Fit::Satisfiable,
         has_max_loads: false,
         next_seed: Cell::new(first),
     }
@@ -52,7 +50,7 @@ pub(crate) fn satisfiable(size: Size) -> Instances {
 
 /// Instances whose rules may be impossible to satisfy.
 pub(crate) fn instances(size: Size) -> Instances {
-    Instances { is_satisfiable: false, ..satisfiable(size) }
+    Instances { fit: Fit::Any, ..satisfiable(size) }
 }
 
 /// The seeds are consecutive. So a test that asserts how often each kind of case occurs sees the
@@ -60,16 +58,23 @@ pub(crate) fn instances(size: Size) -> Instances {
 #[derive(Debug)]
 pub(crate) struct Instances {
     size: Size,
-    other_size: Option<(u64, Size)>,
-    is_satisfiable: bool,
+    other_size: Option<OtherSize>,
+    fit: Fit,
     has_max_loads: bool,
     next_seed: Cell<u64>,
 }
 
+/// The size of the instances whose seed is a multiple of `period`.
+#[derive(Debug, Clone, Copy)]
+struct OtherSize {
+    period: u64,
+    size: Size,
+}
+
 impl Instances {
-    /// Gives every `n`th instance another size.
-    pub(crate) fn every(self, n: u64, size: Size) -> Self {
-        Self { other_size: Some((n, size)), ..self }
+    /// Gives one of every `period` instances another size.
+    pub(crate) fn every(self, period: u64, size: Size) -> Self {
+        Self { other_size: Some(OtherSize { period, size }), ..self }
     }
 
     /// Draws maximum loads for every instance.
@@ -96,14 +101,14 @@ impl Strategy for Instances {
 
     fn new_tree(&self, _: &mut TestRunner) -> NewTree<Self> {
         let seed = self.next_seed.replace(self.next_seed.get() + 1);
-        let other_size = self.other_size.filter(|(n, _)| seed.is_multiple_of(*n));
-        let size = other_size.map_or(self.size, |(_, size)| size);
+        let size = match self.other_size {
+            Some(other) if seed.is_multiple_of(other.period) => other.size,
+            _ => self.size,
+        };
         let mut draw = Draw::new(seed, size);
         draw.has_max_loads = self.has_max_loads;
-        let instance = if self.is_satisfiable { draw.satisfiable() } else { draw.any() };
-        let current = Case { instance, seed };
-        let is_satisfiable = self.is_satisfiable;
-        Ok(Shrinker { current, failed: None, untried: Vec::new(), is_satisfiable })
+        let current = Case { instance: draw.instance(self.fit), seed };
+        Ok(Shrinker { current, failed: None, untried: Vec::new(), fit: self.fit })
     }
 }
 
@@ -112,8 +117,9 @@ pub(crate) struct Shrinker {
     current: Case,
     /// The smallest instance that has failed.
     failed: Option<Instance>,
+    /// Its simpler forms. The last one is the next to try.
     untried: Vec<Instance>,
-    is_satisfiable: bool,
+    fit: Fit,
 }
 
 impl ValueTree for Shrinker {
@@ -123,76 +129,26 @@ impl ValueTree for Shrinker {
         Box::new(self.current.clone())
     }
 
+    /// Proptest calls this if the current instance has failed.
     fn simplify(&mut self) -> bool {
-        let simpler = simpler(&self.current.instance).into_iter().rev();
-        self.untried = simpler.filter(|it| !self.is_satisfiable || it.is_satisfiable()).collect();
+        self.untried = self.current.instance.simpler();
+        self.untried.reverse();
+        if self.fit == Fit::Satisfiable {
+            self.untried.retain(Instance::is_satisfiable);
+        }
         self.failed = Some(self.current.instance.clone());
         self.complicate()
     }
 
+    /// Proptest calls this if the current instance has passed.
     fn complicate(&mut self) -> bool {
-        let has_next = !self.untried.is_empty();
-        if let Some(next) = self.untried.pop().or_else(|| self.failed.take()) {
+        if let Some(next) = self.untried.pop() {
             self.current.instance = next;
+            return true;
         }
-        has_next
+        if let Some(smallest) = self.failed.take() {
+            self.current.instance = smallest;
+        }
+        false
     }
-}
-
-/// The instances that are one step simpler, the largest steps first.
-fn simpler(instance: &Instance) -> Vec<Instance> {
-    let Instance { topology, mapping, rules, picks, .. } = instance;
-    let rows = mapping.iter().map(|(_, row)| row.collect_vec()).collect_vec();
-    let with_rows = |rows: &[Vec<&str>]| {
-        let digits = Digits::try_from(u8::try_from(rows.len().ilog(16)).unwrap()).unwrap();
-        let mapping = PrefixMapping::from_rows(digits, digits.bases().zip(rows)).unwrap();
-        Instance { mapping, ..instance.clone() }
-    };
-    let without_name = |name: &str| {
-        let others = rows.iter().map(|row| row.iter().copied().filter(|it| *it != name).collect());
-        with_rows(&others.collect_vec())
-    };
-    let with_services = |services: Vec<Service>| {
-        let topology = notation::with_services(topology, services);
-        Instance { picks: picks.clone().within(&topology), topology, ..instance.clone() }
-    };
-    let mut all = Vec::new();
-    if rows.len() > 1 {
-        let count = rows.len() / 16;
-        all.extend(rows.chunks(count).enumerate().map(|(at, rows)| Instance {
-            picks: picks.clone().of_bases(at * count, count),
-            ..with_rows(rows)
-        }));
-    }
-    let services = topology.services();
-    if services.len() > 1 {
-        all.extend(services.iter().cloned().combinations(services.len() - 1).map(with_services));
-    }
-    all.extend(mapping.names().map(without_name));
-    let is_used = |service: &Service| service.id().is_some_and(|id| mapping.names().contains(id));
-    let plain = |service: &Service| Service::new(service.address(), service.location().clone());
-    all.push(with_services(
-        services.iter().map(|it| if is_used(it) { it.clone() } else { plain(it) }).collect(),
-    ));
-    for at in services.iter().positions(|it| it.max_load().is_some()) {
-        let mut services = services.to_vec();
-        services[at] = services[at].clone().with_max_load(None);
-        all.push(with_services(services));
-    }
-    for (name, _) in topology.at_most() {
-        let topology = topology.with_at_most(topology.at_most().filter(|it| it.0 != name)).unwrap();
-        all.push(Instance { topology, ..instance.clone() });
-    }
-    all.extend(picks.simpler().into_iter().map(|picks| Instance { picks, ..instance.clone() }));
-    let other_rules = [
-        Rules::new(rules.replicas()),
-        Ok(rules.spread(false)),
-        rules.with_replicas(rules.replicas() - 1),
-    ];
-    all.extend(
-        other_rules.into_iter().flatten().map(|rules| Instance { rules, ..instance.clone() }),
-    );
-    all.push(Instance { tolerance: Tolerance::ZERO, ..instance.clone() });
-    all.retain(|it| it != instance);
-    all
 }

@@ -1,24 +1,26 @@
-//! What is drawn covers what there is, and prints as what builds it.
+//! Tests of the generator: it draws every kind of instance, and a failure shrinks and prints well.
 
 use std::collections::BTreeSet;
 
-use meta0::{Level, PrefixMapping, Rules, Topology};
+use itertools::Itertools;
+use meta0::{Level, Rules, Service, Topology};
 use proptest::test_runner::TestError;
+use rand::SeedableRng;
+use rand::rngs::StdRng;
 
-use super::draw::{Draw, Start};
-use super::strategy::run;
+use super::rows::{self, Start};
+use super::strategy::{Instances, run};
 use super::{Instance, Picks, Size, for_all, instances, satisfiable};
-use crate::domains;
-use crate::{bands, judge, notation};
+use crate::judge::{self, Standing};
+use crate::{bands, domains, notation};
 
 #[test]
-fn every_kind_of_fault_comes_up() {
+fn every_kind_of_breach_occurs() {
     let mut found = BTreeSet::new();
     for_all(300, satisfiable(Size::SMALL), |instance, _| {
-        let (mapping, caps) = (instance.mapping.resolve(&instance.topology), instance.caps());
-        for base in mapping.digits().bases() {
-            let standing = judge::Standing::of(mapping.services_of(base), &caps);
-            found.extend(standing.breaches.into_keys());
+        let caps = instance.caps();
+        for (_, row) in &instance.mapping.resolve(&instance.topology) {
+            found.extend(Standing::of(row, &caps).breaches.into_keys());
         }
     });
     let kinds = [
@@ -35,130 +37,156 @@ fn every_kind_of_fault_comes_up() {
     assert_if_deep!(found.iter().eq(&kinds), "{found:?}");
 }
 
-#[test]
-fn every_kind_of_cap_comes_up() {
-    let caps = |rules: Rules| -> Vec<Level> {
-        Level::ALL.into_iter().filter(|&level| rules.get_at_most(level).is_some()).collect()
-    };
-    let binds = |rules: Rules| {
-        let others = Rules::new(rules.replicas()).unwrap().min_dist(rules.get_min_dist());
-        let others = others.level(rules.get_level()).degradation(rules.get_degradation()).unwrap();
-        caps(rules).iter().any(|&level| domains::cap(rules, level) < domains::cap(others, level))
-    };
-    let kinds: [&dyn Fn(Rules) -> bool; 7] = [
-        &|rules| caps(rules).is_empty(),
-        &|rules| caps(rules).len() > 1,
-        &binds,
-        &|rules| !caps(rules).is_empty() && !binds(rules),
-        &|rules| caps(rules).iter().any(|&level| level < rules.get_level()),
-        &|rules| caps(rules).iter().any(|&level| level > rules.get_level()),
-        &|rules| rules.get_degradation() > 0 && rules.get_level() > rules.get_min_dist().level(),
-    ];
-    let all: Vec<_> = (0..300).map(|seed| Instance::satisfiable(seed, Size::SMALL).rules).collect();
-    let counts = kinds.map(|kind| all.iter().filter(|rules| kind(**rules)).count());
-    assert!(counts.into_iter().all(|count| (10..=200).contains(&count)), "{counts:?}");
+fn capped_levels(rules: Rules) -> Vec<Level> {
+    Level::ALL.into_iter().filter(|&level| rules.get_at_most(level).is_some()).collect()
+}
+
+/// Whether the cap of some level is stricter than the minimum distance and the degradation.
+fn has_binding_cap(rules: Rules) -> bool {
+    let uncapped = Rules::new(rules.replicas()).unwrap().min_dist(rules.get_min_dist());
+    let uncapped = uncapped.level(rules.get_level()).degradation(rules.get_degradation()).unwrap();
+    let binds = |level| domains::cap(rules, level) < domains::cap(uncapped, level);
+    capped_levels(rules).into_iter().any(binds)
 }
 
 #[test]
-fn spread_named_caps_and_maximum_loads_come_up_and_bind() {
-    let mut counts = [0; 3];
+fn every_kind_of_cap_occurs_and_none_dominates() {
+    let drawn = (0..300).map(|seed| Instance::satisfiable(seed, Size::SMALL).rules).collect_vec();
+    let assert_common = |kind: &str, has_kind: fn(Rules) -> bool| {
+        let count = drawn.iter().filter(|rules| has_kind(**rules)).count();
+        assert!((10..=200).contains(&count), "{count} of 300 rules have {kind}");
+    };
+    assert_common("no cap", |rules| capped_levels(rules).is_empty());
+    assert_common("several caps", |rules| capped_levels(rules).len() > 1);
+    assert_common("a cap that binds", has_binding_cap);
+    assert_common("only implied caps", |rules| {
+        !capped_levels(rules).is_empty() && !has_binding_cap(rules)
+    });
+    assert_common("a cap above their level", |rules| {
+        capped_levels(rules).iter().any(|&level| level < rules.get_level())
+    });
+    assert_common("a cap below their level", |rules| {
+        capped_levels(rules).iter().any(|&level| level > rules.get_level())
+    });
+    assert_common("a degradation below the level of their distance", |rules| {
+        rules.get_degradation() > 0 && rules.get_level() > rules.get_min_dist().level()
+    });
+}
+
+#[test]
+fn spread_named_caps_and_maximum_loads_occur_and_bind() {
+    let mut spread_binds = 0;
+    let mut named_caps_bind = 0;
+    let mut max_loads_bind = 0;
     for_all(300, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let services = topology.services().iter();
-        let unnamed = Topology::new(services.clone().cloned()).unwrap();
-        let unlimited =
-            notation::with_services(topology, services.map(|it| it.clone().with_max_load(None)));
-        let invalid = |topology, rules| judge::count_invalid(mapping, topology, rules);
-        let shares = |topology| bands::shares(topology, mapping.digits(), *rules);
-        let plain = rules.spread(false);
-        counts[0] += usize::from(invalid(topology, *rules) > invalid(topology, plain));
-        counts[1] += usize::from(shares(topology) != shares(&unnamed));
-        counts[2] += usize::from(shares(topology) != shares(&unlimited));
-    });
-    assert_if_deep!(counts.into_iter().all(|count| count >= 3), "{counts:?}");
-}
+        let invalid = |rules| judge::count_invalid(mapping, topology, rules);
+        spread_binds += usize::from(invalid(*rules) > invalid(rules.spread(false)));
 
-#[test]
-fn holds_and_limits_shrink() {
-    let result = run(50, &instances(Size::SMALL), |it, _| {
-        assert!(
-            it.some_services().is_empty() || it.some_bases().is_empty() || it.picks.max_moves < 3
-        );
+        let shares = |topology| bands::shares(topology, mapping.digits(), *rules);
+        let without_caps = Topology::new(topology.services().to_vec()).unwrap();
+        named_caps_bind += usize::from(shares(topology) != shares(&without_caps));
+
+        let unlimited = |service: &Service| service.clone().with_max_load(None);
+        let without_max_loads =
+            notation::with_services(topology, topology.services().iter().map(unlimited));
+        max_loads_bind += usize::from(shares(topology) != shares(&without_max_loads));
     });
-    let Err(TestError::Fail(_, case)) = result else { panic!("no failure") };
-    let (services, bases) = (case.instance.some_services(), case.instance.some_bases());
-    assert_eq!((services.len(), bases.len(), case.instance.picks.max_moves), (1, 1, 3));
-    assert_eq!(
-        (case.instance.topology.services().len(), case.instance.mapping.num_bases()),
-        (1, 1)
-    );
+    assert_if_deep!(spread_binds >= 3, "{spread_binds}");
+    assert_if_deep!(named_caps_bind >= 3, "{named_caps_bind}");
+    assert_if_deep!(max_loads_bind >= 3, "{max_loads_bind}");
 }
 
 #[test]
 fn a_balanced_start_is_balanced() {
     for_all(200, satisfiable(Size::MIDDLE), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = instance;
-        let mut draw = Draw::new(seed, Size::MIDDLE);
-        let rows = draw.start(Start::Balanced, &topology, rules, mapping.digits());
-        let mut balanced = PrefixMapping::new(mapping.digits());
-        for (base, row) in mapping.digits().bases().zip(&rows) {
-            balanced.assign_services(base, row.iter().map(String::as_str)).unwrap();
-        }
+        let mut rng = StdRng::seed_from_u64(seed);
+        let rows = Start::Balanced.rows(&mut rng, &topology, rules, mapping.digits());
+        let balanced = rows::to_mapping(mapping.digits(), &rows);
         judge::assert_valid_and_balanced(&balanced, &topology, rules, tolerance);
     });
 }
 
-/// Reads the lines that an instance prints.
-fn read_back(text: &str) -> Instance {
-    let quoted: Vec<&str> = text.split('"').collect();
-    let between = |open: &str, close: char| {
-        let (_, rest) = text.split_once(open)?;
-        rest.split_once(close).map(|(inside, _)| inside)
-    };
-    let number = |open: &str, close| between(open, close)?.parse::<u16>().ok();
-    let replicas = number("Rules::new(", ')').expect("replicas");
-    let mut rules = Rules::new(replicas).expect("replicas").spread(text.contains(".spread(true)"));
-    rules = rules.degradation(number(".degradation(", ')').unwrap_or_default()).unwrap();
-    if let Some(min_dist) = between(".min_dist(\"", '"') {
-        rules = rules.min_dist(min_dist.parse().expect("a distance"));
+/// The instance to which a test shrinks if it fails under this condition.
+fn smallest_failure(instances: &Instances, fails: impl Fn(&Instance) -> bool) -> Instance {
+    match run(50, instances, |instance, _| assert!(!fails(&instance))) {
+        Err(TestError::Fail(_, case)) => case.instance,
+        _ => panic!("no instance fails"),
+    }
+}
+
+#[test]
+fn holds_and_limits_shrink() {
+    let smallest = smallest_failure(&instances(Size::SMALL), |instance| {
+        let has_holds = !instance.some_services().is_empty() && !instance.some_bases().is_empty();
+        has_holds && instance.picks.max_moves >= 3
+    });
+    assert_eq!(smallest.some_services().len(), 1);
+    assert_eq!(smallest.some_bases().len(), 1);
+    assert_eq!(smallest.picks.max_moves, 3);
+    assert_eq!(smallest.topology.services().len(), 1);
+    assert_eq!(smallest.mapping.num_bases(), 1);
+}
+
+#[test]
+fn a_failure_shrinks_to_one_base_and_few_services() {
+    let smallest = smallest_failure(&instances(Size::MIDDLE), |instance| {
+        instance.mapping.iter().any(|(_, row)| row.len() >= 3)
+    });
+    assert_eq!(smallest.mapping.num_bases(), 1);
+    assert_eq!(smallest.mapping.names().len(), 3);
+    assert_eq!(smallest.topology.services().len(), 1);
+    assert_eq!(smallest.rules, Rules::new(1).unwrap());
+}
+
+/// The text between `start` and the next `end`.
+fn between<'a>(code: &'a str, start: &str, end: &str) -> Option<&'a str> {
+    let (_, rest) = code.split_once(start)?;
+    let (inside, _) = rest.split_once(end)?;
+    Some(inside)
+}
+
+fn read_rules(code: &str) -> Rules {
+    let number_after = |start: &str| between(code, start, ")").map(|text| text.parse().unwrap());
+    let replicas = number_after("Rules::new(").unwrap();
+    let mut rules = Rules::new(replicas).unwrap().spread(code.contains(".spread(true)"));
+    rules = rules.degradation(number_after(".degradation(").unwrap_or(0)).unwrap();
+    if let Some(min_dist) = between(code, ".min_dist(\"", "\"") {
+        rules = rules.min_dist(min_dist.parse().unwrap());
     }
     for level in Level::ALL {
-        if text.contains(&format!(".level(Level::{level:?})")) {
+        if code.contains(&format!(".level(Level::{level:?})")) {
             rules = rules.level(level);
         }
-        if let Some(cap) = number(&format!(".at_most(Level::{level:?}, "), ')') {
+        if let Some(cap) = number_after(&format!(".at_most(Level::{level:?}, ")) {
             rules = rules.at_most(level, cap).unwrap();
         }
     }
-    let digits = number("= mapping(", ',').expect("digits");
+    rules
+}
+
+/// Reads the code that an instance prints.
+fn read_instance(code: &str) -> Instance {
+    let services = between(code, "= topology(\"", "\"").unwrap();
+    let (digits, rows) = between(code, "= mapping(", "\");").unwrap().split_once(", \"").unwrap();
     Instance {
-        topology: notation::topology(quoted[1]),
-        mapping: notation::mapping(u8::try_from(digits).expect("digits"), quoted[3]),
-        rules,
-        tolerance: quoted[quoted.len() - 2].parse().expect("a tolerance"),
+        topology: notation::topology(services),
+        mapping: notation::mapping(digits.parse().unwrap(), rows),
+        rules: read_rules(code),
+        tolerance: between(code, "Tolerance = \"", "\"").unwrap().parse().unwrap(),
         picks: Picks::default(),
     }
 }
 
 #[test]
-fn what_an_instance_prints_builds_it() {
+fn an_instance_prints_the_code_that_builds_it() {
     for_all(300, instances(Size::SMALL), |instance, _| {
-        let back = read_back(&format!("{instance:?}"));
-        let level = |instance: &Instance| instance.rules.get_level();
-        assert_eq!(level(&back), level(&instance));
-        // The level of the distance is the one that rules have unless they name it.
-        let rules = back.rules.level(level(&instance));
-        assert_eq!(Instance { rules, picks: instance.picks.clone(), ..back }, instance);
+        let mut read = read_instance(&format!("{instance:?}"));
+        assert_eq!(read.rules.get_level(), instance.rules.get_level());
+        // The code omits a level that the minimum distance implies, and has no picks.
+        read.rules = read.rules.level(instance.rules.get_level());
+        read.picks = instance.picks.clone();
+        assert_eq!(read, instance);
     });
-}
-
-#[test]
-fn a_failure_shrinks_to_one_base_and_few_services() {
-    let has_full_base = |it: &Instance| it.mapping.iter().any(|(_, row)| row.len() >= 3);
-    let result =
-        run(50, &instances(Size::MIDDLE), |instance, _| assert!(!has_full_base(&instance)));
-    let Err(TestError::Fail(_, case)) = result else { panic!("no failure") };
-    let Instance { topology, mapping, rules, .. } = case.instance;
-    assert_eq!((mapping.num_bases(), mapping.names().len()), (1, 3));
-    assert_eq!((topology.services().len(), rules), (1, Rules::new(1).unwrap()));
 }

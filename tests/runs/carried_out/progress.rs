@@ -1,212 +1,201 @@
-//! Schedules with faults that last, for the judge of progress in `lasting.rs`.
+//! The judge of progress, for faults that last. Its operator knows only the reports.
+//!
+//! - Each run ends within the time that the manual gives.
+//! - Each problem in a report names a fault that was injected. The operator removes that fault.
+//! - Once the faults are over, three commands leave each database healthy, and nothing behind.
+
+use std::time::Duration;
 
 use itertools::Itertools;
-use proptest::prelude::*;
-use proptest::sample::select;
+use meta0::meta2::{Container, Maintenance, Operation};
+use meta0::run::{Hindrance, Retention};
+use serde_json::{Value, json};
 
 use super::defect::Defect;
-use super::moment::Moment;
-use super::schedule::{Drain, Incident, Leg, Schedule, Scope, Shape};
-use super::{assert_holds, holds, tally};
-use crate::depth;
-use crate::namespace::{Faults, Release};
+use super::draining::Runs;
+use super::judge::{self, Verdict, Way, fail};
+use super::operator::{CALM, COMMANDS, Operator};
+use super::schedule::{Incident, Leg, Scope};
+use super::stage::{ADDRESSES, Stage, Subject};
+use crate::namespace::{CALLER_TIMEOUT, Release};
 
-/// The first service of two bases leaves, and the next free one joins. `defects` begin after their
-/// numbers of requests.
-fn moving(replicas: usize, defects: &[(usize, Defect)]) -> Schedule {
-    let incidents =
-        defects.iter().map(|&(gap, it)| (Moment::After(gap), Incident::Defect(it))).collect();
-    Schedule {
-        digits: 1,
-        replicas,
-        bases: vec![Shape::default(); 2],
-        jobs: 8,
-        batch: 200,
-        patience: Some(15),
-        legs: vec![Leg { incidents, ..Leg::default() }],
-        is_lasting: true,
-        ..Schedule::default()
-    }
+/// What a command has printed.
+struct Told {
+    /// Each has a `reason`.
+    problems: Vec<Value>,
+    is_complete: bool,
+    /// Whether it asks for a repeat when all services are up: for old copies, or for unseen bases.
+    wants_repeat: bool,
 }
 
-fn repairing(mut schedule: Schedule) -> Schedule {
-    schedule.legs[0].scope = Scope::Audit;
-    schedule
-}
-
-/// The bases go from more replicas to their last one.
-fn shrinking(surplus: isize, defects: &[(usize, Defect)]) -> Schedule {
-    let bases = [0, 3]
-        .map(|first| Shape { first, surplus, is_only_resized: true, ..Shape::default() })
-        .to_vec();
-    Schedule { bases, ..moving(1, defects) }
-}
-
-/// The schedule for bases and for containers, on master and on 6.0.
-fn variants(schedule: &Schedule) -> impl Iterator<Item = Schedule> {
-    let all = [Release::Master, Release::V6]
-        .into_iter()
-        .cartesian_product([None, Some(Drain::default())]);
-    all.map(|(release, drain)| Schedule { release, drain, ..schedule.clone() })
-}
-
-#[track_caller]
-fn assert_variants_hold(schedule: &Schedule) {
-    // A trace takes longer than the schedule.
-    variants(schedule)
-        .filter(|it| tally::play(it).verdict.is_err())
-        .for_each(|it| assert_holds(&it));
-}
-
-#[test]
-fn a_move_leaves_no_property_behind() {
-    assert_variants_hold(&moving(3, &[]));
-}
-
-#[test]
-fn two_wiped_disks_of_three_get_their_files() {
-    let schedule = moving(3, &[(0, Defect::WipedSlaves)]);
-    assert_variants_hold(&repairing(schedule.clone()));
-    assert_variants_hold(&schedule);
-}
-
-#[test]
-fn a_service_with_an_orphan_node_is_named_in_time() {
-    for requests in [0, 60, 80] {
-        assert_variants_hold(&moving(3, &[(requests, Defect::OrphanNode(0))]));
-    }
-}
-
-#[test]
-fn a_receiver_with_a_full_volume_is_named() {
-    assert_variants_hold(&moving(3, &[(0, Defect::FullVolume(3))]));
-}
-
-#[test]
-fn a_service_whose_disk_hangs_is_named_in_time() {
-    let schedule = moving(3, &[(0, Defect::HungDisk(1))]);
-    assert_variants_hold(&schedule);
-    assert_variants_hold(&repairing(schedule));
-}
-
-#[test]
-fn a_read_only_volume_is_named() {
-    for service in 0..5 {
-        assert_variants_hold(&moving(3, &[(0, Defect::ReadOnlyVolume(service))]));
-    }
-    assert_variants_hold(&repairing(moving(3, &[(0, Defect::ReadOnlyVolume(1))])));
-}
-
-#[test]
-fn a_file_that_its_removal_leaves_in_place_is_named() {
-    assert_variants_hold(&moving(3, &[(0, Defect::Immutable(0))]));
-}
-
-#[test]
-fn the_damage_of_a_service_that_leaves_stays_on_no_receiver() {
-    for (replicas, writes) in [(3, 0), (3, 100), (2, 100)] {
-        assert_variants_hold(&Schedule {
-            writes,
-            ..moving(replicas, &[(0, Defect::ZeroedPages(0))])
-        });
-    }
-}
-
-#[test]
-fn a_damaged_file_never_becomes_the_only_one_of_three() {
-    assert_holds(&shrinking(2, &[(0, Defect::ZeroedPages(2))]));
-}
-
-#[test]
-fn a_single_replica_survives_a_lost_leave_beside_a_proxy_without_a_flush() {
-    let one = |defects: &[_]| Schedule {
-        bases: vec![Shape::default()],
-        writes: 100,
-        ..moving(1, defects)
-    };
-    for calm in variants(&one(&[])) {
-        let routes = tally::play(&calm).routes;
-        let leaves = routes.iter().positions(|route| route == "admin/leave");
-        for (at, seed) in leaves.tail(2).cartesian_product(0..depth::pick(1, 10)) {
-            let (release, drain, lost) = (calm.release, calm.drain, (at, Defect::LostLeaves(0)));
-            assert_holds(&Schedule {
-                seed,
-                release,
-                drain,
-                has_unnamed_proxy: true,
-                ..one(&[lost])
-            });
-            assert_holds(&Schedule { seed, release, drain, ..one(&[(0, Defect::NoFlush), lost]) });
+impl Operator<'_> {
+    pub(super) fn play_lasting(&mut self) -> Verdict<()> {
+        let Stage { namespace, .. } = &mut self.player.stage;
+        namespace.settings.faults = self.schedule.faults;
+        let needs_stop = self.schedule.release == Release::V4_8 && self.schedule.replicas <= 2;
+        self.stop_clients(needs_stop);
+        let first = &self.schedule.legs[0];
+        let again = Leg { scope: first.scope, ..Leg::default() };
+        let mut told = self.command(first)?;
+        self.routes = std::mem::take(&mut self.player.routes);
+        let mut wants_repeat = told.wants_repeat;
+        // Each turn removes a fault, so this ends.
+        while self.remove_named(&told)? && !self.player.defects.is_empty() {
+            told = self.command(&again)?;
+            wants_repeat |= told.wants_repeat;
         }
+        for defect in std::mem::take(&mut self.player.defects) {
+            defect.end(&mut self.player.stage);
+        }
+        let mut is_done = told.is_complete && !wants_repeat;
+        for _ in 0..COMMANDS {
+            if !is_done {
+                let told = self.command(&again)?;
+                self.remove_named(&told)?;
+                is_done = told.is_complete && !told.wants_repeat;
+            }
+        }
+        if !is_done {
+            return fail("three commands don't end in health", "");
+        }
+        self.judge_health(first)
     }
-}
 
-#[test]
-fn each_pair_of_lasting_faults_spares_a_single_replica() {
-    let all = KINDS.into_iter().cartesian_product(0..2).map(|(kind, service)| kind(service));
-    let all = all.chain([Defect::OrphanNode(0), Defect::NoFlush]).collect_vec();
-    let pairs = all.iter().cartesian_product(&all).cartesian_product([(0, 30), (40, 20), (60, 5)]);
-    for ((first, second), (start, gap)) in pairs.step_by(depth::pick(211, 1)) {
-        let schedule = moving(1, &[(start, *first), (gap, *second)]);
-        assert_variants_hold(&Schedule { bases: vec![Shape::default()], writes: 100, ..schedule });
+    /// Removes the faults that a report names. Returns whether it has a problem.
+    fn remove_named(&mut self, told: &Told) -> Verdict<bool> {
+        // Only a pair has no third file that could end the doubt about a damaged one.
+        let is_pair = self.player.stage.subjects.iter().all(|it| it.old.len() == 2);
+        let names = |problem: &Value, defect: &Defect| {
+            let kind = problem["reason"]["kind"].as_str().unwrap_or("");
+            defect.is_named(kind, &problem.to_string()) && (is_pair || kind != "may_be_damaged")
+        };
+        let defects = &mut self.player.defects;
+        if let Some(problem) =
+            told.problems.iter().find(|it| !defects.iter().any(|defect| names(it, defect)))
+        {
+            return fail("a report names no fault that was injected", problem);
+        }
+        for defect in
+            defects.extract_if(.., |defect| told.problems.iter().any(|it| names(it, defect)))
+        {
+            defect.end(&mut self.player.stage);
+        }
+        self.has_checked_files |=
+            told.problems.iter().any(|it| it["reason"]["kind"] == "may_be_damaged");
+        Ok(!told.problems.is_empty())
     }
-}
 
-/// The faults of one service.
-const KINDS: [fn(usize) -> Defect; 6] = [
-    Defect::Stopped,
-    Defect::Frozen,
-    Defect::HungDisk,
-    Defect::ReadOnlyVolume,
-    Defect::FullVolume,
-    Defect::LostLeaves,
-];
+    fn patience(&self) -> Duration {
+        Duration::from_secs(self.schedule.patience.unwrap_or(60).into())
+    }
 
-/// The faults that can begin at any request of a move with this number of replicas.
-fn defects(replicas: usize) -> impl Strategy<Value = Defect> {
-    prop_oneof![
-        5 => (select(KINDS.to_vec()), 0..=replicas).prop_map(|(kind, service)| kind(service)),
-        2 => select(vec![Defect::OrphanNode(0), Defect::NoFlush]),
-    ]
-}
+    /// Fails if the last run got nowhere for longer than the manual allows for this number of
+    /// databases, one after the other.
+    pub(super) fn judge_time(&self, databases: usize, leg: &Leg) -> Verdict<()> {
+        let stalls = leg
+            .incidents
+            .iter()
+            .map(|(_, it)| if let Incident::Stall(seconds) = *it { u64::from(seconds) } else { 0 });
+        let each = self.patience() + Duration::from_mins(4) + CALLER_TIMEOUT;
+        let lull = self.player.longest_lull;
+        if lull > each * u32::try_from(databases).unwrap() + Duration::from_secs(stalls.sum()) {
+            return fail("a run takes longer than the manual says", format!("{lull:?}"));
+        }
+        Ok(())
+    }
 
-fn schedules() -> impl Strategy<Value = Schedule> {
-    let faults = select(&[3, 3, 5, 2, 1][..]).prop_flat_map(|replicas| {
-        // Without a second copy, a damaged file is a loss that no run causes.
-        let files =
-            [Defect::WipedSlaves, Defect::ZeroedPages(0)].into_iter().filter(|_| replicas > 1);
-        let files = files.map(|it| vec![(0, it)]).chain([Vec::new()]).collect_vec();
-        let later = proptest::collection::vec((0..100_usize, defects(replicas)), 1..=2);
-        prop_oneof![1 => select(files), 4 => later].prop_map(move |it| moving(replicas, &it))
-    });
-    let cluster = (select(&Release::SUPPORTED[..]), any::<bool>(), prop::bool::weighted(0.2));
-    let habits = (select(&[60, 15, 1][..]), select(&[0, 20, 100][..]), select(&[0, 20][..]));
-    (faults, cluster, habits, (0..1_000_000_u32).no_shrink()).prop_map(
-        |(
-            schedule,
-            (release, has_containers, has_unnamed_proxy),
-            (patience, writes, races),
-            seed,
-        )| Schedule {
-            seed,
-            release,
-            drain: has_containers.then(Drain::default),
-            has_unnamed_proxy,
-            patience: Some(patience),
-            writes,
-            faults: Faults { races, ..Faults::default() },
-            ..schedule
-        },
-    )
-}
+    /// Fails if the last run blames a service that was never away, or a disk, in a schedule whose disks
+    /// have no faults.
+    pub(super) fn judge_cause(&mut self, reason: &Hindrance) -> Verdict<()> {
+        let namespace = &mut self.player.stage.namespace;
+        let is_true = match reason {
+            // The services of the directory have names of their own.
+            Hindrance::Down { service } => {
+                service.starts_with('m') || namespace.was_absent(service)
+            }
+            Hindrance::Refused { .. }
+            | Hindrance::Damaged { .. }
+            | Hindrance::MayBeDamaged { .. }
+            | Hindrance::DiskFails { .. }
+            | Hindrance::DiskHangs { .. } => false,
+            _ => true,
+        };
+        if is_true { Ok(()) } else { fail("a report names no fault that was injected", reason) }
+    }
 
-#[test]
-fn lasting_faults_are_named_in_time_and_the_hints_end_in_health() {
-    holds(1000, super::without_forks, schedules());
-}
+    fn command(&mut self, leg: &Leg) -> Verdict<Told> {
+        self.player.pass(Duration::from_secs(10))?;
+        self.player.note(|| "=== a command".to_owned());
+        let (outcome, handled) = if self.schedule.drain.is_some() {
+            let mut runs = Runs::of([self.on_containers(leg.scope)]);
+            (self.player.drive_through(&mut runs, &leg.incidents)?, runs.handled)
+        } else {
+            (self.run(&self.options(false), leg)?, Vec::new())
+        };
+        self.judge_time(1, leg)?;
+        if let Some((request, _)) = self.player.changes.iter().find(|(_, count)| **count > 3) {
+            return fail("a run keeps sending the same request", request.join(" "));
+        }
+        let report = match outcome.unwrap() {
+            Ok(report) => report,
+            Err(error) => return fail("a run doesn't begin", error),
+        };
+        let problems =
+            (report.stuck.iter().map(|it| json!({"reason": it.reason, "restart": it.restart})))
+                .chain(handled.iter().filter(|it| it.is_problem()).map(|it| json!(it)))
+                .chain(report.unflushed.iter().map(|_| json!({"reason": {"kind": "unflushed"}})))
+                .chain(report.failure.iter().map(|it| json!({"reason": it})));
+        let has_copies = report.old_copies.iter().any(|it| it.reason != Retention::Kept)
+            || handled.iter().any(|it| !it.old_copies.is_empty());
+        let has_unseen =
+            self.player.preview.iter().flat_map(|it| &it.audit).any(|it| !it.unseen.is_empty());
+        Ok(Told {
+            problems: problems.collect(),
+            is_complete: report.is_complete(),
+            wants_repeat: has_copies || has_unseen,
+        })
+    }
 
-#[test]
-#[ignore = "takes many minutes"]
-fn many_schedules_with_lasting_faults_end_in_health() {
-    super::without_forks(&super::play_many(100_000, schedules));
+    /// A rebuild, or the move that the plan of the schedule makes.
+    fn on_containers(&self, scope: Scope) -> Maintenance {
+        let subjects = &self.player.stage.subjects;
+        let operation = if matches!(scope, Scope::Audit) {
+            Operation::Rebuild { service: None }
+        } else {
+            let to =
+                (subjects[0].new - subjects[0].old).iter().next().map(|it| ADDRESSES[it].into());
+            Operation::Move { from: ADDRESSES[0].into(), to }
+        };
+        let all = subjects.iter().map(|it| it.base.cid().parse::<Container>().unwrap());
+        Maintenance::new(operation, &self.options(false).patience(self.patience()), 0)
+            .of(all.collect_vec())
+    }
+
+    fn judge_health(&mut self, leg: &Leg) -> Verdict<()> {
+        let Stage { namespace, subjects, .. } = &mut self.player.stage;
+        let is_zeroed = |service| {
+            let mut all = leg.incidents.iter();
+            all.any(
+                |(_, it)| matches!(it, Incident::Defect(it) if *it == Defect::ZeroedPages(service)),
+            )
+        };
+        let way = Way { ends_back: matches!(leg.scope, Scope::Audit), removes_kept: false };
+        if self.schedule.has_unnamed_proxy {
+            namespace.restart_proxy(1);
+        }
+        namespace.pass(CALM);
+        for subject @ &Subject { base, .. } in &*subjects {
+            let row = namespace.row(base);
+            // No request shows the damage of a peer that stays among others.
+            let is_checked = row.len() == 1 || !row.iter().any(is_zeroed);
+            if row.iter().any(|it| {
+                namespace.file(base, it).is_none_or(|it| it.damage.is_some() && is_checked)
+            }) {
+                return fail("a service has no readable file", namespace.describe(base));
+            }
+            judge::finished(namespace, &mut self.player.watch, subject, way)?;
+            judge::leaves_nothing(namespace, base)?;
+        }
+        Ok(())
+    }
 }
