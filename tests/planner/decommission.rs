@@ -1,30 +1,43 @@
-//! `decommission` against the oracle, the worked instances, and by property.
+//! `decommission` against the oracle and the worked examples, and its properties.
 
-use std::collections::BTreeMap;
+mod strategies;
 
 use itertools::Itertools;
-use meta0::operations::{Candidate, Freed};
 use meta0::{
-    Base, DecommissionError, DecommissionOptions, Plan, PrefixMapping, Rules, Strategy, Tolerance,
-    Topology,
+    Base, DecommissionError, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules,
+    Tolerance, Topology,
 };
 
-use crate::examples::vectors::{Decommission, vectors};
+use crate::examples::vectors::vectors;
 use crate::instance::{Instance, Leavers, Size, for_all, satisfiable};
-use crate::judge;
-use crate::notation::{base, digits, mapping, show, topology};
+use crate::judge::{self, Caps};
+use crate::notation::{base, digits, mapping, rules, show, topology};
 use crate::oracle::{self, DecommissionCost};
+use crate::{bands, domains};
 
-/// What is asked for: services, and the bases that they lose (`None`: all).
-#[derive(Debug, Clone, Copy)]
+/// The input of a decommission.
 struct Request<'a> {
-    services: &'a [&'a str],
+    mapping: &'a PrefixMapping,
+    topology: &'a Topology,
+    services: Vec<&'a str>,
+    /// The bases that the services lose. `None` means all their bases.
     bases: Option<&'a [Base]>,
     rules: Rules,
     tolerance: Tolerance,
 }
 
-impl Request<'_> {
+impl<'a> Request<'a> {
+    fn drawn(instance: &'a Instance, leavers: &'a Leavers) -> Self {
+        Self {
+            mapping: &instance.mapping,
+            topology: &instance.topology,
+            services: leavers.services.iter().map(String::as_str).collect(),
+            bases: leavers.bases.as_deref(),
+            rules: instance.rules,
+            tolerance: instance.tolerance,
+        }
+    }
+
     fn options(&self) -> DecommissionOptions {
         let options = DecommissionOptions::new(self.rules).tolerance(self.tolerance);
         match self.bases {
@@ -33,107 +46,94 @@ impl Request<'_> {
         }
     }
 
-    fn least(&self, mapping: &PrefixMapping, topology: &Topology) -> Option<DecommissionCost> {
-        let Self { services, bases, rules, tolerance } = *self;
-        oracle::least_decommission(mapping, topology, rules, tolerance, services, bases)
+    fn plan(&self) -> Result<Plan, DecommissionError> {
+        self.mapping.decommission(self.topology, &self.services, &self.options())
     }
 
-    /// Panics unless the plan frees what is asked for, touches nothing else,
-    /// keeps the rules, and costs that much.
+    /// The answer of the oracle. `None` if the decommission is impossible.
+    fn least_cost(&self) -> Option<DecommissionCost> {
+        let Self { mapping, topology, rules, tolerance, bases, .. } = *self;
+        oracle::least_decommission(mapping, topology, rules, tolerance, &self.services, bases)
+    }
+
+    /// Panics unless the plan replaces exactly the requested replicas, within the rules. Returns the
+    /// recounted cost of the plan.
     #[track_caller]
-    fn judge(
-        &self,
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        plan: &Plan,
-        least: DecommissionCost,
-    ) {
-        let after = mapping.apply(plan).expect("a plan for this mapping").resolve(topology);
+    fn judge(&self, plan: &Plan) -> DecommissionCost {
+        let Self { mapping, topology, rules, tolerance, .. } = *self;
         let before = mapping.resolve(topology);
+        let after = mapping.apply(plan).expect("a plan for this mapping").resolve(topology);
         judge::assert_max_loads_kept(&before, &after, topology);
-        let drained = self.services.iter().copied().filter(|_| self.bases.is_none());
-        let absent = crate::bands::absent(&before, topology, |name| !self.services.contains(&name));
-        let caps = judge::Caps::beside(topology, before.digits(), self.rules, drained, absent);
-        for base in before.digits().bases() {
-            let loses = |name: &&str| {
-                self.services.contains(name) && self.bases.is_none_or(|bases| bases.contains(&base))
-            };
-            let is_kept = |name| after.services_of(base).any(|other| other == name);
-            let stay = before.services_of(base).filter(|name| !loses(name));
-            assert!(stay.clone().all(is_kept), "base {base}: a replica moved that is to stay");
-            let is_freed = before.services_of(base).any(|name| loses(&name));
-            if is_freed {
-                assert!(!after.services_of(base).any(|name| loses(&name)), "base {base} is freed");
-                let rules = judge::judge_row(after.services_of(base), &caps);
-                assert_eq!(rules, Ok(()), "base {base}");
-            }
-            let [had, has] =
-                [&before, &after].map(|mapping| mapping.services_of(base).unique().count());
-            assert_eq!(had, has, "base {base}: as many replicas as before");
-        }
-        let stays = match self.bases {
-            Some(_) => topology.clone(),
-            None => topology.drained(
-                &self.services.iter().filter_map(|s| topology.find(s)).collect::<Vec<_>>(),
-            ),
-        };
-        let distance = judge::distance_beside(&after, &stays, self.rules, self.tolerance, absent);
-        assert_eq!(
-            DecommissionCost { moves: plan.moves() as u64, service_distance: distance.services },
-            least
-        );
-        assert_eq!(judge::moves_between(&before, &after), plan.moves());
-    }
-}
+        assert_eq!(plan.moves(), judge::moves_between(&before, &after));
 
-fn names(owned: &[String]) -> Vec<&str> {
-    owned.iter().map(String::as_str).collect()
+        // Services that lose only some bases keep their shares.
+        let drained = if self.bases.is_none() { self.services.clone() } else { Vec::new() };
+        let absent = bands::absent(&before, topology, |name| !self.services.contains(&name));
+        let caps = Caps::beside(topology, before.digits(), rules, drained.clone(), absent);
+        for base in before.digits().bases() {
+            self.judge_base(base, &before, &after, &caps);
+        }
+
+        let remaining = domains::drained(topology, drained);
+        let distance = judge::distance_beside(&after, &remaining, rules, tolerance, absent);
+        DecommissionCost { moves: plan.moves() as u64, service_distance: distance.services }
+    }
+
+    #[track_caller]
+    fn judge_base(
+        &self,
+        base: Base,
+        before: &PrefixMapping,
+        after: &PrefixMapping,
+        caps: &Caps<'_>,
+    ) {
+        let old = before.services_of(base).unique().collect_vec();
+        let new = after.services_of(base).unique().collect_vec();
+        assert_eq!(new.len(), old.len(), "base {base} keeps its number of replicas");
+
+        let is_selected = self.bases.is_none_or(|bases| bases.contains(&base));
+        let must_leave = |name: &&str| is_selected && self.services.contains(name);
+        for name in old.iter().filter(|name| !must_leave(name)) {
+            assert!(new.contains(name), "base {base} stays on {name}");
+        }
+        if old.iter().any(must_leave) {
+            assert!(!new.iter().any(must_leave), "base {base} leaves the services");
+            assert_eq!(judge::judge_row(after.services_of(base), caps), Ok(()), "base {base}");
+        }
+    }
 }
 
 #[test]
-fn the_vectors_cost_what_they_say() {
+fn the_vectors_have_their_proven_costs() {
     for vector in vectors() {
-        let Some(Decommission { services, bases, cost }) =
-            vector.expected.and_then(|expected| expected.decommission)
-        else {
+        let Some(wanted) = vector.expected.and_then(|expected| expected.decommission) else {
             continue;
         };
-        let services = names(&services);
         let request = Request {
-            services: &services,
-            bases: bases.as_deref(),
+            mapping: &vector.mapping,
+            topology: &vector.topology,
+            services: wanted.services.iter().map(String::as_str).collect(),
+            bases: wanted.bases.as_deref(),
             rules: vector.rules,
             tolerance: Tolerance::default(),
         };
-        let plan = vector.mapping.decommission(&vector.topology, &services, &request.options());
-        match cost {
-            None => assert!(plan.is_err(), "{}", vector.name),
-            Some(cost) => {
-                let plan = plan.unwrap_or_else(|error| panic!("{}: {error}", vector.name));
-                request.judge(&vector.mapping, &vector.topology, &plan, cost);
-            }
-        }
+        let plan = request.plan();
+        let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
+        assert_eq!(cost, wanted.cost, "{}: {:?}", vector.name, plan.err());
     }
 }
 
 #[test]
-fn the_loads_are_as_close_as_the_oracles() {
+fn the_loads_are_as_close_to_their_bands_as_the_oracles() {
     let mut planned = 0;
-    for (size, seeds) in [(Size::TINY, 2_000), (Size::SMALL, 4_000), (Size::MIDDLE, 100)] {
-        for_all(seeds, satisfiable(size), |instance, seed| {
-            let Leavers { services, bases } = instance.leavers(seed);
-            let Instance { topology, mapping, rules, tolerance, .. } = instance;
-            let (services, bases) = (names(&services), bases.as_deref());
-            let request = Request { services: &services, bases, rules, tolerance };
-            let plan = mapping.decommission(&topology, &services, &request.options());
-            match request.least(&mapping, &topology) {
-                None => assert!(plan.is_err(), "seed {seed} of {size:?}: can't be done"),
-                Some(least) => {
-                    let plan = plan.unwrap_or_else(|e| panic!("seed {seed} of {size:?}: {e}"));
-                    request.judge(&mapping, &topology, &plan, least);
-                    planned += u32::from(!plan.is_empty());
-                }
-            }
+    for (size, cases) in [(Size::TINY, 2_000), (Size::SMALL, 4_000), (Size::MIDDLE, 100)] {
+        for_all(cases, satisfiable(size), |instance, seed| {
+            let leavers = instance.leavers(seed);
+            let request = Request::drawn(&instance, &leavers);
+            let plan = request.plan();
+            let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
+            assert_eq!(cost, request.least_cost(), "{leavers:?}: {:?}", plan.err());
+            planned += u32::from(plan.is_ok_and(|plan| !plan.is_empty()));
         });
     }
     assert_if_deep!(planned > 1_000, "{planned}");
@@ -151,7 +151,7 @@ fn an_empty_list_of_bases_means_none() {
 }
 
 #[test]
-fn named_bases_alone_are_lost() {
+fn only_the_named_bases_move() {
     let topology = topology("a=h1 b=h2");
     let mapping = mapping(1, "0: a | 1: a | 2: b");
     let rules = Rules::new(1).unwrap();
@@ -165,13 +165,14 @@ fn a_second_drain_never_refills_the_first() {
     let mut planned = 0;
     for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
-        let [first, second] = match topology.services() {
-            [first, .., second] => [first.address(), second.address()],
-            _ => return,
-        };
+        let [first, .., second] = topology.services() else { return };
+        let first = first.address();
+        let second = second.address();
+
         let options = DecommissionOptions::new(rules);
         let Ok(plan) = mapping.decommission(&topology, &[first], &options) else { return };
         let after = mapping.apply(&plan).unwrap();
+
         let options = options.drain([first]);
         let Ok(plan) = after.decommission(&topology, &[second], &options) else { return };
         let after = after.apply(&plan).unwrap();
@@ -184,20 +185,24 @@ fn a_second_drain_never_refills_the_first() {
 
 #[test]
 fn a_whole_rack_leaves_at_once() {
-    let names: Vec<_> =
-        (0..24).map(|n| format!("a{n:02}=r{}.h{}.v{}", n / 6, n % 6 / 2, n % 2)).collect();
-    let topology = topology(&names.join(" "));
-    let rules = Rules::new(3).unwrap().min_dist(3.try_into().unwrap());
-    let options = meta0::RebalanceOptions::new(rules);
-    let mapping = PrefixMapping::new(digits(1));
-    let mapping = mapping.apply(&mapping.rebalance(&topology, &options).unwrap()).unwrap();
-    let rack: Vec<_> = topology.in_location("r1");
-    let rack: Vec<_> = rack.iter().map(|i| topology.services()[i.index()].address()).collect();
-    let request = Request { services: &rack, bases: None, rules, tolerance: Tolerance::default() };
-    let plan = mapping.decommission(&topology, &rack, &request.options()).unwrap();
+    // Four racks, each with three hosts of two volumes.
+    let service = |index| format!("a{index:02}=r{}.h{}.v{}", index / 6, index % 6 / 2, index % 2);
+    let topology = topology(&(0..24).map(service).join(" "));
+    let rules = rules(3, 3);
+    let empty = PrefixMapping::new(digits(1));
+    let filling = empty.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
+    let rack = topology.in_location("r1");
+    let request = Request {
+        mapping: &empty.apply(&filling).unwrap(),
+        topology: &topology,
+        services: rack.iter().map(|index| topology.services()[index.index()].address()).collect(),
+        bases: None,
+        rules,
+        tolerance: Tolerance::default(),
+    };
+    let plan = request.plan().unwrap();
     assert_eq!(plan.moves(), 12);
-    let least = request.least(&mapping, &topology).unwrap();
-    request.judge(&mapping, &topology, &plan, least);
+    assert_eq!(Some(request.judge(&plan)), request.least_cost());
 }
 
 #[test]
@@ -221,128 +226,16 @@ fn a_service_that_only_the_mapping_knows_is_decommissioned() {
 }
 
 #[test]
-fn what_is_left_goes_by_every_strategy_from_bases_of_any_width() {
-    let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5");
-    let mapping = mapping(1, "0: a | 1: a b | 2: a b c | 3: a b c d | 4: a b c d e | 5: b c d e");
-    let counts = [1, 2, 3, 3, 3, 3];
-    for strategy in [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability] {
-        let options = DecommissionOptions::new(Rules::default()).strategy(strategy);
-        let plan = mapping.decommission(&topology, &["a", "b"], &options).unwrap();
-        let after = mapping.apply(&plan).unwrap();
-        for gone in ["a", "b"] {
-            assert_eq!(after.managed_bases(gone).count(), 0, "{strategy:?}");
-        }
-        let count = |base| after.services_of(base).len();
-        assert_eq!(digits(1).bases().take(6).map(count).collect_vec(), counts, "{strategy:?}");
-    }
-}
-
-#[test]
-fn strategies_choose_what_a_scan_of_all_services_does() {
-    let mut planned = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
-        let Leavers { services, bases } = instance.leavers(seed);
-        let Instance { topology, mapping, rules, tolerance, .. } = instance;
-        let services = names(&services);
-        let request = Request { services: &services, bases: bases.as_deref(), rules, tolerance };
-        for strategy in [Strategy::FewestBases, Strategy::MostAvailability] {
-            let key = |offer: &Candidate<'_>| match strategy {
-                Strategy::FewestBases => offer.bases().cast_signed(),
-                _ => offer.bases().cast_signed() - offer.band().ceil.cast_signed(),
-            };
-            let options = request.options().strategy(strategy);
-            let scan = |freed: Freed<'_>| {
-                freed.candidates().iter().position_min_by_key(|offer| key(offer))
-            };
-            let plan = mapping.decommission(&topology, &services, &options);
-            let wanted = mapping.decommission_with(&topology, &services, &options, scan);
-            assert_eq!(plan, wanted, "{strategy:?}");
-            planned += usize::from(plan.is_ok_and(|plan| !plan.is_empty()));
-        }
-    });
-    assert_if_deep!(planned > 1_000, "{planned}");
-}
-
-#[test]
-fn the_most_room_is_what_a_service_lacks_to_its_band() {
-    // Bands are 5..=6; c has the higher score and 5 bases, d has none.
-    let topology = topology("a=h1 b=h2 c=h3!100 d=h4!1");
-    let rows = "a a a a a b b b b b b c c c c c".split(' ').enumerate();
-    let rows: Vec<_> = rows.map(|(base, row)| format!("{base:X}: {row}")).collect();
-    let mapping = mapping(1, &rows.join(" | "));
-    let rules = Rules::new(1).unwrap();
-    let options = DecommissionOptions::new(rules).strategy(Strategy::MostAvailability);
-    let plan = mapping.decommission(&topology, &["a"], &options).unwrap();
-    assert!(plan.changes().all(|change| change.to == Some("d")));
-}
-
-#[test]
-fn what_has_nowhere_to_go_is_refused() {
+fn a_replica_without_a_valid_place_is_an_error() {
     let topology = topology("a=h1.v1 b=h2.v1 c=h3.v1 d=h3.v2");
-    let rules = Rules::new(3).unwrap().min_dist(2.try_into().unwrap());
-    let options = DecommissionOptions::new(rules);
+    let options = DecommissionOptions::new(rules(3, 2));
     assert!(mapping(0, ": a b c").decommission(&topology, &["a"], &options).is_err());
     let plan = mapping(0, ": a b c").decommission(&topology, &["c"], &options).unwrap();
     assert_eq!(plan.moves(), 1);
 }
 
 #[test]
-fn a_choice_sees_who_leaves_who_stays_and_who_may_take() {
-    let mut asked = 0;
-    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
-        let Leavers { services, bases } = instance.leavers(seed);
-        let Instance { topology, mapping, rules, tolerance, .. } = instance;
-        let (resolved, bases) = (mapping.resolve(&topology), bases.as_deref());
-        let leavers = names(&services);
-        let request = Request { services: &leavers, bases, rules, tolerance };
-        let mut given: BTreeMap<Base, Vec<String>> = BTreeMap::new();
-        let choose = |freed: Freed<'_>| {
-            let taken = given.entry(freed.base()).or_default();
-            let (leave, mut stay): (Vec<_>, Vec<_>) = resolved
-                .services_of(freed.base())
-                .sorted()
-                .dedup()
-                .partition(|name| services.iter().any(|leaver| leaver == name));
-            stay.extend(taken.iter().map(String::as_str));
-            assert_eq!((freed.leaving(), freed.staying()), (&*leave, &*stay), "{}", freed.base());
-            let offers: Vec<_> =
-                freed.candidates().iter().map(|it| it.service().address()).collect();
-            assert!(offers.is_sorted() && offers.iter().all(|offer| !stay.contains(offer)));
-            let last = offers.len() - 1;
-            taken.push(offers[last].to_owned());
-            asked += 1;
-            Some(last)
-        };
-        let plan = mapping.decommission_with(&topology, &services, &request.options(), choose);
-        let Ok(plan) = plan else { return };
-        let after = mapping.apply(&plan).unwrap().resolve(&topology);
-        for (base, taken) in given {
-            assert!(taken.iter().all(|name| after.services_of(base).contains(&**name)), "{base}");
-        }
-    });
-    assert_if_deep!(asked > 500, "{asked}");
-}
-
-#[test]
-fn a_choice_may_decline() {
-    let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5");
-    let mapping = mapping(1, "0: b c d | 1: a b c | 2: a c d");
-    let options = DecommissionOptions::new(Rules::default());
-    for answer in [None, Some(2), Some(usize::MAX)] {
-        let choose = |freed: Freed<'_>| {
-            let is_second = freed.base() == base(digits(1), "2");
-            if is_second { answer } else { Some(0) }
-        };
-        let refused = mapping.decommission_with(&topology, ["a"], &options, choose).unwrap_err();
-        let wanted = DecommissionError::Declined { base: base(digits(1), "2"), candidates: 2 };
-        assert_eq!(refused, wanted);
-        let message = "the strategy chose none of 2 services for base 2000";
-        assert_eq!(refused.to_string(), message);
-    }
-}
-
-#[test]
-fn names_come_in_any_shape_and_options_add_up() {
+fn any_collection_of_strings_names_the_services() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5");
     let mapping = mapping(1, "0: a b c | 1: a b c");
     let options = DecommissionOptions::new(Rules::default());
@@ -350,19 +243,30 @@ fn names_come_in_any_shape_and_options_add_up() {
     assert_eq!(mapping.decommission(&topology, &["a".to_owned()], &options).unwrap(), plan);
     assert_eq!(mapping.decommission(&topology, vec!["a".to_owned()], &options).unwrap(), plan);
     assert_eq!(mapping.decommission(&topology, Some("a"), &options).unwrap(), plan);
-    let [zero, one] = ["0", "1"].map(|name| base(digits(1), name));
+}
+
+#[test]
+fn repeated_options_add_up() {
+    let options = DecommissionOptions::new(Rules::default());
+    let zero = base(digits(1), "0");
+    let one = base(digits(1), "1");
     assert_eq!(options.clone().bases([zero]).bases([one]), options.clone().bases([zero, one]));
-    let drains = options.clone().drain(["d"]).drain(["e"]);
+
+    let drains = options.drain(["d"]).drain(["e"]);
     assert_eq!(drains.get_drain(), ["d", "e"]);
+    let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5");
+    let mapping = mapping(1, "0: a b c | 1: a b c");
     assert!(mapping.decommission(&topology, ["a"], &drains).is_err());
 }
 
 #[test]
-fn the_last_copy_that_is_up_is_not_taken_away() {
+fn the_last_replica_that_is_up_is_moved_and_not_removed() {
     let topology = topology("a=h1.d b=h2.d!down c=h3.d!down d=h4.d e=h5.d");
     let before = mapping(0, ": a b c");
     let options = DecommissionOptions::new(Rules::new(2).unwrap());
     let plan = before.decommission(&topology, ["a"], &options).unwrap();
-    assert_eq!((plan.moves(), plan.removals(), plan.is_minimal()), (1, 0, true));
+    assert_eq!(plan.moves(), 1);
+    assert_eq!(plan.removals(), 0);
+    assert!(plan.is_minimal());
     plan.verify(&before, &topology).unwrap();
 }

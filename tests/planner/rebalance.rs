@@ -1,18 +1,21 @@
-//! `rebalance` against the oracle, the worked instances, and by property.
+//! `rebalance` against the oracle and the worked examples, and its properties.
 
-use meta0::{Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use std::collections::BTreeSet;
+
+use itertools::Itertools;
+use meta0::{BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use crate::examples::vectors::vectors;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::judge;
 use crate::notation::{digits, mapping, rules, show, topology, with_services};
 use crate::oracle;
+use crate::{depth, judge};
 
-/// Plans, applies, and judges everything that a whole rebalance promises but
-/// the number of moves.
+/// Plans and applies a rebalance. Panics unless the result is valid and balanced, and the plan has
+/// a proof. The caller judges the number of moves.
 #[track_caller]
 fn rebalance(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> (Plan, PrefixMapping) {
     rebalance_within(mapping, topology, rules, Tolerance::default())
@@ -26,12 +29,12 @@ fn rebalance_within(
     tolerance: Tolerance,
 ) -> (Plan, PrefixMapping) {
     let options = RebalanceOptions::new(rules).tolerance(tolerance);
-    let plan = mapping.rebalance(topology, &options).expect("rules that can be kept");
+    let plan = mapping.rebalance(topology, &options).expect("satisfiable rules");
     let after = mapping.apply(&plan).expect("a plan for this mapping").resolve(topology);
     judge::assert_valid_and_balanced(&after, topology, rules, tolerance);
     let moves = judge::moves_between(&mapping.resolve(topology), &after);
     assert_eq!(plan.moves(), moves, "the plan counts its moves");
-    assert_eq!(plan.lower_bound(), Some(moves), "the dual proves it");
+    assert_eq!(plan.lower_bound(), Some(moves), "the certificate proves it");
     assert!(plan.is_minimal());
     (plan, after)
 }
@@ -116,18 +119,17 @@ fn no_base_leaves_a_service_to_come_back() {
     for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (plan, _) = rebalance(&mapping, &topology, rules);
-        let mut left: Vec<_> = plan.changes().filter_map(|c| Some((c.base, c.from?))).collect();
-        let mut taken: Vec<_> = plan.changes().filter_map(|c| Some((c.base, c.to?))).collect();
-        left.sort_unstable();
-        taken.sort_unstable();
-        assert!(taken.windows(2).all(|pair| pair[0] != pair[1]), "taken twice");
-        let returns = taken.iter().any(|change| left.binary_search(change).is_ok());
-        assert!(!returns, "left and taken");
+        let left: BTreeSet<_> =
+            plan.changes().filter_map(|change| Some((change.base, change.from?))).collect();
+        let taken: Vec<_> =
+            plan.changes().filter_map(|change| Some((change.base, change.to?))).collect();
+        assert!(taken.iter().all_unique(), "a service takes a base twice");
+        assert!(!taken.iter().any(|replica| left.contains(replica)), "a base returns");
     });
 }
 
 #[test]
-fn a_sound_replica_makes_room() {
+fn a_valid_replica_moves_to_make_room() {
     let (topology, mapping) = oracle::crossed_hosts();
     let (plan, _) = rebalance(&mapping, &topology, rules(2, 2));
     assert_eq!(plan.moves(), 4);
@@ -167,8 +169,8 @@ fn an_excess_replica_is_no_move() {
 
 #[test]
 fn replicas_are_raised_and_lowered_on_a_live_mapping() {
-    let names: Vec<_> = (0..12).map(|n| format!("s{n:02}=h{}.v{}", n / 3, n % 3)).collect();
-    let topology = topology(&names.join(" "));
+    let service = |index| format!("s{index:02}=h{}.v{}", index / 3, index % 3);
+    let topology = topology(&(0..12).map(service).join(" "));
     let empty = PrefixMapping::new(digits(2));
     let (_, three) = rebalance(&empty, &topology, rules(3, 2));
     let (plan, _) = rebalance(&three, &topology, rules(4, 2));
@@ -179,22 +181,22 @@ fn replicas_are_raised_and_lowered_on_a_live_mapping() {
 
 #[test]
 fn ten_services_grow_to_twenty() {
-    let services = |count: usize| -> Vec<_> {
-        (0..count).map(|n| format!("10.0.0.{n}:6001=h{n}.v0")).collect()
-    };
-    let (ten, twenty) = (topology(&services(10).join(" ")), topology(&services(20).join(" ")));
+    let service = |index| format!("10.0.0.{index}:6001=h{index}.v0");
+    let ten = topology(&(0..10).map(service).join(" "));
+    let twenty = topology(&(0..20).map(service).join(" "));
     let (_, before) = rebalance(&PrefixMapping::new(digits(2)), &ten, rules(3, 2));
     let (plan, after) = rebalance(&before, &twenty, rules(3, 2));
-    // 768 replicas, bands of 38..39: the new ten take the least that they may.
+    // The 768 replicas give bands of 38 to 39. Each new service gets the minimum.
     assert_eq!(plan.moves(), 10 * 38);
     assert!(judge::loads(&after, &twenty).iter().all(|load| (38..=39).contains(load)));
-    // No move needs another, so that there are as many as may be.
+
+    // No move depends on another one, so a limited plan uses all its moves.
     let moves = |options: RebalanceOptions| before.rebalance(&twenty, &options).unwrap().moves();
     for most in [1, 100, 379] {
         assert_eq!(moves(RebalanceOptions::new(rules(3, 2)).max_moves(most)), most);
     }
-    let one_a_base = RebalanceOptions::new(rules(3, 2)).max_moves_per_base(1);
-    assert_eq!(moves(one_a_base), 256);
+    let one_per_base = RebalanceOptions::new(rules(3, 2)).max_moves_per_base(1);
+    assert_eq!(moves(one_per_base), 256);
 }
 
 #[test]
@@ -224,11 +226,13 @@ fn plans_do_not_depend_on_how_a_mapping_was_made() {
         wide.assign_services(base, mapping.names()).unwrap();
         wide.assign_services(base, mapping.services_of(base)).unwrap();
         assert_eq!(&wide, mapping);
-        assert_eq!((wide.digest(), wide.to_json()), (mapping.digest(), mapping.to_json()));
+        assert_eq!(wide.digest(), mapping.digest());
+        assert_eq!(wide.to_json(), mapping.to_json());
+
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         for options in [options.clone(), options.clone().max_moves(3), options.hold_bases([base])] {
-            let [of_wide, plan] = [&wide, mapping]
-                .map(|it| it.rebalance(topology, &options).map(|plan| plan.to_json()));
+            let of_wide = wide.rebalance(topology, &options).map(|plan| plan.to_json());
+            let plan = mapping.rebalance(topology, &options).map(|plan| plan.to_json());
             assert_eq!(of_wide, plan);
             // A held base can leave no room under the maximum loads.
             assert!(plan.is_ok() || !options.get_hold_bases().is_empty());
@@ -238,18 +242,18 @@ fn plans_do_not_depend_on_how_a_mapping_was_made() {
 
 #[test]
 fn a_tolerance_spreads_the_moves_over_all_services() {
-    let hosts = |count| {
-        topology(&(0..count).map(|it| format!("s{it}=h{it}.v")).collect::<Vec<_>>().join(" "))
-    };
-    for (seed, count) in (0..crate::depth::pick(3, 60)).zip((6..12).cycle()) {
-        let options = meta0::BootstrapOptions::new(rules(3, 2)).seed(seed);
+    let service = |index| format!("s{index}=h{index}.v");
+    let hosts = |count| topology(&(0..count).map(service).join(" "));
+    for (seed, count) in (0..depth::pick(3, 60)).zip((6..12).cycle()) {
+        let options = BootstrapOptions::new(rules(3, 2)).seed(seed);
         let before = PrefixMapping::bootstrap(&hosts(count), digits(2), &options).unwrap();
         let options = RebalanceOptions::new(rules(3, 2)).tolerance("20%".parse().unwrap());
         for cluster in [hosts(count - 1), hosts(count + 1)] {
             let plan = before.rebalance(&cluster, &options).unwrap();
             let after = before.apply(&plan).unwrap();
-            let loads = (0..count - 1).map(|it| after.managed_bases(&format!("s{it}")).count());
-            let loads: Vec<_> = loads.collect();
+            // These services are in the cluster both before and after the change.
+            let load = |index| after.managed_bases(&format!("s{index}")).count();
+            let loads = (0..count - 1).map(load).collect_vec();
             assert!(loads.iter().max().unwrap() - loads.iter().min().unwrap() <= 1, "{loads:?}");
             assert!(plan.verify(&before, &cluster).unwrap().is_minimal());
         }

@@ -1,35 +1,36 @@
-//! What may be lost, against losing it: every choice of domains, base by base.
-
-use std::collections::BTreeSet;
+//! The losses that a mapping tolerates, against a simulation of every loss.
 
 use itertools::Itertools;
-use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Topology};
+use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Rules, Topology};
 
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 
-/// The bases that have no quorum where the services of some domains are gone, for the worst
-/// choice of them for each base.
+/// The bases that have no quorum after the loss of some domains, for any choice of these domains.
 fn left_without_quorum(
     mapping: &PrefixMapping,
     topology: &Topology,
     level: Level,
     losses: usize,
 ) -> Vec<Base> {
-    let domains: BTreeSet<_> = (0..topology.domains(level).len()).collect();
-    let choices = domains.iter().combinations(losses.min(domains.len())).collect_vec();
-    let has_quorum = |base: Base, lost: &[&usize]| {
-        let peer = |name| topology.find(name).ok_or(name);
-        let peers: BTreeSet<_> = mapping.services_of(base).map(peer).collect();
-        let stays = |peer: &&Result<_, _>| {
-            peer.is_ok_and(|service: meta0::parts::ServiceIndex| {
-                topology.services()[service.index()].is_up()
-                    && !lost.contains(&&topology.domain_of(level, service).unwrap())
-            })
-        };
-        peers.iter().filter(stays).count() > peers.len() / 2
+    let domains = topology.domains(level).len();
+    let choices = (0..domains).combinations(losses.min(domains)).collect_vec();
+    let survives = |name: &str, lost: &[usize]| {
+        let Some(index) = topology.find(name) else { return false };
+        let domain = topology.domain_of(level, index).unwrap();
+        topology.services()[index.index()].is_up() && !lost.contains(&domain)
     };
-    let bases = mapping.digits().bases();
-    bases.filter(|&base| choices.iter().any(|lost| !has_quorum(base, lost))).collect()
+
+    let mut stopped = Vec::new();
+    for (base, row) in &mapping.resolve(topology) {
+        let peers = row.unique().collect_vec();
+        let has_quorum = |lost: &Vec<usize>| {
+            peers.iter().filter(|name| survives(name, lost)).count() > peers.len() / 2
+        };
+        if !choices.iter().all(has_quorum) {
+            stopped.push(base);
+        }
+    }
+    stopped
 }
 
 #[test]
@@ -48,8 +49,8 @@ fn bases_at_risk_are_those_that_some_loss_stops() {
 }
 
 #[test]
-fn rules_that_tolerate_losses_make_mappings_that_do() {
-    let mut made = 0;
+fn a_bootstrap_survives_the_losses_that_its_rules_tolerate() {
+    let mut bootstrapped = 0;
     for_all(1_000, instances(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         for (level, losses) in Level::ALL.into_iter().cartesian_product(1..=2) {
@@ -62,20 +63,20 @@ fn rules_that_tolerate_losses_make_mappings_that_do() {
             else {
                 continue;
             };
-            let left = mapping.bases_at_risk(&topology, level, losses.into()).count();
-            assert_eq!(left, 0, "{losses} of {level}, by {rules}");
-            made += 1;
+            let at_risk = mapping.bases_at_risk(&topology, level, losses.into()).count();
+            assert_eq!(at_risk, 0, "{losses} of {level}, by {rules}");
+            bootstrapped += 1;
         }
     });
-    assert_if_deep!(made > 200, "{made}");
+    assert_if_deep!(bootstrapped > 200, "{bootstrapped}");
 }
 
-/// No larger cap will do for one loss: a base with one replica more in a domain stops with it.
+/// With one more replica in a rack, the loss of this rack would stop the base.
 #[test]
-fn rules_that_tolerate_one_loss_ask_for_no_more() {
+fn rules_that_tolerate_one_loss_have_the_largest_possible_cap() {
     for replicas in 3..=9 {
-        let rules = meta0::Rules::new(replicas).unwrap().tolerating(Level::Rack, 1).unwrap();
-        let stay = replicas - (rules.cap(Level::Rack) + 1);
-        assert!(stay < rules.quorum(), "{rules}");
+        let rules = Rules::new(replicas).unwrap().tolerating(Level::Rack, 1).unwrap();
+        let survivors = replicas - (rules.cap(Level::Rack) + 1);
+        assert!(survivors < rules.quorum(), "{rules}");
     }
 }
