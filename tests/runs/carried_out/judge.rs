@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::stage::{Kind, Subject};
 use super::watch::{Excuse, Watch};
-use crate::namespace::{Flaw, Namespace, PROXIES, Release, Request, Set, Writes};
+use crate::namespace::{Flaw, Id, Namespace, PROXIES, Release, Request, Set, Writes};
 
 /// The rules that a known gap breaks.
 pub(super) const LOST_WRITES: &str = "acknowledged writes are lost";
@@ -31,10 +31,12 @@ pub(super) fn fail<T>(rule: &'static str, details: impl Display) -> Verdict<T> {
     Err(Breach { rule, details: details.to_string() })
 }
 
-/// Where the runs of a schedule have gone.
+/// The options of the last run of a schedule.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Way {
+    /// Whether it returns to the old mapping.
     pub(super) ends_back: bool,
+    /// Whether it removes the kept copies.
     pub(super) removes_kept: bool,
 }
 
@@ -49,12 +51,18 @@ fn named_as_kept(namespace: &Namespace, base: Base) -> Set {
     let files = namespace.row(base).iter().filter_map(|peer| namespace.file(base, peer));
     let kept = files.flat_map(|file| &file.keys).filter(|(key, _)| key == "sys.meta0.kept");
     let names: Vec<_> = kept.flat_map(|(_, names)| names.split(',')).collect();
-    namespace.holders(base).iter().filter(|it| names.contains(&namespace.address(*it))).collect()
+    let is_named = |service: &Id| names.contains(&namespace.address(*service));
+    namespace.holders(base).iter().filter(is_named).collect()
 }
 
 impl Subject {
     fn moves(&self) -> usize {
         (self.old - self.new).len().max((self.new - self.old).len())
+    }
+
+    /// The row that the base has after a complete run.
+    fn goal(&self, way: Way) -> Set {
+        if way.ends_back { self.old } else { self.new }
     }
 }
 
@@ -62,7 +70,7 @@ impl Subject {
 fn may_keep_copies(watch: &Watch, subject: &Subject) -> bool {
     watch.is_forked(subject.base)
         || watch.was_endangered(subject.base)
-        || subject.kind == Kind::Halfway && subject.moves() > 1
+        || (subject.kind == Kind::Halfway && subject.moves() > 1)
 }
 
 /// The services of the row have each acknowledged write, unless that write is excused.
@@ -83,47 +91,66 @@ pub(super) fn stuck(
     reason: &Hindrance,
     way: Way,
 ) -> Verdict<()> {
-    let Subject { base, kind, old, new, was_used } = *subject;
+    let base = subject.base;
     keeps_writes(namespace, watch, base)?;
-    let (row, survivors) = (namespace.row(base), (old & namespace.up()).len());
-    // Without a master, older releases can't tell whether the file of a receiver is kept.
-    let hides_kept =
-        namespace.settings.release < Release::Master && !namespace.up().is_majority_of(row);
-    let is_gone_on_request = watch.may_remove_kept && (namespace.holders(base) & old).is_empty();
-    let is_justified = match &*kind_of(reason) {
-        "kept" => {
-            (may_keep_copies(watch, subject) || watch.reduced.contains(&base) || hides_kept)
-                && !way.removes_kept
-        }
-        // The manual's limit for dead peers that return.
-        "no_master" => watch.is_split(namespace, base),
-        // A peer that stays would miss the whole change.
-        "down" => {
-            let leaving = row - if way.ends_back { old } else { new };
-            let down = row - namespace.up();
-            !(down - leaving).is_empty() || !down.is_empty() && !(leaving - down).is_empty()
-        }
-        "last_replica" => kind == Kind::Missing && !row.is_empty(),
-        "returned" => kind == Kind::Dead && survivors > 0,
-        "no_old_copy" => kind == Kind::Dead && (!was_used || is_gone_on_request),
-        "stranded" if kind == Kind::Dead => !(namespace.holders(base) & (new - row)).is_empty(),
-        "stranded" => (namespace.holders(base) & row).is_empty() && watch.is_forked(base),
-        // One copy more makes no majority, or the plan drops the survivors.
-        "no_quorum" => {
-            2 * (survivors + (new - old).len().min(1)) <= old.len()
-                || kind == Kind::WithoutQuorum && (old & new & namespace.up()).is_empty()
-        }
-        _ => false,
-    };
-    if !is_justified {
+    if !is_justified(namespace, watch, subject, reason, way) {
         let details = format!("{reason:?}; {}", namespace.describe(base));
         return fail("a base is stuck in an undisturbed run", details);
     }
     // A write would end the way back of a base that started empty.
-    if kind != Kind::Dead && namespace.write(0, base).is_ok() {
+    if subject.kind != Kind::Dead && namespace.write(0, base).is_ok() {
         is_readable(namespace, watch, base)?;
     }
     Ok(())
+}
+
+/// Whether the state of the namespace confirms the reason of a stuck base.
+fn is_justified(
+    namespace: &Namespace,
+    watch: &Watch,
+    subject: &Subject,
+    reason: &Hindrance,
+    way: Way,
+) -> bool {
+    let Subject { base, kind, old, new, was_used } = *subject;
+    let row = namespace.row(base);
+    let up = namespace.up();
+    let holders = namespace.holders(base);
+    match &*kind_of(reason) {
+        "kept" => {
+            // Without a master, older releases can't tell whether the file of a receiver is kept.
+            let is_unknown =
+                namespace.settings.release < Release::Master && !up.is_majority_of(row);
+            let may_be_kept = may_keep_copies(watch, subject) || watch.reduced.contains(&base);
+            !way.removes_kept && (may_be_kept || is_unknown)
+        }
+        // The manual's limit for dead peers that return.
+        "no_master" => watch.is_split(namespace, base),
+        "down" => {
+            let leaving = row - subject.goal(way);
+            let down = row - up;
+            // A peer that is down would miss a change, unless it is among the last to leave.
+            let one_stays_and_is_down = !(down - leaving).is_empty();
+            let one_leaves_and_is_up = !(leaving - down).is_empty();
+            one_stays_and_is_down || (!down.is_empty() && one_leaves_and_is_up)
+        }
+        "last_replica" => kind == Kind::Missing && !row.is_empty(),
+        "returned" => kind == Kind::Dead && !(old & up).is_empty(),
+        "no_old_copy" => {
+            let is_removed_on_request = watch.may_remove_kept && (holders & old).is_empty();
+            kind == Kind::Dead && (!was_used || is_removed_on_request)
+        }
+        "stranded" if kind == Kind::Dead => !(holders & (new - row)).is_empty(),
+        "stranded" => (holders & row).is_empty() && watch.is_forked(base),
+        "no_quorum" => {
+            let survivors = old & up;
+            let first_receiver = (new - old).len().min(1);
+            let one_copy_is_too_few = 2 * (survivors.len() + first_receiver) <= old.len();
+            let drops_survivors = kind == Kind::WithoutQuorum && (survivors & new).is_empty();
+            one_copy_is_too_few || drops_survivors
+        }
+        _ => false,
+    }
 }
 
 /// Judges a base after a complete run.
@@ -135,7 +162,7 @@ pub(super) fn finished(
 ) -> Verdict<()> {
     let base = subject.base;
     keeps_writes(namespace, watch, base)?;
-    let planned = if way.ends_back { subject.old } else { subject.new };
+    let planned = subject.goal(way);
     if namespace.row(base) != planned {
         return fail("meta0 doesn't have the planned row", namespace.describe(base));
     }
@@ -148,22 +175,37 @@ pub(super) fn finished(
     if files.any(|file| file.peers != planned && !file.peers.is_empty()) {
         return fail("a copy doesn't have the planned peers", namespace.describe(base));
     }
-    works(namespace, base, up)?;
+    has_one_master(namespace, base, up)?;
+    takes_writes(namespace, base)?;
     is_readable(namespace, watch, base)?;
+    leaves_no_stray_file(namespace, watch, subject, way)
+}
+
+/// The services that have left a base have no file of it, unless this copy may be kept.
+fn leaves_no_stray_file(
+    namespace: &Namespace,
+    watch: &Watch,
+    subject: &Subject,
+    way: Way,
+) -> Verdict<()> {
+    let base = subject.base;
+    let involved = subject.old | subject.new;
+    // While one of them is down, a run leaves the old copies to a later run.
+    if !(involved - namespace.up()).is_empty() {
+        return Ok(());
+    }
     let kept = if way.removes_kept {
         Set::EMPTY
     } else if may_keep_copies(watch, subject) {
-        subject.old | subject.new
+        involved
     } else if subject.moves() > 1 || watch.reduced.contains(&base) {
         // A peer that missed two moves can return and elect services that were dropped.
         named_as_kept(namespace, base)
     } else {
         Set::EMPTY
     };
-    let services = subject.old | subject.new;
-    if (services - namespace.up()).is_empty()
-        && !((namespace.holders(base) & services) - planned - kept).is_empty()
-    {
+    let strays = (namespace.holders(base) & involved) - subject.goal(way) - kept;
+    if !strays.is_empty() {
         return fail("a stray file is left", namespace.describe(base));
     }
     Ok(())
@@ -171,28 +213,33 @@ pub(super) fn finished(
 
 /// After status 0, no property of a run is left, except the names of kept copies.
 pub(super) fn leaves_nothing(namespace: &Namespace, base: Base) -> Verdict<()> {
-    namespace.leftovers(base).first().map_or(Ok(()), |key| fail("a property of a run is left", key))
+    match namespace.leftovers(base).first() {
+        Some(key) => fail("a property of a run is left", key),
+        None => Ok(()),
+    }
 }
 
-/// A base has one master, and takes writes through each proxy.
-fn works(namespace: &mut Namespace, base: Base, peers: Set) -> Verdict<()> {
+/// One of these peers is the master of the base, and the others are its slaves.
+fn has_one_master(namespace: &mut Namespace, base: Base, peers: Set) -> Verdict<()> {
     let kind = if namespace.settings.has_containers { "meta2" } else { "meta1" };
     let path = format!("/v3.0/NS/admin/status?type={kind}&cid={}", base.cid());
     let reply = namespace.request(Request { proxy: 0, method: "POST", path: &path, body: "" });
     let answer: Value = serde_json::from_str(&reply.body).unwrap();
-    let count = |status: u16| {
-        peers
-            .iter()
-            .filter(|peer| answer[namespace.address(*peer)]["status"]["status"] == status)
-            .count()
-    };
-    if (count(200), count(303)) != (1, peers.len() - 1) {
+    let status_of = |peer: Id| &answer[namespace.address(peer)]["status"]["status"];
+    let masters = peers.iter().filter(|&peer| status_of(peer) == 200).count();
+    let slaves = peers.iter().filter(|&peer| status_of(peer) == 303).count();
+    if masters != 1 || slaves != peers.len() - 1 {
         return fail("a base doesn't have one master", namespace.describe(base));
     }
+    Ok(())
+}
+
+/// A base takes a write through each proxy.
+fn takes_writes(namespace: &mut Namespace, base: Base) -> Verdict<()> {
     for proxy in 0..PROXIES {
-        // A write fails if half of the peers are behind, and brings them up to date.
-        if let Err(status) = namespace.write(proxy, base).or_else(|_| namespace.write(proxy, base))
-        {
+        // The first write fails if half of the peers are behind, and brings them up to date.
+        let result = namespace.write(proxy, base).or_else(|_| namespace.write(proxy, base));
+        if let Err(status) = result {
             let details = format!("{status}; {}", namespace.describe(base));
             return fail("a base takes no write", details);
         }
@@ -202,7 +249,7 @@ fn works(namespace: &mut Namespace, base: Base, peers: Set) -> Verdict<()> {
 
 /// After a write, each peer that is up has each acknowledged write, and clients can read it.
 fn is_readable(namespace: &mut Namespace, watch: &mut Watch, base: Base) -> Verdict<()> {
-    let mut shown = namespace.acknowledged(base);
+    let mut on_all_peers = namespace.acknowledged(base);
     for peer in (namespace.row(base) & namespace.up()).iter() {
         let Some(file) = namespace.file(base, peer) else {
             return fail("a peer has no file", namespace.describe(base));
@@ -217,9 +264,9 @@ fn is_readable(namespace: &mut Namespace, watch: &mut Watch, base: Base) -> Verd
             let details = format!("{lacks:?}; {}", namespace.describe(base));
             return fail("a peer lacks acknowledged writes", details);
         }
-        shown = shown & &file.writes;
+        on_all_peers = on_all_peers & &file.writes;
     }
-    let is_complete = |writes: Writes| (shown.clone() - &writes).is_empty();
+    let is_complete = |writes: Writes| (on_all_peers.clone() - &writes).is_empty();
     if !(0..PROXIES).all(|proxy| namespace.read(proxy, base).is_ok_and(is_complete)) {
         return fail("acknowledged writes can't be read", namespace.describe(base));
     }

@@ -1,4 +1,4 @@
-//! Schedules with faults that last, for the judge of progress in `lasting.rs`.
+//! Schedules with faults that last, for the judge of progress in `progress.rs`.
 
 use itertools::Itertools;
 use proptest::prelude::*;
@@ -11,11 +11,11 @@ use super::{assert_holds, holds, tally};
 use crate::depth;
 use crate::namespace::{Faults, Release};
 
-/// The first service of two bases leaves, and the next free one joins. `defects` begin after their
-/// numbers of requests.
+/// The first service of two bases leaves, and the next free one joins. Each defect begins after its
+/// number of requests.
 fn moving(replicas: usize, defects: &[(usize, Defect)]) -> Schedule {
-    let incidents =
-        defects.iter().map(|&(gap, it)| (Moment::After(gap), Incident::Defect(it))).collect();
+    let incident = |&(gap, defect)| (Moment::After(gap), Incident::Defect(defect));
+    let incidents = defects.iter().map(incident).collect();
     Schedule {
         digits: 1,
         replicas,
@@ -27,6 +27,11 @@ fn moving(replicas: usize, defects: &[(usize, Defect)]) -> Schedule {
         is_lasting: true,
         ..Schedule::default()
     }
+}
+
+/// One base moves its only replica, while clients write.
+fn moving_single_replica(defects: &[(usize, Defect)]) -> Schedule {
+    Schedule { bases: vec![Shape::default()], writes: 100, ..moving(1, defects) }
 }
 
 fn repairing(mut schedule: Schedule) -> Schedule {
@@ -52,10 +57,12 @@ fn variants(schedule: &Schedule) -> impl Iterator<Item = Schedule> {
 
 #[track_caller]
 fn assert_variants_hold(schedule: &Schedule) {
-    // A trace takes longer than the schedule.
-    variants(schedule)
-        .filter(|it| tally::play(it).verdict.is_err())
-        .for_each(|it| assert_holds(&it));
+    for variant in variants(schedule) {
+        // `assert_holds` writes a trace, which takes longer than the schedule itself.
+        if tally::play(&variant).verdict.is_err() {
+            assert_holds(&variant);
+        }
+    }
 }
 
 #[test]
@@ -119,24 +126,19 @@ fn a_damaged_file_never_becomes_the_only_one_of_three() {
 
 #[test]
 fn a_single_replica_survives_a_lost_leave_beside_a_proxy_without_a_flush() {
-    let one = |defects: &[_]| Schedule {
-        bases: vec![Shape::default()],
-        writes: 100,
-        ..moving(1, defects)
-    };
-    for calm in variants(&one(&[])) {
+    for calm in variants(&moving_single_replica(&[])) {
         let routes = tally::play(&calm).routes;
         let leaves = routes.iter().positions(|route| route == "admin/leave");
-        for (at, seed) in leaves.tail(2).cartesian_product(0..depth::pick(1, 10)) {
-            let (release, drain, lost) = (calm.release, calm.drain, (at, Defect::LostLeaves(0)));
-            assert_holds(&Schedule {
+        for (request, seed) in leaves.tail(2).cartesian_product(0..depth::pick(1, 10)) {
+            let with_defects = |defects: &[_]| Schedule {
                 seed,
-                release,
-                drain,
-                has_unnamed_proxy: true,
-                ..one(&[lost])
-            });
-            assert_holds(&Schedule { seed, release, drain, ..one(&[(0, Defect::NoFlush), lost]) });
+                release: calm.release,
+                drain: calm.drain,
+                ..moving_single_replica(defects)
+            };
+            let lost_leave = (request, Defect::LostLeaves(0));
+            assert_holds(&Schedule { has_unnamed_proxy: true, ..with_defects(&[lost_leave]) });
+            assert_holds(&with_defects(&[(0, Defect::NoFlush), lost_leave]));
         }
     }
 }
@@ -147,8 +149,7 @@ fn each_pair_of_lasting_faults_spares_a_single_replica() {
     let all = all.chain([Defect::OrphanNode(0), Defect::NoFlush]).collect_vec();
     let pairs = all.iter().cartesian_product(&all).cartesian_product([(0, 30), (40, 20), (60, 5)]);
     for ((first, second), (start, gap)) in pairs.step_by(depth::pick(211, 1)) {
-        let schedule = moving(1, &[(start, *first), (gap, *second)]);
-        assert_variants_hold(&Schedule { bases: vec![Shape::default()], writes: 100, ..schedule });
+        assert_variants_hold(&moving_single_replica(&[(start, *first), (gap, *second)]));
     }
 }
 
@@ -170,24 +171,34 @@ fn defects(replicas: usize) -> impl Strategy<Value = Defect> {
     ]
 }
 
-fn schedules() -> impl Strategy<Value = Schedule> {
-    let faults = select(&[3, 3, 5, 2, 1][..]).prop_flat_map(|replicas| {
+/// A move that begins with damaged files, or that meets one or two faults on its way.
+fn faulty_moves() -> impl Strategy<Value = Schedule> {
+    select(&[3, 3, 5, 2, 1][..]).prop_flat_map(|replicas| {
+        let mut at_start = Vec::new();
         // Without a second copy, a damaged file is a loss that no run causes.
-        let files =
-            [Defect::WipedSlaves, Defect::ZeroedPages(0)].into_iter().filter(|_| replicas > 1);
-        let files = files.map(|it| vec![(0, it)]).chain([Vec::new()]).collect_vec();
+        if replicas > 1 {
+            at_start.push(vec![(0, Defect::WipedSlaves)]);
+            at_start.push(vec![(0, Defect::ZeroedPages(0))]);
+        }
+        at_start.push(Vec::new());
         let later = proptest::collection::vec((0..100_usize, defects(replicas)), 1..=2);
-        prop_oneof![1 => select(files), 4 => later].prop_map(move |it| moving(replicas, &it))
-    });
-    let cluster = (select(&Release::SUPPORTED[..]), any::<bool>(), prop::bool::weighted(0.2));
-    let habits = (select(&[60, 15, 1][..]), select(&[0, 20, 100][..]), select(&[0, 20][..]));
-    (faults, cluster, habits, (0..1_000_000_u32).no_shrink()).prop_map(
-        |(
-            schedule,
-            (release, has_containers, has_unnamed_proxy),
-            (patience, writes, races),
-            seed,
-        )| Schedule {
+        let all = prop_oneof![1 => select(at_start), 4 => later];
+        all.prop_map(move |defects| moving(replicas, &defects))
+    })
+}
+
+prop_compose! {
+    fn schedules()(
+        schedule in faulty_moves(),
+        release in select(&Release::SUPPORTED[..]),
+        has_containers in any::<bool>(),
+        has_unnamed_proxy in prop::bool::weighted(0.2),
+        patience in select(&[60, 15, 1][..]),
+        writes in select(&[0, 20, 100][..]),
+        races in select(&[0, 20][..]),
+        seed in (0..1_000_000_u32).no_shrink(),
+    ) -> Schedule {
+        Schedule {
             seed,
             release,
             drain: has_containers.then(Drain::default),
@@ -196,8 +207,8 @@ fn schedules() -> impl Strategy<Value = Schedule> {
             writes,
             faults: Faults { races, ..Faults::default() },
             ..schedule
-        },
-    )
+        }
+    }
 }
 
 #[test]

@@ -4,11 +4,13 @@
 //! - Each problem in a report names a fault that was injected. The operator removes that fault.
 //! - Once the faults are over, three commands leave each database healthy, and nothing behind.
 
+use std::mem;
 use std::time::Duration;
 
 use itertools::Itertools;
-use meta0::meta2::{Container, Maintenance, Operation};
-use meta0::run::{Hindrance, Retention};
+use meta0::Base;
+use meta0::meta2::{Container, Handled, Maintenance, Operation};
+use meta0::run::{Hindrance, Retention, RunReport};
 use serde_json::{Value, json};
 
 use super::defect::Defect;
@@ -16,100 +18,130 @@ use super::draining::Runs;
 use super::judge::{self, Verdict, Way, fail};
 use super::operator::{CALM, COMMANDS, Operator};
 use super::schedule::{Incident, Leg, Scope};
-use super::stage::{ADDRESSES, Stage, Subject};
-use crate::namespace::{CALLER_TIMEOUT, Release};
+use super::stage::{ADDRESSES, Stage};
+use crate::namespace::{CALLER_TIMEOUT, Id, Namespace, Release};
 
-/// What a command has printed.
-struct Told {
-    /// Each has a `reason`.
-    problems: Vec<Value>,
+const WRONG_CAUSE: &str = "a report names no fault that was injected";
+
+/// The maximum number of times that one run may send the same copy or link.
+const MAX_REPEATS: u32 = 3;
+
+/// What the operator learns from one command.
+struct Outcome {
+    problems: Vec<Problem>,
     is_complete: bool,
     /// Whether it asks for a repeat when all services are up: for old copies, or for unseen bases.
     wants_repeat: bool,
 }
 
+/// One problem of a report, as JSON with the key `reason`.
+struct Problem(Value);
+
+impl Problem {
+    fn kind(&self) -> &str {
+        self.0["reason"]["kind"].as_str().unwrap_or("")
+    }
+
+    fn doubts_files(&self) -> bool {
+        self.kind() == "may_be_damaged"
+    }
+
+    fn names(&self, defect: Defect) -> bool {
+        defect.is_named(self.kind(), &self.0.to_string())
+    }
+}
+
 impl Operator<'_> {
+    /// Plays a schedule whose faults last until a report names them.
     pub(super) fn play_lasting(&mut self) -> Verdict<()> {
-        let Stage { namespace, .. } = &mut self.player.stage;
-        namespace.settings.faults = self.schedule.faults;
+        self.player.stage.namespace.settings.faults = self.schedule.faults;
         let needs_stop = self.schedule.release == Release::V4_8 && self.schedule.replicas <= 2;
         self.stop_clients(needs_stop);
         let first = &self.schedule.legs[0];
-        let again = Leg { scope: first.scope, ..Leg::default() };
-        let mut told = self.command(first)?;
-        self.routes = std::mem::take(&mut self.player.routes);
-        let mut wants_repeat = told.wants_repeat;
-        // Each turn removes a fault, so this ends.
-        while self.remove_named(&told)? && !self.player.defects.is_empty() {
-            told = self.command(&again)?;
-            wants_repeat |= told.wants_repeat;
+        let repeat = Leg { scope: first.scope, ..Leg::default() };
+
+        let mut outcome = self.command(first)?;
+        self.routes = mem::take(&mut self.player.routes);
+        let mut wants_repeat = outcome.wants_repeat;
+        // Each turn removes a fault, so the loop ends.
+        loop {
+            self.remove_named_faults(&outcome)?;
+            if outcome.problems.is_empty() || self.player.defects.is_empty() {
+                break;
+            }
+            outcome = self.command(&repeat)?;
+            wants_repeat |= outcome.wants_repeat;
         }
-        for defect in std::mem::take(&mut self.player.defects) {
+
+        // The faults that no report has named end too.
+        for defect in mem::take(&mut self.player.defects) {
             defect.end(&mut self.player.stage);
         }
-        let mut is_done = told.is_complete && !wants_repeat;
-        for _ in 0..COMMANDS {
-            if !is_done {
-                let told = self.command(&again)?;
-                self.remove_named(&told)?;
-                is_done = told.is_complete && !told.wants_repeat;
-            }
-        }
-        if !is_done {
-            return fail("three commands don't end in health", "");
+        if !outcome.is_complete || wants_repeat {
+            self.repeat_until_done(&repeat)?;
         }
         self.judge_health(first)
     }
 
-    /// Removes the faults that a report names. Returns whether it has a problem.
-    fn remove_named(&mut self, told: &Told) -> Verdict<bool> {
-        // Only a pair has no third file that could end the doubt about a damaged one.
-        let is_pair = self.player.stage.subjects.iter().all(|it| it.old.len() == 2);
-        let names = |problem: &Value, defect: &Defect| {
-            let kind = problem["reason"]["kind"].as_str().unwrap_or("");
-            defect.is_named(kind, &problem.to_string()) && (is_pair || kind != "may_be_damaged")
-        };
-        let defects = &mut self.player.defects;
-        if let Some(problem) =
-            told.problems.iter().find(|it| !defects.iter().any(|defect| names(it, defect)))
-        {
-            return fail("a report names no fault that was injected", problem);
+    fn repeat_until_done(&mut self, leg: &Leg) -> Verdict<()> {
+        for _ in 0..COMMANDS {
+            let outcome = self.command(leg)?;
+            self.remove_named_faults(&outcome)?;
+            if outcome.is_complete && !outcome.wants_repeat {
+                return Ok(());
+            }
         }
-        for defect in
-            defects.extract_if(.., |defect| told.problems.iter().any(|it| names(it, defect)))
-        {
+        fail("three commands don't end in health", "")
+    }
+
+    /// Removes the faults that a report names. Fails if one of its problems names no fault.
+    fn remove_named_faults(&mut self, outcome: &Outcome) -> Verdict<()> {
+        // With three replicas or more, a third file can end the doubt about a damaged one.
+        let may_doubt = self.player.stage.subjects.iter().all(|subject| subject.old.len() == 2);
+        let defects = &mut self.player.defects;
+        for problem in &outcome.problems {
+            let names_a_fault = defects.iter().any(|&defect| problem.names(defect));
+            if !names_a_fault || (problem.doubts_files() && !may_doubt) {
+                return fail(WRONG_CAUSE, &problem.0);
+            }
+        }
+
+        let is_named =
+            |defect: &mut Defect| outcome.problems.iter().any(|problem| problem.names(*defect));
+        for defect in defects.extract_if(.., is_named) {
             defect.end(&mut self.player.stage);
         }
-        self.has_checked_files |=
-            told.problems.iter().any(|it| it["reason"]["kind"] == "may_be_damaged");
-        Ok(!told.problems.is_empty())
+        self.has_checked_files |= outcome.problems.iter().any(Problem::doubts_files);
+        Ok(())
     }
 
     fn patience(&self) -> Duration {
         Duration::from_secs(self.schedule.patience.unwrap_or(60).into())
     }
 
-    /// Fails if the last run got nowhere for longer than the manual allows for this number of
-    /// databases, one after the other.
+    /// Fails if the last run made no progress for longer than the manual allows. The times of the
+    /// databases add up, since a run may handle them one after the other.
     pub(super) fn judge_time(&self, databases: usize, leg: &Leg) -> Verdict<()> {
-        let stalls = leg
-            .incidents
-            .iter()
-            .map(|(_, it)| if let Incident::Stall(seconds) = *it { u64::from(seconds) } else { 0 });
-        let each = self.patience() + Duration::from_mins(4) + CALLER_TIMEOUT;
+        let per_database = self.patience() + Duration::from_mins(4) + CALLER_TIMEOUT;
+        let mut allowed = per_database * u32::try_from(databases).unwrap();
+        for (_, incident) in &leg.incidents {
+            if let Incident::Stall(seconds) = *incident {
+                allowed += Duration::from_secs(seconds.into());
+            }
+        }
         let lull = self.player.longest_lull;
-        if lull > each * u32::try_from(databases).unwrap() + Duration::from_secs(stalls.sum()) {
+        if lull > allowed {
             return fail("a run takes longer than the manual says", format!("{lull:?}"));
         }
         Ok(())
     }
 
-    /// Fails if the last run blames a service that was never away, or a disk, in a schedule whose disks
-    /// have no faults.
+    /// Judges the reason of a stuck base, in a schedule whose disks have no faults. Fails if the
+    /// reason blames a disk, or a service that was never away.
     pub(super) fn judge_cause(&mut self, reason: &Hindrance) -> Verdict<()> {
         let namespace = &mut self.player.stage.namespace;
         let is_true = match reason {
-            // The services of the directory have names of their own.
+            // The names of the directory's services begin with an m. They are not judged.
             Hindrance::Down { service } => {
                 service.starts_with('m') || namespace.was_absent(service)
             }
@@ -120,82 +152,105 @@ impl Operator<'_> {
             | Hindrance::DiskHangs { .. } => false,
             _ => true,
         };
-        if is_true { Ok(()) } else { fail("a report names no fault that was injected", reason) }
+        if is_true { Ok(()) } else { fail(WRONG_CAUSE, reason) }
     }
 
-    fn command(&mut self, leg: &Leg) -> Verdict<Told> {
+    /// Runs one command. Fails if it takes too long, repeats a request too often, or doesn't begin.
+    fn command(&mut self, leg: &Leg) -> Verdict<Outcome> {
         self.player.pass(Duration::from_secs(10))?;
         self.player.note(|| "=== a command".to_owned());
-        let (outcome, handled) = if self.schedule.drain.is_some() {
+        let mut containers = Vec::new();
+        let result = if self.schedule.drain.is_some() {
             let mut runs = Runs::of([self.on_containers(leg.scope)]);
-            (self.player.drive_through(&mut runs, &leg.incidents)?, runs.handled)
+            let result = self.player.drive_through(&mut runs, &leg.incidents)?;
+            containers = runs.handled;
+            result
         } else {
-            (self.run(&self.options(false), leg)?, Vec::new())
+            self.run(&self.options(false), leg)?
         };
+
         self.judge_time(1, leg)?;
-        if let Some((request, _)) = self.player.changes.iter().find(|(_, count)| **count > 3) {
-            return fail("a run keeps sending the same request", request.join(" "));
+        for (request, count) in &self.player.changes {
+            if *count > MAX_REPEATS {
+                return fail("a run keeps sending the same request", request.join(" "));
+            }
         }
-        let report = match outcome.unwrap() {
-            Ok(report) => report,
-            Err(error) => return fail("a run doesn't begin", error),
-        };
-        let problems =
-            (report.stuck.iter().map(|it| json!({"reason": it.reason, "restart": it.restart})))
-                .chain(handled.iter().filter(|it| it.is_problem()).map(|it| json!(it)))
-                .chain(report.unflushed.iter().map(|_| json!({"reason": {"kind": "unflushed"}})))
-                .chain(report.failure.iter().map(|it| json!({"reason": it})));
-        let has_copies = report.old_copies.iter().any(|it| it.reason != Retention::Kept)
-            || handled.iter().any(|it| !it.old_copies.is_empty());
-        let has_unseen =
-            self.player.preview.iter().flat_map(|it| &it.audit).any(|it| !it.unseen.is_empty());
-        Ok(Told {
-            problems: problems.collect(),
-            is_complete: report.is_complete(),
-            wants_repeat: has_copies || has_unseen,
-        })
+        match result.unwrap() {
+            Ok(report) => Ok(self.read(&report, &containers)),
+            Err(error) => fail("a run doesn't begin", error),
+        }
     }
 
-    /// A rebuild, or the move that the plan of the schedule makes.
+    fn read(&self, report: &RunReport, containers: &[Handled]) -> Outcome {
+        let mut problems = Vec::new();
+        for stuck in &report.stuck {
+            problems.push(json!({"reason": stuck.reason, "restart": stuck.restart}));
+        }
+        for container in containers.iter().filter(|container| container.is_problem()) {
+            problems.push(json!(container));
+        }
+        problems.extend(report.unflushed.iter().map(|_| json!({"reason": {"kind": "unflushed"}})));
+        problems.extend(report.failure.iter().map(|failure| json!({"reason": failure})));
+
+        let has_old_copies = report.old_copies.iter().any(|copy| copy.reason != Retention::Kept)
+            || containers.iter().any(|container| !container.old_copies.is_empty());
+        let audit = self.player.preview.as_ref().and_then(|preview| preview.audit.as_ref());
+        let has_unseen_bases = audit.is_some_and(|audit| !audit.unseen.is_empty());
+        Outcome {
+            problems: problems.into_iter().map(Problem).collect(),
+            is_complete: report.is_complete(),
+            wants_repeat: has_old_copies || has_unseen_bases,
+        }
+    }
+
+    /// A rebuild of the containers, or the move that the plan of the schedule makes.
     fn on_containers(&self, scope: Scope) -> Maintenance {
         let subjects = &self.player.stage.subjects;
         let operation = if matches!(scope, Scope::Audit) {
             Operation::Rebuild { service: None }
         } else {
-            let to =
-                (subjects[0].new - subjects[0].old).iter().next().map(|it| ADDRESSES[it].into());
+            let receiver = (subjects[0].new - subjects[0].old).iter().next();
+            let to = receiver.map(|service| ADDRESSES[service].into());
             Operation::Move { from: ADDRESSES[0].into(), to }
         };
-        let all = subjects.iter().map(|it| it.base.cid().parse::<Container>().unwrap());
-        Maintenance::new(operation, &self.options(false).patience(self.patience()), 0)
-            .of(all.collect_vec())
+        let ids = subjects.iter().map(|subject| subject.base.cid());
+        let containers = ids.map(|id| id.parse::<Container>().unwrap()).collect_vec();
+        let options = self.options(false).patience(self.patience());
+        Maintenance::new(operation, &options, 0).of(containers)
     }
 
+    /// Each database has the planned peers and readable files, and the runs have left nothing.
     fn judge_health(&mut self, leg: &Leg) -> Verdict<()> {
         let Stage { namespace, subjects, .. } = &mut self.player.stage;
-        let is_zeroed = |service| {
-            let mut all = leg.incidents.iter();
-            all.any(
-                |(_, it)| matches!(it, Incident::Defect(it) if *it == Defect::ZeroedPages(service)),
-            )
-        };
-        let way = Way { ends_back: matches!(leg.scope, Scope::Audit), removes_kept: false };
         if self.schedule.has_unnamed_proxy {
             namespace.restart_proxy(1);
         }
         namespace.pass(CALM);
-        for subject @ &Subject { base, .. } in &*subjects {
-            let row = namespace.row(base);
-            // No request shows the damage of a peer that stays among others.
-            let is_checked = row.len() == 1 || !row.iter().any(is_zeroed);
-            if row.iter().any(|it| {
-                namespace.file(base, it).is_none_or(|it| it.damage.is_some() && is_checked)
-            }) {
-                return fail("a service has no readable file", namespace.describe(base));
-            }
+        let way = Way { ends_back: matches!(leg.scope, Scope::Audit), removes_kept: false };
+        for subject in &*subjects {
+            has_readable_files(namespace, subject.base, leg)?;
             judge::finished(namespace, &mut self.player.watch, subject, way)?;
-            judge::leaves_nothing(namespace, base)?;
+            judge::leaves_nothing(namespace, subject.base)?;
         }
         Ok(())
     }
+}
+
+fn has_readable_files(namespace: &Namespace, base: Base, leg: &Leg) -> Verdict<()> {
+    let row = namespace.row(base);
+    // No request shows the damage of a peer that stays among others.
+    let may_be_damaged = row.len() > 1 && row.iter().any(|service| zeroes_pages(leg, service));
+    for service in row.iter() {
+        let file = namespace.file(base, service);
+        if !file.is_some_and(|file| file.damage.is_none() || may_be_damaged) {
+            return fail("a service has no readable file", namespace.describe(base));
+        }
+    }
+    Ok(())
+}
+
+fn zeroes_pages(leg: &Leg, service: Id) -> bool {
+    leg.incidents.iter().any(|(_, incident)| {
+        matches!(incident, Incident::Defect(Defect::ZeroedPages(damaged)) if *damaged == service)
+    })
 }
