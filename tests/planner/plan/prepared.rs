@@ -1,38 +1,49 @@
-//! Plans from a prepared mapping are those that a rebalance makes.
+//! Compares the plans of a prepared mapping with those of a plain rebalance, after each domain
+//! of the cluster is drained or goes down.
 
 use meta0::{BootstrapOptions, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, topology};
 
-/// What a topology could come to: each domain drained, or down.
-fn what_ifs(topology: &Topology) -> impl Iterator<Item = Topology> {
-    let domains = Level::ALL.into_iter().flat_map(|level| topology.domains(level));
-    let sets = domains.map(|domain| topology.members(domain)).chain([&[][..]]);
-    sets.flat_map(|set| [topology.drained(set), topology.with_down(set)])
+/// The topology with each domain drained, with each domain down, and without a change.
+fn variants(topology: &Topology) -> Vec<Topology> {
+    let mut variants = Vec::new();
+    for level in Level::ALL {
+        for domain in topology.domains(level) {
+            let members = topology.members(domain);
+            variants.push(topology.drained(members));
+            variants.push(topology.with_down(members));
+        }
+    }
+    variants.push(topology.drained(&[]));
+    variants.push(topology.with_down(&[]));
+    variants
 }
 
 #[test]
-fn plans_from_a_prepared_mapping_are_the_same() {
-    let mut planned = 0;
+fn a_prepared_mapping_gives_the_same_plans_as_a_rebalance() {
+    let mut plans_with_changes = 0;
     for_all(300, satisfiable(Size::SMALL).every(10, Size::MIDDLE), |instance, seed| {
-        let Instance { topology, rules, tolerance, .. } = &instance;
-        // Half of them name some services by their ids.
-        let mapping = &instance.mapping;
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+        // Half of the mappings keep their service IDs.
         let mapping = if seed % 2 == 0 { mapping.resolve(topology) } else { mapping.clone() };
         let prepared = mapping.prepare(topology, *rules);
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
-        let held = options.clone().hold(instance.some_services());
-        let others = RebalanceOptions::new(Rules::new(2).unwrap());
-        for topology in what_ifs(topology) {
-            for options in [&options, &held, &others] {
-                let plan = mapping.rebalance(&topology, options);
-                assert_eq!(prepared.rebalance(&topology, options), plan);
-                planned += usize::from(plan.is_ok_and(|plan| !plan.is_empty()));
+
+        let whole = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let held = whole.clone().hold(instance.some_services());
+        let other_rules = RebalanceOptions::new(Rules::new(2).unwrap());
+        for variant in variants(topology) {
+            for options in [&whole, &held, &other_rules] {
+                let plan = mapping.rebalance(&variant, options);
+                assert_eq!(prepared.rebalance(&variant, options), plan);
+                if plan.is_ok_and(|plan| !plan.is_empty()) {
+                    plans_with_changes += 1;
+                }
             }
         }
     });
-    assert_if_deep!(planned > 10_000, "{planned}");
+    assert_if_deep!(plans_with_changes > 10_000, "{plans_with_changes}");
 }
 
 /// A prepared mapping looks only at the bases of the services that have changed.
@@ -43,8 +54,9 @@ fn a_prepared_mapping_finds_all_bases_of_a_changed_service() {
     let bootstrap = BootstrapOptions::new(rules);
     let mapping = PrefixMapping::bootstrap(&cluster, digits(2), &bootstrap).unwrap();
     let prepared = mapping.prepare(&cluster, rules);
+
     let options = RebalanceOptions::new(rules);
-    for changed in what_ifs(&cluster) {
-        assert_eq!(prepared.rebalance(&changed, &options), mapping.rebalance(&changed, &options));
+    for variant in variants(&cluster) {
+        assert_eq!(prepared.rebalance(&variant, &options), mapping.rebalance(&variant, &options));
     }
 }

@@ -1,79 +1,143 @@
-//! The senders of copies: the service that leaves, or else evenly the peers in the site of the receiver.
+//! Tests which service sends each copy, by reading the steps of plans.
+//!
+//! The sender is the service that the replica leaves. If this service is down, the peers in the
+//! site of the receiver share the sending.
 
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use meta0::proxy::{Step, StepKind};
-use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Service, Topology};
+use meta0::{Base, Change, Level, Plan, PrefixMapping, RebalanceOptions, Topology};
 use serde_json::Value;
 
+use super::is_up;
 use crate::domains;
 use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{filled, topology};
 
-const SITES: &str = "a1=a.r.h1.v a2=a.r.h2.v a3=a.r.h3.v b1=b.r.h1.v";
-
-/// The sender and the receiver of a copy.
-fn ends(step: &Step) -> [String; 2] {
-    let body: Value = serde_json::from_str(step.body().unwrap()).unwrap();
-    ["from", "to"].map(|key| body[key].as_str().unwrap().to_owned())
+/// The facts of a step that copies a base.
+pub(super) struct CopyStep {
+    base: Base,
+    pub(super) wave: usize,
+    pub(super) sender: String,
+    receiver: String,
 }
 
-fn copies(plan: &Plan, mapping: &PrefixMapping, cluster: &Topology) -> Vec<Step> {
-    let steps = plan.steps(mapping, cluster, "NS").unwrap();
+impl CopyStep {
+    fn of(step: &Step) -> Self {
+        let body: Value = serde_json::from_str(step.body().unwrap()).unwrap();
+        Self {
+            base: step.base(),
+            wave: step.wave(),
+            sender: body["from"].as_str().unwrap().to_owned(),
+            receiver: body["to"].as_str().unwrap().to_owned(),
+        }
+    }
+}
+
+fn copy_steps(plan: &Plan, before: &PrefixMapping, cluster: &Topology) -> Vec<Step> {
+    let steps = plan.steps(before, cluster, "NS").unwrap();
     steps.filter(|step| step.kind() == StepKind::Copy).collect()
 }
 
-/// A mapping, and the plan that moves all its bases from a dead service to `a3`.
-fn exchange() -> (PrefixMapping, Plan) {
-    let before = filled(1, &["a1", "a2", "b1", "dead"], "");
-    let plan = before.diff(&filled(1, &["a1", "a2", "a3", "b1"], "")).unwrap();
-    (before, plan)
+pub(super) fn copies(plan: &Plan, before: &PrefixMapping, cluster: &Topology) -> Vec<CopyStep> {
+    copy_steps(plan, before, cluster).iter().map(CopyStep::of).collect()
+}
+
+/// The token of a site. Locations that have no such token are in the site `None`.
+type Site<'a> = Option<&'a str>;
+
+#[track_caller]
+fn site<'a>(cluster: &'a Topology, name: &str) -> Site<'a> {
+    domains::find(cluster, name).unwrap().location().token(Level::Site)
+}
+
+/// The sites in which at least one of these services is up.
+fn live_sites<'a, 'n>(
+    cluster: &'a Topology,
+    names: impl Iterator<Item = &'n str>,
+) -> BTreeSet<Site<'a>> {
+    names.filter(|name| is_up(cluster, name)).map(|name| site(cluster, name)).collect()
+}
+
+/// A change, with the sites in which its base has a replica up just before the change.
+struct ChangeWithSites<'a> {
+    change: Change<'a>,
+    live_sites: BTreeSet<Site<'a>>,
+}
+
+/// Replays the changes of the bases that have a replica up before the plan.
+fn replay<'a>(
+    plan: &'a Plan,
+    before: &'a PrefixMapping,
+    cluster: &'a Topology,
+) -> Vec<ChangeWithSites<'a>> {
+    let mut replayed = Vec::new();
+    for base in plan.changed_bases() {
+        let mut row = before.services_of(base).collect_vec();
+        if !row.iter().any(|name| is_up(cluster, name)) {
+            continue;
+        }
+        for change in plan.changes().filter(|change| change.base == base) {
+            let live_sites = live_sites(cluster, row.iter().copied());
+            replayed.push(ChangeWithSites { change, live_sites });
+            if let Some(position) = row.iter().position(|&name| Some(name) == change.from) {
+                row.remove(position);
+            }
+            row.extend(change.to);
+        }
+    }
+    replayed
 }
 
 #[test]
 fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiver() {
-    let (mut near, mut far) = (0, 0);
+    let mut local_copies = 0;
+    let mut remote_copies = 0;
     for_all(200, satisfiable(Size::SMALL), |instance, _| {
         let cluster = &instance.topology;
         let before = instance.mapping.resolve(cluster);
         let plan = before.rebalance(cluster, &RebalanceOptions::new(instance.rules)).unwrap();
-        let service = |name: &str| cluster.services().iter().find(|it| it.address() == name);
-        let site = |name: &str| service(name).unwrap().location().token(Level::Site);
-        let (copies, stopped) =
-            (copies(&plan, &before, cluster), before.bases_without_quorum(cluster));
-        let mut crossing = 0;
-        let is_up = |name: &str| service(name).is_some_and(Service::is_up);
-        for base in plan.changed_bases().filter(|&base| before.services_of(base).any(is_up)) {
-            let mut row = before.services_of(base).collect_vec();
-            for change in plan.changes().filter(|change| change.base == base) {
-                let up = row.iter().filter(|name| is_up(name));
-                let sites: BTreeSet<_> = up.map(|name| site(name)).collect();
-                if let Some(to) = change.to.filter(|_| !sites.is_empty()) {
-                    let leaver = change.from.filter(|name| is_up(name));
-                    let is_near =
-                        leaver.map_or(sites.contains(&site(to)), |it| site(it) == site(to));
-                    crossing += usize::from(!is_near);
-                    // A base without a quorum is copied from the survivor that stays longest.
-                    let own =
-                        copies.iter().filter(|it| it.base() == base && !stopped.contains(&base));
-                    for [sender, _] in own.map(ends).filter(|[_, receiver]| receiver == to) {
-                        assert_eq!(site(&sender) == site(to), is_near, "{change} from {sender}");
-                        assert!(leaver.is_none_or(|it| it == sender), "{change} from {sender}");
-                        *if is_near { &mut near } else { &mut far } += 1;
-                    }
+
+        // A base without a quorum is copied from the survivor that stays longest.
+        let without_quorum = before.bases_without_quorum(cluster);
+        let mut copies = copies(&plan, &before, cluster);
+        copies.retain(|copy| !without_quorum.contains(&copy.base));
+
+        let mut cross_site_copies = 0;
+        for ChangeWithSites { change, live_sites } in replay(&plan, &before, cluster) {
+            let Some(receiver) = change.to else { continue };
+            if live_sites.is_empty() {
+                continue;
+            }
+            let receiver_site = site(cluster, receiver);
+            let live_leaver = change.from.filter(|name| is_up(cluster, name));
+            let is_local = match live_leaver {
+                Some(leaver) => site(cluster, leaver) == receiver_site,
+                None => live_sites.contains(&receiver_site),
+            };
+            cross_site_copies += usize::from(!is_local);
+
+            let is_its_copy =
+                |copy: &&CopyStep| copy.base == change.base && copy.receiver == receiver;
+            for CopyStep { sender, .. } in copies.iter().filter(is_its_copy) {
+                let context = format!("{change} is sent by {sender}");
+                assert_eq!(site(cluster, sender) == receiver_site, is_local, "{context}");
+                assert!(live_leaver.is_none_or(|leaver| leaver == sender), "{context}");
+                if is_local {
+                    local_copies += 1;
+                } else {
+                    remote_copies += 1;
                 }
-                if let Some(at) = row.iter().position(|&name| Some(name) == change.from) {
-                    row.remove(at);
-                }
-                row.extend(change.to);
             }
         }
-        assert_eq!(plan.cross_site_copies(&before, cluster), crossing);
+        assert_eq!(plan.cross_site_copies(&before, cluster), cross_site_copies);
     });
-    assert_if_deep!(near > 100 && far > 100, "{near} and {far}");
+    assert_if_deep!(local_copies > 100, "{local_copies}");
+    assert_if_deep!(remote_copies > 100, "{remote_copies}");
 }
 
+/// Only the first copy of a base into a new site may lack a peer in this site.
 #[test]
 fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
     for_all(4_000, satisfiable(Size::SMALL), |instance, _| {
@@ -81,60 +145,66 @@ fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
         let before = instance.mapping.resolve(cluster);
         let plan = before.rebalance(cluster, &RebalanceOptions::new(instance.rules)).unwrap();
         let after = before.apply(&plan).unwrap();
-        let new_sites = |base| {
-            let [was, is] = [&before, &after].map(|mapping| -> BTreeSet<_> {
-                let services =
-                    mapping.services_of(base).filter_map(|it| domains::find(cluster, it));
-                services
-                    .filter(|it| it.is_up())
-                    .map(|it| it.location().token(Level::Site))
-                    .collect()
-            });
-            if was.is_empty() { 0 } else { is.difference(&was).count() }
-        };
-        let unavoidable: usize = before.digits().bases().map(new_sites).sum();
-        let site = |name| {
-            domains::find(cluster, name)
-                .filter(|it| it.is_up())
-                .map(|it| it.location().token(Level::Site))
-        };
-        let mut without_local_peer = 0;
-        for base in
-            plan.changed_bases().filter(|&it| before.services_of(it).any(|it| site(it).is_some()))
-        {
-            let mut sites = before.services_of(base).filter_map(site).collect_vec();
-            for change in plan.changes().filter(|change| change.base == base) {
-                let [from, to] = [change.from, change.to].map(|name| site(name?));
-                without_local_peer += usize::from(to.is_some_and(|it| !sites.contains(&it)));
-                sites.iter().position(|it| Some(*it) == from).map(|at| sites.remove(at));
-                sites.extend(to);
+
+        let mut new_sites = 0;
+        for base in before.digits().bases() {
+            let sites_before = live_sites(cluster, before.services_of(base));
+            let sites_after = live_sites(cluster, after.services_of(base));
+            if !sites_before.is_empty() {
+                new_sites += sites_after.difference(&sites_before).count();
             }
         }
-        assert_eq!(without_local_peer, unavoidable);
+
+        let mut copies_without_local_peer = 0;
+        for ChangeWithSites { change, live_sites } in replay(&plan, &before, cluster) {
+            let Some(receiver) = change.to else { continue };
+            if is_up(cluster, receiver) && !live_sites.contains(&site(cluster, receiver)) {
+                copies_without_local_peer += 1;
+            }
+        }
+        assert_eq!(copies_without_local_peer, new_sites);
     });
+}
+
+/// Three services in the site `a`, and one in the site `b`.
+const TWO_SITES: &str = "a1=a.r.h1.v a2=a.r.h2.v a3=a.r.h3.v b1=b.r.h1.v";
+
+/// A mapping, and the plan that moves all its 16 bases from a dead service to `a3`.
+fn replacement_of_a_dead_service() -> (PrefixMapping, Plan) {
+    let before = filled(1, &["a1", "a2", "b1", "dead"], "");
+    let plan = before.diff(&filled(1, &["a1", "a2", "a3", "b1"], "")).unwrap();
+    (before, plan)
 }
 
 #[test]
 fn the_peers_in_the_site_share_the_sending_and_keep_the_limit_of_a_wave() {
-    let ((before, plan), cluster) = (exchange(), topology(SITES));
+    let cluster = topology(TWO_SITES);
+    let (before, plan) = replacement_of_a_dead_service();
     let plan = plan.max_per_live_service(2, &before, &cluster);
     let copies = copies(&plan, &before, &cluster);
-    let sent = copies.iter().map(|step| ends(step)[0].clone()).counts();
-    assert_eq!((sent.len(), sent["a1"], sent["a2"]), (2, 8, 8));
-    let in_waves = copies.iter().map(|step| (step.wave(), ends(step)[0].clone())).counts();
-    assert!(in_waves.values().all(|&count| count <= 2), "{in_waves:?}");
+
+    let sent = copies.iter().map(|copy| copy.sender.as_str()).counts();
+    assert_eq!(sent.len(), 2);
+    assert_eq!(sent["a1"], 8);
+    assert_eq!(sent["a2"], 8);
+
+    let sent_per_wave = copies.iter().map(|copy| (copy.wave, &copy.sender)).counts();
+    assert!(sent_per_wave.values().all(|&count| count <= 2), "{sent_per_wave:?}");
 }
 
 #[test]
-fn steps_that_were_made_without_sites_verify() {
-    let ((before, plan), cluster) = (exchange(), topology(SITES));
+fn steps_that_were_made_without_sites_verify_unless_a_sender_is_edited() {
+    let cluster = topology(TWO_SITES);
     let one_site = topology("a1=h1.v a2=h2.v a3=h3.v b1=h4.v");
-    assert_ne!(copies(&plan, &before, &one_site), copies(&plan, &before, &cluster));
+    let (before, plan) = replacement_of_a_dead_service();
+    assert_ne!(copy_steps(&plan, &before, &one_site), copy_steps(&plan, &before, &cluster));
+
     for made_for in [&one_site, &cluster] {
+        let steps = plan.steps(&before, made_for, "NS").unwrap();
         let mut file = Vec::new();
-        plan.write_json_with_steps(&mut file, plan.steps(&before, made_for, "NS").unwrap())
-            .unwrap();
+        plan.write_json_with_steps(&mut file, steps).unwrap();
         assert!(plan.verify_steps(&file, &before, &cluster).unwrap() > 0);
+
         let text = String::from_utf8(file).unwrap();
         let forged = text.replacen(r#"\"from\":\"a1\""#, r#"\"from\":\"b1\""#, 1);
         assert!(plan.verify_steps(forged, &before, &cluster).is_err());

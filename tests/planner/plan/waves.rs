@@ -1,0 +1,247 @@
+//! Tests the safety, the order and the size of waves, by replaying plans one wave at a time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+use meta0::{Base, Change, Plan, PrefixMapping, RebalanceOptions, Rules, Topology};
+
+use super::senders::copies;
+use super::{is_up, plans};
+use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::judge::{self, Caps, Standing};
+use crate::notation::{filled, mapping, rules, topology};
+use crate::restricted::crowded_rack;
+
+/// The names of the services of each base.
+type Rows<'a> = BTreeMap<Base, Vec<&'a str>>;
+
+/// Replays a plan, and panics unless:
+///
+/// - each wave moves at most one replica of a base,
+/// - no base is worse after any wave than before the plan,
+/// - the last wave ends in the mapping that `apply` returns, within the maximum loads.
+#[track_caller]
+pub(crate) fn assert_waves_are_safe(instance: &Instance, plan: &Plan) {
+    let Instance { topology, mapping, rules, .. } = instance;
+    let caps = Caps::draining(topology, mapping.digits(), *rules, plan.drained());
+    let standing = |row: &[&str]| Standing::of(row.iter().copied(), &caps);
+    let before = mapping.resolve(topology);
+    let mut rows = rows_of(&before);
+    let at_start: BTreeMap<_, _> = rows.iter().map(|(&base, row)| (base, standing(row))).collect();
+
+    for wave in plan.waves() {
+        let mut moved_bases = BTreeSet::new();
+        for change in wave.changes() {
+            if change.to.is_some() {
+                assert!(moved_bases.insert(change.base), "base {} moves twice", change.base);
+            }
+            apply_to_row(change, rows.get_mut(&change.base).unwrap());
+        }
+        for Change { base, .. } in wave.changes() {
+            let worse = standing(&rows[&base]).worse_than(&at_start[&base], *rules);
+            assert_eq!(worse, None, "base {base}");
+        }
+    }
+
+    let after = mapping.apply(plan).unwrap().resolve(topology);
+    assert_eq!(as_sets(rows), as_sets(rows_of(&after)));
+    judge::assert_max_loads_kept(mapping, &after, topology);
+}
+
+/// Makes a change in the list of the services of its base.
+#[track_caller]
+pub(super) fn apply_to_row<'a>(change: Change<'a>, row: &mut Vec<&'a str>) {
+    if let Some(from) = change.from {
+        let position = row.iter().position(|&name| name == from);
+        row.swap_remove(position.expect("the base is on the service that it leaves"));
+    }
+    row.extend(change.to);
+}
+
+fn rows_of(mapping: &PrefixMapping) -> Rows<'_> {
+    mapping.digits().bases().map(|base| (base, mapping.services_of(base).collect())).collect()
+}
+
+fn as_sets(rows: Rows<'_>) -> Vec<BTreeSet<&str>> {
+    rows.into_values().map(BTreeSet::from_iter).collect()
+}
+
+#[test]
+fn waves_are_safe_with_and_without_a_limit_per_service() {
+    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+        let limit = usize::try_from(1 + seed % 3).unwrap();
+        for plan in plans(&instance, seed) {
+            assert_waves_are_safe(&instance, &plan);
+            assert_waves_are_safe(&instance, &plan.max_per_service(limit));
+        }
+    });
+}
+
+#[test]
+fn waves_keep_a_rule_that_no_other_rule_implies() {
+    let (topology, mapping, rules) = crowded_rack();
+    let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
+    assert!(plan.multi_move_bases() > 0);
+    assert_waves_are_safe(&Instance::new(topology, mapping, rules), &plan);
+}
+
+/// The unknown services sort after the known ones (`x`, `y`) or before them (`0`, `1`).
+#[test]
+fn removals_of_excess_replicas_keep_the_quorum_beside_unknown_services() {
+    let topology = topology("a=v0 b=v1 c=v2");
+    let rules = Rules::new(1).unwrap();
+    for row in ["a b x", "a b c x y", "0 a b", "0 1 a b c"] {
+        let instance = Instance::new(topology.clone(), mapping(0, &format!(": {row}")), rules);
+        let whole = RebalanceOptions::new(rules);
+        for options in [whole.clone().max_moves(0), whole.clone().max_moves_per_base(1), whole] {
+            let plan = instance.mapping.rebalance(&topology, &options).unwrap();
+            assert_waves_are_safe(&instance, &plan);
+        }
+    }
+}
+
+/// An urgent change is the first change of a base that has a replica up, but no quorum. It may
+/// miss a wave only because another urgent change uses its sender or its receiver there.
+#[test]
+fn bases_without_a_quorum_start_before_all_others() {
+    let mut missed_waves = 0;
+    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+        let plans = plans(&instance, seed);
+        let Instance { topology, mapping, .. } = &instance;
+        let urgent_bases = mapping.bases_to_revive(topology);
+        for plan in plans {
+            let plan = plan.max_per_live_service(1, mapping, topology);
+            assert_waves_are_safe(&instance, &plan);
+            for wave in plan.waves() {
+                assert!(wave.changes().is_sorted_by_key(|change| change.base));
+            }
+
+            let urgent_waves = first_changes_by_wave(&plan, &urgent_bases);
+            for (number, wave) in urgent_waves.iter().enumerate() {
+                for &change in wave {
+                    assert_competes_in_each_wave(change, &urgent_waves[..number], topology);
+                    missed_waves += number;
+                }
+            }
+        }
+    });
+    assert_if_deep!(missed_waves > 100, "{missed_waves}");
+}
+
+/// The waves of a plan, reduced to the first change of each of these bases.
+fn first_changes_by_wave<'a>(plan: &'a Plan, bases: &[Base]) -> Vec<Vec<Change<'a>>> {
+    let mut started = BTreeSet::new();
+    let mut waves = Vec::new();
+    for wave in plan.waves() {
+        let mut first_changes = Vec::new();
+        for change in wave.changes() {
+            if bases.contains(&change.base) && started.insert(change.base) {
+                first_changes.push(change);
+            }
+        }
+        waves.push(first_changes);
+    }
+    waves
+}
+
+#[track_caller]
+fn assert_competes_in_each_wave(
+    change: Change<'_>,
+    waves: &[Vec<Change<'_>>],
+    topology: &Topology,
+) {
+    for (number, wave) in waves.iter().enumerate() {
+        let has_competitor = wave.iter().any(|&other| may_share_a_service(change, other, topology));
+        assert!(has_competitor, "{change} fits into wave {number}");
+    }
+}
+
+/// Whether two changes may have the same sender or the same receiver.
+fn may_share_a_service(a: Change<'_>, b: Change<'_>, topology: &Topology) -> bool {
+    let leaves_live_service =
+        |change: Change<'_>| change.from.is_some_and(|name| is_up(topology, name));
+    // If the old service is down, another one sends the copy, and the change doesn't name it.
+    let has_unnamed_sender =
+        |change: Change<'_>| change.to.is_some() && !leaves_live_service(change);
+
+    let has_same_sender = leaves_live_service(a) && a.from == b.from;
+    let has_same_receiver = a.to.is_some() && a.to == b.to;
+    has_same_sender || has_same_receiver || has_unnamed_sender(a) || has_unnamed_sender(b)
+}
+
+/// The last replica of each base has to move too, but only after the first new copy.
+#[test]
+fn every_base_has_a_quorum_after_as_few_waves_as_possible() {
+    let cluster = topology("a=h1.v1 b=h1.v2 c=h2.v!down d=h3.v!down e=h4.v f=h5.v");
+    let before = filled(1, &["a", "c", "d"], "");
+    let without_quorum = |plan: &Plan, waves| {
+        before.apply_waves(plan, waves).unwrap().bases_without_quorum(&cluster).len()
+    };
+
+    let plan = before.rebalance(&cluster, &RebalanceOptions::new(rules(3, 2))).unwrap();
+    assert_eq!(without_quorum(&plan, 1), 0, "{plan}");
+
+    // Only `a` can send the first copy of the 16 bases.
+    let limited = plan.max_per_live_service(4, &before, &cluster);
+    let after_each_wave = (1..=4).map(|waves| without_quorum(&limited, waves)).collect_vec();
+    assert_eq!(after_each_wave, [12, 8, 4, 0], "{limited}");
+}
+
+#[test]
+fn services_that_send_for_a_service_that_is_down_keep_the_limit_of_a_wave() {
+    let cluster = topology("a=h1!down b=h2 c=h3 d=h4 e=h5 f=h6");
+    let before = filled(2, &["a", "b", "c"], "");
+    let options = RebalanceOptions::new(Rules::new(3).unwrap());
+    let plan = before.rebalance(&cluster, &options).unwrap();
+    let plan = plan.max_per_live_service(10, &before, &cluster);
+
+    let copies = copies(&plan, &before, &cluster);
+    let sent_per_wave = copies.iter().map(|copy| (copy.wave, &copy.sender)).counts();
+    assert!(sent_per_wave.values().all(|&count| count <= 10), "{sent_per_wave:?}");
+    // Both `b` and `c` send, so a wave has room for 20 copies.
+    assert!(plan.waves().len() <= plan.moves().div_ceil(20) + 2, "{plan}");
+}
+
+#[test]
+fn max_per_wave_divides_the_waves_and_keeps_the_changes() {
+    let old = filled(1, &["a", "b"], "");
+    let new = filled(1, &["c", "d"], "");
+    let plan = old.diff(&new).unwrap();
+    assert!(plan.waves().map(|wave| wave.len()).eq([16, 16]));
+
+    for limit in [0, 1, 5, 16, usize::MAX] {
+        let divided = plan.clone().max_per_wave(limit);
+        // A limit of 0 counts as 1.
+        let max_len = limit.max(1);
+        assert!(divided.changes().eq(plan.changes()));
+        assert!(divided.waves().all(|wave| (1..=max_len).contains(&wave.len())));
+        assert_eq!(divided.waves().len(), 2 * 16_usize.div_ceil(max_len));
+        assert_eq!(old.apply(&divided).unwrap(), new);
+        assert_eq!(Plan::from_json(divided.to_json()).unwrap(), divided);
+    }
+
+    let empty = old.diff(&old).unwrap();
+    assert_eq!(empty.clone().max_per_wave(3), empty);
+}
+
+#[test]
+fn iterators_over_waves_and_changes_are_reversible_and_have_exact_lengths() {
+    for_all(200, satisfiable(Size::SMALL), |instance, seed| {
+        for plan in plans(&instance, seed) {
+            let plan = plan.max_per_service(2);
+            let waves = plan.waves().map(|wave| wave.changes().collect_vec()).collect_vec();
+            let reversed = plan.waves().rev().flat_map(|wave| wave.changes().rev()).collect_vec();
+            assert!(reversed.iter().rev().eq(waves.iter().flatten()));
+            assert!(plan.changes().rev().eq(reversed));
+
+            for (number, changes) in waves.iter().enumerate() {
+                let wave = plan.wave(number).unwrap();
+                assert_eq!(wave.len(), changes.len());
+                assert_eq!(wave.changes().len(), changes.len());
+                assert!(wave.changes().eq(changes.iter().copied()));
+            }
+            assert_eq!(plan.waves().len(), waves.len());
+            assert!(plan.wave(waves.len()).is_none());
+        }
+    });
+}
