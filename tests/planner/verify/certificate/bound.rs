@@ -1,66 +1,72 @@
-//! Certificates with any numbers: what they prove, and what is refused.
+//! Tests certificates with arbitrary numbers: their bound never exceeds the optimum, and invalid
+//! numbers and names are refused.
 
 use itertools::Itertools;
 use meta0::proof::{Certificate, Goal};
-use meta0::{Domain, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+use meta0::{Domain, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{digits, topology};
 
-/// The tokens of a domain down to its level, empty where its services have none.
-fn name(topology: &Topology, domain: &Domain) -> String {
-    let first = topology.service(topology.members(domain)[0]).unwrap();
+/// The name of a domain in a certificate: all tokens down to its level. A missing token is empty.
+fn domain_name(topology: &Topology, domain: &Domain) -> String {
+    let member = topology.service(topology.members(domain)[0]).unwrap();
     let levels = Level::ALL[..=domain.level().index()].iter();
-    levels.map(|&level| first.location().token(level).unwrap_or_default()).join(".")
+    levels.map(|&level| member.location().token(level).unwrap_or_default()).join(".")
 }
 
-/// A small number, or a multiple of a weight of loads, for everything.
-fn random(topology: &Topology, seed: u64) -> Certificate {
+/// A certificate with a random number for the root, for each service and for each domain.
+fn random_certificate(topology: &Topology, seed: u64) -> Certificate {
+    // The costs of a move, and of a replica outside the band of a domain or of a service.
+    let scales = [1, 1, 1, 1 << 20, 1 << 40];
     let mut rng = StdRng::seed_from_u64(seed);
-    let scale = [1, 1, 1, 1 << 20, 1 << 40][rng.random_range(0..5)];
-    let mut next = || rng.random_range(-2..3_i64) * scale;
-    let mut certificate = Certificate::default().with_root(next()).unwrap();
-    for service in topology.services().iter().map(Service::address) {
-        certificate = certificate.with_service(service, next()).unwrap();
+    let scale = scales[rng.random_range(0..scales.len())];
+    let mut random_number = || rng.random_range(-2..3_i64) * scale;
+
+    let mut certificate = Certificate::default().with_root(random_number()).unwrap();
+    for service in topology.services() {
+        certificate = certificate.with_service(service.address(), random_number()).unwrap();
     }
-    for domain in Level::ALL.into_iter().flat_map(|level| topology.domains(level)) {
-        let name = name(topology, domain);
-        certificate = certificate.with_domain(domain.level(), &name, next()).unwrap();
+    for level in Level::ALL {
+        for domain in topology.domains(level) {
+            let name = domain_name(topology, domain);
+            certificate = certificate.with_domain(domain.level(), &name, random_number()).unwrap();
+        }
     }
     certificate
 }
 
 #[test]
-fn no_numbers_prove_more_than_the_optimum() {
+fn no_certificate_proves_more_than_the_optimum() {
     for_all(2_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let mut options = RebalanceOptions::new(*rules);
         if seed % 3 == 0 {
-            options = options.hold(instance.some_services());
-            options = options.hold_bases(instance.some_bases());
+            options = options.hold(instance.some_services()).hold_bases(instance.some_bases());
         }
         let Some(plan) = instance.rebalance(&options) else { return };
         let goal = plan.goal().unwrap();
-        let prove =
-            |certificate: &Certificate| certificate.lower_bound(mapping, topology, goal).unwrap();
-        let best = prove(plan.certificate().unwrap());
+
+        let optimum = plan.certificate().unwrap().lower_bound(mapping, topology, goal).unwrap();
+        // If loads may miss their bands, the bound of a certificate includes penalties for them.
         if !goal.may_miss_bands() {
-            // The planner can stop at a weaker bound that equals its number of moves.
-            assert_eq!(Some(best), plan.lower_bound().map(|bound| bound as i128));
+            assert_eq!(Some(optimum), plan.lower_bound().map(|bound| bound as i128));
         }
-        for certificate in [seed, !seed].map(|seed| random(topology, seed)) {
-            let found = prove(&certificate);
-            assert!(found <= best, "{found} of {best}: {certificate}");
+
+        for seed in [seed, !seed] {
+            let certificate = random_certificate(topology, seed);
+            let bound = certificate.lower_bound(mapping, topology, goal).unwrap();
+            assert!(bound <= optimum, "{bound} is above {optimum}: {certificate}");
         }
     });
 }
 
 #[test]
-fn a_certificate_is_read_as_it_is_written() {
+fn a_written_certificate_is_read_back_unchanged() {
     for_all(300, instances(Size::SMALL), |instance, seed| {
-        let certificate = random(&instance.topology, seed);
+        let certificate = random_certificate(&instance.topology, seed);
         let json = serde_json::to_string(&certificate).unwrap();
         assert_eq!(serde_json::from_str::<Certificate>(&json).unwrap(), certificate);
     });
@@ -68,23 +74,42 @@ fn a_certificate_is_read_as_it_is_written() {
 
 #[test]
 fn numbers_for_unknown_names_are_refused() {
-    let (topology, mapping) = (topology("a=h.v"), PrefixMapping::new(digits(0)));
+    let topology = topology("a=h.v");
+    let mapping = PrefixMapping::new(digits(0));
     let goal = Goal::Rebalance(RebalanceOptions::new(Rules::new(1).unwrap()));
-    let prove = |certificate: &Certificate| certificate.lower_bound(&mapping, &topology, &goal);
-    let named = |level, name| Certificate::default().with_domain(level, name, 1).unwrap();
-    assert_eq!(prove(&named(Level::Host, "..h")), Ok(1));
-    let refused = prove(&named(Level::Rack, "r")).unwrap_err().to_string();
-    assert_eq!(refused, "the certificate has a number for rack \"r\", which has no services");
-    assert!(prove(&Certificate::default().with_service("b", 1).unwrap()).is_err());
+
+    let known_host = Certificate::default().with_domain(Level::Host, "..h", 1).unwrap();
+    assert_eq!(known_host.lower_bound(&mapping, &topology, &goal), Ok(1));
+
+    let unknown_rack = Certificate::default().with_domain(Level::Rack, "r", 1).unwrap();
+    assert_eq!(
+        unknown_rack.lower_bound(&mapping, &topology, &goal).unwrap_err().to_string(),
+        "the certificate has a number for rack \"r\", which has no services"
+    );
+
+    let unknown_service = Certificate::default().with_service("b", 1).unwrap();
+    assert!(unknown_service.lower_bound(&mapping, &topology, &goal).is_err());
+}
+
+fn read(text: &str) -> Result<Certificate, String> {
+    serde_json::from_str(text).map_err(|error| error.to_string())
 }
 
 #[test]
-fn numbers_are_refused_if_they_are_too_large_or_stand_twice() {
-    assert!(Certificate::default().with_root((1 << 60) + 1).is_err());
-    let read = |text| serde_json::from_str::<Certificate>(text).map_err(|error| error.to_string());
+fn a_zero_is_the_same_as_no_number() {
     assert_eq!(read(r#"{"root": 0, "site": {"a": 0}}"#), Ok(Certificate::default()));
-    let refused = read(r#"{"site": {"a": 1, "a": 2}}"#).unwrap_err();
-    assert_eq!(refused, "\"a\" has two numbers at line 1 column 25");
-    assert!(read(r#"{"service": {"a": 1152921504606846977}}"#).is_err());
+}
+
+#[test]
+fn numbers_above_2_to_the_60_are_refused() {
+    let too_large = (1 << 60) + 1;
+    assert!(Certificate::default().with_root(too_large).is_err());
+    assert!(read(&format!(r#"{{"service": {{"a": {too_large}}}}}"#)).is_err());
+}
+
+#[test]
+fn duplicate_names_and_unknown_keys_are_refused() {
+    let message = read(r#"{"site": {"a": 1, "a": 2}}"#).unwrap_err();
+    assert_eq!(message, "\"a\" has two numbers at line 1 column 25");
     assert!(read(r#"{"rot": 1}"#).is_err());
 }
