@@ -1,4 +1,5 @@
-//! The guards: input that looks like a mistake, and plans that make a cluster less safe.
+//! Tests the guards on examples: `mistakes` finds input that is probably wrong, and `safety` finds
+//! plans that make a cluster less safe.
 
 use itertools::Itertools;
 use meta0::questions::Harm;
@@ -8,16 +9,18 @@ use meta0::{
 
 use crate::notation::{digits, filled, mapping, topology};
 
-/// Hosts with one service each. The first `main` are named `m0`, `m1`, …, and the others `b0`, ….
-fn sites(main: usize, backup: usize) -> Topology {
-    let main = (0..main).map(|n| format!("m{n}=main.r.h{n}.d"));
-    topology(&main.chain((0..backup).map(|n| format!("b{n}=backup.r.h{n}.d"))).join(" "))
+/// Two sites with one service on each host: `m0`, `m1`, … in `main`, and `b0`, `b1`, … in `backup`.
+fn sites(main_hosts: usize, backup_hosts: usize) -> Topology {
+    let main = (0..main_hosts).map(|host| format!("m{host}=main.r.h{host}.d"));
+    let backup = (0..backup_hosts).map(|host| format!("b{host}=backup.r.h{host}.d"));
+    topology(&main.chain(backup).join(" "))
 }
 
 fn options() -> RebalanceOptions {
     RebalanceOptions::new(Rules::default())
 }
 
+/// A mapping of 256 bases with 3 replicas.
 fn bootstrap(topology: &Topology) -> PrefixMapping {
     PrefixMapping::bootstrap(topology, digits(2), &BootstrapOptions::new(Rules::default())).unwrap()
 }
@@ -29,82 +32,111 @@ fn bases_with(mapping: &PrefixMapping, replicas: usize, letter: char) -> Vec<Bas
 }
 
 #[test]
-fn a_list_cut_to_5_of_8_services_is_a_mistake_and_its_plan_names_the_empty_bases() {
-    let all = (0..8).map(|n| format!("{}{n}=h{n}.d", if n < 5 { 'a' } else { 'x' })).collect_vec();
-    let (whole, cut) = (topology(&all.join(" ")), topology(&all[..5].join(" ")));
+fn a_truncated_list_of_services_is_a_mistake_and_its_plan_names_the_empty_bases() {
+    let first_five = "a0=h0.d a1=h1.d a2=h2.d a3=h3.d a4=h4.d";
+    let truncated = topology(first_five);
+    let whole = topology(&format!("{first_five} x5=h5.d x6=h6.d x7=h7.d"));
     let mapping = bootstrap(&whole);
     let dead = bases_with(&mapping, 3, 'x');
     assert!(dead.len() > 1);
     assert_eq!(mapping.mistakes(&whole, &options()), []);
 
-    let found = mapping.mistakes(&cut, &options());
+    let mistakes = mapping.mistakes(&truncated, &options());
     let [
         Mistake::UnknownServices { services, replicas, all, .. },
         Mistake::DeadBases { bases, .. },
-    ] = &found[..]
+    ] = &mistakes[..]
     else {
-        panic!("{found:?}")
+        panic!("{mistakes:?}")
     };
-    assert_eq!((services.join(" "), *replicas, *all), ("x5 x6 x7".to_owned(), 3 * 96, 8 * 96));
+    // Each of the 8 services has 96 replicas.
+    assert_eq!(services.join(" "), "x5 x6 x7");
+    assert_eq!(*replicas, 3 * 96);
+    assert_eq!(*all, 8 * 96);
     assert_eq!(*bases, dead);
 
-    let plan = mapping.rebalance(&cut, &options()).unwrap();
+    let plan = mapping.rebalance(&truncated, &options()).unwrap();
     assert_eq!(plan.starting_empty().collect_vec(), dead);
     assert!(plan.to_string().ends_with(&format!("{} bases starting empty", dead.len())), "{plan}");
-    let meant = options().drain(["x5", "x6", "x7"]).hold_bases(dead);
-    assert_eq!(mapping.mistakes(&cut, &meant), []);
+
+    let confirmed = options().drain(["x5", "x6", "x7"]).hold_bases(dead);
+    assert_eq!(mapping.mistakes(&truncated, &confirmed), []);
 }
 
 #[test]
 fn a_truncated_dump_other_digits_and_other_replicas_are_mistakes() {
     let cluster = topology("a=h1 b=h2 c=h3 d=h4");
     let kinds = |mapping: &PrefixMapping| {
-        let found = serde_json::to_value(mapping.mistakes(&cluster, &options())).unwrap();
-        found.as_array().unwrap().iter().map(|it| it["kind"].as_str().unwrap()).join(" ")
+        let mistakes = serde_json::to_value(mapping.mistakes(&cluster, &options())).unwrap();
+        let mistakes = mistakes.as_array().unwrap();
+        mistakes.iter().map(|mistake| mistake["kind"].as_str().unwrap()).join(" ")
     };
-    assert_eq!(kinds(&filled(1, &["a", "b", "c"], "0: b c d")), "");
+
+    let complete = filled(1, &["a", "b", "c"], "0: b c d");
+    assert_eq!(kinds(&complete), "");
     assert_eq!(kinds(&mapping(1, "0: a b c | 1: b c d")), "missing_bases");
     assert_eq!(kinds(&filled(1, &["a", "b"], "0: b c d")), "other_replicas");
-    let coarse = filled(1, &["a", "b", "c"], "0: b c d").to_json();
-    assert_eq!(kinds(&PrefixMapping::from_json(coarse, digits(2)).unwrap()), "fewer_digits");
+
+    let read_with_two_digits = PrefixMapping::from_json(complete.to_json(), digits(2)).unwrap();
+    assert_eq!(kinds(&read_with_two_digits), "fewer_digits");
 }
 
 #[test]
-fn a_plan_that_makes_a_site_vital_is_less_safe() {
-    let (mapping, grown) = (bootstrap(&sites(6, 3)), sites(6, 4));
-    let plan = mapping.rebalance(&grown, &options()).unwrap();
-    let stopped = bases_with(&mapping.apply(&plan).unwrap(), 2, 'b').len();
-    assert!(bases_with(&mapping, 2, 'b').is_empty() && stopped > 0);
+fn a_plan_that_puts_quorums_into_the_backup_site_is_less_safe() {
+    let before = bootstrap(&sites(6, 3));
+    assert!(bases_with(&before, 2, 'b').is_empty());
 
-    let safety = plan.safety(&mapping, &grown, &options()).unwrap();
-    let loss = &safety.losses[0];
+    let grown = sites(6, 4);
+    let plan = before.rebalance(&grown, &options()).unwrap();
+    let quorums_in_backup = bases_with(&before.apply(&plan).unwrap(), 2, 'b').len();
+    assert!(quorums_in_backup > 0);
+
+    let safety = plan.safety(&before, &grown, &options()).unwrap();
     assert!(!safety.is_kept());
-    assert_eq!((loss.level, loss.bases as usize), (Level::Site, stopped));
+    let loss = &safety.losses[0];
+    assert_eq!(loss.level, Level::Site);
+    assert_eq!(loss.bases as usize, quorums_in_backup);
     assert_eq!(loss.domains, ["backup"]);
 
-    // A service that is down hides nothing.
+    // A service that is down doesn't change the losses.
     let damaged = grown.with_up("m0", false).unwrap();
-    assert_eq!(plan.safety(&mapping, &damaged, &options()).unwrap().losses, safety.losses);
-    assert!(plan.safety(&bootstrap(&grown), &grown, &options()).is_err());
+    assert_eq!(plan.safety(&before, &damaged, &options()).unwrap().losses, safety.losses);
+
+    let other_mapping = bootstrap(&grown);
+    assert!(plan.safety(&other_mapping, &grown, &options()).is_err());
 }
 
 #[test]
-fn keep_tolerance_keeps_the_loss_of_a_site_harmless() {
-    let mapping = bootstrap(&sites(6, 3));
-    // A larger backup site would get majorities, and a larger main site whole bases.
-    for (grown, harm, replicas, site) in
-        [(sites(6, 4), Harm::WithoutQuorum, 2, 'b'), (sites(9, 3), Harm::Dead, 3, 'm')]
-    {
-        let judged = |topology: &Topology, rules| {
-            let options = RebalanceOptions::new(rules);
-            let plan = mapping.rebalance(topology, &options).unwrap();
-            let is_harmless = bases_with(&mapping.apply(&plan).unwrap(), replicas, site).is_empty();
-            assert!(plan.moves() > 0);
-            (is_harmless, plan.safety(&mapping, topology, &options).unwrap().is_kept())
-        };
-        assert_eq!(judged(&grown, Rules::default()), (false, false), "{harm}");
-        let (rules, capped) =
-            mapping.keep_tolerance(&grown, Rules::default(), Level::Site, harm).unwrap();
-        assert_eq!(judged(&capped, rules), (true, true), "{harm}");
-    }
+fn keep_tolerance_keeps_quorums_out_of_a_growing_backup_site() {
+    let has_quorum_in_backup = |after: &PrefixMapping| !bases_with(after, 2, 'b').is_empty();
+    assert_keep_tolerance_prevents(Harm::WithoutQuorum, &sites(6, 4), has_quorum_in_backup);
+}
+
+#[test]
+fn keep_tolerance_keeps_whole_bases_out_of_a_growing_main_site() {
+    let has_whole_base_in_main = |after: &PrefixMapping| !bases_with(after, 3, 'm').is_empty();
+    assert_keep_tolerance_prevents(Harm::Dead, &sites(9, 3), has_whole_base_in_main);
+}
+
+/// Grows a cluster of 6 and 3 hosts. The usual plan has to expose bases to the harm, and the plan
+/// with the caps of `keep_tolerance` must not.
+#[track_caller]
+fn assert_keep_tolerance_prevents(
+    harm: Harm,
+    grown: &Topology,
+    is_exposed: impl Fn(&PrefixMapping) -> bool,
+) {
+    let before = bootstrap(&sites(6, 3));
+    let usual_plan = before.rebalance(grown, &options()).unwrap();
+    assert!(usual_plan.moves() > 0);
+    assert!(is_exposed(&before.apply(&usual_plan).unwrap()));
+    assert!(!usual_plan.safety(&before, grown, &options()).unwrap().is_kept());
+
+    let (rules, capped) =
+        before.keep_tolerance(grown, Rules::default(), Level::Site, harm).unwrap();
+    let capped_options = RebalanceOptions::new(rules);
+    let capped_plan = before.rebalance(&capped, &capped_options).unwrap();
+    assert!(capped_plan.moves() > 0);
+    assert!(!is_exposed(&before.apply(&capped_plan).unwrap()));
+    assert!(capped_plan.safety(&before, &capped, &capped_options).unwrap().is_kept());
 }

@@ -1,4 +1,4 @@
-//! The input: services, locations, rules and options.
+//! Tests the input of the planner: services, locations, rules and options.
 
 mod guards;
 mod options;
@@ -6,3 +6,4 @@ mod pattern;
 mod rules;
 mod rules_file;
 mod services;
+mod topology;

@@ -1,4 +1,5 @@
-//! Patterns of locations: no text ends the process.
+//! Tests `Location::expand`, which expands braces as a shell does. Examples test its limits, and
+//! random patterns test the order of its results.
 
 use itertools::Itertools;
 use meta0::Location;
@@ -6,30 +7,32 @@ use proptest::prelude::*;
 
 use crate::depth;
 
+/// The cause for which a pattern is refused, without the details after the colon.
 #[track_caller]
 fn refusal(pattern: &str) -> String {
-    let reason = Location::expand(pattern).map(|all| all.len()).unwrap_err().reason;
-    reason.split(':').next().unwrap().to_owned()
+    // The length keeps the message of a failure short.
+    let error = Location::expand(pattern).map(|locations| locations.len()).unwrap_err();
+    error.reason.split(':').next().unwrap().to_owned()
 }
 
+/// `{a,{a,b}}` for a depth of 2.
 fn nested(depth: usize) -> String {
     format!("{}b{}", "{a,".repeat(depth), "}".repeat(depth))
 }
 
 #[test]
 fn huge_locations_are_refused() {
-    let (zeros, letters) = (|count| "0".repeat(count), "h".repeat(60_000));
     for pattern in [
-        format!("h{{{}1..2}}", zeros(70_000)),
-        format!("h{{{}1..500000}}", zeros(60_000)),
-        format!("{letters}{{1..60000}}"),
+        format!("h{{{}1..2}}", "0".repeat(70_000)),
+        format!("h{{{}1..500000}}", "0".repeat(60_000)),
+        format!("{}{{1..60000}}", "h".repeat(60_000)),
     ] {
         assert_eq!(refusal(&pattern), "the locations are too long");
     }
 }
 
 #[test]
-fn thousands_of_groups_in_or_after_each_other_are_refused() {
+fn more_than_200_nested_or_consecutive_groups_are_refused() {
     for pattern in [nested(5_000), "{1..1}".repeat(5_000), nested(201)] {
         assert_eq!(refusal(&pattern), "too many braces");
     }
@@ -44,17 +47,18 @@ fn a_pattern_that_ends_in_an_open_group_is_refused() {
 
 #[test]
 fn long_lists_and_large_clusters_are_expanded() {
-    let list = format!("{{{}}}", (0..5_000).map(|n| format!("host{n}.d{{1,2}}")).join(","));
-    let cases = [
-        (list, 10_000),
-        ("paris.r{1..60}.h{1..100}.d{01..10}".to_owned(), 60_000),
-        (nested(200), 201),
-        (nested(200).replace('b', &vec!["b"; 50_000].join(",")), 50_200),
-        (format!("h{{{}1..2}}", "0".repeat(5_000)), 2),
-    ];
-    for (pattern, count) in cases {
-        assert_eq!(Location::expand(&pattern).unwrap().len(), count);
-    }
+    let count = |pattern: &str| Location::expand(pattern).unwrap().len();
+
+    let hosts = (0..5_000).map(|number| format!("host{number}.d{{1,2}}")).join(",");
+    assert_eq!(count(&format!("{{{hosts}}}")), 10_000);
+    assert_eq!(count("paris.r{1..60}.h{1..100}.d{01..10}"), 60_000);
+
+    assert_eq!(count(&nested(200)), 201);
+    let long_list = vec!["b"; 50_000].join(",");
+    assert_eq!(count(&nested(200).replace('b', &long_list)), 50_200);
+
+    let padding = "0".repeat(5_000);
+    assert_eq!(count(&format!("h{{{padding}1..2}}")), 2);
 }
 
 /// A pattern, with the texts that it stands for.
@@ -87,7 +91,7 @@ impl Expansion {
     }
 }
 
-/// Builds a pattern and its texts together, from the inside out, so it shares nothing with a parser.
+/// Builds a pattern and its texts together, from the inside out, unlike a parser.
 fn expansions() -> impl Strategy<Value = Expansion> {
     let letters = "[a1é~-]{0,2}".prop_map(Expansion::of_letters);
     let escape = Expansion { pattern: r"\{".to_owned(), texts: vec!["{".to_owned()] };

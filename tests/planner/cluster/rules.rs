@@ -1,4 +1,5 @@
-//! What rules mean, when they are equal, and that equal rules mean the same to every operation.
+//! Tests the caps that rules set, when two sets of rules are equal, and that every operation treats
+//! equal rules alike. Random rules are compared with the definitions, and examples test the errors.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -13,41 +14,50 @@ use proptest::prelude::*;
 use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 
-/// The same in more words: the level is said, the caps that can't bind are, and of the
-/// degradations with one cap the largest is.
-fn in_more_words(rules: Rules) -> Rules {
-    let mut wordy = rules.level(rules.get_level());
-    for level in Level::ALL.into_iter().filter(|&level| rules.get_at_most(level).is_none()) {
-        let cap = rules.replicas() + u16::from(level == Level::Rack);
-        wordy = wordy.at_most(level, cap).unwrap();
+/// Equal rules that state more: the default level, caps that can't bind, and the largest
+/// degradation that gives the same cap.
+fn with_redundant_settings(rules: Rules) -> Rules {
+    let mut redundant = rules.level(rules.get_level());
+    for level in Level::ALL {
+        if rules.get_at_most(level).is_none() {
+            let cap = if level == Level::Rack { rules.replicas() + 1 } else { rules.replicas() };
+            redundant = redundant.at_most(level, cap).unwrap();
+        }
     }
-    let mut degradations = (1..=rules.replicas()).filter_map(|n| wordy.degradation(n).ok());
-    let is_alike = |other: &Rules| other.degradation_cap() == rules.degradation_cap();
-    degradations.rfind(is_alike).unwrap_or(wordy)
+
+    for degradation in (1..=rules.replicas()).rev() {
+        let Ok(degraded) = redundant.degradation(degradation) else { continue };
+        if degraded.degradation_cap() == rules.degradation_cap() {
+            return degraded;
+        }
+    }
+    redundant
 }
 
 #[test]
-fn equal_rules_are_planned_and_judged_alike() {
+fn every_operation_treats_equal_rules_alike() {
     for_all(600, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
-        let wordy = in_more_words(rules);
-        assert_eq!(rules, wordy);
         let digits = mapping.digits();
-        let both = [rules, wordy];
-        let [one, other] = both.map(|rules| Shares::new(&topology, digits, rules).unwrap());
-        assert_eq!(one, other);
-        let [one, other] = both.map(|rules| {
-            let report = mapping.check(&topology, &CheckOptions::new(rules));
-            (report.to_string(), report)
-        });
-        assert_eq!(one, other);
-        let [one, other] = both.map(|rules| {
+        let redundant = with_redundant_settings(rules);
+        assert_eq!(rules, redundant);
+
+        let shares = |rules| Shares::new(&topology, digits, rules).unwrap();
+        assert_eq!(shares(rules), shares(redundant));
+
+        let report = mapping.check(&topology, &CheckOptions::new(rules));
+        let redundant_report = mapping.check(&topology, &CheckOptions::new(redundant));
+        assert_eq!(report, redundant_report);
+        assert_eq!(report.to_string(), redundant_report.to_string());
+
+        let bootstrap = |rules| {
             PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules)).unwrap()
-        });
-        assert_eq!(one, other);
-        let [one, other] =
-            both.map(|rules| mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap());
-        assert_eq!(one, other);
+        };
+        assert_eq!(bootstrap(rules), bootstrap(redundant));
+
+        let rebalance =
+            |rules| mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
+        assert_eq!(rebalance(rules), rebalance(redundant));
     });
 }
 
@@ -59,20 +69,50 @@ fn fewer_replicas_remove_caps_without_effect() {
     assert_eq!(rules.get_at_most(Level::Site), Some(2));
 }
 
-/// Random rules, valid or not.
-fn said() -> impl Strategy<Value = Result<Rules, RulesError>> {
+/// Random rules, or the error of their first invalid setting.
+fn any_rules() -> impl Strategy<Value = Result<Rules, RulesError>> {
     let caps = prop::array::uniform4(prop::option::weighted(0.3, 0..6_u16));
     (0..6_u16, 1..5_u8, 0..5_usize, 0..3_u16, caps).prop_map(
-        |(replicas, min_dist, level, degradation, caps)| {
-            let rules = Rules::new(replicas)?.min_dist(MinDist::new(min_dist).unwrap());
-            let rules = Level::ALL.get(level).map_or(rules, |&level| rules.level(level));
-            let caps = Level::ALL.into_iter().zip(caps);
-            caps.filter_map(|(level, cap)| Some((level, cap?)))
-                .try_fold(rules.degradation(degradation)?, |rules, (level, cap)| {
-                    rules.at_most(level, cap)
-                })
+        |(replicas, min_dist, level_index, degradation, caps)| {
+            let mut rules = Rules::new(replicas)?.min_dist(MinDist::new(min_dist).unwrap());
+            // The index 4 leaves the default level.
+            if let Some(&level) = Level::ALL.get(level_index) {
+                rules = rules.level(level);
+            }
+            rules = rules.degradation(degradation)?;
+            for (level, cap) in Level::ALL.into_iter().zip(caps) {
+                if let Some(cap) = cap {
+                    rules = rules.at_most(level, cap)?;
+                }
+            }
+            Ok(rules)
         },
     )
+}
+
+/// The demands of some rules, without the settings that have no effect.
+#[derive(PartialEq)]
+struct Demands {
+    replicas: u16,
+    min_dist: MinDist,
+    level: Level,
+    degradation_cap: Option<u16>,
+    /// The cap of each level, if it is below the number of replicas.
+    binding_caps: [Option<u16>; 4],
+}
+
+impl Demands {
+    fn of(rules: Rules) -> Self {
+        let spare_replicas = rules.replicas() - rules.quorum();
+        let binding_cap = |level| rules.get_at_most(level).filter(|&cap| cap < rules.replicas());
+        Self {
+            replicas: rules.replicas(),
+            min_dist: rules.get_min_dist(),
+            level: rules.get_level(),
+            degradation_cap: spare_replicas.checked_div(rules.get_degradation()),
+            binding_caps: Level::ALL.map(binding_cap),
+        }
+    }
 }
 
 fn hash(rules: Rules) -> u64 {
@@ -83,17 +123,19 @@ fn hash(rules: Rules) -> u64 {
 
 proptest! {
     #[test]
-    fn a_cap_is_the_smallest_of_all_rules_and_lets_a_base_have_a_replica(rules in said()) {
+    fn a_cap_is_the_smallest_of_all_rules_and_at_least_one(rules in any_rules()) {
         let Ok(rules) = rules else { return Ok(()) };
-        let caps = Level::ALL.map(|level| rules.cap(level));
-        prop_assert_eq!(caps.map(usize::from), Level::ALL.map(|level| domains::cap(rules, level)));
-        prop_assert!(caps.iter().all(|cap| (1..=rules.replicas()).contains(cap)));
-        prop_assert_eq!(caps[3], 1);
+        for level in Level::ALL {
+            let cap = rules.cap(level);
+            prop_assert_eq!(usize::from(cap), domains::cap(rules, level), "{}", level);
+            prop_assert!((1..=rules.replicas()).contains(&cap), "{}", level);
+        }
+        prop_assert_eq!(rules.cap(Level::Volume), 1);
         prop_assert!(rules.degradation_cap().is_none_or(|cap| cap > 0));
     }
 
     #[test]
-    fn rules_go_through_json(rules in said()) {
+    fn written_rules_are_read_back_unchanged(rules in any_rules()) {
         let Ok(rules) = rules else { return Ok(()) };
         let json = serde_json::to_string(&rules).unwrap();
         let read: Rules = serde_json::from_str(&json).unwrap();
@@ -103,30 +145,27 @@ proptest! {
     }
 
     #[test]
-    fn rules_are_equal_when_they_ask_for_the_same(a in said(), b in said()) {
+    fn rules_are_equal_exactly_if_their_demands_are(a in any_rules(), b in any_rules()) {
         let (Ok(a), Ok(b)) = (a, b) else { return Ok(()) };
-        let asks = |rules: Rules| {
-            let caps = Level::ALL.map(|level| {
-                rules.get_at_most(level).filter(|cap| *cap < rules.replicas())
-            });
-            let spread = rules.replicas() - rules.quorum();
-            let spread = spread.checked_div(rules.get_degradation());
-            (rules.replicas(), rules.get_min_dist(), rules.get_level(), spread, caps)
-        };
-        prop_assert_eq!(a == b, asks(a) == asks(b));
-        prop_assert!(a != b || hash(a) == hash(b));
-        // The same rules with all defaults set explicitly are equal.
-        let mut wordy = a.level(a.get_level());
-        for level in Level::ALL.into_iter().filter(|&level| a.get_at_most(level).is_none()) {
-            wordy = wordy.at_most(level, a.replicas() + 1).unwrap();
+        prop_assert_eq!(a == b, Demands::of(a) == Demands::of(b));
+        if a == b {
+            prop_assert_eq!(hash(a), hash(b));
         }
-        prop_assert_eq!(wordy, a);
-        prop_assert_eq!(hash(wordy), hash(a));
+
+        // The default level and caps that can't bind are no demands.
+        let mut explicit = a.level(a.get_level());
+        for level in Level::ALL {
+            if a.get_at_most(level).is_none() {
+                explicit = explicit.at_most(level, a.replicas() + 1).unwrap();
+            }
+        }
+        prop_assert_eq!(explicit, a);
+        prop_assert_eq!(hash(explicit), hash(a));
     }
 }
 
 #[test]
-fn different_rules_tell_apart_what_the_check_does() {
+fn rules_that_a_check_reports_differently_are_not_equal() {
     // Two replicas on a host break the minimum distance in one case, and a cap in another.
     let rules = Rules::new(5).unwrap();
     let all = [
@@ -140,14 +179,19 @@ fn different_rules_tell_apart_what_the_check_does() {
         rules.level(Level::Host).degradation(2).unwrap(),
     ];
     assert!(all.iter().array_combinations().all(|[a, b]| a != b));
-    let seven = |degradation| Rules::new(7).unwrap().degradation(degradation).unwrap();
-    assert_eq!(seven(2), seven(3));
-    assert_ne!(seven(1), seven(2));
+}
+
+/// A base with 7 replicas can lose 3. So a domain may hold 3 for degradation 1, and 1 for 2 or 3.
+#[test]
+fn degradations_with_the_same_cap_are_equal() {
+    let with_degradation = |domains| Rules::new(7).unwrap().degradation(domains).unwrap();
+    assert_eq!(with_degradation(2), with_degradation(3));
+    assert_ne!(with_degradation(1), with_degradation(2));
 }
 
 #[test]
-fn what_no_base_can_keep_is_refused_when_it_is_said() {
-    let message = |refused: Result<Rules, RulesError>| refused.unwrap_err().to_string();
+fn a_setter_refuses_a_rule_that_no_base_can_keep() {
+    let message = |result: Result<Rules, RulesError>| result.unwrap_err().to_string();
     assert_eq!(message(Rules::new(0)), "a base can't have 0 replicas: expected 1 or more");
     let rules = |replicas| Rules::new(replicas).unwrap();
     assert_eq!(
@@ -164,15 +208,25 @@ fn what_no_base_can_keep_is_refused_when_it_is_said() {
     );
 }
 
+fn read(json: &str) -> Result<Rules, String> {
+    serde_json::from_str(json).map_err(|error| error.to_string())
+}
+
 #[test]
-fn objects_that_are_no_rules_are_refused() {
-    let read = |json: &str| serde_json::from_str::<Rules>(json).map_err(|e| e.to_string());
-    assert_eq!(read("{}").unwrap(), Rules::default());
-    assert_eq!(read("{}").unwrap().min_dist(MinDist::SITE).get_level(), Level::Site);
-    let full = r#"{"replicas":4,"min_dist":2,"level":null,"at_most":{"site":2}}"#;
+fn absent_keys_and_a_null_level_get_the_defaults() {
+    let defaults = read("{}").unwrap();
+    assert_eq!(defaults, Rules::default());
+    // The default level follows the minimum distance.
+    assert_eq!(defaults.min_dist(MinDist::SITE).get_level(), Level::Site);
+
+    let json = r#"{"replicas":4,"min_dist":2,"level":null,"at_most":{"site":2}}"#;
     let rules = Rules::new(4).unwrap().min_dist(MinDist::HOST);
-    assert_eq!(read(full).unwrap(), rules.at_most(Level::Site, 2).unwrap());
-    for (json, wanted) in [
+    assert_eq!(read(json).unwrap(), rules.at_most(Level::Site, 2).unwrap());
+}
+
+#[test]
+fn json_with_invalid_rules_is_refused() {
+    for (json, expected) in [
         (r#"{"replicas": 0}"#, "a base can't have 0 replicas"),
         (
             r#"{"replicas": 3, "degradation": 2}"#,
@@ -185,17 +239,6 @@ fn objects_that_are_no_rules_are_refused() {
         (r#"{"at_most": {"hosts": 1}}"#, "unknown field `hosts`"),
     ] {
         let message = read(json).unwrap_err();
-        assert!(message.starts_with(wanted), "{json}: {message}");
-    }
-}
-
-#[test]
-fn a_name_that_stands_twice_is_rejected_under_every_key() {
-    for key in ["at_most", "max_load", "weight"] {
-        let read = |second| {
-            let text = format!(r#"{{"{key}": {{"h1": 1, "{second}": 2}}}}"#);
-            serde_json::from_str::<meta0::files::RulesFile>(&text).is_ok()
-        };
-        assert_eq!(["h2", "h1", " h1"].map(read), [true, false, false], "{key}");
+        assert!(message.starts_with(expected), "{json}: {message}");
     }
 }

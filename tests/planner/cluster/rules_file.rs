@@ -1,4 +1,4 @@
-//! Rules and scenario files: what the command line writes and reads, a program writes and reads too.
+//! Tests rules files, and the changes of rules in scenario files, on examples.
 
 use std::num::NonZeroU64;
 
@@ -8,7 +8,12 @@ use meta0::questions::ScenarioFile;
 use meta0::{Base, Level, RebalanceOptions, Rules, Tolerance};
 use serde_json::json;
 
-use crate::notation::topology;
+use crate::notation::{rules, topology};
+
+#[track_caller]
+fn read(text: &str) -> RulesFile {
+    serde_json::from_str(text).unwrap()
+}
 
 #[test]
 fn a_rules_file_gives_the_options_of_its_keys() {
@@ -17,51 +22,81 @@ fn a_rules_file_gives_the_options_of_its_keys() {
         "held": ["h2"], "held_bases": ["0F"], "level": "rack", "min_dist": 2, "replicas": 5,
         "tolerance": 0.05, "weight": {"h1": 3}
     }"#;
-    let file: RulesFile = serde_json::from_str(text).unwrap();
-    let rules = Rules::new(5).unwrap().min_dist("2".parse().unwrap()).level(Level::Rack);
+    let file = read(text);
+
+    let rules = rules(5, 2).level(Level::Rack);
     let rules = rules.at_most(Level::Site, 3).unwrap().at_most(Level::Host, 1).unwrap();
-    let rules = rules.degradation(2).unwrap();
-    let options = RebalanceOptions::new(rules).drain(["a"]).hold(["h2"]);
-    let options = options.tolerance(Tolerance::new(1, 20).unwrap());
-    let options = options.hold_bases(Base::parse("0F", file.digits()));
-    assert_eq!(file.options().unwrap(), options);
+    let expected = RebalanceOptions::new(rules.degradation(2).unwrap())
+        .drain(["a"])
+        .hold(["h2"])
+        .tolerance(Tolerance::new(1, 20).unwrap())
+        .hold_bases(Base::parse("0F", file.digits()));
+    assert_eq!(file.options().unwrap(), expected);
+
     let written = serde_json::to_string(&file).unwrap();
-    assert_eq!(serde_json::from_str::<RulesFile>(&written).unwrap(), file);
+    assert_eq!(read(&written), file);
+}
+
+/// The weights that a rules file gives to `a` and `b` on the host `h1`, and to `c` on `h2`.
+fn weights(text: &str) -> Result<Vec<u16>, RulesFileError> {
+    let weighted = read(text).weigh(&topology("a=h1.d1 b=h1.d2 c=h2.d1"))?;
+    Ok(weighted.services().iter().map(|service| service.weight().get()).collect())
 }
 
 #[test]
-fn the_weight_for_the_fewest_services_counts() {
-    let topology = topology("a=h1.d1 b=h1.d2 c=h2.d1");
-    let weights = |text: &str| {
-        let file: RulesFile = serde_json::from_str(text).unwrap();
-        let weighed = file.weigh(&topology)?;
-        Ok(weighed.services().iter().map(|it| it.weight().get()).collect::<Vec<_>>())
-    };
+fn the_weight_of_a_service_overrides_that_of_its_host() {
     assert_eq!(weights(r#"{"weight": {"a": 2, "h1": 5}}"#), Ok(vec![2, 5, 1]));
-    let large = RulesFileError::LargeWeight { name: "a".to_owned(), weight: 65536 };
-    assert_eq!(weights(r#"{"weight": {"a": 65536}}"#), Err(large));
+}
+
+#[test]
+fn invalid_weights_are_refused() {
+    let too_large = RulesFileError::LargeWeight { name: "a".to_owned(), weight: 65536 };
+    assert_eq!(weights(r#"{"weight": {"a": 65536}}"#), Err(too_large));
     assert!(matches!(weights(r#"{"weight": {"x": 2}}"#), Err(RulesFileError::Weight(_))));
     assert!(matches!(weights(r#"{"weight_from": "t"}"#), Err(RulesFileError::WeightFrom { .. })));
 }
 
 #[test]
-fn only_rules_change_in_a_round() {
-    let read = |rules: &str| {
-        let text = format!(r#"{{"services": [], "rounds": [{{"rules": {rules}}}]}}"#);
-        serde_json::from_str::<ScenarioFile>(&text)
-    };
+fn a_duplicate_name_is_refused_with_a_message() {
+    for text in [r#"{"at_most": {"rack": 1, "rack": 2}}"#, r#"{"weight": {"a": 1, "a": 2}}"#] {
+        let error = serde_json::from_str::<RulesFile>(text).unwrap_err().to_string();
+        assert!(error.contains(" stands twice: expected it once"), "{error}");
+    }
+}
+
+#[test]
+fn a_duplicate_name_is_refused_under_every_key_even_with_white_space() {
+    for key in ["at_most", "max_load", "weight"] {
+        let is_accepted_beside_h1 = |name| {
+            let text = format!(r#"{{"{key}": {{"h1": 1, "{name}": 2}}}}"#);
+            serde_json::from_str::<RulesFile>(&text).is_ok()
+        };
+        assert!(is_accepted_beside_h1("h2"), "{key}");
+        assert!(!is_accepted_beside_h1("h1"), "{key}");
+        assert!(!is_accepted_beside_h1(" h1"), "{key}");
+    }
+}
+
+/// Reads a scenario with one round, which has these rules.
+fn read_scenario(rules: &str) -> serde_json::Result<ScenarioFile> {
+    serde_json::from_str(&format!(r#"{{"services": [], "rounds": [{{"rules": {rules}}}]}}"#))
+}
+
+#[test]
+fn a_round_changes_the_rules_and_keeps_the_weights() {
     let mut file = RulesFile::default();
     file.weight.insert("a".to_owned(), NonZeroU64::MIN);
     file.degradation = Some(Degradation::Domains(1));
-    let changed = read(r#"{"replicas": 5, "degradation": 2}"#).unwrap();
-    file.change_rules(changed.rounds[0].rules.as_ref().unwrap());
+
+    let scenario = read_scenario(r#"{"replicas": 5, "degradation": 2}"#).unwrap();
+    file.change_rules(scenario.rounds[0].rules.as_ref().unwrap());
     assert_eq!(file.rules().unwrap(), Rules::new(5).unwrap().degradation(2).unwrap());
     assert_eq!(file.weight.len(), 1);
-    for twice in [r#"{"at_most": {"rack": 1, "rack": 2}}"#, r#"{"weight": {"a": 1, "a": 2}}"#] {
-        let error = serde_json::from_str::<RulesFile>(twice).unwrap_err().to_string();
-        assert!(error.contains(" stands twice: expected it once"), "{error}");
-    }
-    let error = read(r#"{"digits": 2}"#).unwrap_err().to_string();
+}
+
+#[test]
+fn a_round_that_changes_the_digits_is_refused() {
+    let error = read_scenario(r#"{"digits": 2}"#).unwrap_err().to_string();
     assert!(error.contains("unknown field `digits`"), "{error}");
 }
 
@@ -69,7 +104,7 @@ fn only_rules_change_in_a_round() {
 fn the_plan_of_a_rules_file_has_its_namespace() {
     let services = r#"[{"addr": "a:1", "score": 9, "tags": {"tag.loc": "h1.d1"}}]"#;
     for name in [Some("PROD"), None] {
-        let mut file: RulesFile = serde_json::from_str(r#"{"digits": 0, "replicas": 1}"#).unwrap();
+        let mut file = read(r#"{"digits": 0, "replicas": 1}"#);
         file.namespace = name.map(str::to_owned);
         let setup = file.apply(services, r#"{"0000": ["a:1"]}"#).unwrap();
         assert_eq!(setup.namespace.as_deref(), name);
@@ -79,7 +114,6 @@ fn the_plan_of_a_rules_file_has_its_namespace() {
 
 #[test]
 fn changed_rules_replace_all_caps_or_none() {
-    let read = |text: &str| serde_json::from_str::<RulesFile>(text).unwrap();
     let old = r#"{"at_most": {"site": 2, "main": 1}}"#;
     let changes = [r#"{"at_most": {"rack": 1}}"#, r#"{"at_most": {"b": 1}}"#, r#"{"at_most": {}}"#];
     for change in changes {
@@ -95,7 +129,6 @@ fn changed_rules_replace_all_caps_or_none() {
 
 #[test]
 fn changed_rules_keep_the_level_unless_they_name_one() {
-    let read = |text: &str| serde_json::from_str::<RulesFile>(text).unwrap();
     let mut file = read(r#"{"level": "rack"}"#);
     file.change_rules(&read("{}"));
     assert_eq!(file, read(r#"{"level": "rack"}"#));
@@ -112,9 +145,9 @@ fn the_largest_weight_is_65_535() {
     };
 
     let largest = file_with(65_535);
-    let weighed = largest.weigh(cluster).unwrap();
-    assert_eq!(weighed.services()[0].weight().get(), 65_535);
-    assert_eq!(naming.weigh_with_pairs(&largest, "[]", &[]).unwrap(), weighed);
+    let weighted = largest.weigh(cluster).unwrap();
+    assert_eq!(weighted.services()[0].weight().get(), 65_535);
+    assert_eq!(naming.weigh_with_pairs(&largest, "[]", &[]).unwrap(), weighted);
 
     let too_large = file_with(65_536);
     assert!(too_large.weigh(cluster).is_err());
