@@ -1,243 +1,286 @@
-//! All commands and the library agree on plan and verdict.
+//! All commands agree with the library on plan and verdict.
+//!
+//! The main test writes a random cluster to files, and gives these files to the library and to the
+//! program. Each command has a function `assert_<command>_agrees`, which compares the two answers.
 
 use std::fs;
 use std::path::Path;
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::review::{Review, Wish};
-use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Rules, Topology};
-use rand::rngs::StdRng;
-use rand::{RngExt, SeedableRng};
+use meta0::review::{Review, Verdict, Wish};
+use meta0::{PrefixMapping, RebalanceOptions, Rules, Topology};
 use serde_json::{Value, json};
 
-use super::hints::{report, rules_file, text};
+use super::clusters::{
+    grown, mapping_of_nine_hosts, new_fatal_levels, nine_hosts_with_low_maximum, nth_service,
+};
+use super::run::{report, rules_file, text, write_cluster};
+use crate::depth;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::notation::{digits, filled, short_json, topology};
+use crate::notation::{filled, topology};
 
-const CONFIRM: &str = "--missing place --unknown evacuate --coarser split --dead leave";
+/// The options with which the program accepts a damaged mapping.
+const CONFIRMATIONS: &str = "--missing place --unknown evacuate --coarser split --dead leave";
 
-/// A bootstrapped cluster of two or three sites, in which hosts have joined or are down.
-pub(super) fn grown(seed: u64) -> Instance {
-    let mut rng = StdRng::seed_from_u64(seed);
-    let sites = rng.random_range(2..=3);
-    let (old, new) = (rng.random_range(6..=10), rng.random_range(0..=2));
-    let host = |at: u32| {
-        let site = if at < 6 { at % sites } else { rng.random_range(0..sites) };
-        format!("n{at}=s{site}.r{}.h{}.v{at}", rng.random_range(0..2), at % 6)
+#[test]
+fn all_commands_and_the_library_agree() {
+    let folder = tempfile::tempdir().unwrap();
+    // The number of reviews whose plan differs from that of a plain rebalance.
+    let mut improved = 0;
+    let mut test = |instance: Instance, seed: u64| {
+        let files = Files::write(folder.path(), &instance);
+        let Some(setup) = files.setup() else {
+            assert!(files.report("rebalance")["error"].is_object());
+            return;
+        };
+
+        let review = setup.review(&Wish::rebalance()).ok();
+        assert_rebalance_agrees(&files, review.as_ref());
+        if let Some(review) = review {
+            assert_eq!(setup.rebalance().unwrap(), review.plan);
+            assert_compare_agrees(&files, &review);
+            assert_grow_agrees(&files, &review);
+            assert_explain_agrees(&files, &review);
+            assert_outlive_agrees(&files, &setup);
+            let plain_plan = setup.mapping.rebalance(&setup.topology, &setup.options).unwrap();
+            improved += usize::from(plain_plan != review.plan);
+        }
+
+        let old = nth_service(&instance.topology, seed / 3).address();
+        let new = nth_service(&instance.topology, seed / 11).address();
+        if seed.is_multiple_of(2) {
+            assert_decommission_agrees(&files, &setup, old);
+        } else {
+            assert_replace_agrees(&files, &setup, old, new);
+        }
+        assert_lose_agrees(&files, old);
     };
-    let hosts = (0..).map(host).take(old + new).collect_vec();
-    let rules = Rules::new([3, 3, 5][rng.random_range(0..3)]).unwrap();
-    let rules = if rng.random() { rules.min_dist(MinDist::HOST) } else { rules };
-    let options = BootstrapOptions::new(rules).seed(seed);
-    let mapping = PrefixMapping::bootstrap(&topology(&hosts[..old].join(" ")), digits(1), &options);
-    let down = ["s1", "n0"].get(rng.random_range(0..6));
-    Instance::new(
-        topology(&hosts.join(" ")).with_down_named(down).unwrap(),
-        mapping.unwrap(),
-        rules,
-    )
+
+    for_all(150, instances(Size::SMALL), &mut test);
+    for_all(150, satisfiable(Size::TINY), |_, seed| test(grown(seed), seed));
+    for_instances_with_unsafe_plain_plan(&mut test);
+    assert!(improved > 0);
 }
 
-/// The levels at which the loss of one domain stops a base. All services count as up. `None` if a
-/// base has unlisted services, or none.
-pub(super) fn fatal_levels(mapping: &PrefixMapping, cluster: &Topology) -> Option<Vec<Level>> {
-    let mut fatal = Vec::new();
-    for ((_, row), level) in mapping.iter().cartesian_product(Level::ALL) {
-        let services: Vec<_> =
-            row.map(|name| cluster.find(name)).unique().collect::<Option<_>>()?;
-        let counts = services.iter().map(|&it| cluster.domain_of(level, it)).counts();
-        fatal.extend((2 * counts.into_values().max()? >= services.len()).then_some(level));
+/// Runs a test on instances that a plain rebalance makes less safe.
+fn for_instances_with_unsafe_plain_plan(mut test: impl FnMut(Instance, u64)) {
+    let cluster = topology(&nine_hosts_with_low_maximum());
+    let mut remaining = depth::pick(1, 10);
+    for seed in 0..200 {
+        let mapping = mapping_of_nine_hosts(seed);
+        if plain_rebalance_keeps_safety(&mapping, &cluster) {
+            continue;
+        }
+        test(Instance::new(cluster.clone(), mapping, Rules::default()), seed);
+        remaining -= 1;
+        if remaining == 0 {
+            break;
+        }
     }
-    Some(fatal)
 }
 
-/// The files of an instance.
+fn plain_rebalance_keeps_safety(mapping: &PrefixMapping, cluster: &Topology) -> bool {
+    let options = RebalanceOptions::new(Rules::default());
+    let plan = mapping.rebalance(cluster, &options).unwrap();
+    plan.safety(mapping, cluster, &options).unwrap().is_kept()
+}
+
+/// The input files of an instance: `s.json`, `m.json` and `r.json`.
 struct Files<'a> {
     folder: &'a Path,
-    rules: Value,
     instance: &'a Instance,
 }
 
 impl<'a> Files<'a> {
-    fn new(folder: &'a Path, instance: &'a Instance) -> Self {
+    fn write(folder: &'a Path, instance: &'a Instance) -> Self {
         let mut rules = rules_file(instance);
         rules["digits"] = json!(instance.mapping.digits());
         rules["tolerance"] = json!(instance.tolerance);
         fs::write(folder.join("r.json"), rules.to_string()).unwrap();
-        fs::write(folder.join("s.json"), json!(instance.topology.services()).to_string()).unwrap();
-        fs::write(folder.join("m.json"), short_json(&instance.mapping)).unwrap();
-        Self { folder, rules, instance }
+        write_cluster(folder, instance);
+        Self { folder, instance }
     }
 
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.folder.join(name)).unwrap()
+    }
+
+    /// The files as the library reads them. `None` if it rejects them.
     fn setup(&self) -> Option<Setup> {
-        let read = |name| fs::read_to_string(self.folder.join(name)).unwrap();
-        let file: RulesFile = serde_json::from_value(self.rules.clone()).unwrap();
-        file.apply(&read("s.json"), &read("m.json")).ok()
+        let rules: RulesFile = serde_json::from_str(&self.read("r.json")).unwrap();
+        rules.apply(&self.read("s.json"), &self.read("m.json")).ok()
     }
 
-    fn line(command: &str) -> String {
-        format!("{command} --services s.json --mapping m.json --rules r.json {CONFIRM}")
-    }
-
+    /// The JSON report of a command on these files.
     fn report(&self, command: &str) -> Value {
-        report(self.folder, &Self::line(command))
+        report(self.folder, &with_input(command))
     }
 
-    /// A command and a round of a scenario write the plan of the library, and have its verdict.
-    fn assert_plans(&self, command: &str, round: &Value, review: Option<&Review>) {
-        let said = self.report(&format!("{command} --plan p.json"));
-        let Some(review) = review else { return assert!(said["error"].is_object(), "{command}") };
-        let story = json!({"services": "s.json", "mapping": "m.json", "rules": "r.json", "rounds": [round]});
-        fs::write(self.folder.join("story.json"), story.to_string()).unwrap();
-        _ = fs::remove_dir_all(self.folder.join("d"));
-        let played = report(self.folder, &format!("scenario story.json --plans d {CONFIRM}"));
-        for (said, file) in [(&said, "p.json"), (&played["rounds"][0], "d/round-01-1.json")] {
-            assert_eq!(
-                said["verdict"],
-                json!(review.verdict),
-                "{command}: {file}: {}",
-                played["error"]
-            );
-            let plan = fs::read_to_string(self.folder.join(file)).unwrap();
-            assert_eq!(plan.trim_end(), review.plan.to_json().trim_end(), "{command}: {file}");
-        }
-        assert_eq!(said["drawbacks"], json!(review.drawbacks), "{command}");
-        let Instance { mapping, topology, .. } = self.instance;
-        let printed = text(self.folder, &Self::line(command));
-        let warnings = printed.lines().filter(|line| line.starts_with("warning: ")).join("\n");
-        assert!(
-            review.drawbacks.iter().all(|drawback| !drawback.is_warning)
-                || !printed.starts_with("OK: "),
-            "{printed}"
-        );
-        if let [Some(was), Some(is)] = [mapping, &review.after].map(|it| fatal_levels(it, topology))
-        {
-            let is_worse = is.iter().any(|level| !was.contains(level));
-            assert!(!is_worse || warnings.contains("(none before)"), "{command}: {printed}");
-        }
-        let blocked = review.plan.bases_without_steps(mapping, topology).unwrap();
-        assert_eq!(
-            warnings.contains("have to wait"),
-            !blocked.is_empty(),
-            "{command}: {blocked:?}"
-        );
-    }
-
-    /// The questions answer with the plan of a rebalance.
-    fn assert_questions(&self, setup: &Setup, review: &Review) {
-        assert_eq!(setup.rebalance().unwrap(), review.plan);
-        let compared = self.report("compare --from-rules r.json");
-        let grown = &self.report("grow x.x.x.x")["rounds"][0];
-        for said in [&compared["from"], &compared["to"], grown] {
-            assert_result(&said["moves"], &said["report"], review);
-        }
-        assert_eq!(grown["verdict"], json!(review.verdict));
-        assert_eq!(compared["finding"] == "ok", grown["verdict"] == "ok");
-        if let Some(base) = review.plan.changed_bases().next() {
-            let changes = review.plan.changes().filter(|it| it.base == base).collect_vec();
-            assert_eq!(
-                self.report(&format!("explain {}", base.first_prefix()))["changes"],
-                json!(changes)
-            );
-        }
-        let ways = self.report("outlive 1 host")["ways"].take();
-        for way in ways.as_array().into_iter().flatten().filter(|it| it["additions"] == json!([])) {
-            let mut other = setup.clone();
-            other.options =
-                other.options.rules(serde_json::from_value(way["rules"].clone()).unwrap());
-            assert_result(
-                &way["moves"],
-                &way["report"],
-                &other.review(&Wish::rebalance()).unwrap(),
-            );
-        }
+    /// The text report of a command on these files.
+    fn text(&self, command: &str) -> String {
+        text(self.folder, &with_input(command))
     }
 }
 
+fn with_input(command: &str) -> String {
+    format!("{command} --services s.json --mapping m.json --rules r.json {CONFIRMATIONS}")
+}
+
+/// `rebalance` has the plan of the library.
+fn assert_rebalance_agrees(files: &Files<'_>, review: Option<&Review>) {
+    let round = json!({"rebalance": true});
+    assert_operation_agrees(files, "rebalance", &round, review);
+}
+
+/// `decommission` has the plan of the library.
+fn assert_decommission_agrees(files: &Files<'_>, setup: &Setup, service: &str) {
+    let review = setup.review(&Wish::decommission([service])).ok();
+    let round = json!({"decommission": [service]});
+    assert_operation_agrees(files, &format!("decommission {service}"), &round, review.as_ref());
+}
+
+/// `replace` has the plan of the library.
+fn assert_replace_agrees(files: &Files<'_>, setup: &Setup, old: &str, new: &str) {
+    let review = setup.review(&Wish::replace([[old, new]], false)).ok();
+    let round = json!({"replace": [[old, new]]});
+    assert_operation_agrees(files, &format!("replace {old} {new}"), &round, review.as_ref());
+}
+
+/// A command, and the `round` of a scenario that does the same, have the plan and the verdict of
+/// the review. If the library refuses, and so has no review, the command fails too.
+fn assert_operation_agrees(
+    files: &Files<'_>,
+    command: &str,
+    round: &Value,
+    review: Option<&Review>,
+) {
+    let answer = files.report(&format!("{command} --plan p.json"));
+    let Some(review) = review else {
+        assert!(answer["error"].is_object(), "{command}");
+        return;
+    };
+    assert_eq!(answer["verdict"], json!(review.verdict), "{command}");
+    assert_eq!(answer["drawbacks"], json!(review.drawbacks), "{command}");
+    assert_eq!(files.read("p.json").trim_end(), review.plan.to_json().trim_end(), "{command}");
+
+    assert_scenario_agrees(files, round, review);
+    assert_text_has_the_warnings(files, command, review);
+}
+
+/// `scenario` with one round has the plan and the verdict of the review.
+fn assert_scenario_agrees(files: &Files<'_>, round: &Value, review: &Review) {
+    let story =
+        json!({"services": "s.json", "mapping": "m.json", "rules": "r.json", "rounds": [round]});
+    fs::write(files.folder.join("story.json"), story.to_string()).unwrap();
+    // The folder `d` may have the plans of an earlier scenario.
+    _ = fs::remove_dir_all(files.folder.join("d"));
+
+    let answer = report(files.folder, &format!("scenario story.json --plans d {CONFIRMATIONS}"));
+    let verdict = &answer["rounds"][0]["verdict"];
+    assert_eq!(*verdict, json!(review.verdict), "{round}: {}", answer["error"]);
+    let plan = files.read("d/round-01-1.json");
+    assert_eq!(plan.trim_end(), review.plan.to_json().trim_end(), "{round}");
+}
+
+/// The text of a command is no plain `OK` if the review has a warning. It warns of a loss that
+/// stops bases only after the plan, and of bases that have to wait.
+fn assert_text_has_the_warnings(files: &Files<'_>, command: &str, review: &Review) {
+    let Instance { mapping, topology, .. } = files.instance;
+    let printed = files.text(command);
+    if review.drawbacks.iter().any(|drawback| drawback.is_warning) {
+        assert!(!printed.starts_with("OK: "), "{printed}");
+    }
+
+    let warnings = printed.lines().filter(|line| line.starts_with("warning: ")).join("\n");
+    let fatal_levels = new_fatal_levels(mapping, &review.after, topology).unwrap_or_default();
+    if !fatal_levels.is_empty() {
+        assert!(warnings.contains("(none before)"), "{command}: {printed}");
+    }
+
+    let waiting = review.plan.bases_without_steps(mapping, topology).unwrap();
+    assert_eq!(warnings.contains("have to wait"), !waiting.is_empty(), "{command}: {waiting:?}");
+}
+
+/// `compare` of the rules with themselves has the result of the rebalance in both columns.
+fn assert_compare_agrees(files: &Files<'_>, rebalance: &Review) {
+    let answer = files.report("compare --from-rules r.json");
+    assert_same_result(&answer["from"], rebalance);
+    assert_same_result(&answer["to"], rebalance);
+    assert_eq!(answer["finding"] == "ok", rebalance.verdict == Verdict::Ok);
+}
+
+/// The first round of `grow` has the result and the verdict of the rebalance.
+fn assert_grow_agrees(files: &Files<'_>, rebalance: &Review) {
+    let answer = files.report("grow x.x.x.x");
+    let first_round = &answer["rounds"][0];
+    assert_same_result(first_round, rebalance);
+    assert_eq!(first_round["verdict"], json!(rebalance.verdict));
+}
+
+/// `explain` of a base lists the changes that the rebalance makes to this base.
+fn assert_explain_agrees(files: &Files<'_>, rebalance: &Review) {
+    let Some(base) = rebalance.plan.changed_bases().next() else { return };
+    let changes = rebalance.plan.changes().filter(|change| change.base == base).collect_vec();
+    let answer = files.report(&format!("explain {}", base.first_prefix()));
+    assert_eq!(answer["changes"], json!(changes));
+}
+
+/// Each way of `outlive` that needs no new services has the result of a rebalance with its rules.
+fn assert_outlive_agrees(files: &Files<'_>, setup: &Setup) {
+    let answer = files.report("outlive 1 host");
+    let Some(ways) = answer["ways"].as_array() else { return };
+    for way in ways.iter().filter(|way| way["additions"] == json!([])) {
+        let rules = serde_json::from_value(way["rules"].clone()).unwrap();
+        let mut setup = setup.clone();
+        setup.options = setup.options.rules(rules);
+        assert_same_result(way, &setup.review(&Wish::rebalance()).unwrap());
+    }
+}
+
+/// `lose` of a service has the result of `rebalance --down` of this service.
+fn assert_lose_agrees(files: &Files<'_>, service: &str) {
+    let lose = files.report(&format!("lose {service}"));
+    let rebalance = files.report(&format!("rebalance --down {service}"));
+    assert_eq!(lose["repair"], rebalance["verdict"], "{service}");
+    for key in ["/moves", "/drawbacks", "/advice", "/after/tolerated"] {
+        assert_eq!(lose.pointer(key), rebalance.pointer(key), "{service}: {key}");
+    }
+}
+
+/// A part of an answer has the moves, the loads and the tolerated losses of a review.
 #[track_caller]
-fn assert_result(moves: &Value, check: &Value, review: &Review) {
-    let facts = |it: &Value| {
-        let loads =
-            it["services"].as_array().unwrap().iter().map(|it| it["load"].as_u64().unwrap());
-        (loads.collect_vec(), it["tolerated"].clone())
-    };
-    assert_eq!(*moves, review.plan.moves());
-    assert_eq!(facts(check), facts(&json!(review.safety.check_after)));
+fn assert_same_result(result: &Value, review: &Review) {
+    assert_eq!(result["moves"], review.plan.moves());
+    let expected = json!(review.safety.check_after);
+    assert_eq!(loads(&result["report"]), loads(&expected));
+    assert_eq!(result["report"]["tolerated"], expected["tolerated"]);
 }
 
-#[test]
-fn all_commands_and_the_library_agree() {
-    let (folder, mut improved) = (tempfile::tempdir().unwrap(), 0);
-    let mut test = |instance: Instance, seed: u64| {
-        let files = Files::new(folder.path(), &instance);
-        let Some(setup) = files.setup() else {
-            return assert!(files.report("rebalance")["error"].is_object());
-        };
-        let all = instance.topology.services();
-        let [old, new] =
-            [3, 11].map(|it| all[usize::try_from(seed / it).unwrap() % all.len()].address());
-        let review = setup.review(&Wish::rebalance()).ok();
-        files.assert_plans("rebalance", &json!({"rebalance": true}), review.as_ref());
-        if let Some(review) = review {
-            files.assert_questions(&setup, &review);
-            let plain = setup.mapping.rebalance(&setup.topology, &setup.options).unwrap();
-            improved += usize::from(plain != review.plan);
-        }
-        let (command, round, wish) = if seed.is_multiple_of(2) {
-            (
-                format!("decommission {old}"),
-                json!({"decommission": [old]}),
-                Wish::decommission([old]),
-            )
-        } else {
-            (
-                format!("replace {old} {new}"),
-                json!({"replace": [[old, new]]}),
-                Wish::replace([[old, new]], false),
-            )
-        };
-        files.assert_plans(&command, &round, setup.review(&wish).ok().as_ref());
-        let [lost, down] =
-            ["lose", "rebalance --down"].map(|it| files.report(&format!("{it} {old}")));
-        assert_eq!(lost["repair"], down["verdict"], "{old}");
-        for key in ["/moves", "/drawbacks", "/advice", "/after/tolerated"] {
-            assert_eq!(lost.pointer(key), down.pointer(key), "{old}: {key}");
-        }
-    };
-    for_all(150, instances(Size::SMALL), &mut test);
-    for_all(150, satisfiable(Size::TINY), |_, seed| test(grown(seed), seed));
-    // A low maximum in one site raises the share of the other a little above one replica of each base.
-    let hosts =
-        (0..9).map(|at| format!("{0}{at}={0}.r.h{at}.v", if at < 6 { 'm' } else { 'b' })).join(" ");
-    let (cluster, rules) = (topology(&hosts.replace("h0.v", "h0.v<3")), Rules::default());
-    let harmed = (0..200).filter_map(|seed| {
-        let options = BootstrapOptions::new(rules).seed(seed);
-        let mapping = PrefixMapping::bootstrap(&topology(&hosts), digits(1), &options).unwrap();
-        let options = meta0::RebalanceOptions::new(rules);
-        let safety =
-            mapping.rebalance(&cluster, &options).unwrap().safety(&mapping, &cluster, &options);
-        (!safety.unwrap().is_kept()).then(|| (Instance::new(cluster.clone(), mapping, rules), seed))
-    });
-    harmed.take(crate::depth::pick(1, 10)).for_each(|(instance, seed)| test(instance, seed));
-    assert!(improved > 0);
+/// The load of each service in the JSON of a check.
+fn loads(check: &Value) -> Vec<u64> {
+    let services = check["services"].as_array().unwrap();
+    services.iter().map(|service| service["load"].as_u64().unwrap()).collect()
 }
 
 #[test]
 fn a_setup_has_the_mistakes_of_the_program() {
+    // Each base has 2 replicas, and base 0 is dead.
     let services = json!(topology("a=h1.v b=h2.v c=h3.v!down d=h4.v!down").services()).to_string();
     let mapping = filled(1, &["a", "b"], "0: c d").to_json();
-    for (rules, kinds) in [
+    for (rules, expected_kinds) in [
         (json!({"digits": 1}), "other_replicas dead_bases"),
         (json!({"digits": 1, "replicas": 1}), "dead_bases"),
         (json!({"digits": 1, "replicas": 2, "held_bases": ["0"]}), ""),
     ] {
-        let setup = serde_json::from_value::<RulesFile>(rules).unwrap().apply(&services, &mapping);
-        let review = setup.unwrap().review(&Wish::rebalance());
-        let mistakes = json!(review.map_or_else(|it| it.mistakes, |it| it.mistakes));
-        assert_eq!(
-            mistakes.as_array().unwrap().iter().filter_map(|it| it["kind"].as_str()).join(" "),
-            kinds
-        );
+        let rules: RulesFile = serde_json::from_value(rules).unwrap();
+        let setup = rules.apply(&services, &mapping).unwrap();
+        let mistakes = match setup.review(&Wish::rebalance()) {
+            Ok(review) => json!(review.mistakes),
+            Err(refusal) => json!(refusal.mistakes),
+        };
+        let mistakes = mistakes.as_array().unwrap();
+        let kinds = mistakes.iter().filter_map(|mistake| mistake["kind"].as_str()).join(" ");
+        assert_eq!(kinds, expected_kinds);
     }
 }

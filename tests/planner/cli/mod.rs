@@ -1,4 +1,6 @@
 //! The plans, verdicts and hints of the program, mostly on random clusters.
+//!
+//! The first group of modules has the tests, and the second group has their helpers.
 
 mod agreement;
 mod hard_hints;
@@ -7,3 +9,7 @@ mod safer_plans;
 mod shape;
 mod two_sites;
 mod verdict;
+
+mod clusters;
+mod follow;
+mod run;

@@ -1,4 +1,5 @@
-//! The shape of ordinary reports, and the plan files that come with them.
+//! The shape of ordinary reports, and the plan files that come with them. The tests run
+//! everyday commands on random clusters with realistic names.
 
 use std::fs;
 use std::path::Path;
@@ -8,12 +9,15 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::hints::{report, text};
+use super::run::{notes, report, text};
 use crate::depth;
 
-const FIRST_LINE: usize = 115;
-const OTHER_LINES: usize = 145;
-const LINES: usize = 45;
+/// The maximum number of characters in the first line of a report.
+const MAX_FIRST_LINE: usize = 115;
+/// The maximum number of characters in any line, without its commands.
+const MAX_LINE: usize = 145;
+/// The maximum number of lines in a report.
+const MAX_LINES: usize = 45;
 
 /// A bootstrapped cluster with unequal sites, racks and hosts, in the files of a folder.
 struct Cluster {
@@ -38,17 +42,21 @@ impl Cluster {
             hosts.push(host);
         }
         fs::write(folder.join("s.json"), json!(services).to_string()).unwrap();
+
         let weight = format!("--level cluster --weight {}=3", hosts[0]);
         let rules = ["", "--min-dist 2", "--min-dist 3", "--at-most site=2", "--spread", &weight];
-        let rules = format!("--services s.json --digits 2 {}", rules.choose(rng).unwrap());
-        let first = report(folder, &format!("bootstrap {rules} -o m.json"));
-        first["error"].is_null().then(|| Self { hosts, input: rules + " --mapping m.json" })
+        let input = format!("--services s.json --digits 2 {}", rules.choose(rng).unwrap());
+        let bootstrap = report(folder, &format!("bootstrap {input} -o m.json"));
+        if !bootstrap["error"].is_null() {
+            return None;
+        }
+        Some(Self { hosts, input: format!("{input} --mapping m.json") })
     }
 
     /// The commands that write plans.
-    fn changes(&self, rng: &mut StdRng) -> [String; 7] {
+    fn changes(&self, rng: &mut StdRng) -> Vec<String> {
         let [one, other] = self.hosts.sample_array(rng).unwrap();
-        [
+        vec![
             format!("rebalance --drain {one}"),
             format!("rebalance --down {one} --drain {other}"),
             format!("rebalance --drain {one} --hold {other} --max-moves 40"),
@@ -59,10 +67,11 @@ impl Cluster {
         ]
     }
 
-    fn questions(&self, rng: &mut StdRng) -> [String; 5] {
+    /// The commands that only answer a question.
+    fn questions(&self, rng: &mut StdRng) -> Vec<String> {
         let host = self.hosts.choose(rng).unwrap();
         let (rack, _) = host.rsplit_once('.').unwrap();
-        [
+        vec![
             "check".to_owned(),
             format!("check --down {host}"),
             format!("lose {rack}"),
@@ -88,60 +97,90 @@ fn has_nested_brackets(line: &str) -> bool {
 
 /// A line without its command and its caps, which have to stay in one piece.
 fn without_commands(line: &str) -> String {
+    // A command is between backticks, and a list of caps is a word such as `site=2,rack=1`.
     let text: String = line.split('`').step_by(2).collect();
     text.split_inclusive(' ').filter(|word| word.matches('=').count() < 2).collect()
 }
 
+/// A report has few and short lines, and no brackets in brackets.
 #[track_caller]
 fn assert_readable(command: &str, printed: &str) {
     let lines: Vec<_> = printed.lines().collect();
-    assert!(lines.len() <= LINES, "{command}\n{printed}");
-    assert!(lines[0].chars().count() <= FIRST_LINE, "{command}\n{printed}");
+    assert!(lines.len() <= MAX_LINES, "{command}\n{printed}");
+    assert!(lines[0].chars().count() <= MAX_FIRST_LINE, "{command}\n{printed}");
     for line in lines {
-        let is_short = without_commands(line).chars().count() <= OTHER_LINES;
-        assert!(is_short && !has_nested_brackets(line), "{line}\nin {command}\n{printed}");
+        let length = without_commands(line).chars().count();
+        assert!(length <= MAX_LINE, "{line}\nin {command}\n{printed}");
+        assert!(!has_nested_brackets(line), "{line}\nin {command}\n{printed}");
     }
 }
 
-/// The text of `--all` has one verdict, which is that of the JSON, and both have the same findings
-/// and hints.
-#[track_caller]
-fn assert_agree(command: &str, printed: &str, json: &Value) {
-    let verdicts = ["OK:", "OK, BUT ", "NOT OK:", "AT RISK:", "DONE:", "PARTLY:"];
-    let verdict_of = |line: &str| verdicts.into_iter().find(|word| line.starts_with(word));
-    let found: Vec<_> = printed.lines().filter_map(verdict_of).collect();
-    let name = found[0].trim_end_matches([':', ' ']).replace([',', ' '], "_").replace("__", "_");
-    assert_eq!(
-        (found.len(), json!(name.to_lowercase())),
-        (1, json["verdict"].clone()),
-        "{command}"
-    );
-
-    let mut wanted = Vec::new();
-    for note in json["notes"].as_array().into_iter().flatten() {
-        let [severity, text] = ["severity", "text"].map(|key| note[key].as_str().unwrap());
-        wanted.push(format!("{severity}: {text}"));
-        for line in note["hint"].as_str().unwrap_or_default().lines() {
-            let label = if line.starts_with(' ') { "  " } else { "  hint: " };
-            wanted.push(format!("{label}{line}"));
+/// The verdict with which a line of text begins, by its name in the JSON.
+fn verdict_of(line: &str) -> Option<&'static str> {
+    for (words, name) in [
+        ("OK:", "ok"),
+        ("OK, BUT ", "ok_but"),
+        ("NOT OK:", "not_ok"),
+        ("AT RISK:", "at_risk"),
+        ("DONE:", "done"),
+        ("PARTLY:", "partly"),
+    ] {
+        if line.starts_with(words) {
+            return Some(name);
         }
     }
-    let printed = printed.replace("\n  cause:", ":");
-    let labels = ["problem: ", "warning: ", "note: ", "  hint: ", "    less safe: "];
-    for line in printed.lines().filter(|line| labels.iter().any(|label| line.starts_with(label))) {
-        assert!(wanted.iter().any(|other| other == line), "{command}: the JSON lacks {line}");
+    None
+}
+
+/// The text has exactly one verdict, which is that of the JSON.
+#[track_caller]
+fn assert_same_verdict(command: &str, printed: &str, json: &Value) {
+    let verdicts: Vec<_> = printed.lines().filter_map(verdict_of).collect();
+    assert_eq!(verdicts.len(), 1, "{command}: {verdicts:?}");
+    assert_eq!(json["verdict"], verdicts[0], "{command}");
+}
+
+/// The lines that the text has to have for the notes of a JSON report, and for their hints.
+fn lines_for_notes(json: &Value) -> Vec<String> {
+    let mut lines = Vec::new();
+    for note in notes(json) {
+        let severity = note["severity"].as_str().unwrap();
+        let text = note["text"].as_str().unwrap();
+        lines.push(format!("{severity}: {text}"));
+        for line in note["hint"].as_str().unwrap_or_default().lines() {
+            let label = if line.starts_with(' ') { "  " } else { "  hint: " };
+            lines.push(format!("{label}{line}"));
+        }
     }
-    for line in wanted {
+    lines
+}
+
+/// The text of `--all` and the JSON have the same findings and hints.
+#[track_caller]
+fn assert_same_findings(command: &str, printed: &str, json: &Value) {
+    let expected = lines_for_notes(json);
+    // The JSON has a cause in the text of its note, after a colon.
+    let printed = printed.replace("\n  cause:", ":");
+
+    let labels = ["problem: ", "warning: ", "note: ", "  hint: ", "    less safe: "];
+    for line in printed.lines() {
+        if labels.iter().any(|label| line.starts_with(label)) {
+            assert!(expected.iter().any(|other| other == line), "{command}: the JSON lacks {line}");
+        }
+    }
+    for line in expected {
         assert!(printed.lines().any(|other| other == line), "{command}: the text lacks {line}");
     }
 }
 
-/// A short text has the verdict of the whole text, and only lines of its findings. It says so if it
-/// leaves any out.
+/// A short text has the verdict of the whole text, and only lines of its findings. It points to
+/// `--all` if it leaves any out.
 #[track_caller]
 fn assert_shortens(command: &str, short: &str, whole: &str) {
     assert_eq!(short.lines().next(), whole.lines().next(), "{command}");
-    let (shown, all) = (finding_lines(short), finding_lines(whole));
+
+    let shown = finding_lines(short);
+    let all = finding_lines(whole);
     for line in shown.iter().filter(|line| !line.starts_with("more: ")) {
         assert!(all.contains(line), "{command}: --all lacks {line}");
     }
@@ -171,14 +210,17 @@ fn an_ordinary_report_is_short_and_its_json_has_all_findings() {
             let command = format!("{command} {} --dead leave", cluster.input);
             let printed = text(folder, &command);
             let json = report(folder, &command);
-            if json["error"].is_null() {
-                assert_readable(&command, &printed);
-                // `--any` has no option for more.
-                let all = if command.contains("--any") { "" } else { "--all" };
-                let whole = text(folder, &format!("{command} {all}"));
-                assert_shortens(&command, &printed, &whole);
-                assert_agree(&command, &whole, &json);
+            if !json["error"].is_null() {
+                continue;
             }
+            assert_readable(&command, &printed);
+
+            // `lose --any` has no option that shows more.
+            let all = if command.contains("--any") { "" } else { "--all" };
+            let whole = text(folder, &format!("{command} {all}"));
+            assert_shortens(&command, &printed, &whole);
+            assert_same_verdict(&command, &whole, &json);
+            assert_same_findings(&command, &whole, &json);
         }
     });
 }
@@ -192,6 +234,8 @@ fn every_plan_verifies_with_the_input_that_made_it() {
             if !report(folder, &command)["error"].is_null() {
                 continue;
             }
+
+            // `--down` is a part of the input, so the verification needs it too.
             let down = change.split(" --").find(|option| option.starts_with("down "));
             let down = down.map(|option| format!("--{option}")).unwrap_or_default();
             let verdict = report(folder, &format!("plan verify p.json {} {down}", cluster.input));

@@ -1,4 +1,5 @@
-//! Reports on random clusters with a main site and a smaller second one.
+//! Reports on random clusters with a main site and a smaller second one: their length, their
+//! hints, and the columns of `compare`.
 
 use std::fs;
 use std::path::Path;
@@ -8,12 +9,14 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::hints::{report, text};
+use super::follow::{first_line, split_hints};
+use super::run::{notes, report, text};
 use super::shape::finding_lines;
 use crate::depth;
 
 const FILES: &str = "--services s.json --digits 2";
 
+/// The options for the rules, of which each cluster draws one.
 const RULES: [&str; 8] = [
     "",
     "--min-dist 2",
@@ -37,8 +40,8 @@ impl Cluster {
     fn draw(rng: &mut StdRng, folder: &Path) -> Option<Self> {
         let mut hosts = Vec::new();
         let mut services = Vec::new();
-        for (site, sizes, racks) in [("main", 4..=10, 3), ("far", 1..=4, 2)] {
-            for _ in 0..rng.random_range(sizes) {
+        for (site, host_counts, racks) in [("main", 4..=10, 3), ("far", 1..=4, 2)] {
+            for _ in 0..rng.random_range(host_counts) {
                 let number = hosts.len() + 1;
                 let host = format!("{site}.r{}.h{number}", rng.random_range(1..=racks));
                 for disk in 1..=rng.random_range(1..=2) {
@@ -50,16 +53,21 @@ impl Cluster {
             }
         }
         fs::write(folder.join("s.json"), json!(services).to_string()).unwrap();
+
         let rules = *RULES.choose(rng).unwrap();
-        let first = report(folder, &format!("bootstrap {FILES} {rules} -o m.json"));
-        first["error"].is_null().then_some(Self { hosts, rules })
+        let bootstrap = report(folder, &format!("bootstrap {FILES} {rules} -o m.json"));
+        if !bootstrap["error"].is_null() {
+            return None;
+        }
+        Some(Self { hosts, rules })
     }
 
     /// The commands that an operator of this cluster is likely to type.
     fn commands(&self) -> Vec<String> {
-        let [main_host, far_host] = [&self.hosts[0], self.hosts.last().unwrap()];
-        let [main_rack, far_rack] =
-            [main_host, far_host].map(|host| host.rsplit_once('.').unwrap().0);
+        let main_host = &self.hosts[0];
+        let far_host = self.hosts.last().unwrap();
+        let (main_rack, _) = main_host.rsplit_once('.').unwrap();
+        let (far_rack, _) = far_host.rsplit_once('.').unwrap();
         let questions = [
             "check".to_owned(),
             "check --down main".to_owned(),
@@ -76,6 +84,7 @@ impl Cluster {
             format!("grow {main_rack}.h{{90..92}}.d1 {far_rack}.h93.d1"),
             "outlive 1 site".to_owned(),
         ];
+
         let input = format!("{FILES} {}", self.rules);
         let with_input = |question| format!("{question} {input} --mapping m.json");
         let mut commands = Vec::from(questions.map(with_input));
@@ -106,29 +115,31 @@ fn nine_of_ten_reports_have_at_most_8_lines_of_findings_and_none_more_than_12() 
             lengths.push(lines);
         }
     });
-    let long = lengths.iter().filter(|&&lines| lines > 8).count();
-    assert!(!lengths.is_empty() && 10 * long <= lengths.len(), "{lengths:?}");
+
+    assert!(!lengths.is_empty());
+    let long_reports = lengths.iter().filter(|&&lines| lines > 8).count();
+    assert!(10 * long_reports <= lengths.len(), "{lengths:?}");
+}
+
+/// The hints of all notes of a JSON report, and those of its error.
+fn all_hints(report: &Value) -> Vec<String> {
+    let findings = notes(report).iter().chain([&report["error"]]);
+    findings.filter_map(|finding| finding["hint"].as_str()).flat_map(split_hints).collect()
 }
 
 #[test]
-fn a_short_report_says_of_each_hint_whether_it_is_less_safe() {
+fn a_short_report_marks_each_hint_that_is_less_safe() {
     let mut seen = 0;
     for_some_clusters(|folder, cluster, _| {
         for command in cluster.commands() {
             let printed = text(folder, &command);
-            let json = report(folder, &command);
-            let notes = json["notes"].as_array().into_iter().flatten().chain([&json["error"]]);
-            for hints in notes.filter_map(|note| note["hint"].as_str()) {
-                // Each hint gets one line, with the lines below it at its end.
-                for hint in hints.replace("\n  ", "; ").lines() {
-                    let shown = format!("  hint: {}\n", hint.split("; ").next().unwrap());
-                    if let Some((_, below)) = printed.split_once(&shown)
-                        && hint.contains("; less safe: ")
-                    {
-                        assert!(below.starts_with("    less safe: "), "{command}\n{printed}");
-                        seen += 1;
-                    }
-                }
+            let hints = all_hints(&report(folder, &command));
+            for hint in hints.iter().filter(|hint| hint.contains("; less safe: ")) {
+                let hint_line = format!("  hint: {}\n", first_line(hint));
+                // A short report may leave the whole hint out.
+                let Some((_, below)) = printed.split_once(&hint_line) else { continue };
+                assert!(below.starts_with("    less safe: "), "{command}\n{printed}");
+                seen += 1;
             }
         }
     });
@@ -137,31 +148,34 @@ fn a_short_report_says_of_each_hint_whether_it_is_less_safe() {
 
 /// Asserts that a column of `compare` has the plan and the result of a rebalance.
 #[track_caller]
-fn assert_column(column: &Value, rebalance: &Value, story: &str) {
+fn assert_column(column: &Value, rebalance: &Value, case: &str) {
     if rebalance["error"].is_object() {
-        return assert!(column.is_null(), "{story}");
+        assert!(column.is_null(), "{case}");
+        return;
     }
-    assert_eq!(column["moves"], rebalance["moves"], "{story}");
+    assert_eq!(column["moves"], rebalance["moves"], "{case}");
     for key in ["services", "domains", "tolerated", "breaches"] {
-        assert_eq!(column["report"][key], rebalance["after"][key], "{key} of {story}");
+        assert_eq!(column["report"][key], rebalance["after"][key], "{key} of {case}");
     }
 }
 
 #[test]
 fn each_column_of_a_comparison_is_the_rebalance_with_its_rules() {
     for_some_clusters(|folder, cluster, rng| {
-        let old = cluster.rules;
-        text(folder, &format!("rules --digits 2 {old} -o old.json"));
-        for new in RULES.sample(rng, 3) {
-            let input = format!("{FILES} --mapping m.json --replicas 3");
-            let compared = report(folder, &format!("compare {input} --from-rules old.json {new}"));
-            let [from, to] =
-                [old, new].map(|rules| report(folder, &format!("rebalance {input} {rules}")));
-            let story = format!("from {old:?} to {new:?}");
-            assert_column(&compared["to"], &to, &story);
-            if to["error"].is_null() {
-                assert_column(&compared["from"], &from, &story);
-                assert_eq!(compared["now"]["services"], from["before"]["services"], "{story}");
+        let old_rules = cluster.rules;
+        text(folder, &format!("rules --digits 2 {old_rules} -o old.json"));
+        let input = format!("{FILES} --mapping m.json --replicas 3");
+        for new_rules in RULES.sample(rng, 3) {
+            let command = format!("compare {input} --from-rules old.json {new_rules}");
+            let comparison = report(folder, &command);
+            let with_old = report(folder, &format!("rebalance {input} {old_rules}"));
+            let with_new = report(folder, &format!("rebalance {input} {new_rules}"));
+
+            let case = format!("from {old_rules:?} to {new_rules:?}");
+            assert_column(&comparison["to"], &with_new, &case);
+            if with_new["error"].is_null() {
+                assert_column(&comparison["from"], &with_old, &case);
+                assert_eq!(comparison["now"]["services"], with_old["before"]["services"], "{case}");
             }
         }
     });
