@@ -1,4 +1,5 @@
-//! Advice keeps its promise, and names its risks.
+//! Advice keeps its promise, and names its risks. The recount compares the mappings with and
+//! without each piece of advice.
 
 use itertools::Itertools;
 use meta0::questions::Harm;
@@ -10,7 +11,7 @@ use super::recount::{Loss, Replicas, Restores};
 use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews};
 use super::scene::{Operation, Outcome, Scene};
 
-/// The mapping that remains if nobody follows the advice.
+/// The mapping that remains if the operator ignores the advice.
 fn without_advice<'a>(scene: &'a Scene, outcome: &'a Outcome) -> &'a PrefixMapping {
     outcome.as_ref().map_or(&scene.mapping, |review| &review.after)
 }
@@ -22,12 +23,14 @@ fn show(advice: &Advice) -> String {
 
 #[test]
 fn advice_that_makes_a_worst_loss_larger_names_it_as_a_risk() {
-    let mut seen = Tally::new();
+    let mut in_reviews = Tally::new();
+    let mut in_refusals = Tally::new();
     for_all_outcomes(|scene, outcome| {
         // The next test is for the case without any mapping to compare with.
         if scene.operation == Operation::Bootstrap && outcome.is_err() {
             return;
         }
+        let seen = if outcome.is_ok() { &mut in_reviews } else { &mut in_refusals };
         let without = Replicas::new(without_advice(scene, outcome), &scene.topology);
         for advice in advice_of(outcome) {
             let with = Replicas::after(&advice.review);
@@ -40,12 +43,12 @@ fn advice_that_makes_a_worst_loss_larger_names_it_as_a_risk() {
                     with.worst(loss),
                     show(advice),
                 );
-                seen.add((scene.operation, outcome.is_ok()));
+                seen.add(scene.operation);
             }
         }
     });
-    seen.assert_has(Operation::ALL.map(|operation| (operation, true)));
-    seen.assert_has([(Operation::Rebalance, false), (Operation::Decommission, false)]);
+    in_reviews.assert_has(Operation::ALL);
+    in_refusals.assert_has([Operation::Rebalance, Operation::Decommission]);
 }
 
 #[test]
@@ -133,6 +136,7 @@ pub(super) fn followed(scene: &Scene, advice: &Advice) -> Option<Scene> {
                     next.topology = next.topology.with_score(&name, 100).unwrap();
                 }
             }
+            // The other settings are part of the wish, or are limits on moves.
             _ => {
                 next.wish = advice.review.wish.clone();
                 next.max_moves = advice.review.options.get_max_moves();
@@ -145,8 +149,10 @@ pub(super) fn followed(scene: &Scene, advice: &Advice) -> Option<Scene> {
 
 #[test]
 fn followed_advice_gives_the_promised_plan() {
-    let mut seen = Tally::new();
+    let mut in_reviews = Tally::new();
+    let mut in_refusals = Tally::new();
     for_all_outcomes(|scene, outcome| {
+        let seen = if outcome.is_ok() { &mut in_reviews } else { &mut in_refusals };
         for advice in advice_of(outcome) {
             let Some(next) = followed(scene, advice) else { continue };
             let review = next.review().unwrap_or_else(|error| panic!("{}: {error}", show(advice)));
@@ -154,18 +160,20 @@ fn followed_advice_gives_the_promised_plan() {
             assert!(review.plan.changes().eq(promised.plan.changes()), "{}", show(advice));
             assert!(review.after == promised.after, "{}", show(advice));
             assert_eq!(review.verdict, promised.verdict, "{}", show(advice));
-            seen.add((scene.operation, outcome.is_ok()));
+            seen.add(scene.operation);
         }
     });
-    seen.assert_has(Operation::ALL.map(|operation| (operation, true)));
-    let refused =
-        [Operation::Rebalance, Operation::Decommission, Operation::Replace, Operation::Bootstrap];
-    seen.assert_has(refused.map(|operation| (operation, false)));
+    in_reviews.assert_has(Operation::ALL);
+    in_refusals.assert_has([
+        Operation::Rebalance,
+        Operation::Decommission,
+        Operation::Replace,
+        Operation::Bootstrap,
+    ]);
 }
 
 #[test]
-fn a_remedy_gives_a_plan_that_is_not_approved_for_another_cluster() {
-    let mut seen = 0;
+fn a_remedy_has_a_plan_that_places_every_base() {
     for_all_outcomes(|scene, outcome| {
         let Err(refusal) = outcome else { return };
         for remedy in refusal.remedies() {
@@ -173,6 +181,14 @@ fn a_remedy_gives_a_plan_that_is_not_approved_for_another_cluster() {
             assert!(scene.mapping.apply(&review.plan).unwrap() == review.after, "{}", show(remedy));
             assert_eq!(review.after.missing_bases().count(), 0, "{}", show(remedy));
         }
+    });
+}
+
+#[test]
+fn a_plan_that_needs_a_change_of_the_cluster_is_not_approved() {
+    let mut seen = 0;
+    for_all_outcomes(|_, outcome| {
+        let Err(refusal) = outcome else { return };
         for change in &refusal.cluster_changes {
             assert!(change.review.approved_plan().is_err(), "{}", show(change));
             seen += 1;

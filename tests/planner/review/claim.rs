@@ -1,4 +1,4 @@
-//! What a drawback tells its reader about a loss.
+//! Reads from a drawback which loss it reports, so that the recount can check its number of bases.
 
 use itertools::Itertools;
 use meta0::questions::Harm;
@@ -6,6 +6,7 @@ use meta0::review::{Concern, Drawback};
 
 use super::recount::{LEVELS, Loss, Replicas};
 
+/// The concerns whose drawbacks report a loss.
 const LOSS_CONCERNS: [Concern; 9] = [
     Concern::DataAtRisk,
     Concern::LargerDataLoss,
@@ -28,12 +29,15 @@ pub(super) struct Claim<'a> {
 }
 
 impl<'a> Claim<'a> {
-    /// Reads a drawback; `None` if it is not about a loss. Only its text has the level and the harm.
+    /// Reads a drawback; `None` if it is not about a loss. Only its text has the level and the
+    /// harm.
     pub(super) fn read(drawback: &'a Drawback) -> Option<Self> {
         if !LOSS_CONCERNS.contains(&drawback.concern) {
             return None;
         }
         let harm = if drawback.text.contains("destroy") { Harm::Dead } else { Harm::WithoutQuorum };
+
+        // The first word that names a level counts, as in "one rack" or "2 racks".
         for (previous, word) in drawback.text.split([' ', ',']).tuple_windows() {
             let noun = word.trim_end_matches('s');
             if let Some(level) = LEVELS.into_iter().find(|level| level.to_string() == noun) {
@@ -44,6 +48,7 @@ impl<'a> Claim<'a> {
         panic!("no level is named: {drawback}");
     }
 
+    /// Reads the drawbacks that are about a loss.
     pub(super) fn read_all(drawbacks: &'a [Drawback]) -> Vec<Self> {
         drawbacks.iter().filter_map(Self::read).collect()
     }
@@ -63,7 +68,8 @@ impl<'a> Claim<'a> {
         }
     }
 
-    /// Whether the reader learns of a loss that harms as many bases as the worst one of a kind.
+    /// Whether this claim warns of the worst case of a kind of loss: it is about a single domain,
+    /// and names at least as much harm, and at least as many bases.
     pub(super) fn covers(&self, loss: Loss, state: &Replicas) -> bool {
         let is_as_harmful = self.loss.harm == loss.harm || self.loss.harm == Harm::Dead;
         self.domains == 1 && is_as_harmful && self.drawback.bases >= state.worst(loss)

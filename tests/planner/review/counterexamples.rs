@@ -10,6 +10,7 @@ use super::recount::{Loss, Replicas};
 use super::scene::{Operation, Scene};
 use crate::notation::{digits, filled, topology};
 
+/// The scene of a bootstrap. The other scenes take their defaults from it.
 fn bootstrap(cluster: &str, rules: &str) -> Scene {
     Scene {
         seed: 0,

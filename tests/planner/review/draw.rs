@@ -19,6 +19,7 @@ use crate::notation;
 
 const MAX_SERVICES: usize = 14;
 
+/// The scene with this seed.
 pub(super) fn scene(seed: u64) -> Scene {
     let rng = &mut StdRng::seed_from_u64(seed);
     let operation = if rng.random_bool(0.25) {
@@ -35,6 +36,7 @@ pub(super) fn scene(seed: u64) -> Scene {
     };
     let topology = Topology::new(draw_states(rng, services)).unwrap();
     add_exceptions(rng, &mut rules, &topology, &mapping);
+
     let has_limits = operation == Operation::Rebalance && rng.random_bool(0.3);
     let max_moves = rng.random_range(0..=mapping.num_bases());
     Scene {
@@ -53,9 +55,12 @@ pub(super) fn scene(seed: u64) -> Scene {
 /// Services in sites, racks and hosts of unequal sizes. No two domains have the same token.
 fn draw_services(rng: &mut StdRng, at_least: usize) -> Vec<Service> {
     let count = rng.random_range(at_least..=MAX_SERVICES);
-    let new_site = *[0.0, 0.15, 0.3, 0.4].choose(rng).unwrap();
+    let chance_of_new_site = *[0.0, 0.15, 0.3, 0.4].choose(rng).unwrap();
     let has_weights = rng.random_bool(0.4);
-    let (mut site, mut rack, mut host) = (0, 0, 0);
+
+    let mut site = 0;
+    let mut rack = 0;
+    let mut host = 0;
     let mut services = Vec::new();
     for number in 0..count {
         let location = format!("dc{site}.r{rack}.h{host}.v{number}").parse().unwrap();
@@ -63,7 +68,7 @@ fn draw_services(rng: &mut StdRng, at_least: usize) -> Vec<Service> {
         let service = Service::new(format!("s{number}"), location);
         services.push(service.with_weight(NonZeroU16::new(weight).unwrap()));
 
-        let leaves_site = rng.random_bool(new_site);
+        let leaves_site = rng.random_bool(chance_of_new_site);
         let leaves_rack = leaves_site || rng.random_bool(0.3);
         let leaves_host = leaves_rack || rng.random_bool(0.6);
         site += usize::from(leaves_site);
@@ -95,6 +100,7 @@ fn draw_rules(rng: &mut StdRng, replicas: u16) -> RulesFile {
 /// The first mapping of most of the services, for these rules or for others.
 fn draw_mapping(rng: &mut StdRng, services: &[Service], file: &RulesFile) -> PrefixMapping {
     let rules = file.rules().unwrap();
+    // The loop repeats until the drawn services can satisfy the drawn rules.
     loop {
         let replicas =
             if rng.random_bool(0.08) { rng.random_range(2..=5) } else { rules.replicas() };
@@ -115,15 +121,15 @@ fn draw_mapping(rng: &mut StdRng, services: &[Service], file: &RulesFile) -> Pre
 
 /// The same services, of which some may be down, locked with the score 0, or put-locked.
 fn draw_states(rng: &mut StdRng, services: Vec<Service>) -> Vec<Service> {
-    let down = *[0.0, 0.0, 0.1, 0.35].choose(rng).unwrap();
-    let locked = *[0.0, 0.0, 0.1].choose(rng).unwrap();
+    let chance_of_down = *[0.0, 0.0, 0.1, 0.35].choose(rng).unwrap();
+    let chance_of_lock = *[0.0, 0.0, 0.1].choose(rng).unwrap();
     let with_state = |service: Service| {
-        if rng.random_bool(down) {
+        if rng.random_bool(chance_of_down) {
             service.with_up(false)
-        } else if rng.random_bool(locked) {
+        } else if rng.random_bool(chance_of_lock) {
             service.with_score(0)
         } else {
-            service.with_put_locked(rng.random_bool(locked / 2.0))
+            service.with_put_locked(rng.random_bool(chance_of_lock / 2.0))
         }
     };
     services.into_iter().map(with_state).collect()
@@ -136,15 +142,16 @@ fn add_exceptions(
     topology: &Topology,
     mapping: &PrefixMapping,
 ) {
-    let some = topology.services().sample(rng, 3).collect_vec();
+    let chosen = topology.services().sample(rng, 3).collect_vec();
+    let [drained, held, capped] = chosen[..] else { panic!("a cluster has at least 3 services") };
     if rng.random_bool(0.25) {
-        rules.drained.push(draw_name(rng, some[0]));
+        rules.drained.push(draw_name(rng, drained));
     }
     if rng.random_bool(0.15) {
-        rules.held.push(some[1].address().to_owned());
+        rules.held.push(held.address().to_owned());
     }
     if rng.random_bool(0.08) {
-        let site = some[2].location().token(Level::Site).unwrap();
+        let site = capped.location().token(Level::Site).unwrap();
         let cap = NonZeroU16::new(rng.random_range(1..=3)).unwrap();
         rules.at_most_in.insert(site.to_owned(), cap);
     }
@@ -185,8 +192,11 @@ fn draw_wish(
         }
         Operation::Replace => {
             let pair = used.sample(rng, 2).collect_vec();
+            let old = pair[0];
+            // The new service is an empty one, if the cluster has any.
             let new = unused.choose(rng).unwrap_or(pair[1]);
-            let wish = Wish::replace([[pair[0].address(), new.address()]], rng.random_bool(0.5));
+            let only = rng.random_bool(0.5);
+            let wish = Wish::replace([[old.address(), new.address()]], only);
             wish.keep_tolerance(keeps_tolerance)
         }
     }

@@ -1,11 +1,13 @@
-//! What a program can rely on that knows only the documentation.
+//! The documented promises of `Setup` and `Review`, tested as a program that embeds the library
+//! would use them.
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::review::{Objection, Review, Verdict, Wish};
+use meta0::review::{Objection, Verdict, Wish};
 use meta0::{BootstrapOptions, Mistake, PrefixMapping, RebalanceOptions, Rules, Topology};
 use serde_json::{Value, json};
 
+use super::recount::load;
 use super::sample::{advice_of, for_all_outcomes};
 use super::scene::{Operation, Outcome};
 use crate::notation::{self, digits, filled, topology};
@@ -19,16 +21,17 @@ fn options() -> RebalanceOptions {
 /// A setup with the first mapping of a cluster.
 fn balanced(cluster: &str) -> Setup {
     let cluster = topology(cluster);
-    let first = BootstrapOptions::new(options().get_rules());
-    let mapping = PrefixMapping::bootstrap(&cluster, digits(2), &first).unwrap();
+    let bootstrap = BootstrapOptions::new(options().get_rules());
+    let mapping = PrefixMapping::bootstrap(&cluster, digits(2), &bootstrap).unwrap();
     Setup::new(cluster, mapping, options())
 }
 
-fn list(cluster: &str) -> String {
+/// The JSON of the services of a cluster.
+fn service_list(cluster: &str) -> String {
     serde_json::to_string(topology(cluster).services()).unwrap()
 }
 
-fn rules(file: Value) -> RulesFile {
+fn rules_file(file: Value) -> RulesFile {
     serde_json::from_value(file).unwrap()
 }
 
@@ -39,12 +42,9 @@ fn to_json(outcome: &Outcome) -> Value {
     }
 }
 
+/// The sorted keys of an object, separated by blanks.
 fn keys(object: &Value) -> String {
     object.as_object().unwrap().keys().sorted().join(" ")
-}
-
-fn load(review: &Review, service: &str) -> usize {
-    review.after.iter().flat_map(|(_, row)| row).filter(|&name| name == service).count()
 }
 
 /// The same cluster, in which every service has the opposite state.
@@ -58,7 +58,7 @@ fn inverted(cluster: &Topology) -> Topology {
 fn an_edited_setup_has_the_review_of_a_fresh_one() {
     let mut with_dead_bases = 0;
     for_all_outcomes(|scene, _| {
-        // Each scene takes three more reviews.
+        // Only every fourth scene is tested, since each one takes three more reviews.
         if scene.operation == Operation::Bootstrap || scene.seed % 4 > 0 {
             return;
         }
@@ -105,7 +105,7 @@ fn bases_move_again_after_their_hosts_have_returned() {
     setup.topology = healthy.topology;
     setup.options = setup.options.drain(["a1"]);
     let review = setup.review(&Wish::rebalance()).unwrap();
-    assert_eq!(load(&review, "a1"), 0);
+    assert_eq!(load(&review.after, "a1"), 0);
     assert_eq!(review.mistakes, []);
 }
 
@@ -119,7 +119,7 @@ fn a_base_that_is_held_by_name_stays_held_after_its_hosts_have_returned() {
     setup.options = setup.options.drain(["a1"]).hold_bases([held]);
     let review = setup.review(&Wish::rebalance()).unwrap();
     assert!(!review.plan.changed_bases().contains(&held));
-    assert_eq!(load(&review, "a1"), 1);
+    assert_eq!(load(&review.after, "a1"), 1);
 }
 
 #[test]
@@ -130,7 +130,10 @@ fn the_reviews_of_advice_have_the_mistakes_of_the_input() {
             Ok(review) => &review.mistakes,
             Err(refusal) => &refusal.mistakes,
         };
-        for advice in advice_of(outcome).into_iter().filter(|_| !mistakes.is_empty()) {
+        if mistakes.is_empty() {
+            return;
+        }
+        for advice in advice_of(outcome) {
             assert_eq!(&advice.review.mistakes, mistakes);
             assert!(advice.review.approved_plan().is_err());
             seen += 1;
@@ -163,10 +166,14 @@ fn a_mapping_without_half_of_its_bases_is_not_approved() {
     }
 }
 
+/// Asserts that the review reports the setting with this name as ignored, and approves no plan.
 #[track_caller]
 fn assert_is_ignored(setup: &Setup, wish: &Wish, name: &str) {
     let review = setup.review(wish).unwrap();
-    let is_reported = |mistake: &Mistake| matches!(mistake, Mistake::IgnoredSetting { setting, .. } if *setting == name);
+    let is_reported = |mistake: &Mistake| match mistake {
+        Mistake::IgnoredSetting { setting, .. } => *setting == name,
+        _ => false,
+    };
     assert!(review.mistakes.iter().any(is_reported), "{wish:?}: {:?}", review.mistakes);
     assert!(review.approved_plan().is_err(), "{wish:?}");
 }
@@ -203,11 +210,10 @@ fn a_new_service_inherits_the_weight_of_the_one_that_it_replaces() {
     let cluster = THREE_SITES.replace("h1.v", "h1.v*2");
     let mut setup = balanced(&cluster);
     setup.topology = topology(&format!("{cluster} a3=a.r.h7.v"));
-    let old_load =
-        setup.mapping.iter().flat_map(|(_, row)| row).filter(|&name| name == "a1").count();
+    let old_load = load(&setup.mapping, "a1");
     for only in [false, true] {
         let review = setup.review(&Wish::replace([["a1", "a3"]], only)).unwrap();
-        assert_eq!(load(&review, "a3"), old_load);
+        assert_eq!(load(&review.after, "a3"), old_load);
         assert_eq!(review.approved_plan().unwrap().moves(), old_load);
         review.plan.verify(&setup.mapping, &setup.topology).unwrap();
     }
@@ -215,10 +221,12 @@ fn a_new_service_inherits_the_weight_of_the_one_that_it_replaces() {
 
 #[test]
 fn growing_from_3_services_is_no_mistake_if_the_rules_state_the_digits() {
-    let services = list("a=h1.v b=h2.v c=h3.v d=h4.v");
+    let services = service_list("a=h1.v b=h2.v c=h3.v d=h4.v");
     let dump = notation::short_json(&filled(1, &["a", "b", "c"], ""));
-    let mut setup = rules(json!({"digits": 1})).apply(&services, &dump).unwrap();
-    assert_eq!(setup.review(&Wish::rebalance()).unwrap().approved_plan().unwrap().moves(), 12);
+    let mut setup = rules_file(json!({"digits": 1})).apply(&services, &dump).unwrap();
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    // `d` gets a quarter of the 48 replicas.
+    assert_eq!(review.approved_plan().unwrap().moves(), 12);
 
     setup.states_digits = false;
     assert!(matches!(setup.mistakes(&Wish::rebalance())[..], [Mistake::FewerDigits { .. }]));
@@ -226,9 +234,9 @@ fn growing_from_3_services_is_no_mistake_if_the_rules_state_the_digits() {
 
 #[test]
 fn a_first_mapping_has_no_bases_on_a_drained_host() {
-    let file = rules(json!({"digits": 1, "drained": ["a.r.h1"]}));
-    let review = file.bootstrap(&list(THREE_SITES)).unwrap();
-    assert_eq!(load(&review, "a1"), 0);
+    let file = rules_file(json!({"digits": 1, "drained": ["a.r.h1"]}));
+    let review = file.bootstrap(&service_list(THREE_SITES)).unwrap();
+    assert_eq!(load(&review.after, "a1"), 0);
     assert!(digits(1).bases().all(|base| review.after.services_of(base).len() == 3));
 }
 

@@ -1,5 +1,8 @@
-//! Reviews on random unequal clusters: who takes `Ok` or any advice at its word is never worse off
-//! without having been told. `recount` judges them, and shares nothing with the library.
+//! Reviews on random clusters of unequal domains. An operator who trusts the verdict `Ok`, or
+//! follows advice, is never less safe without a warning.
+//!
+//! The first group of modules has the tests, and the second group has their helpers. `recount`
+//! judges the reviews, and shares nothing with the library.
 
 mod advice;
 mod counterexamples;

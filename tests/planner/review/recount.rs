@@ -29,43 +29,59 @@ pub(super) fn depth_of(level: Level) -> usize {
     1 + LEVELS.iter().position(|&other| other == level).unwrap()
 }
 
-/// The location of each replica of each base. Services that are down count as up.
-pub(super) struct Replicas(Vec<Vec<Vec<String>>>);
+/// A location or a domain, as its tokens from the site down.
+type Tokens = Vec<String>;
+
+fn tokens(location: &str) -> Tokens {
+    location.split('.').map(String::from).collect()
+}
+
+/// The locations of all replicas of a mapping. Services that are down count as up.
+pub(super) struct Replicas {
+    /// For each base that has replicas, the location of each replica.
+    rows: Vec<Vec<Tokens>>,
+}
 
 impl Replicas {
     pub(super) fn new(mapping: &PrefixMapping, topology: &Topology) -> Self {
         let location =
             |name| service(topology, name).location().tokens().map(String::from).collect();
         let rows = mapping.iter().map(|(_, row)| row.map(location).collect_vec());
-        Self(rows.filter(|row| !row.is_empty()).collect())
+        Self { rows: rows.filter(|row| !row.is_empty()).collect() }
     }
 
+    /// The replicas after the plan of a review.
     pub(super) fn after(review: &Review) -> Self {
         Self::new(&review.after, &review.topology)
     }
 
     /// The domains of a level that have replicas.
     fn domains(&self, level: Level) -> BTreeSet<&[String]> {
-        self.0.iter().flatten().map(|location| &location[..depth_of(level)]).collect()
+        self.rows.iter().flatten().map(|location| &location[..depth_of(level)]).collect()
     }
 
     pub(super) fn domain_count(&self, level: Level) -> usize {
         self.domains(level).len()
     }
 
+    /// The number of bases that the loss of all these domains harms.
     fn harmed(&self, harm: Harm, lost: &[&[String]]) -> u64 {
-        let is_left =
-            |location: &&Vec<String>| !lost.iter().any(|domain| location.starts_with(domain));
-        let is_harmed = |row: &&Vec<Vec<String>>| {
-            let left = row.iter().filter(is_left).count();
-            if harm == Harm::Dead { left == 0 } else { left <= row.len() / 2 }
-        };
-        self.0.iter().filter(is_harmed).count() as u64
+        let is_lost = |location: &Tokens| lost.iter().any(|domain| location.starts_with(domain));
+        let mut harmed = 0;
+        for row in &self.rows {
+            let left = row.iter().filter(|location| !is_lost(location)).count();
+            let is_harmed = match harm {
+                Harm::Dead => left == 0,
+                Harm::WithoutQuorum => left <= row.len() / 2,
+            };
+            harmed += u64::from(is_harmed);
+        }
+        harmed
     }
 
     /// The number of bases that the loss of a named domain harms.
     pub(super) fn harmed_by(&self, harm: Harm, domain: &str) -> u64 {
-        self.harmed(harm, &[&domain.split('.').map(String::from).collect_vec()])
+        self.harmed(harm, &[&tokens(domain)])
     }
 
     /// The number of bases that the worst loss of `count` domains harms.
@@ -75,6 +91,7 @@ impl Replicas {
         losses.map(|lost| self.harmed(loss.harm, &lost)).max().unwrap_or(0)
     }
 
+    /// The number of bases that the worst loss of one domain harms.
     pub(super) fn worst(&self, loss: Loss) -> u64 {
         self.worst_of(loss, 1)
     }
@@ -96,6 +113,11 @@ fn service<'a>(topology: &'a Topology, address: &str) -> &'a Service {
 
 pub(super) fn is_up(topology: &Topology, address: &str) -> bool {
     service(topology, address).is_up()
+}
+
+/// The number of replicas that a mapping has on a service.
+pub(super) fn load(mapping: &PrefixMapping, address: &str) -> usize {
+    mapping.iter().flat_map(|(_, row)| row).filter(|&name| name == address).count()
 }
 
 /// The bases that a plan gives new replicas, although they have no quorum to copy from.

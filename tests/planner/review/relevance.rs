@@ -1,15 +1,16 @@
-//! The drawbacks of a short report have the worst harm, by the recount.
+//! The drawbacks that a short report shows include the worst harm that the recount finds.
 
 use itertools::Itertools;
-use meta0::Level;
 use meta0::questions::Harm;
 use meta0::review::{Concern, Drawback, Relevance, Review};
+use meta0::{Level, Service};
 
 use super::claim::Claim;
-use super::recount::{LEVELS, Loss, Replicas};
+use super::recount::{LEVELS, Loss, Replicas, load};
 use super::sample::{Tally, for_all_reviews};
 use super::scene::{Operation, Scene};
 
+/// The drawbacks that a short report shows.
 fn shown(review: &Review) -> impl Iterator<Item = &Drawback> {
     review.drawbacks.iter().filter(|drawback| drawback.relevance != Relevance::Minor)
 }
@@ -35,13 +36,13 @@ fn a_mapping_shows_the_worst_loss_that_destroys_bases() {
     for_all_reviews(|scene, review| {
         let is_about_mapping = matches!(scene.operation, Operation::Bootstrap | Operation::Check);
         // The loss of a domain that is down has happened, and the check reports its effect.
-        let are_all_up = scene.topology.services().iter().all(meta0::Service::is_up);
+        let are_all_up = scene.topology.services().iter().all(Service::is_up);
         if !is_about_mapping || !are_all_up {
             return;
         }
         let state = Replicas::after(review);
-        let mut divided = LEVELS.into_iter().filter(|&level| state.domain_count(level) > 1);
-        let Some(level) = divided.next() else { return };
+        let coarsest_divided = LEVELS.into_iter().find(|&level| state.domain_count(level) > 1);
+        let Some(level) = coarsest_divided else { return };
         let loss = Loss { level, harm: Harm::Dead };
         if state.worst(loss) > 0 {
             let mut claims = shown(review).filter_map(Claim::read);
@@ -79,7 +80,11 @@ fn the_main_drawback_counts_the_worst_site_unless_a_harmless_one_has_become_vita
         let counts_site = claim.loss.level == Level::Site
             && claim.domains == 1
             && !claim.drawback.text.contains(": ");
-        let Some(site) = claim.drawback.names.first().filter(|_| counts_site) else { return };
+        if !counts_site {
+            return;
+        }
+        let Some(site) = claim.drawback.names.first() else { return };
+
         let before = Replicas::new(&scene.mapping, &scene.topology);
         let is_new = claim.drawback.is_warning && before.harmed_by(claim.loss.harm, site) == 0;
         if !is_new {
@@ -90,35 +95,41 @@ fn the_main_drawback_counts_the_worst_site_unless_a_harmless_one_has_become_vita
     assert_if_deep!(seen > 0);
 }
 
-/// Whether services with the score 0 that nobody has named are on several hosts, have over a
-/// quarter of the replicas, and end up empty.
+/// Whether the options of a review drain or hold a service, by its address or by one of its
+/// domains.
+fn is_drained_or_held(service: &Service, review: &Review) -> bool {
+    let location = service.location().to_string();
+    let mut names = review.options.get_drain().iter().chain(review.options.get_hold());
+    names.any(|name| name == service.address() || location.starts_with(&format!("{name}.")))
+}
+
+/// Whether a plan empties many services only because their score is 0: they are on several hosts,
+/// and have over a quarter of the replicas.
 fn is_evacuation(scene: &Scene, review: &Review) -> bool {
-    let named = [review.options.get_drain(), review.options.get_hold()].concat();
-    let load = |mapping: &meta0::PrefixMapping, address: &str| {
-        mapping.iter().filter(|(_, row)| row.clone().contains(&address)).count()
-    };
-    let mut locked = scene.topology.services().iter().collect_vec();
-    locked.retain(|service| {
-        let location = service.location().to_string();
-        let is_named =
-            |name: &String| name == service.address() || location.starts_with(&format!("{name}."));
+    let old_load = |service: &Service| load(&scene.mapping, service.address());
+    let mut locked = Vec::new();
+    for service in scene.topology.services() {
         let has_score_0 = service.is_up() && service.score() == 0;
-        has_score_0 && !named.iter().any(is_named) && load(&scene.mapping, service.address()) > 0
-    });
+        if has_score_0 && !is_drained_or_held(service, review) && old_load(service) > 0 {
+            locked.push(service);
+        }
+    }
+
     let hosts = locked.iter().map(|service| service.location().token(Level::Host)).unique().count();
-    let held: usize = locked.iter().map(|service| load(&scene.mapping, service.address())).sum();
-    let all: usize = scene.mapping.iter().map(|(_, row)| row.len()).sum();
+    let locked_replicas: usize = locked.iter().map(|service| old_load(service)).sum();
+    let all_replicas: usize = scene.mapping.iter().map(|(_, row)| row.len()).sum();
     let are_emptied = locked.iter().all(|service| load(&review.after, service.address()) == 0);
-    hosts > 1 && 4 * held > all && are_emptied
+    hosts > 1 && 4 * locked_replicas > all_replicas && are_emptied
 }
 
 #[test]
-fn a_complete_plan_has_a_warning_exactly_if_it_empties_much_for_scores_of_0() {
+fn a_complete_plan_has_a_warning_exactly_if_it_empties_many_services_with_score_0() {
     let mut seen = Tally::new();
     for_all_reviews(|scene, review| {
         let has_warning = review.find(Concern::Evacuation).is_some();
         if is_evacuation(scene, review) {
-            assert!(has_warning && review.approved_plan().is_err());
+            assert!(has_warning);
+            assert!(review.approved_plan().is_err());
         } else {
             // A plan that leaves work undone can begin an evacuation.
             assert!(!has_warning || review.plan.shortfall().is_some());

@@ -12,6 +12,7 @@ use super::draw;
 use super::scene::{Outcome, Scene};
 use crate::depth;
 
+/// A scene, and its outcome as soon as a test has needed it.
 struct Entry {
     scene: Scene,
     outcome: OnceLock<Outcome>,
@@ -33,11 +34,16 @@ pub(super) fn for_all_outcomes(mut test: impl FnMut(&Scene, &Outcome)) {
             failed.push(scene);
         }
     }
-    let size = |scene: &&&Scene| (scene.mapping.num_bases(), scene.topology.services().len());
-    if let Some(smallest) = failed.iter().min_by_key(size) {
+
+    if let Some(smallest) = failed.iter().min_by_key(|scene| size(scene)) {
         let seeds: Vec<_> = failed.iter().map(|scene| scene.seed).collect();
         panic!("the scenes {seeds:?} have failed, in this order. The smallest one:\n{smallest}");
     }
+}
+
+/// Orders scenes by their number of bases, and then by their number of services.
+fn size(scene: &Scene) -> impl Ord + use<> {
+    (scene.mapping.num_bases(), scene.topology.services().len())
 }
 
 /// Runs a test on the scenes that have a plan.
@@ -58,24 +64,32 @@ pub(super) fn advice_of(outcome: &Outcome) -> Vec<&Advice> {
     }
 }
 
+/// The review of an outcome, if it has one, and the reviews of its advice.
+pub(super) fn reviews_of(outcome: &Outcome) -> Vec<&Review> {
+    let advised = advice_of(outcome).into_iter().map(|advice| &advice.review);
+    outcome.iter().chain(advised).collect()
+}
+
 /// How often each kind of case has occurred.
 #[derive(Debug)]
-pub(super) struct Tally<K>(BTreeMap<K, usize>);
+pub(super) struct Tally<K> {
+    counts: BTreeMap<K, usize>,
+}
 
 impl<K: Ord + Debug> Tally<K> {
     pub(super) const fn new() -> Self {
-        Self(BTreeMap::new())
+        Self { counts: BTreeMap::new() }
     }
 
     pub(super) fn add(&mut self, kind: K) {
-        *self.0.entry(kind).or_default() += 1;
+        *self.counts.entry(kind).or_default() += 1;
     }
 
     /// Asserts that a deep run has met each of these kinds.
     #[track_caller]
     pub(super) fn assert_has(&self, kinds: impl IntoIterator<Item = K>) {
         for kind in kinds {
-            assert_if_deep!(self.0.contains_key(&kind), "{kind:?} is not in {self:?}");
+            assert_if_deep!(self.counts.contains_key(&kind), "{kind:?} is not in {self:?}");
         }
     }
 }

@@ -8,6 +8,7 @@ use meta0::{PrefixMapping, Topology};
 
 use crate::notation;
 
+/// The answer of the library to a scene.
 pub(super) type Outcome = Result<Review, Box<Refusal>>;
 
 /// The operation of a wish.
@@ -45,6 +46,7 @@ impl Scene {
         serde_json::to_string(self.topology.services()).unwrap()
     }
 
+    /// Reads the scene as the library reads files, and sets the options that files don't have.
     pub(super) fn setup(&self) -> Setup {
         // A dump without bases is no valid input, so a bootstrap gets its mapping afterwards.
         let placeholder = notation::filled(self.mapping.digits().get(), &["s0"], "");
@@ -54,6 +56,7 @@ impl Scene {
         if is_empty {
             setup.mapping = self.mapping.clone();
         }
+
         if let Some(limit) = self.max_moves {
             setup.options = setup.options.max_moves(limit);
         }

@@ -1,18 +1,28 @@
 //! The verdict and the drawbacks of a review agree with the recount.
 
 use meta0::questions::Harm;
-use meta0::review::{Concern, Verdict};
+use meta0::review::{Concern, Drawback, Review, Verdict};
 
 use super::claim::Claim;
 use super::recount::{Loss, Replicas, Restores};
-use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews};
+use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews, reviews_of};
 use super::scene::Operation;
 
-/// Whether a loss that stopped bases stops a single one more. Released versions call such a plan
-/// `Ok`, so the loss only has to be named.
+/// Whether a loss that stopped some bases before the plan stops exactly one more after it. Released
+/// versions call such a plan `Ok`, so the loss only has to be named.
 fn is_rounding(loss: Loss, before: &Replicas, after: &Replicas) -> bool {
     let stopped = before.worst(loss);
     loss.harm == Harm::WithoutQuorum && stopped > 0 && after.worst(loss) == stopped + 1
+}
+
+/// Each worst loss that a plan makes larger grows only by rounding, and a drawback names it.
+fn assert_losses_grow_only_by_rounding(before: &Replicas, review: &Review) {
+    let after = Replicas::after(review);
+    let claims = Claim::read_all(&review.drawbacks);
+    for loss in after.grown_since(before) {
+        assert!(is_rounding(loss, before, &after), "{loss:?}");
+        assert!(claims.iter().any(|claim| claim.covers(loss, &after)), "{loss:?}");
+    }
 }
 
 #[test]
@@ -20,24 +30,28 @@ fn an_ok_plan_restores_no_base_and_makes_no_loss_larger() {
     let mut seen = Tally::new();
     for_all_outcomes(|scene, outcome| {
         let before = Replicas::new(&scene.mapping, &scene.topology);
-        let advised = advice_of(outcome).into_iter().map(|advice| &advice.review);
-        for review in outcome.iter().chain(advised).filter(|review| review.verdict == Verdict::Ok) {
+        for review in reviews_of(outcome) {
+            if review.verdict != Verdict::Ok {
+                continue;
+            }
             seen.add(scene.operation);
             let restores = Restores::new(&scene.mapping, &review.after, &scene.topology);
             assert!(restores.from_nothing.is_empty(), "{restores:?}");
             assert!(restores.from_minority.is_empty(), "{restores:?}");
             assert!(review.drawbacks.iter().all(|drawback| !drawback.is_warning));
             if scene.operation != Operation::Bootstrap {
-                let after = Replicas::after(review);
-                let claims = Claim::read_all(&review.drawbacks);
-                for loss in after.grown_since(&before) {
-                    assert!(is_rounding(loss, &before, &after), "{loss:?}");
-                    assert!(claims.iter().any(|claim| claim.covers(loss, &after)), "{loss:?}");
-                }
+                assert_losses_grow_only_by_rounding(&before, review);
             }
         }
     });
     seen.assert_has(Operation::ALL);
+}
+
+/// The facts on which the approval of a plan depends.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Grounds {
+    is_ok: bool,
+    has_mistakes: bool,
 }
 
 #[test]
@@ -48,26 +62,31 @@ fn a_plan_is_approved_exactly_if_it_is_ok_and_the_input_has_no_mistake() {
         let has_mistakes = !review.mistakes.is_empty();
         let expected = (is_ok && !has_mistakes).then_some(&review.plan);
         assert_eq!(review.approved_plan().ok(), expected);
-        seen.add((is_ok, has_mistakes));
+        seen.add(Grounds { is_ok, has_mistakes });
     });
-    seen.assert_has([(true, false), (false, false), (false, true)]);
+    seen.assert_has([
+        Grounds { is_ok: true, has_mistakes: false },
+        Grounds { is_ok: false, has_mistakes: false },
+        Grounds { is_ok: false, has_mistakes: true },
+    ]);
 }
 
 #[test]
 fn each_loss_has_the_number_of_bases_of_the_recount() {
     let mut seen = Tally::new();
-    for_all_outcomes(|_, outcome| {
-        let mut lists: Vec<_> = outcome.iter().map(|review| (review, &review.drawbacks)).collect();
-        for advice in advice_of(outcome) {
-            lists.push((&advice.review, &advice.review.drawbacks));
-            lists.push((&advice.review, &advice.risks));
+    let mut assert_numbers = |drawbacks: &[Drawback], review: &Review| {
+        let after = Replicas::after(review);
+        for claim in Claim::read_all(drawbacks).into_iter().filter(Claim::is_counted) {
+            assert_eq!(claim.drawback.bases, claim.recount(&after), "{}", claim.drawback);
+            seen.add(claim.drawback.concern);
         }
-        for (review, drawbacks) in lists {
-            let after = Replicas::after(review);
-            for claim in Claim::read_all(drawbacks).into_iter().filter(Claim::is_counted) {
-                assert_eq!(claim.drawback.bases, claim.recount(&after), "{}", claim.drawback);
-                seen.add(claim.drawback.concern);
-            }
+    };
+    for_all_outcomes(|_, outcome| {
+        for review in reviews_of(outcome) {
+            assert_numbers(&review.drawbacks, review);
+        }
+        for advice in advice_of(outcome) {
+            assert_numbers(&advice.risks, &advice.review);
         }
     });
     seen.assert_has([
