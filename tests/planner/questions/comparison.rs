@@ -1,7 +1,10 @@
-//! `compare_rules`: the answer is that of the plans, and what rules make sure of is so.
+//! `compare_rules` has the plans of plain rebalances, and a valid mapping survives the losses that
+//! its rules guarantee.
 
+use meta0::questions::Comparison;
 use meta0::{
-    BootstrapOptions, Level, MinDist, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
+    BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, RebalanceError,
+    RebalanceOptions, Rules,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
@@ -9,69 +12,83 @@ use crate::judge;
 use crate::notation::{digits, topology};
 
 #[test]
-fn an_answer_is_what_the_plans_are() {
-    let (mut compared, mut refused) = (0, 0);
+fn a_comparison_has_the_plans_of_both_rules() {
+    let mut compared = 0;
+    let mut refused = 0;
     for_all(2_000, satisfiable(Size::SMALL), |instance, seed| {
-        let Instance { topology, mapping, .. } = &instance;
-        let other = Instance::any(seed + 1, Size::SMALL).rules;
-        let from = RebalanceOptions::new(instance.rules).drain(instance.some_services());
-        let to = RebalanceOptions::new(other).tolerance(instance.tolerance);
-        let plan = mapping.rebalance(topology, &to);
-        let comparison = match mapping.compare_rules(topology, &from, &to) {
+        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+        let new_rules = Instance::any(seed + 1, Size::SMALL).rules;
+        let old_options = RebalanceOptions::new(*rules).drain(instance.some_services());
+        let new_options = RebalanceOptions::new(new_rules).tolerance(*tolerance);
+        let new_plan = mapping.rebalance(topology, &new_options);
+        let comparison = match mapping.compare_rules(topology, &old_options, &new_options) {
             Ok(comparison) => comparison,
             Err(error) => {
-                assert_eq!(Err(error), plan);
+                assert_eq!(Err(error), new_plan);
                 refused += 1;
                 return;
             }
         };
-        let plan = plan.unwrap();
-        assert_eq!(comparison.to().plan(), &plan);
-        let after = mapping.apply(&plan).unwrap();
-        judge::assert_valid_and_balanced(&after, topology, other, instance.tolerance);
+
+        let new_plan = new_plan.unwrap();
+        assert_eq!(comparison.to().plan(), &new_plan);
+        let after = mapping.apply(&new_plan).unwrap();
+        judge::assert_valid_and_balanced(&after, topology, new_rules, *tolerance);
         assert!(comparison.to().report().is_clean());
-        match (comparison.from(), mapping.rebalance(topology, &from)) {
-            (Some(old), Ok(plan)) => assert_eq!(old.plan(), &plan),
-            (None, Err(RebalanceError::Unsatisfiable(_))) => {}
-            other => panic!("{other:?}"),
-        }
+
+        assert_has_old_plan(&comparison, &instance, &old_options);
         if let Some(anew) = comparison.anew() {
-            assert!(anew.report().is_clean() && anew.plan().moves() >= plan.moves());
+            assert!(anew.report().is_clean());
+            assert!(anew.plan().moves() >= new_plan.moves());
         }
         compared += 1;
     });
     assert_if_deep!(compared > 500 && refused > 100, "{compared} compared, {refused} refused");
 }
 
+/// A comparison has the plan for the old rules, unless the cluster can't satisfy them.
+fn assert_has_old_plan(comparison: &Comparison, instance: &Instance, options: &RebalanceOptions) {
+    let old_plan = instance.mapping.rebalance(&instance.topology, options);
+    match (comparison.from(), old_plan) {
+        (Some(outlook), Ok(plan)) => assert_eq!(outlook.plan(), &plan),
+        (None, Err(RebalanceError::Unsatisfiable(_))) => {}
+        other => panic!("{other:?}"),
+    }
+}
+
 #[test]
-fn what_rules_make_sure_of_every_valid_mapping_has() {
-    let (mut exact, mut more) = (0, 0);
+fn a_valid_mapping_survives_at_least_the_losses_that_its_rules_guarantee() {
+    let mut exact = 0;
+    let mut more = 0;
     for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let plan = mapping.rebalance(topology, &RebalanceOptions::new(*rules)).unwrap();
         let after = mapping.apply(&plan).unwrap();
-        let report = after.check(topology, &meta0::CheckOptions::new(*rules));
+        let report = after.check(topology, &CheckOptions::new(*rules));
         for level in Level::ALL {
-            let (sure, found) =
-                (u32::from(rules.tolerated(level)), report.tolerated(level).unwrap());
-            assert!(sure <= found, "{sure} {level}s, not {found}");
-            if sure == found { exact += 1 } else { more += 1 }
+            let guaranteed = u32::from(rules.tolerated(level));
+            let survived = report.tolerated(level).unwrap();
+            assert!(guaranteed <= survived, "{guaranteed} {level}s, not {survived}");
+            if guaranteed == survived { exact += 1 } else { more += 1 }
         }
     });
     assert_if_deep!(exact > 5_000 && more > 500, "{exact} exact, {more} with more");
 }
 
 #[test]
-fn racks_apart_buy_the_loss_of_a_rack() {
+fn replicas_in_different_racks_survive_the_loss_of_a_rack() {
     let topology = topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v d=r2.h4.v e=r3.h5.v f=r3.h6.v");
     let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
     let options = BootstrapOptions::new(rules);
     let mapping = PrefixMapping::bootstrap(&topology, digits(1), &options).unwrap();
-    let [from, to] = [rules, rules.min_dist(MinDist::RACK)].map(RebalanceOptions::new);
-    let comparison = mapping.compare_rules(&topology, &from, &to).unwrap();
-    assert_eq!(
-        Level::ALL.map(|level| comparison.rules().map(|rules| rules.tolerated(level))),
-        [[0, 0], [0, 1], [1, 1], [1, 1]]
-    );
+
+    let hosts_apart = RebalanceOptions::new(rules);
+    let racks_apart = RebalanceOptions::new(rules.min_dist(MinDist::RACK));
+    let comparison = mapping.compare_rules(&topology, &hosts_apart, &racks_apart).unwrap();
+
+    // The levels are site, rack, host and volume.
+    let [old_rules, new_rules] = comparison.rules();
+    assert_eq!(Level::ALL.map(|level| old_rules.tolerated(level)), [0, 0, 1, 1]);
+    assert_eq!(Level::ALL.map(|level| new_rules.tolerated(level)), [0, 1, 1, 1]);
     assert_eq!(comparison.to_string(), "no changes; survives the loss of 1 rack instead of 0");
 }

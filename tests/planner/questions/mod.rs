@@ -2,7 +2,8 @@
 
 mod comparison;
 mod curve;
-mod explain;
+mod explain_base;
+mod explain_load;
 mod impact;
 mod outlive;
 mod scenario;

@@ -1,49 +1,98 @@
-//! `ways_to_outlive`: each way does it, for the moves that it says.
+//! `ways_to_outlive` lists changes with which every base survives a loss, the cheapest first. The
+//! tests compare the ways with plain rebalances, and try every loss on their mappings.
 
 use itertools::Itertools;
 use meta0::questions::Way;
-use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules};
+use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, topology};
 
-fn services(way: &Way) -> usize {
+fn new_services(way: &Way) -> usize {
     way.additions().iter().map(|addition| addition.services).sum()
+}
+
+fn moves(way: &Way) -> usize {
+    way.outlook().plan().moves()
+}
+
+fn replicas(way: &Way) -> u16 {
+    way.outlook().rules().replicas()
+}
+
+/// The cost of a way. The first field counts most.
+#[derive(PartialEq, PartialOrd)]
+struct Cost {
+    new_services: usize,
+    moves: usize,
+}
+
+fn cost(way: &Way) -> Cost {
+    Cost { new_services: new_services(way), moves: moves(way) }
 }
 
 #[test]
 fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
-    let (mut found, mut grown) = (0, 0);
+    let mut found = 0;
+    let mut grown = 0;
     let questions = Level::ALL.into_iter().cartesian_product([1, 2]).collect_vec();
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
-        let (level, losses) = questions[usize::try_from(seed % 8).unwrap()];
+        let (level, losses) = questions[usize::try_from(seed).unwrap() % questions.len()];
         let Instance { topology, mapping, rules, .. } = &instance;
         let options = RebalanceOptions::new(*rules);
         let ways = mapping.ways_to_outlive(topology, level, losses, &options).unwrap();
-        // Enough new services always do, where those are not too many.
+
+        // New services are always a way, unless more domains fail than services are available.
         let is_impossible = topology.available() < usize::from(losses);
         assert_eq!(ways.is_empty(), is_impossible);
-        let cost = |way: &Way| (services(way), way.outlook().plan().moves());
-        assert!(ways.iter().map(cost).is_sorted());
+        assert!(ways.is_sorted_by_key(cost));
         for way in &ways {
-            let (rules, plan) = (way.outlook().rules(), way.outlook().plan());
-            let after = mapping.apply(plan).unwrap();
-            // Every base stands up to every loss of so many domains.
-            let lost = plan.target(topology);
-            assert!(rules.tolerated(level) >= losses, "{rules}");
-            if way.additions().is_empty() {
-                let again = mapping.rebalance(topology, &RebalanceOptions::new(rules)).unwrap();
-                assert_eq!(plan, &again);
-                assert!(outlives(&after, &lost, level, losses), "{rules}");
-                let report = after.check(topology, &CheckOptions::new(rules));
-                assert!(report.is_clean(), "{report}");
-            } else {
-                grown += 1;
-            }
+            assert_way_outlives(way, &instance, level, losses);
             found += 1;
+            grown += usize::from(!way.additions().is_empty());
         }
     });
     assert_if_deep!(found > 1_000 && grown > 200, "{found} ways, {grown} with more services");
+}
+
+/// The plan of a way applies, and its rules guarantee that every base survives the loss. If the way
+/// needs no new services, its plan is a plain rebalance, and its mapping does survive.
+fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16) {
+    let Instance { topology, mapping, .. } = instance;
+    let rules = way.outlook().rules();
+    let plan = way.outlook().plan();
+    let after = mapping.apply(plan).unwrap();
+    let target = plan.target(topology);
+    assert!(rules.tolerated(level) >= losses, "{rules}");
+    if !way.additions().is_empty() {
+        return;
+    }
+
+    let plain_plan = mapping.rebalance(topology, &RebalanceOptions::new(rules)).unwrap();
+    assert_eq!(plan, &plain_plan);
+    assert!(outlives(&after, &target, level, losses), "{rules}");
+    let report = after.check(topology, &CheckOptions::new(rules));
+    assert!(report.is_clean(), "{report}");
+}
+
+/// Whether each base keeps its quorum after each loss of so many domains.
+fn outlives(mapping: &PrefixMapping, topology: &Topology, level: Level, losses: u16) -> bool {
+    let domain_of = |name: &str| topology.domain_of(level, topology.find(name).unwrap()).unwrap();
+    let domain_count = topology.domains(level).len();
+    let lost_count = usize::from(losses).min(domain_count);
+    let all_losses = (0..domain_count).combinations(lost_count).collect_vec();
+
+    for (_, row) in mapping {
+        let domains = row.map(domain_of).collect_vec();
+        let quorum = domains.len() / 2 + 1;
+        for lost in &all_losses {
+            let left = domains.iter().filter(|domain| !lost.contains(domain)).count();
+            if left < quorum {
+                return false;
+            }
+        }
+    }
+    true
 }
 
 #[test]
@@ -54,43 +103,35 @@ fn a_way_is_found_if_more_replicas_exceed_the_maximum_loads() {
     assert!(!ways.is_empty());
 }
 
-/// Whether each base keeps its quorum when any so many domains are lost, by trying all.
-fn outlives(
-    mapping: &PrefixMapping,
-    topology: &meta0::Topology,
-    level: Level,
-    losses: u16,
-) -> bool {
-    let domains = 0..topology.domains(level).len();
-    let place = |name: &str| topology.domain_of(level, topology.find(name).unwrap()).unwrap();
-    let losses = usize::from(losses).min(domains.len());
-    let combinations = domains.combinations(losses).collect_vec();
-    mapping.iter().all(|(_, names)| {
-        let places = names.map(place).collect_vec();
-        let needed = places.len() / 2 + 1;
-        let left = |lost: &Vec<usize>| places.iter().filter(|place| !lost.contains(place)).count();
-        combinations.iter().all(|lost| left(lost) >= needed)
-    })
+const FIVE_HOSTS: &str = "a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v";
+
+/// The printed ways to outlive a loss of hosts, if every base is on `a`, `b` and `c`.
+fn printed_ways(cluster: &str, lost_hosts: u16) -> Vec<String> {
+    let mapping = filled(1, &["a", "b", "c"], "");
+    let options = RebalanceOptions::new(Rules::new(3).unwrap());
+    let ways = mapping.ways_to_outlive(&topology(cluster), Level::Host, lost_hosts, &options);
+    ways.unwrap().iter().map(Way::to_string).collect()
 }
 
 #[test]
-fn what_it_takes_depends_on_what_is_there() {
-    let ways = |cluster: &str, replicas: u16, losses: u16| {
-        let mapping = filled(1, &["a", "b", "c", "d", "e"][..replicas.into()], "");
-        let options = RebalanceOptions::new(Rules::new(replicas).unwrap());
-        let ways = mapping.ways_to_outlive(&topology(cluster), Level::Host, losses, &options);
-        ways.unwrap().iter().map(Way::to_string).collect_vec()
-    };
-    let five = "a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v";
-    // One host may be lost already: what moves is due in any case.
-    let kept =
+fn bases_that_survive_the_loss_already_only_need_their_rebalance() {
+    let way =
         "18 moves of 13 bases in 2 waves for 3 replicas, min_dist 1, level volume, at_most host=1";
-    assert_eq!(ways(five, 3, 1), [kept]);
-    let more =
+    assert_eq!(printed_ways(FIVE_HOSTS, 1), [way]);
+}
+
+#[test]
+fn the_loss_of_two_hosts_needs_five_replicas() {
+    let way =
         "32 moves of 16 bases in 2 waves for 5 replicas, min_dist 1, level volume, at_most host=1";
-    assert_eq!(ways(five, 3, 2), [more]);
-    let grown = "16 moves of 16 bases in 1 wave for 3 replicas, min_dist 1, level volume, at_most host=1, with 1 more host";
-    assert_eq!(ways("a=h1.v b=h1.w c=h2.v", 3, 1), [grown]);
+    assert_eq!(printed_ways(FIVE_HOSTS, 2), [way]);
+}
+
+#[test]
+fn a_cluster_of_two_hosts_needs_a_third_host() {
+    let way = "16 moves of 16 bases in 1 wave for 3 replicas, min_dist 1, level volume, \
+        at_most host=1, with 1 more host";
+    assert_eq!(printed_ways("a=h1.v b=h1.w c=h2.v", 1), [way]);
 }
 
 #[test]
@@ -99,12 +140,14 @@ fn an_odd_number_of_replicas_needs_fewer_new_sites() {
         topology("a=s0.r.h1.v b=s0.r.h2.v c=s1.r.h1.v d=s1.r.h2.v e=s0.r.h3.v f=s1.r.h3.v");
     let mapping = filled(1, &["a", "b", "c", "d"], "");
     let options = RebalanceOptions::new(Rules::new(4).unwrap());
-    let ways = mapping.ways_to_outlive(&cluster, Level::Site, 1, &options).unwrap();
-    let sites = ways.iter().map(|way| (services(way), way.outlook().rules().replicas()));
-    assert_eq!(sites.sorted().collect_vec(), [(1, 3), (1, 5), (2, 4)]);
+    let mut ways = mapping.ways_to_outlive(&cluster, Level::Site, 1, &options).unwrap();
+
+    ways.sort_by_key(replicas);
+    assert_eq!(ways.iter().map(replicas).collect_vec(), [3, 4, 5]);
+    assert_eq!(ways.iter().map(new_services).collect_vec(), [1, 2, 1]);
 }
 
-/// Five replicas may have two on a rack, where four may have one.
+/// A rack may hold two of five replicas, but only one of four.
 #[test]
 fn one_replica_more_may_save_half_the_moves() {
     let racks = "a=r0.h1.v b=r0.h2.v c=r1.h1.v d=r1.h2.v e=r2.h1.v f=r2.h2.v g=r3.h1.v h=r3.h2.v";
@@ -112,50 +155,56 @@ fn one_replica_more_may_save_half_the_moves() {
     let mapping = filled(1, &["e", "f", "g", "h"], &rows);
     let options = RebalanceOptions::new(Rules::new(4).unwrap());
     let ways = mapping.ways_to_outlive(&topology(racks), Level::Rack, 1, &options).unwrap();
-    let rows = ways.iter().map(|way| {
-        let (rules, plan) = (way.outlook().rules(), way.outlook().plan());
-        (plan.moves(), rules.replicas(), rules.get_at_most(Level::Rack))
-    });
-    assert_eq!(rows.collect_vec(), [(16, 5, Some(2)), (32, 4, Some(1))]);
+
+    let rack_cap = |way: &Way| way.outlook().rules().get_at_most(Level::Rack);
+    assert_eq!(ways.iter().map(replicas).collect_vec(), [5, 4]);
+    assert_eq!(ways.iter().map(rack_cap).collect_vec(), [Some(2), Some(1)]);
+    assert_eq!(ways.iter().map(moves).collect_vec(), [16, 32]);
 }
 
 #[test]
 fn no_number_of_replicas_is_cheaper_than_the_first_way() {
-    let (mut tried, mut raised) = (0, 0);
+    let mut tried = 0;
+    let mut with_odd_replicas = 0;
     for_all(600, satisfiable(Size::SMALL), |instance, seed| {
         let losses = if seed % 3 == 2 { 2 } else { 1 };
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let ways = mapping.ways_to_outlive(topology, Level::Host, losses, &options).unwrap();
-        let first = ways.iter().find(|way| way.additions().is_empty());
-        raised += usize::from(first.is_some_and(|way| way.outlook().rules().replicas() % 2 == 1));
-        for more in 0..6 {
-            let rules = rules.with_replicas(rules.replicas() + more).unwrap();
+        let first_way = ways.iter().find(|way| way.additions().is_empty());
+        with_odd_replicas += usize::from(first_way.is_some_and(|way| replicas(way) % 2 == 1));
+
+        for extra_replicas in 0..6 {
+            let rules = rules.with_replicas(rules.replicas() + extra_replicas).unwrap();
             let Ok(rules) = rules.tolerating(Level::Host, losses) else { continue };
             let Ok(plan) = mapping.rebalance(topology, &options.clone().rules(rules)) else {
                 continue;
             };
-            let moves = first.expect("a way without services").outlook().plan().moves();
-            assert!(moves <= plan.moves(), "{moves}, and {} by {rules}", plan.moves());
+            let fewest = moves(first_way.expect("a way without new services"));
+            assert!(fewest <= plan.moves(), "{fewest}, and {} by {rules}", plan.moves());
             tried += 1;
         }
     });
-    assert_if_deep!(tried > 500 && raised > 100, "{tried}, {raised}");
+    assert_if_deep!(tried > 500 && with_odd_replicas > 100, "{tried}, {with_odd_replicas}");
 }
 
 #[test]
-fn a_dead_base_that_is_held_does_not_count() {
+fn a_held_base_prevents_all_ways_unless_it_is_dead() {
     let cluster = topology("a=r1.h1.d b=r1.h2.d c=r1.h3.d d=r2.h1.d e=r3.h1.d x=r4.h1.d");
     let cluster = cluster.with_up("x", false).unwrap();
     let mapping = filled(1, &["a", "b", "c"], "0: x");
     let options = RebalanceOptions::new(Rules::new(3).unwrap());
     let options = options.hold_bases(mapping.dead_bases(&cluster));
+
     let ways = mapping.ways_to_outlive(&cluster, Level::Rack, 1, &options).unwrap();
-    let least = ways.first().expect("a base in each rack survives the loss of one");
-    assert!(least.additions().is_empty() && least.outlook().plan().moves() >= 30);
-    let after = mapping.apply(least.outlook().plan()).unwrap();
+    let cheapest = ways.first().expect("a base in each rack survives the loss of one");
+    assert!(cheapest.additions().is_empty());
+    // Each of the other 15 bases has to move two replicas out of `r1`.
+    assert!(moves(cheapest) >= 30);
+    let after = mapping.apply(cheapest.outlook().plan()).unwrap();
     let at_risk: Vec<_> = after.bases_at_risk(&cluster, Level::Rack, 1).collect();
     assert_eq!(at_risk, mapping.dead_bases(&cluster));
+
     // Base 1 works, but has to stay on one rack. So no change prevents its loss.
     let options = options.hold_bases(mapping.digits().base(1));
     assert_eq!(mapping.ways_to_outlive(&cluster, Level::Rack, 1, &options).unwrap(), []);
