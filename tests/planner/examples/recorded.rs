@@ -28,6 +28,7 @@ fn the_results_of_the_operations_are_as_recorded() {
     }
 }
 
+/// Compares the figures of the clusters with these seeds with the lines of a file.
 fn assert_recorded(file: &str, seeds: Range<u64>) {
     let lines: Vec<_> = seeds.map(line_of).collect();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planner/examples").join(file);
@@ -110,6 +111,12 @@ fn plans(instance: &Instance) -> Vec<Plan> {
 /// The highest 16 bits of the FNV-1a hash. Unlike the hasher of the standard library, it is the
 /// same in every release.
 fn digest(text: &str) -> u64 {
-    let add = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
-    text.bytes().fold(0xcbf2_9ce4_8422_2325, add) >> 48
+    const OFFSET_BASIS: u64 = 0xcbf2_9ce4_8422_2325;
+    const PRIME: u64 = 0x0100_0000_01b3;
+
+    let mut hash = OFFSET_BASIS;
+    for byte in text.bytes() {
+        hash = (hash ^ u64::from(byte)).wrapping_mul(PRIME);
+    }
+    hash >> 48
 }

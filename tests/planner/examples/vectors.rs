@@ -1,4 +1,5 @@
-//! The worked instances in `tests/vectors`; its README says what they hold.
+//! Reads the worked instances in `tests/vectors`, whose README describes the files. The tests at
+//! the end check the judges against the expected results.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -6,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use meta0::parts::RulesError;
 use meta0::reports::Band;
-use meta0::{Base, MissingLocation, PrefixMapping, Rules, Topology, read_services};
+use meta0::{Base, Digits, MissingLocation, PrefixMapping, Rules, Topology, read_services};
 use serde_json::Value;
 
 use crate::notation;
@@ -19,63 +20,69 @@ pub(crate) struct Vector {
     pub(crate) topology: Topology,
     pub(crate) mapping: PrefixMapping,
     pub(crate) rules: Rules,
-    /// What holds of it, when the rules can be satisfied.
+    /// `None` if the rules can't be satisfied.
     pub(crate) expected: Option<Expected>,
 }
 
+/// The results of an exact solver.
 #[derive(Debug)]
 pub(crate) struct Expected {
     pub(crate) min_moves: u64,
+    /// The band of each available service, by address.
     pub(crate) bands: BTreeMap<String, Band>,
     pub(crate) decommission: Option<Decommission>,
 }
 
+/// A decommission, with its expected cost.
 #[derive(Debug)]
 pub(crate) struct Decommission {
     pub(crate) services: Vec<String>,
-    /// All of theirs, when none are named.
+    /// The bases that leave the services. `None` stands for all their bases.
     pub(crate) bases: Option<Vec<Base>>,
     /// `None` if it is rejected.
     pub(crate) cost: Option<DecommissionCost>,
 }
 
-/// Every instance, by name, but for those whose rules can't be said.
+/// All vectors in the order of their names, except those whose rules `Rules` rejects.
 pub(crate) fn vectors() -> Vec<Vector> {
     folders().iter().filter_map(|folder| read(folder)).collect()
 }
 
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors")
+}
+
 fn folders() -> Vec<PathBuf> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors");
-    let folders =
-        fs::read_dir(root).expect("tests/vectors").map(|entry| entry.expect("a folder").path());
-    let mut folders: Vec<_> = folders.filter(|path| path.is_dir()).collect();
+    let entries = fs::read_dir(root()).expect("tests/vectors");
+    let paths = entries.map(|entry| entry.expect("a folder").path());
+    let mut folders: Vec<_> = paths.filter(|path| path.is_dir()).collect();
     folders.sort();
     folders
 }
 
+fn name_of(folder: &Path) -> String {
+    folder.file_name().expect("a name").display().to_string()
+}
+
+/// `None` if `Rules` rejects the rules of the vector.
 fn read(folder: &Path) -> Option<Vector> {
     let text = |name| fs::read_to_string(folder.join(name)).expect("a file of the instance");
     let expect: Value = serde_json::from_str(&text("expect.json")).expect("JSON");
     let services = read_services(text("services.json"), MissingLocation::Refuse);
     let digits = notation::digits(u8::try_from(number(&expect["digits"])).expect("digits"));
-    let rows: BTreeMap<String, Vec<String>> =
-        serde_json::from_str(&text("mapping.json")).expect("lists of addresses");
-    let mut mapping = PrefixMapping::new(digits);
-    for (prefix, row) in &rows {
-        let base = notation::base(digits, prefix);
-        mapping.assign_services(base, row.iter().map(String::as_str)).expect("no repeats");
-    }
-    let satisfiable = expect["satisfiable"].as_bool().expect("a bool");
+    let mapping = mapping(&text("mapping.json"), digits);
+
+    let is_satisfiable = expect["satisfiable"].as_bool().expect("a bool");
     let Ok(rules) = rules(&expect) else {
-        assert!(!satisfiable, "{}: no base keeps the rules", folder.display());
+        assert!(!is_satisfiable, "{}: no base keeps the rules", folder.display());
         return None;
     };
     Some(Vector {
-        name: folder.file_name().expect("a name").display().to_string(),
+        name: name_of(folder),
         topology: Topology::new(services.expect("services")).expect("a topology"),
         mapping,
         rules,
-        expected: satisfiable.then(|| Expected {
+        expected: is_satisfiable.then(|| Expected {
             min_moves: number(&expect["min_moves"]),
             bands: bands(&expect["band"]),
             decommission: decommission(&expect["decommission"], digits),
@@ -83,42 +90,63 @@ fn read(folder: &Path) -> Option<Vector> {
     })
 }
 
-fn rules(expect: &Value) -> Result<Rules, RulesError> {
-    let small = |name| u16::try_from(number(&expect[name])).expect("a small number");
-    let level = expect["level"].as_str().expect("a level");
-    let rules = Rules::new(small("replicas"))
-        .expect("replicas")
-        .min_dist(small("min_dist").to_string().parse().expect("a distance"))
-        .level(level.parse().expect("a level"))
-        .degradation(small("degradation"))?;
-    let mut caps = expect["at_most"].as_object().into_iter().flatten();
-    caps.try_fold(rules, |rules, (level, cap)| {
-        let cap = u16::try_from(number(cap)).expect("a small number");
-        rules.at_most(level.parse().expect("a level"), cap)
-    })
+fn mapping(json: &str, digits: Digits) -> PrefixMapping {
+    let rows: BTreeMap<String, Vec<String>> =
+        serde_json::from_str(json).expect("lists of addresses");
+    let mut mapping = PrefixMapping::new(digits);
+    for (prefix, row) in &rows {
+        let base = notation::base(digits, prefix);
+        mapping.assign_services(base, row.iter().map(String::as_str)).expect("no repeats");
+    }
+    mapping
 }
 
-fn decommission(value: &Value, digits: meta0::Digits) -> Option<Decommission> {
-    let texts = |value: &Value| -> Vec<String> {
-        let list = value.as_array().expect("a list").iter();
-        list.map(|text| text.as_str().expect("a text").to_owned()).collect()
+fn rules(expect: &Value) -> Result<Rules, RulesError> {
+    let min_dist = number(&expect["min_dist"]).to_string();
+    let level = expect["level"].as_str().expect("a level");
+    let mut rules = Rules::new(small_number(&expect["replicas"]))
+        .expect("replicas")
+        .min_dist(min_dist.parse().expect("a distance"))
+        .level(level.parse().expect("a level"))
+        .degradation(small_number(&expect["degradation"]))?;
+    if let Some(caps) = expect["at_most"].as_object() {
+        for (level, cap) in caps {
+            rules = rules.at_most(level.parse().expect("a level"), small_number(cap))?;
+        }
+    }
+    Ok(rules)
+}
+
+fn decommission(value: &Value, digits: Digits) -> Option<Decommission> {
+    if !value.is_object() {
+        return None;
+    }
+    let bases = match &value["bases"] {
+        Value::Null => None,
+        names => Some(texts(names).iter().map(|name| notation::base(digits, name)).collect()),
     };
-    value.as_object()?;
-    let named = Some(&value["bases"]).filter(|bases| !bases.is_null()).map(texts);
-    Some(Decommission {
-        services: texts(&value["services"]),
-        bases: named.map(|names| names.iter().map(|n| notation::base(digits, n)).collect()),
-        cost: value["moves"]
-            .as_u64()
-            .zip(value["min_outside_band"].as_u64())
-            .map(|(moves, service_distance)| DecommissionCost { moves, service_distance }),
-    })
+    let cost = match (value["moves"].as_u64(), value["min_outside_band"].as_u64()) {
+        (Some(moves), Some(service_distance)) => Some(DecommissionCost { moves, service_distance }),
+        _ => None,
+    };
+    Some(Decommission { services: texts(&value["services"]), bases, cost })
 }
 
 fn bands(value: &Value) -> BTreeMap<String, Band> {
-    let band = |value: &Value| Band { floor: number(&value[0]), ceil: number(&value[1]) };
-    let bands = value.as_object().expect("bands by address").iter();
-    bands.map(|(address, value)| (address.clone(), band(value))).collect()
+    let mut bands = BTreeMap::new();
+    for (address, ends) in value.as_object().expect("bands by address") {
+        bands.insert(address.clone(), Band { floor: number(&ends[0]), ceil: number(&ends[1]) });
+    }
+    bands
+}
+
+fn texts(value: &Value) -> Vec<String> {
+    let list = value.as_array().expect("a list");
+    list.iter().map(|text| text.as_str().expect("a text").to_owned()).collect()
+}
+
+fn small_number(value: &Value) -> u16 {
+    u16::try_from(number(value)).expect("a small number")
 }
 
 fn number(value: &Value) -> u64 {
@@ -129,29 +157,37 @@ fn number(value: &Value) -> u64 {
 mod tests {
     use std::collections::BTreeSet;
 
-    use meta0::Tolerance;
+    use meta0::{Level, Tolerance};
 
     use super::*;
     use crate::bands::Bands;
     use crate::oracle;
 
+    /// The first cells of the table rows in the README that begin with a digit.
+    fn names_in_readme() -> BTreeSet<String> {
+        let readme = fs::read_to_string(root().join("README.md")).unwrap();
+        let cells = readme.lines().filter_map(|line| line.strip_prefix("| ")?.split(' ').next());
+        let names = cells.filter(|cell| cell.starts_with(|first: char| first.is_ascii_digit()));
+        names.map(str::to_owned).collect()
+    }
+
     #[test]
-    fn the_table_names_each_of_them() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors/README.md");
-        let text = fs::read_to_string(folder).unwrap();
-        let names = text.lines().filter_map(|line| line.strip_prefix("| ")?.split(' ').next());
-        let names: BTreeSet<_> =
-            names.filter(|name| name.starts_with(|c: char| c.is_ascii_digit())).collect();
-        let folders = folders();
-        let folders = folders.iter().map(|path| path.file_name().unwrap().to_str().unwrap());
-        assert_eq!(folders.collect::<BTreeSet<_>>(), names);
+    fn the_readme_lists_every_vector() {
+        let names: BTreeSet<_> = folders().iter().map(|folder| name_of(folder)).collect();
+        assert_eq!(names, names_in_readme());
+    }
+
+    #[test]
+    fn the_vectors_have_every_kind_of_rules() {
         let vectors = vectors();
-        assert_eq!(vectors.len(), names.len() - 1);
+        assert_eq!(vectors.len(), names_in_readme().len() - 1, "one vector has invalid rules");
         assert!(vectors.iter().any(|vector| vector.expected.is_none()));
+
         let has_cap = |vector: &Vector| {
-            meta0::Level::ALL.iter().any(|&level| vector.rules.get_at_most(level).is_some())
+            Level::ALL.iter().any(|&level| vector.rules.get_at_most(level).is_some())
         };
-        assert!(vectors.iter().any(has_cap) && !vectors.iter().all(has_cap));
+        assert!(vectors.iter().any(has_cap));
+        assert!(!vectors.iter().all(has_cap));
     }
 
     #[test]
@@ -180,9 +216,8 @@ mod tests {
     #[test]
     fn the_oracle_reproduces_the_decommissions() {
         for Vector { name, topology, mapping, rules, expected } in vectors() {
-            let Some(Decommission { services, bases, cost }) =
-                expected.and_then(|expected| expected.decommission)
-            else {
+            let Some(expected) = expected else { continue };
+            let Some(Decommission { services, bases, cost }) = expected.decommission else {
                 continue;
             };
             let services: Vec<_> = services.iter().map(String::as_str).collect();
