@@ -1,142 +1,170 @@
-//! What a hold leaves of a base without room, and of the loads: every row is tried.
+//! If held services leave a base no room, a plan breaks the fewest rules. The test tries every row.
 //!
-//! What is held keeps what it has and gets nothing. Of the other replicas of a
-//! base any may go, and any open service may join, unless the base then had
-//! fewer replicas, in all or on services that are up, than before and than the
-//! rules want, or more in some domain than its cap and than before. Bases are apart here:
-//! no base's breaches depend on another's.
+//! A held service keeps its replicas and gets no others. Any other replica may leave a base, and
+//! any available service may join it, within two limits:
 //!
-//! Of the rows that break the fewest rules, those count that exceed the caps of the fewest
-//! rules by what is not held, and then of the first. Among these rows the flow of the
-//! [`oracle`] finds the best loads and the fewest moves.
+//! - The numbers of its replicas and of its running replicas don't fall, except down to the number
+//!   that the rules want.
+//! - No domain gets more replicas than its cap and than before.
+//!
+//! The breaches of a base don't depend on other bases, so each base has its own search. It finds
+//! the rules that the base has to go on breaking. With these rules waived, the [`oracle`] finds the
+//! best loads and the fewest moves.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
-use meta0::{Base, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+use meta0::{Base, PrefixMapping, Service};
 
-use crate::bands;
-use crate::domains;
+use super::unrestricted;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Rule, Standing, crowded_by};
 use crate::oracle::{self, Restrictions, takes_too_much};
+use crate::{bands, domains};
 
-/// What is the same for every base.
-struct Search<'a> {
-    /// The topology without what is drained.
-    topology: &'a Topology,
-    rules: Rules,
-    caps: Caps<'a>,
-    held: BTreeSet<&'a str>,
-    found: BTreeMap<BTreeSet<&'a str>, Fewest>,
+/// The services of one base.
+type Row<'a> = BTreeSet<&'a str>;
+
+fn row(mapping: &PrefixMapping, base: Base) -> Row<'_> {
+    mapping.services_of(base).collect()
 }
 
-/// What a plan may leave of a base.
-#[derive(Clone)]
-struct Fewest {
+/// How bad a new row is. The first field counts most.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Rating {
     breaches: usize,
-    waives: BTreeSet<Rule>,
+    waived_count: usize,
+    /// The rules whose caps the row exceeds by replicas that are not held.
+    waived: BTreeSet<Rule>,
+}
+
+struct Search<'a> {
+    /// In the topology of these caps, drained services are unavailable.
+    caps: Caps<'a>,
+    held: Row<'a>,
 }
 
 impl<'a> Search<'a> {
-    /// The fewest breaches that a plan may leave in a base with these replicas.
-    fn fewest(&mut self, row: &BTreeSet<&'a str>) -> Fewest {
-        if let Some(found) = self.found.get(row) {
-            return found.clone();
+    /// The best rating that each base can get, in the order of the bases.
+    fn best_ratings(&self, mapping: &'a PrefixMapping) -> Vec<Rating> {
+        // Many bases have the same row.
+        let mut cache = BTreeMap::new();
+        let mut ratings = Vec::new();
+        for base in mapping.digits().bases() {
+            let entry = cache.entry(row(mapping, base));
+            ratings.push(entry.or_insert_with_key(|old| self.best_rating(old)).clone());
         }
-        let before = self.standing(row);
-        let stay: BTreeSet<&str> = row & &self.held;
-        let mut free: Vec<&str> = row.difference(&self.held).copied().collect();
-        let services = self.topology.services().iter().filter(|service| service.is_available());
-        let others = services.map(Service::address);
-        free.extend(others.filter(|name| !row.contains(name) && !self.held.contains(name)));
-        let rows = free.into_iter().powerset().map(|some| &stay | &some.into_iter().collect());
-        let standings = rows.map(|row| (self.standing(&row), row));
-        let may_be = standings.filter(|(after, to)| {
-            !takes_too_much(&before, after, self.rules) && self.crowded(row, to).is_empty()
-        });
-        let outcomes = may_be.map(|(after, to)| {
-            let waives = self.crowded(&stay, &to);
-            (breaches(&after), waives.len(), waives)
-        });
-        let (breaches, _, waives) = outcomes.min().expect("the row as it is");
-        let fewest = Fewest { breaches, waives };
-        self.found.insert(row.clone(), fewest.clone());
-        fewest
+        ratings
     }
 
-    fn standing(&self, row: &BTreeSet<&str>) -> Standing {
+    fn best_rating(&self, old: &Row<'a>) -> Rating {
+        let services = self.caps.topology.services().iter();
+        let available = services.filter(|service| service.is_available()).map(Service::address);
+        let mut optional: Row<'_> = old.iter().copied().chain(available).collect();
+        optional.retain(|name| !self.held.contains(name));
+        let kept: Row<'_> = old.intersection(&self.held).copied().collect();
+
+        let mut ratings = Vec::new();
+        for chosen in optional.into_iter().powerset() {
+            let new: Row<'_> = kept.iter().copied().chain(chosen).collect();
+            if self.is_allowed(old, &new) {
+                let waived = self.crowded_by(&kept, &new);
+                let breaches = self.count_breaches(&new);
+                ratings.push(Rating { breaches, waived_count: waived.len(), waived });
+            }
+        }
+        ratings.into_iter().min().expect("the old row is allowed")
+    }
+
+    /// Whether a change of a base keeps the two limits of this file's description.
+    fn is_allowed(&self, old: &Row<'_>, new: &Row<'_>) -> bool {
+        !takes_too_much(&self.standing(old), &self.standing(new), self.caps.rules)
+            && self.crowded_by(old, new).is_empty()
+    }
+
+    fn count_breaches(&self, row: &Row<'_>) -> usize {
+        self.standing(row).breaches.values().sum()
+    }
+
+    fn standing(&self, row: &Row<'_>) -> Standing {
         Standing::of(row.iter().copied(), &self.caps)
     }
 
-    /// The rules by which some domain is more crowded in one row than in another.
-    fn crowded(&self, before: &BTreeSet<&str>, after: &BTreeSet<&str>) -> BTreeSet<Rule> {
-        let services = |row: &BTreeSet<&str>| -> Vec<&Service> {
-            row.iter().filter_map(|name| domains::find(self.topology, name)).collect()
-        };
-        crowded_by(&services(before), &services(after), &self.caps)
+    /// The rules whose caps the new row exceeds, and by more than the old row.
+    fn crowded_by(&self, old: &Row<'_>, new: &Row<'_>) -> BTreeSet<Rule> {
+        crowded_by(&self.known(old), &self.known(new), &self.caps)
+    }
+
+    fn known(&self, row: &Row<'_>) -> Vec<&Service> {
+        row.iter().filter_map(|name| domains::find(self.caps.topology, name)).collect()
     }
 }
 
-fn breaches(standing: &Standing) -> usize {
-    standing.breaches.values().sum()
-}
-
-fn row(mapping: &PrefixMapping, base: Base) -> BTreeSet<&str> {
-    mapping.services_of(base).collect()
+/// How often the plans leave a base invalid.
+#[derive(Debug, Default)]
+struct Coverage {
+    breaches: usize,
+    bases_without_room: usize,
 }
 
 #[test]
 fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves() {
-    let (mut broken, mut without_room) = (0, 0);
+    let mut coverage = Coverage::default();
     for_all(6_000, satisfiable(Size::TINY), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let (held, mut drained) = if seed % 2 == 0 {
             (instance.some_services(), instance.other_services())
         } else {
             (instance.far_services(), instance.near_one().into_iter().collect())
         };
         drained.retain(|name| !held.contains(name));
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
-        let options = options.hold(held.iter().copied()).drain(drained.iter().copied());
-        let plan = mapping.rebalance(topology, &options);
-        let whole = topology;
-        let indices: Vec<_> = drained.iter().filter_map(|name| topology.find(name)).collect();
-        let topology = &topology.drained(&indices);
-        let absent = bands::absent(mapping, topology, |name| held.contains(&name));
-        if bands::shares_beside(topology, mapping.digits(), *rules, absent).is_none() {
-            return assert!(plan.is_err());
-        }
-        let (before, caps) = (
-            mapping.resolve(topology),
-            Caps::beside(topology, mapping.digits(), *rules, [], absent),
-        );
-        let (names, found) = (held.iter().copied().collect(), BTreeMap::new());
-        let mut search = Search { topology, rules: *rules, caps, held: names, found };
-        let fewest: Vec<_> =
-            mapping.digits().bases().map(|base| search.fewest(&row(&before, base))).collect();
-        let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
-        let waives = |base: Base| fewest[base.index()].waives.clone();
-        let least =
-            oracle::least_waiving(mapping, whole, *rules, *tolerance, restrictions, &waives)
-                .unwrap();
-        assert_eq!(plan.is_err(), least.overloads, "{held:?} {drained:?}");
-        let Ok(plan) = plan else { return };
-        let after = mapping.apply(&plan).unwrap().resolve(topology);
-        for (base, fewest) in mapping.digits().bases().zip(&fewest) {
-            let (was, is) = (row(&before, base), row(&after, base));
-            let (had, has) = (search.standing(&was), search.standing(&is));
-            assert!(!takes_too_much(&had, &has, *rules), "{base}: {had:?}, {has:?}");
-            assert!(search.crowded(&was, &is).is_empty(), "{base}: {was:?} to {is:?}");
-            assert_eq!(breaches(&has), fewest.breaches, "{base}: {was:?} to {is:?}");
-            broken += breaches(&has);
-            without_room += usize::from(!fewest.waives.is_empty());
-        }
-        let distance = judge::distance_beside(&after, topology, *rules, *tolerance, absent);
-        assert_eq!(distance, least.distance, "{held:?} {drained:?}");
-        assert_eq!(plan.moves() as u64, least.moves, "{held:?} {drained:?}");
-        assert!(plan.is_minimal(), "{:?}", plan.lower_bound());
-        plan.verify(mapping, whole).unwrap();
+        assert_plan_is_optimal(&instance, &held, &drained, &mut coverage);
     });
-    assert_if_deep!(broken > 10_000 && without_room > 200, "{broken} {without_room}");
+    assert_if_deep!(coverage.breaches > 10_000, "{coverage:?}");
+    assert_if_deep!(coverage.bases_without_room > 200, "{coverage:?}");
+}
+
+fn assert_plan_is_optimal(
+    instance: &Instance,
+    held: &[&str],
+    drained: &[&str],
+    coverage: &mut Coverage,
+) {
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
+    let options = unrestricted(instance).hold(held).drain(drained);
+    let plan = mapping.rebalance(topology, &options);
+
+    let remaining = &domains::drained(topology, drained.iter().copied());
+    let absent = bands::absent(mapping, remaining, |name| held.contains(&name));
+    if bands::shares_beside(remaining, mapping.digits(), *rules, absent).is_none() {
+        assert!(plan.is_err(), "the rules can't be satisfied");
+        return;
+    }
+
+    let before = mapping.resolve(remaining);
+    let caps = Caps::beside(remaining, mapping.digits(), *rules, [], absent);
+    let search = Search { caps, held: held.iter().copied().collect() };
+    let ratings = search.best_ratings(&before);
+
+    let restrictions = Restrictions { held, drained, held_bases: &[] };
+    let waived = |base: Base| ratings[base.index()].waived.clone();
+    let least = oracle::least_waiving(mapping, topology, *rules, *tolerance, restrictions, &waived);
+    let least = least.unwrap();
+    assert_eq!(plan.is_err(), least.overloads, "{restrictions:?}");
+    let Ok(plan) = plan else { return };
+
+    let after = mapping.apply(&plan).unwrap().resolve(remaining);
+    for (base, best) in mapping.digits().bases().zip(&ratings) {
+        let old = row(&before, base);
+        let new = row(&after, base);
+        assert!(search.is_allowed(&old, &new), "base {base}: {old:?} to {new:?}");
+        assert_eq!(search.count_breaches(&new), best.breaches, "base {base}: {old:?} to {new:?}");
+        coverage.breaches += best.breaches;
+        coverage.bases_without_room += usize::from(!best.waived.is_empty());
+    }
+
+    let distance = judge::distance_beside(&after, remaining, *rules, *tolerance, absent);
+    assert_eq!(distance, least.distance, "{restrictions:?}");
+    assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
+    assert!(plan.is_minimal(), "{:?}", plan.lower_bound());
+    plan.verify(mapping, topology).unwrap();
 }

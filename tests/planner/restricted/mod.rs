@@ -1,4 +1,7 @@
-//! `rebalance` under restrictions: what is held or drained, and limits.
+//! `rebalance` under restrictions: held and drained services, held bases, and limits on moves.
+//!
+//! A *limited* plan has a limit on its moves. The *complete* plan has the same input and no limit.
+//! This file has the helpers that the tests share.
 
 mod budget;
 mod fewest_broken;
@@ -9,12 +12,86 @@ mod limits;
 mod names;
 mod repairs;
 
-use meta0::{Level, PrefixMapping, Rules, Tolerance, Topology};
+use std::collections::HashMap;
+use std::fs;
+use std::path::Path;
+
+use itertools::Itertools;
+use meta0::proof::Budget;
+use meta0::{
+    Base, Level, MissingLocation, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology,
+};
 
 use crate::bands::Bands;
-use crate::judge::{self, Caps, Standing, count_invalid};
-use crate::notation::{filled, rules, topology};
+use crate::instance::Instance;
+use crate::judge::{self, Caps, Standing};
+use crate::notation::{filled, mapping, rules, topology};
 
+/// Every base has `a` and `b`, which share a rack but no host. The service `d`, on the host of `b`,
+/// has to replace `a` in some bases.
+pub(crate) fn crowded_rack() -> (Topology, PrefixMapping, Rules) {
+    let topology = topology("a=r1.h1.v1 b=r1.h2.v1 d=r1.h2.v2 c=r2.h3.v1 e=r3.h4.v1");
+    let rules = rules(3, 3).level(Level::Host).degradation(1).unwrap();
+    (topology, filled(1, &["a", "b", "c"], ""), rules)
+}
+
+/// A mapping of 16 bases. Each word is a base, and each letter a service. `-` is a missing base.
+fn lettered(words: &str) -> PrefixMapping {
+    let mut rows = Vec::new();
+    for (base, word) in words.split(' ').enumerate() {
+        if word != "-" {
+            rows.push(format!("{base:X}: {}", word.chars().join(" ")));
+        }
+    }
+    mapping(1, &rows.join(" | "))
+}
+
+fn read_fixture(name: &str) -> String {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures");
+    fs::read_to_string(folder.join(name)).unwrap()
+}
+
+fn read_topology(fixture: &str) -> Topology {
+    let services = meta0::read_services(read_fixture(fixture), MissingLocation::Refuse).unwrap();
+    Topology::new(services).unwrap()
+}
+
+/// Options with the rules and the tolerance of an instance, and no restrictions.
+fn unrestricted(instance: &Instance) -> RebalanceOptions {
+    RebalanceOptions::new(instance.rules).tolerance(instance.tolerance)
+}
+
+/// Some services of an instance, none of which is held.
+fn services_to_drain<'a>(instance: &'a Instance, held: &[&str]) -> Vec<&'a str> {
+    let mut services = instance.other_services();
+    services.retain(|name| !held.contains(name));
+    services
+}
+
+/// Plans a rebalance, and returns its result.
+#[track_caller]
+fn rebalanced(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    options: &RebalanceOptions,
+) -> PrefixMapping {
+    let plan = mapping.rebalance(topology, options).unwrap();
+    mapping.apply(&plan).unwrap()
+}
+
+/// The budget that a limited plan reports. Panics if it reports none.
+#[track_caller]
+fn reported_budget(plan: &Plan) -> Budget {
+    *plan.shortfall().unwrap().budget().unwrap()
+}
+
+/// The number of moves of each base that has any. A removal is no move.
+fn moves_by_base(plan: &Plan) -> HashMap<Base, usize> {
+    let moves = plan.changes().filter(|change| change.to.is_some());
+    moves.counts_by(|change| change.base)
+}
+
+/// Panics if a base or a load is worse than before.
 #[track_caller]
 fn assert_no_worse(
     before: &PrefixMapping,
@@ -22,45 +99,50 @@ fn assert_no_worse(
     topology: &Topology,
     rules: Rules,
     tolerance: Tolerance,
-    seed: u64,
 ) {
-    let worse = worse_load(&[before], after, topology, rules, tolerance, seed);
-    assert_eq!(worse, None, "seed {seed}");
+    assert_bases_and_max_loads_kept(before, after, topology, rules);
+    assert!(!has_worse_load(before, after, topology, rules, tolerance), "a load is worse");
 }
 
-/// A service or domain that is further from its band than in each of the other mappings, by its
-/// place. The first of them is the one before the plan. No base may break a rule that it kept there,
-/// or lose what it had, and no service may rise above its maximum load.
+/// Panics if a base breaks a further rule, or loses a replica or its quorum. Also panics if a
+/// service rises above its maximum load.
 #[track_caller]
-fn worse_load(
-    others: &[&PrefixMapping],
+fn assert_bases_and_max_loads_kept(
+    before: &PrefixMapping,
+    after: &PrefixMapping,
+    topology: &Topology,
+    rules: Rules,
+) {
+    let before = before.resolve(topology);
+    let after = after.resolve(topology);
+    judge::assert_max_loads_kept(&before, &after, topology);
+
+    let caps = Caps::new(topology, before.digits(), rules);
+    for base in before.digits().bases() {
+        let old = Standing::of(before.services_of(base), &caps);
+        let new = Standing::of(after.services_of(base), &caps);
+        assert_eq!(new.worse_than(&old, rules), None, "base {base}");
+    }
+}
+
+/// Whether some service or domain is further from its band than before.
+fn has_worse_load(
+    before: &PrefixMapping,
     after: &PrefixMapping,
     topology: &Topology,
     rules: Rules,
     tolerance: Tolerance,
-    seed: u64,
-) -> Option<usize> {
-    let others: Vec<_> = others.iter().map(|mapping| mapping.resolve(topology)).collect();
-    let (before, after) = (&others[0], &after.resolve(topology));
-    judge::assert_max_loads_kept(before, after, topology);
-    let caps = Caps::new(topology, before.digits(), rules);
-    for base in before.digits().bases() {
-        let [was, is] = [before, after].map(|m| Standing::of(m.services_of(base), &caps));
-        assert_eq!(is.worse_than(&was, rules), None, "seed {seed}: base {base}");
-    }
+) -> bool {
     let bands = Bands::new(topology, before.digits(), rules, tolerance).unwrap();
-    let distances = |mapping: &PrefixMapping| {
-        let loads = judge::loads(mapping, topology);
-        bands.distances(&loads)
-    };
-    let (was, is) = (others.iter().map(distances).collect::<Vec<_>>(), distances(after));
-    (0..is.len()).find(|&at| was.iter().all(|was| is[at] > was[at]))
+    is_any_further(&distances(after, topology, &bands), &distances(before, topology, &bands))
 }
 
-/// Replicas a and b share a rack and no host; d, on the host of b, is to take
-/// a's place in some bases.
-pub(crate) fn crowded_rack() -> (Topology, PrefixMapping, Rules) {
-    let topology = topology("a=r1.h1.v1 b=r1.h2.v1 d=r1.h2.v2 c=r2.h3.v1 e=r3.h4.v1");
-    let rules = rules(3, 3).level(Level::Host).degradation(1).unwrap();
-    (topology, filled(1, &["a", "b", "c"], ""), rules)
+/// The distance of each service and domain from its band.
+fn distances(mapping: &PrefixMapping, topology: &Topology, bands: &Bands) -> Vec<u64> {
+    bands.distances(&judge::loads(&mapping.resolve(topology), topology))
+}
+
+/// Whether some service or domain has a larger distance in `a` than in `b`.
+fn is_any_further(a: &[u64], b: &[u64]) -> bool {
+    a.iter().zip(b).any(|(a, b)| a > b)
 }

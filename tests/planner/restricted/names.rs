@@ -1,21 +1,24 @@
-//! The names of services to hold or drain.
+//! Which services the names in `hold`, `drain` and `decommission` select, on one fixed cluster.
 
 use meta0::{DecommissionOptions, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::notation::{mapping, topology};
 
-/// Services on two sites, and one whose address is its location. The mapping also names `dead` and
-/// `s1`.
-fn named() -> (Topology, PrefixMapping) {
-    let topology = topology(
-        "a=s1.r1.h1.v1 b=s1.r1.h1.v2 c=s1.r2.h1.v1 d=s2.r1.h1.v1 e#s2=s2.r2.h1.v1 f#id-f=f",
-    );
-    (topology, mapping(0, ": dead s1 a"))
+/// Services on two sites, and `f`, whose address is also its location. The ID of `e` is also the
+/// name of a site.
+fn cluster() -> Topology {
+    topology("a=s1.r1.h1.v1 b=s1.r1.h1.v2 c=s1.r2.h1.v1 d=s2.r1.h1.v1 e#s2=s2.r2.h1.v1 f#id-f=f")
+}
+
+/// The cluster has no services `dead` and `s1`, but it has a site `s1`.
+fn mapping_with_unknown_names() -> PrefixMapping {
+    mapping(0, ": dead s1 a")
 }
 
 #[test]
-fn a_name_is_an_address_an_id_a_location_or_one_of_the_mapping() {
-    let (topology, mapping) = named();
+fn a_name_is_an_address_an_id_a_location_or_a_name_in_the_mapping() {
+    let topology = cluster();
+    let mapping = mapping_with_unknown_names();
     for (names, wanted) in [
         (&[][..], &[][..]),
         (&["b", "a", "b"], &["a", "b"]),
@@ -28,13 +31,15 @@ fn a_name_is_an_address_an_id_a_location_or_one_of_the_mapping() {
         let plan = mapping.rebalance(&topology, &options.hold(["c"])).unwrap();
         assert!(plan.drained().eq(wanted.iter().copied()), "{names:?}");
         assert!(plan.held().eq(["c"]));
-        assert_eq!(plan.inverse().drained().len() + plan.inverse().held().len(), 0);
+        assert_eq!(plan.inverse().drained().len(), 0);
+        assert_eq!(plan.inverse().held().len(), 0);
     }
 }
 
 #[test]
-fn a_name_that_is_nothing_or_two_things_is_refused() {
-    let (topology, mapping) = named();
+fn an_unknown_or_ambiguous_name_is_refused() {
+    let topology = cluster();
+    let mapping = mapping_with_unknown_names();
     for (names, wanted) in [
         (["a", "zz"], "no service or location is named \"zz\""),
         (["a", "s1.r3"], "no service or location is named \"s1.r3\""),
@@ -52,6 +57,7 @@ fn a_name_that_is_nothing_or_two_things_is_refused() {
         let options = RebalanceOptions::new(Rules::default()).drain(names);
         let refused = mapping.rebalance(&topology, &options).unwrap_err();
         assert_eq!(refused.to_string(), wanted);
+
         let options = DecommissionOptions::new(Rules::default());
         let refused = mapping.decommission(&topology, &names, &options).unwrap_err();
         assert_eq!(refused.to_string(), wanted);

@@ -1,170 +1,307 @@
-//! The bound on quorums and repairs, beside the best plan that makes no base and no load worse.
+//! Compares the bound on quorums and repairs with the best plan that makes no base and no load
+//! worse.
 //!
-//! The judge lists every row that a base may have. Base by base, it then finds every change of the
-//! loads that some moves can reach, with the most restored quorums and repairs.
+//! The search lists every row that a base may have. Base by base, it then finds every change of the
+//! loads that a few moves can reach, with the most restored quorums and repairs.
 
+use std::array;
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use meta0::proof::Budget;
 use meta0::{Base, Level, RebalanceOptions, Service};
 
-use super::{is_harmless, options};
+use super::{Tally, is_harmless, least_repairs_left, repairs_left};
 use crate::domains;
+use crate::exhaustive::Repairs;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::{self, Standing};
-use crate::notation::{mapping, rules, topology};
+use crate::judge::{self, Caps, Standing};
+use crate::notation::{rules, topology};
+use crate::restricted::{lettered, unrestricted};
 
-/// The maximum number of moves that the judge tries.
-const MOST: u8 = 4;
+/// The maximum number of moves that the search tries.
+const MAX_MOVES: usize = 4;
 
-/// The number of moves, and the change of the load of each service of a tiny cluster.
-type Effect = (u8, [i8; 8]);
+/// The search handles up to this number of services.
+const MAX_SERVICES: usize = 8;
 
-/// The number of restored quorums, and of repaired bases.
-type Done = (usize, usize);
-
-/// The effect and result of each row that makes a base no worse, and keeps its held replicas.
-fn rows_of(instance: &Instance, base: Base, held: &[&str]) -> BTreeSet<(Effect, Done)> {
-    let (Instance { topology, mapping, rules, .. }, caps) = (instance, instance.caps());
-    let old = mapping.services_of(base).unique().collect_vec();
-    let standing = |row: &[&str]| Standing::of(row.iter().copied(), &caps);
-    let known =
-        |row: &[&str]| row.iter().filter_map(|it| domains::find(topology, it)).collect_vec();
-    let (was, wanted) = (standing(&old), usize::from(rules.replicas()));
-    let was_valid = judge::judge_base(mapping, &caps, base).is_ok();
-    let held_down = old.iter().filter(|it| held.contains(it) && standing(&[it]).up == 0).count();
-    let is_to_restore = !was.has_quorum() && was.up > 0 && 2 * held_down < wanted;
-    let available = topology.services().iter().filter(|it| it.is_available()).map(Service::address);
-    let rows = old.iter().copied().chain(available).unique().powerset().filter_map(|row| {
-        let moves = u8::try_from(row.iter().filter(|it| !old.contains(it)).count()).unwrap();
-        let is = standing(&row);
-        let is_valid = is.breaches.is_empty();
-        let is_allowed = (old.len().min(wanted)..=old.len().max(wanted)).contains(&row.len())
-            && held.iter().all(|it| old.contains(it) == row.contains(it))
-            && is.worse_than(&was, *rules).is_none()
-            && judge::crowded_by(&known(&old), &known(&row), &caps).is_empty();
-        let change = |at: usize| {
-            let service = topology.services().get(at).filter(|it| it.is_available());
-            let has = |row: &[&str]| service.is_some_and(|it| row.contains(&it.address()));
-            i8::from(has(&row)) - i8::from(has(&old))
-        };
-        // Without a master, only a new copy lets services leave.
-        let is_restored = is_to_restore && is.has_quorum() && (moves > 0 || is_valid);
-        let done = (usize::from(is_restored), usize::from(is_valid && !was_valid));
-        is_allowed.then(|| ((moves, std::array::from_fn(change)), done))
-    });
-    rows.collect()
+/// What a change of some bases costs.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Cost {
+    moves: usize,
+    /// The change of the load of each service, in the order of the topology.
+    load_changes: [i8; MAX_SERVICES],
 }
 
-/// The best result for each number of moves up to [`MOST`].
-fn best(instance: &Instance, held: &[&str], held_bases: &[Base]) -> Vec<Done> {
-    let mapping = instance.mapping.resolve(&instance.topology);
-    let instance = &Instance { mapping, ..instance.clone() };
-    let mut reached = BTreeMap::from([(Effect::default(), Done::default())]);
-    for base in instance.mapping.digits().bases().filter(|it| !held_bases.contains(it)) {
-        let rows = rows_of(instance, base, held);
-        for ((moves, loads), done) in std::mem::take(&mut reached) {
-            for ((more, change), gain) in rows.iter().filter(|(it, _)| moves + it.0 <= MOST) {
-                let effect = (moves + more, std::array::from_fn(|at| loads[at] + change[at]));
-                let best = reached.entry(effect).or_default();
-                *best = (done.0 + gain.0, done.1 + gain.1).max(*best);
-            }
+impl Cost {
+    fn plus(self, other: Self) -> Self {
+        Self {
+            moves: self.moves + other.moves,
+            load_changes: array::from_fn(|i| self.load_changes[i] + other.load_changes[i]),
         }
     }
-    let before = judge::loads(&instance.mapping, &instance.topology);
-    let keeps_loads = |change: &[i8]| {
-        let loads = before.iter().zip(change).map(|(it, &by)| it.strict_add_signed(by.into()));
-        is_harmless(instance, &loads.collect_vec())
-    };
-    let best_first = reached.into_iter().sorted_by_key(|(_, done)| *done).rev().collect_vec();
-    let best = |most| best_first.iter().find(|(it, _)| it.0 <= most && keeps_loads(&it.1));
-    (0..=MOST).map(|most| best(most).expect("the empty plan is harmless").1).collect()
 }
 
-fn budget(instance: &Instance, options: &RebalanceOptions) -> Option<Budget> {
-    let Instance { topology, mapping, .. } = instance;
+/// What a change of some bases achieves. The first field counts most.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Gain {
+    quorums: usize,
+    repairs: usize,
+}
+
+impl Gain {
+    fn plus(self, other: Self) -> Self {
+        Self { quorums: self.quorums + other.quorums, repairs: self.repairs + other.repairs }
+    }
+}
+
+/// The cost and the gain of one new row of a base.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Choice {
+    cost: Cost,
+    gain: Gain,
+}
+
+/// Tries every plan for an instance whose mapping names services by address.
+struct Search<'a> {
+    instance: &'a Instance,
+    caps: Caps<'a>,
+    held: &'a [&'a str],
+}
+
+impl Search<'_> {
+    /// The best gain for each cost of up to [`MAX_MOVES`] moves.
+    fn gains_by_cost(&self, held_bases: &[Base]) -> BTreeMap<Cost, Gain> {
+        let mut reached = BTreeMap::from([(Cost::default(), Gain::default())]);
+        let bases = self.instance.mapping.digits().bases();
+        for base in bases.filter(|base| !held_bases.contains(base)) {
+            let choices = self.choices(base);
+            let mut next: BTreeMap<Cost, Gain> = BTreeMap::new();
+            for (cost, gain) in reached {
+                for choice in &choices {
+                    if cost.moves + choice.cost.moves <= MAX_MOVES {
+                        let best = next.entry(cost.plus(choice.cost)).or_default();
+                        *best = gain.plus(choice.gain).max(*best);
+                    }
+                }
+            }
+            reached = next;
+        }
+        reached
+    }
+
+    fn choices(&self, base: Base) -> BTreeSet<Choice> {
+        let Instance { topology, mapping, .. } = self.instance;
+        let old = mapping.services_of(base).unique().collect_vec();
+        let was_valid = judge::judge_base(mapping, &self.caps, base).is_ok();
+        let needs_quorum = self.has_quorum_to_restore(&old);
+        let available = topology.services().iter().filter(|service| service.is_available());
+        let candidates = old.iter().copied().chain(available.map(Service::address)).unique();
+
+        let mut choices = BTreeSet::new();
+        for new in candidates.powerset().filter(|new| self.is_allowed(&old, new)) {
+            let cost = self.cost(&old, &new);
+            let standing = self.standing(&new);
+            let is_valid = standing.breaches.is_empty();
+            // Without a master, only a new copy lets services leave.
+            let is_restored = needs_quorum && standing.has_quorum() && (cost.moves > 0 || is_valid);
+            let is_repaired = is_valid && !was_valid;
+            let gain = Gain { quorums: is_restored.into(), repairs: is_repaired.into() };
+            choices.insert(Choice { cost, gain });
+        }
+        choices
+    }
+
+    /// Whether a base has no quorum and can get one. It needs a replica to copy, and its held
+    /// replicas that are down have to be a minority.
+    fn has_quorum_to_restore(&self, row: &[&str]) -> bool {
+        let standing = self.standing(row);
+        let held = row.iter().filter(|name| self.held.contains(name));
+        let held_down = held.filter(|name| self.standing(&[name]).up == 0).count();
+        let wanted = usize::from(self.instance.rules.replicas());
+        !standing.has_quorum() && standing.up > 0 && 2 * held_down < wanted
+    }
+
+    /// Whether a new row makes a base no worse, and changes no held service.
+    fn is_allowed(&self, old: &[&str], new: &[&str]) -> bool {
+        let rules = self.instance.rules;
+        let wanted = usize::from(rules.replicas());
+        let lengths = old.len().min(wanted)..=old.len().max(wanted);
+        lengths.contains(&new.len())
+            && self.held.iter().all(|name| old.contains(name) == new.contains(name))
+            && self.standing(new).worse_than(&self.standing(old), rules).is_none()
+            && judge::crowded_by(&self.known(old), &self.known(new), &self.caps).is_empty()
+    }
+
+    fn cost(&self, old: &[&str], new: &[&str]) -> Cost {
+        let mut load_changes = [0; MAX_SERVICES];
+        for (change, service) in load_changes.iter_mut().zip(self.instance.topology.services()) {
+            if service.is_available() {
+                let name = service.address();
+                *change = i8::from(new.contains(&name)) - i8::from(old.contains(&name));
+            }
+        }
+        let moves = new.iter().filter(|name| !old.contains(name)).count();
+        Cost { moves, load_changes }
+    }
+
+    fn standing(&self, row: &[&str]) -> Standing {
+        Standing::of(row.iter().copied(), &self.caps)
+    }
+
+    fn known(&self, row: &[&str]) -> Vec<&Service> {
+        row.iter().filter_map(|name| domains::find(&self.instance.topology, name)).collect()
+    }
+}
+
+/// The best gain that makes no load worse, for each limit from 0 to [`MAX_MOVES`].
+fn best_gains(instance: &Instance, held: &[&str], held_bases: &[Base]) -> Vec<Gain> {
+    let mapping = instance.mapping.resolve(&instance.topology);
+    let instance = &Instance { mapping, ..instance.clone() };
+    let search = Search { instance, caps: instance.caps(), held };
+    let reached = search.gains_by_cost(held_bases);
+    let best_first = reached.into_iter().sorted_by_key(|(_, gain)| *gain).rev().collect_vec();
+
+    let loads_before = judge::loads(&instance.mapping, &instance.topology);
+    let keeps_loads = |cost: &Cost| {
+        let mut loads = Vec::new();
+        for (load, change) in loads_before.iter().zip(cost.load_changes) {
+            loads.push(load.strict_add_signed(change.into()));
+        }
+        is_harmless(instance, &loads)
+    };
+
+    let mut gains = Vec::new();
+    for max_moves in 0..=MAX_MOVES {
+        let best = best_first.iter().find(|(cost, _)| cost.moves <= max_moves && keeps_loads(cost));
+        let (_, gain) = best.expect("the empty plan is harmless");
+        gains.push(*gain);
+    }
+    gains
+}
+
+/// The budget that `verify` finds for a plan, if there is a plan with a budget. Panics if the plan
+/// reports another budget.
+fn verified_budget(instance: &Instance, options: &RebalanceOptions) -> Option<Budget> {
     let plan = instance.rebalance(options)?;
-    let budget = plan.verify(mapping, topology).unwrap().budget().copied();
-    assert!(plan.shortfall().is_none_or(|left| left.budget() == budget.as_ref()));
+    let budget = plan.verify(&instance.mapping, &instance.topology).unwrap().budget().copied();
+    if let Some(shortfall) = plan.shortfall() {
+        assert_eq!(shortfall.budget(), budget.as_ref());
+    }
     budget
 }
 
 #[test]
 fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it() {
-    let (mut all, mut exact, mut by_loads) = (0, 0, 0);
+    let mut exact = Tally::default();
+    let mut raised_by_loads = 0;
     for_all(600, satisfiable(Size::TINY), |instance, seed| {
         let held = if seed % 4 == 0 { instance.some_services() } else { Vec::new() };
         let held_bases = if seed % 6 == 0 { instance.some_bases() } else { Vec::new() };
-        let options = options(&instance).hold(&held).hold_bases(held_bases.clone());
-        for (most, best) in best(&instance, &held, &held_bases).into_iter().enumerate() {
-            let Some(it) = budget(&instance, &options.clone().max_moves(most)) else { continue };
-            let bound = (
-                it.to_revive_before() - it.least_to_revive(),
-                it.to_mend_before() - it.least_to_mend(),
-            );
-            assert!(best <= bound, "{most} moves reach {best:?}: {it:?}");
-            (all, exact) = (all + 1, exact + usize::from(best == bound));
-            by_loads += usize::from(it.to_string().contains("without making a load worse"));
+        let options = unrestricted(&instance).hold(&held).hold_bases(held_bases.clone());
+
+        for (max_moves, best) in best_gains(&instance, &held, &held_bases).into_iter().enumerate() {
+            let limited = options.clone().max_moves(max_moves);
+            let Some(budget) = verified_budget(&instance, &limited) else { continue };
+            let bound = Gain {
+                quorums: budget.to_revive_before() - budget.least_to_revive(),
+                repairs: budget.to_mend_before() - budget.least_to_mend(),
+            };
+            assert!(best <= bound, "{max_moves} moves reach {best:?}: {budget:?}");
+
+            exact.record(best == bound);
+            if budget.to_string().contains("without making a load worse") {
+                raised_by_loads += 1;
+            }
         }
     });
-    assert_if_deep!(all > 2_000 && exact * 100 >= all * 99, "{exact} of {all}");
-    assert_if_deep!(by_loads > 10, "{by_loads}");
+    assert_if_deep!(exact.cases > 2_000 && exact.hits * 100 >= exact.cases * 99, "{exact}");
+    assert_if_deep!(raised_by_loads > 10, "{raised_by_loads}");
 }
 
 /// Four bases have two replicas on one host. The loads are in their bands, so each repair takes a
 /// second move.
-fn full_host() -> Instance {
-    let topology = topology("a=s0.r.h.v0 b=s0.r.h.v1 c=s1.r.h.v d=s2.r.h.v e=s3.r.h.v");
-    let rows = "acd abe ade bce abd cde bce bcd abd cde ade cde cde abe acd bce".split(' ');
-    let mut rows = rows.enumerate().map(|(at, row)| format!("{at:X}: {}", row.chars().join(" ")));
-    let mapping = mapping(1, &rows.join(" | "));
-    let rules = rules(3, 2).level(Level::Volume);
-    Instance::new(topology, mapping, rules)
-}
-
 #[test]
 fn a_plan_is_best_if_only_worse_loads_allow_more_repairs() {
-    let instance = full_host();
-    let limited = options(&instance).max_moves(4);
-    let holding =
-        |base| limited.clone().hold_bases([instance.mapping.digits().base(base).unwrap()]);
-    for options in [0, 2, 3, 7].map(holding).iter().chain([&limited]) {
-        let budget = budget(&instance, options).unwrap();
-        assert_eq!((budget.to_mend_before(), budget.to_mend(), budget.least_to_mend()), (4, 2, 2));
+    let topology = topology("a=s0.r.h.v0 b=s0.r.h.v1 c=s1.r.h.v d=s2.r.h.v e=s3.r.h.v");
+    let mapping = lettered("acd abe ade bce abd cde bce bcd abd cde ade cde cde abe acd bce");
+    let instance = Instance::new(topology, mapping, rules(3, 2).level(Level::Volume));
+
+    let limited = unrestricted(&instance).max_moves(4);
+    let mut variants = Vec::new();
+    for index in [0, 2, 3, 7] {
+        let valid_base = instance.mapping.digits().base(index).unwrap();
+        variants.push(limited.clone().hold_bases([valid_base]));
+    }
+    variants.push(limited);
+
+    for options in &variants {
+        let budget = verified_budget(&instance, options).unwrap();
+        assert_eq!(budget.to_mend_before(), 4);
+        assert_eq!(budget.to_mend(), 2);
+        assert_eq!(budget.least_to_mend(), 2);
         assert!(budget.to_string().ends_with("no plan does more without making a load worse"));
     }
 }
 
-/// The counts of a limited plan, if it leaves something undone.
-fn counts(instance: &Instance, options: &RebalanceOptions) -> Vec<usize> {
+/// The numbers that a limited plan reports.
+#[derive(Debug, PartialEq)]
+struct Counts {
+    moves: usize,
+    removals: usize,
+    budget: Option<BudgetCounts>,
+}
+
+#[derive(Debug, PartialEq)]
+struct BudgetCounts {
+    repairs_before: Repairs,
+    repairs_left: Repairs,
+    least_repairs_left: Repairs,
+    misplaced_before: usize,
+    misplaced: usize,
+    least_misplaced: usize,
+}
+
+fn counts(instance: &Instance, options: &RebalanceOptions) -> Counts {
     let plan = instance.mapping.rebalance(&instance.topology, options).unwrap();
-    let budget = plan.shortfall().and_then(|left| left.budget()).map(|it| {
-        let before = [it.to_revive_before(), it.to_mend_before(), it.misplaced_before()];
-        let least = [it.least_to_revive(), it.least_to_mend(), it.least_misplaced()];
-        [before, [it.to_revive(), it.to_mend(), it.misplaced()], least].concat()
+    let budget = plan.shortfall().and_then(|shortfall| shortfall.budget());
+    let budget = budget.map(|budget| BudgetCounts {
+        repairs_before: Repairs {
+            to_revive: budget.to_revive_before(),
+            to_mend: budget.to_mend_before(),
+        },
+        repairs_left: repairs_left(budget),
+        least_repairs_left: least_repairs_left(budget),
+        misplaced_before: budget.misplaced_before(),
+        misplaced: budget.misplaced(),
+        least_misplaced: budget.least_misplaced(),
     });
-    [vec![plan.moves(), plan.removals()], budget.unwrap_or_default()].concat()
+    Counts { moves: plan.moves(), removals: plan.removals(), budget }
 }
 
 #[test]
 fn holding_a_base_that_needs_no_move_changes_no_count() {
     let mut compared = 0;
     for_all(1_000, satisfiable(Size::SMALL).every(8, Size::MIDDLE), |instance, seed| {
-        let (Instance { topology, mapping, .. }, caps) = (&instance, instance.caps());
+        let Instance { topology, mapping, picks, .. } = &instance;
         let held = if seed % 4 == 1 { instance.some_services() } else { Vec::new() };
-        let free = options(&instance).hold(held);
-        let Some(whole) = instance.rebalance(&free) else { return };
-        let limited = free.max_moves(whole.moves() * (instance.picks.max_moves % 7) / 7);
-        let part = mapping.rebalance(topology, &limited).unwrap();
+        let unlimited = unrestricted(&instance).hold(held);
+        let Some(complete) = instance.rebalance(&unlimited) else { return };
+        let sevenths = picks.max_moves % 7;
+        let limited = unlimited.max_moves(complete.moves() * sevenths / 7);
+        let partial = mapping.rebalance(topology, &limited).unwrap();
+
+        let caps = instance.caps();
         let needs_no_move = |base: &Base| {
             judge::judge_base(&mapping.resolve(topology), &caps, *base).is_ok()
-                && !whole.changed_bases().chain(part.changed_bases()).contains(base)
+                && !complete.changed_bases().contains(base)
+                && !partial.changed_bases().contains(base)
         };
         let Some(base) = mapping.digits().bases().find(needs_no_move) else { return };
+
         let holding = limited.clone().hold_bases([base]);
         assert_eq!(counts(&instance, &holding), counts(&instance, &limited));
-        budget(&instance, &holding);
+        verified_budget(&instance, &holding);
         compared += 1;
     });
     assert_if_deep!(compared > 200, "{compared}");
