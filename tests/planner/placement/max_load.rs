@@ -1,7 +1,10 @@
 //! Maximum loads: no plan exceeds them, and an error names the smallest maximum that fits.
+//!
+//! To check such an error, a test raises the maximum loads step by step, until a judge finds room.
 
 use std::num::NonZeroU32;
 
+use itertools::Itertools;
 use meta0::operations::{ReplaceError, ReplaceOptions};
 use meta0::plans::VerifyError;
 use meta0::reports::Shares;
@@ -11,23 +14,27 @@ use meta0::{
 };
 use serde_json::json;
 
+use super::{STRATEGIES, decommission_options};
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::notation::{filled, mapping, topology, with_services};
+use crate::notation::{filled, mapping, rules, topology, with_services};
 use crate::oracle::{self, Restrictions};
 use crate::{bands, judge};
 
-/// The same topology with no maximum load below `least`.
-fn raised(topology: &Topology, least: u64) -> Topology {
-    let least = NonZeroU32::new(least.try_into().unwrap());
-    let raise =
-        |it: &Service| it.clone().with_max_load(it.max_load().and(it.max_load().max(least)));
+/// The same topology with no maximum load below `floor`.
+fn raised(topology: &Topology, floor: u64) -> Topology {
+    let floor = NonZeroU32::new(floor.try_into().unwrap()).unwrap();
+    let raise = |service: &Service| {
+        let max_load = service.max_load().map(|max_load| max_load.max(floor));
+        service.clone().with_max_load(max_load)
+    };
     with_services(topology, topology.services().iter().map(raise))
 }
 
 /// Panics unless `needed` is the smallest maximum with which the replicas fit.
 #[track_caller]
 fn assert_smallest(topology: &Topology, needed: u64, fits: impl Fn(&Topology) -> bool) {
-    assert_eq!((1..=needed).find(|&least| fits(&raised(topology, least))), Some(needed));
+    let smallest = (1..=needed).find(|&floor| fits(&raised(topology, floor)));
+    assert_eq!(smallest, Some(needed));
 }
 
 #[test]
@@ -35,10 +42,13 @@ fn shares_that_do_not_fit_name_the_smallest_maximum() {
     let mut refused = 0;
     for_all(600, instances(Size::SMALL).with_max_loads(), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let fits = |it: &Topology| bands::shares(it, mapping.digits(), *rules).is_some();
+        let fits = |cluster: &Topology| bands::shares(cluster, mapping.digits(), *rules).is_some();
         let Err(error) = Shares::new(topology, mapping.digits(), *rules) else {
-            return assert!(fits(topology));
+            assert!(fits(topology));
+            return;
         };
+
+        // If a single base has room, only the maximum loads can be the cause.
         assert_eq!(error.max_load.is_some(), bands::has_room(topology, *rules, 1));
         if let Some(needed) = error.max_load {
             assert_smallest(topology, needed, fits);
@@ -53,24 +63,24 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
     let mut refused = 0;
     for_all(400, satisfiable(Size::SMALL).with_max_loads(), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
-        let (held, held_bases) = (instance.some_services(), instance.some_bases());
+        let held = instance.some_services();
+        let held_bases = instance.some_bases();
         let mut drained = instance.other_services();
         drained.retain(|name| !held.contains(name));
         let options = RebalanceOptions::new(*rules).hold(&held).drain(&drained);
         let options = options.hold_bases(held_bases.clone());
-        let Err(RebalanceError::Unsatisfiable(error)) = mapping.rebalance(topology, &options)
-        else {
-            return;
-        };
+
+        let plan = mapping.rebalance(topology, &options);
+        let Err(RebalanceError::Unsatisfiable(error)) = plan else { return };
         let Some(needed) = error.max_load else { return };
+
         let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &held_bases };
-        assert_smallest(topology, needed, |topology| {
-            match oracle::least(mapping, topology, *rules, *tolerance, restrictions) {
-                // `fewest_broken` judges the bases without room.
-                Some(least) if least.takes_too_much => {
-                    mapping.rebalance(topology, &options).is_ok()
-                }
-                least => least.is_some_and(|least| !least.overloads),
+        assert_smallest(topology, needed, |cluster| {
+            match oracle::least(mapping, cluster, *rules, *tolerance, restrictions) {
+                None => false,
+                // The oracle can't judge bases without room. `restricted::fewest_broken` does.
+                Some(least) if least.takes_too_much => mapping.rebalance(cluster, &options).is_ok(),
+                Some(least) => !least.overloads,
             }
         });
         refused += 1;
@@ -80,26 +90,29 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
 
 #[test]
 fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
-    let (mut planned, mut refused) = (0, 0);
+    let mut planned = 0;
+    let mut refused = 0;
     for_all(500, satisfiable(Size::SMALL).with_max_loads(), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let leavers = instance.leavers(seed);
-        let names: Vec<_> = leavers.services.iter().map(String::as_str).collect();
-        let options = DecommissionOptions::new(*rules).tolerance(*tolerance);
-        let options = leavers.bases.iter().cloned().fold(options, DecommissionOptions::bases);
-        let fits = |topology: &Topology| {
-            let bases = leavers.bases.as_deref();
-            oracle::least_decommission(mapping, topology, *rules, *tolerance, &names, bases)
+        let names = leavers.services.iter().map(String::as_str).collect_vec();
+        let bases = leavers.bases.as_deref();
+        let options = decommission_options(*rules, &leavers).tolerance(*tolerance);
+        let fits = |cluster: &Topology| {
+            oracle::least_decommission(mapping, cluster, *rules, *tolerance, &names, bases)
                 .is_some()
         };
-        for strategy in [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability] {
+
+        for strategy in STRATEGIES {
             match mapping.decommission(topology, &names, &options.clone().strategy(strategy)) {
                 Ok(plan) => {
                     judge::assert_max_loads_kept(mapping, &mapping.apply(&plan).unwrap(), topology);
                     planned += usize::from(!plan.is_empty());
                 }
+                // Only the other strategies may fail although there is room.
                 Err(DecommissionError::Stranded { .. }) => {
-                    assert!(strategy != Strategy::Optimal && fits(topology));
+                    assert_ne!(strategy, Strategy::Optimal);
+                    assert!(fits(topology));
                 }
                 Err(DecommissionError::Unsatisfiable(error)) if strategy == Strategy::Optimal => {
                     let Some(needed) = error.max_load else { continue };
@@ -114,16 +127,19 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
 }
 
 #[test]
-fn a_limited_plan_keeps_the_maximum_loads_whatever_is_held() {
+fn a_limited_plan_keeps_the_maximum_loads_with_and_without_holds() {
     let mut planned = 0;
     for_all(600, satisfiable(Size::SMALL).with_max_loads(), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, picks } = &instance;
-        let free = RebalanceOptions::new(*rules).tolerance(*tolerance);
-        let held = free.clone().hold(instance.some_services());
-        for options in [held.clone().hold_bases(instance.some_bases()), held, free] {
-            let per_base = options.clone().max_moves_per_base(picks.max_moves_per_base);
-            let limited = [options.max_moves(picks.max_moves), per_base];
-            for plan in limited.iter().filter_map(|options| instance.rebalance(options)) {
+        let no_holds = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let held_services = no_holds.clone().hold(instance.some_services());
+        let held_services_and_bases = held_services.clone().hold_bases(instance.some_bases());
+
+        for options in [held_services_and_bases, held_services, no_holds] {
+            let total_limit = options.clone().max_moves(picks.max_moves);
+            let limit_per_base = options.max_moves_per_base(picks.max_moves_per_base);
+            for limited in [total_limit, limit_per_base] {
+                let Some(plan) = instance.rebalance(&limited) else { continue };
                 judge::assert_max_loads_kept(mapping, &mapping.apply(&plan).unwrap(), topology);
                 plan.verify(mapping, topology).unwrap();
                 planned += usize::from(!plan.is_empty());
@@ -159,27 +175,28 @@ fn a_decommission_names_no_maximum_if_a_replica_has_no_place_anyway() {
 fn a_replacement_leaves_room_for_the_replica_that_has_no_other_place() {
     let topology = topology("old=h1.v new=h2.v<1 b=h3.v c=h3.w d=h4.v<15");
     let before = filled(1, &["b", "d"], "0: old d | 1: old b");
-    let rules = Rules::new(2).unwrap().min_dist("2".parse().unwrap());
-    let options = ReplaceOptions::new(RebalanceOptions::new(rules)).only(true);
+    let options = ReplaceOptions::new(RebalanceOptions::new(rules(2, 2))).only(true);
     let plan = before.replace_pairs(&topology, [("old", "new")], &options).unwrap();
-    let to_new = plan.changes().filter(|it| it.to == Some("new"));
-    assert!(to_new.map(|it| it.base.index()).eq([1]), "{plan}");
+
+    let to_new = plan.changes().filter(|change| change.to == Some("new"));
+    assert_eq!(to_new.map(|change| change.base.index()).collect_vec(), [1], "{plan}");
     plan.verify(&before, &topology).unwrap();
 }
 
-/// A rebalance would have to place the missing bases, and has no room for them while `idle` is held.
+/// A rebalance would have to place the missing bases, and has no room for them while `idle` is
+/// held.
 #[test]
 fn replacing_only_one_service_needs_room_only_for_its_replicas() {
     let topology = topology("old=h1 new=h2<2 idle=h3");
     let before = mapping(1, "0: old | 1: old");
     let options = ReplaceOptions::new(RebalanceOptions::new(Rules::new(1).unwrap()).hold(["idle"]));
-    let replace =
-        |only| before.replace_pairs(&topology, [("old", "new")], &options.clone().only(only));
-    assert_eq!(replace(true).unwrap().moves(), 2);
-    assert!(matches!(
-        replace(false),
-        Err(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_)))
-    ));
+    let pairs = [("old", "new")];
+
+    let plan = before.replace_pairs(&topology, pairs, &options.clone().only(true)).unwrap();
+    assert_eq!(plan.moves(), 2);
+
+    let refused = before.replace_pairs(&topology, pairs, &options.only(false));
+    assert!(matches!(refused, Err(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_)))));
 }
 
 #[test]
@@ -188,6 +205,7 @@ fn a_plan_that_exceeds_its_maximum_loads_is_not_verified() {
     let before = filled(1, &["a"], "");
     let options = DecommissionOptions::new(Rules::new(1).unwrap()).strategy(Strategy::FewestBases);
     let plan = before.decommission(&topology, ["a"], &options).unwrap();
+
     let mut forged = serde_json::to_value(plan).unwrap();
     forged["max_load"]["b"] = json!(7);
     let refused = Plan::from_json(forged.to_string()).unwrap().verify(&before, &topology);

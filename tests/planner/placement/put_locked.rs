@@ -1,67 +1,69 @@
-//! Put-locked services keep what they have and get nothing new, in every operation.
+//! In every operation, put-locked services keep their replicas and get no new ones.
+//!
+//! The random tests compare a plan with the plan that holds the same services by name.
 
+use itertools::Itertools;
 use meta0::plans::VerifyError;
-use meta0::{
-    BootstrapOptions, DecommissionOptions, PrefixMapping, RebalanceOptions, Service, Strategy,
-};
+use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, RebalanceOptions, Service, Topology};
 
+use super::{STRATEGIES, decommission_options};
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{filled, mapping, rules, show, topology};
+use crate::notation::{digits, filled, mapping, rules, show, topology};
 
-/// The addresses of the services that are put-locked, but for some.
-fn locked_but<'a>(instance: &'a Instance, others: &[&str]) -> Vec<&'a str> {
-    let services = instance.topology.services().iter();
-    let locked = services.filter(|service| service.is_put_locked()).map(Service::address);
-    locked.filter(|address| !others.contains(address)).collect()
+/// The addresses of the put-locked services, without the `excluded` ones.
+fn locked_except<'a>(topology: &'a Topology, excluded: &[&str]) -> Vec<&'a str> {
+    let locked = topology.services().iter().filter(|service| service.is_put_locked());
+    locked.map(Service::address).filter(|address| !excluded.contains(address)).collect()
 }
 
 #[test]
-fn a_rebalance_holds_them_unless_they_are_drained_by_name() {
-    let mut holding = 0;
-    for_all(2_000, satisfiable(Size::SMALL), |free, seed| {
-        let instance = free.clone().with_put_locked();
+fn a_rebalance_holds_locked_services_unless_they_are_drained_by_name() {
+    let mut with_holds = 0;
+    for_all(2_000, satisfiable(Size::SMALL), |unlocked, seed| {
+        let instance = unlocked.clone().with_put_locked();
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let drained = instance.other_services();
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance).drain(&drained);
         let options = if seed % 4 == 0 { options.max_moves(5) } else { options };
-        let held = locked_but(&instance, &drained);
+
+        let held = locked_except(topology, &drained);
         let plan = mapping.rebalance(topology, &options);
-        let by_name = mapping.rebalance(&free.topology, &options.hold(&held));
-        assert_eq!(plan, by_name);
+        let held_by_name = mapping.rebalance(&unlocked.topology, &options.hold(&held));
+        assert_eq!(plan, held_by_name);
+
         let Ok(plan) = plan else { return };
         assert!(plan.held().eq(held.iter().copied()));
-        if let Err(error) = plan.verify(mapping, topology) {
-            panic!("{error}");
-        }
-        holding += u32::from(!held.is_empty());
+        plan.verify(mapping, topology).unwrap();
+        with_holds += u32::from(!held.is_empty());
     });
-    assert_if_deep!(holding > 500, "{holding}");
+    assert_if_deep!(with_holds > 500, "{with_holds}");
 }
 
 #[test]
-fn a_decommission_gives_them_nothing() {
+fn a_decommission_gives_locked_services_nothing() {
     let mut planned = 0;
-    for_all(1_000, satisfiable(Size::SMALL), |free, seed| {
-        let instance = free.clone().with_put_locked();
+    for_all(1_000, satisfiable(Size::SMALL), |unlocked, seed| {
+        let instance = unlocked.clone().with_put_locked();
         let Instance { topology, mapping, rules, .. } = &instance;
         let leavers = instance.leavers(seed);
-        let names: Vec<_> = leavers.services.iter().map(String::as_str).collect();
+        let names = leavers.services.iter().map(String::as_str).collect_vec();
         let before = mapping.resolve(topology);
-        for strategy in [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability] {
-            let options = DecommissionOptions::new(*rules).strategy(strategy);
-            let options = leavers.bases.iter().cloned().fold(options, DecommissionOptions::bases);
+
+        for strategy in STRATEGIES {
+            let options = decommission_options(*rules, &leavers).strategy(strategy);
             let plan = mapping.decommission(topology, &names, &options);
-            let held = locked_but(&instance, &[]);
-            let by_name = mapping.decommission(&free.topology, &names, &options.hold(held));
+            let holding = options.hold(locked_except(topology, &[]));
+            let held_by_name = mapping.decommission(&unlocked.topology, &names, &holding);
             let Ok(plan) = plan else {
-                assert_eq!(plan, by_name);
+                assert_eq!(plan, held_by_name);
                 continue;
             };
-            let by_name = by_name.unwrap();
-            assert!(plan.changes().eq(by_name.changes()));
-            by_name.verify(mapping, &free.topology).unwrap();
+            let held_by_name = held_by_name.unwrap();
+            assert!(plan.changes().eq(held_by_name.changes()));
+            held_by_name.verify(mapping, &unlocked.topology).unwrap();
+
             let after = mapping.apply(&plan).unwrap();
-            for name in locked_but(&instance, &names) {
+            for name in locked_except(topology, &names) {
                 assert!(before.managed_bases(name).eq(after.managed_bases(name)), "{name}");
             }
             plan.verify(mapping, topology).unwrap();
@@ -72,10 +74,9 @@ fn a_decommission_gives_them_nothing() {
 }
 
 #[test]
-fn a_bootstrap_gives_them_nothing() {
+fn a_bootstrap_treats_locked_services_as_unavailable() {
     let options = BootstrapOptions::new(rules(2, 1));
-    let bootstrap =
-        |text| PrefixMapping::bootstrap(&topology(text), 1.try_into().unwrap(), &options);
+    let bootstrap = |cluster| PrefixMapping::bootstrap(&topology(cluster), digits(1), &options);
     assert_eq!(
         bootstrap("a=h1.v b=h2.v c=h3.v!locked d=h4.v"),
         bootstrap("a=h1.v b=h2.v c=h3.v!0 d=h4.v")
@@ -84,16 +85,16 @@ fn a_bootstrap_gives_them_nothing() {
 }
 
 #[test]
-fn a_check_takes_them_for_sound() {
+fn a_check_accepts_replicas_on_locked_services() {
     let topology = topology("a=h1.v b=h2.v!locked c=h3.v");
-    let options = meta0::CheckOptions::new(rules(3, 2));
+    let options = CheckOptions::new(rules(3, 2));
     assert!(filled(1, &["a", "b", "c"], "").check(&topology, &options).is_clean());
 }
 
+/// The share of each service is 12 of the 48 replicas. `c` keeps its 16 replicas, and `d` gets
+/// those that `a` and `b` have above their shares.
 #[test]
-fn loads_are_balanced_around_them() {
-    // Each is to have 12 of the 48 replicas. c keeps its 16, and d gets what a and b have
-    // beyond their 12.
+fn loads_are_balanced_around_locked_services() {
     let topology = topology("a=h1.v b=h2.v c=h3.v!locked d=h4.v");
     let before = filled(1, &["a", "b", "c"], "");
     let plan = before.rebalance(&topology, &RebalanceOptions::new(rules(3, 2))).unwrap();
@@ -107,6 +108,7 @@ fn a_plan_from_before_the_lock_is_not_verified() {
     let mapping = mapping(0, ": a");
     let plan = mapping.rebalance(&free, &RebalanceOptions::new(rules(2, 1))).unwrap();
     assert_eq!(show(&mapping.apply(&plan).unwrap()), ": a b");
+
     let locked = free.with_put_locked("c", true).unwrap();
     let refused = plan.verify(&mapping, &locked).unwrap_err();
     assert_eq!(refused, VerifyError::NotHeld { service: "c".to_owned() });

@@ -1,4 +1,7 @@
-//! `remedies`: each works, and nothing less of its kind does.
+//! `remedies` proposes changes that make unsatisfiable rules satisfiable.
+//!
+//! On random clusters, the test applies each remedy, and then the same remedy one step smaller. The
+//! first has to work, and the second must not.
 
 use meta0::reports::{Addition, Remedy};
 use meta0::{Level, Location, MinDist, Rules, Topology};
@@ -7,54 +10,64 @@ use crate::bands::has_room;
 use crate::instance::{Instance, Size, for_all, instances};
 use crate::notation::topology;
 
-/// The cluster and the rules with a remedy.
-fn with(topology: &Topology, rules: Rules, remedy: &Remedy) -> Option<(Topology, Rules)> {
-    let rules = match *remedy {
-        Remedy::AtMost { level, cap } => rules.at_most(level, cap).ok()?,
-        Remedy::AtMostIn { ref domain, cap } => {
-            let caps = topology.at_most().chain([(domain.as_str(), cap.try_into().ok()?)]);
-            return Some((topology.with_at_most(caps).unwrap(), rules));
+/// Whether one base has room under these rules.
+fn is_satisfiable(topology: &Topology, rules: Rules) -> bool {
+    has_room(topology, rules, 1)
+}
+
+/// Whether a remedy is a valid change, after which the rules can be satisfied.
+fn works(remedy: &Remedy, topology: &Topology, rules: Rules) -> bool {
+    let new_rules = match remedy {
+        Remedy::AtMost { level, cap } => rules.at_most(*level, *cap),
+        Remedy::MinDist(min_dist) => Ok(rules.min_dist(*min_dist)),
+        Remedy::Degradation(lost) => rules.degradation(*lost),
+        Remedy::Replicas(replicas) => rules.with_replicas(*replicas),
+        Remedy::AtMostIn { domain, cap } => {
+            let Ok(cap) = (*cap).try_into() else { return false };
+            let caps = topology.at_most().chain([(domain.as_str(), cap)]);
+            return is_satisfiable(&topology.with_at_most(caps).unwrap(), rules);
         }
-        Remedy::MinDist(min_dist) => rules.min_dist(min_dist),
-        Remedy::Degradation(lost) => rules.degradation(lost).ok()?,
-        Remedy::Replicas(replicas) => rules.with_replicas(replicas).ok()?,
-        Remedy::Services(ref additions) => {
+        Remedy::Services(additions) => {
             let locations = additions.iter().flat_map(|addition| locations(addition, rules));
-            return Some((topology.imagine(locations).unwrap(), rules));
+            return is_satisfiable(&topology.imagine(locations).unwrap(), rules);
         }
-        _ => panic!("another remedy"),
+        _ => panic!("the test doesn't know the remedy {remedy}"),
     };
-    Some((topology.clone(), rules))
+    new_rules.is_ok_and(|rules| is_satisfiable(topology, rules))
 }
 
-/// Where the services of an addition are: filled one new domain after another, each of them
-/// on a host of its own.
-fn locations(addition: &Addition, rules: Rules) -> impl Iterator<Item = Location> {
+/// The locations of the services of an addition. They fill one new domain after another up to its
+/// cap, and share no domain below it.
+fn locations(addition: &Addition, rules: Rules) -> Vec<Location> {
     let depth = addition.level.index();
-    let around = addition.domain.clone().filter(|domain| domain != "-").unwrap_or_default();
-    let around: Vec<String> =
-        around.split('.').filter(|it| !it.is_empty()).map(str::to_owned).collect();
-    assert!(around.len() <= depth);
-    (0..addition.services).map(move |at| {
-        let new = format!("new{}", at / usize::from(rules.cap(addition.level)));
-        let mut tokens = around.clone();
-        tokens.push(new);
-        tokens.extend((depth + 1..4).map(|level| format!("n{level}-{at}")));
-        Location::new(tokens).unwrap()
-    })
+    let parent: Vec<&str> = match addition.domain.as_deref() {
+        // `-` is the name of a domain without tokens.
+        None | Some("-") => Vec::new(),
+        Some(name) => name.split('.').filter(|token| !token.is_empty()).collect(),
+    };
+    assert!(parent.len() <= depth);
+
+    let mut locations = Vec::new();
+    for service in 0..addition.services {
+        let mut tokens: Vec<String> = parent.iter().copied().map(str::to_owned).collect();
+        tokens.push(format!("new{}", service / usize::from(rules.cap(addition.level))));
+        tokens.extend((depth + 1..Level::ALL.len()).map(|level| format!("n{level}-{service}")));
+        locations.push(Location::new(tokens).unwrap());
+    }
+    locations
 }
 
-/// One step less than a remedy, if there is one.
-fn less(rules: Rules, remedy: &Remedy) -> Option<Remedy> {
-    match *remedy {
-        Remedy::AtMost { level, cap } => Some(Remedy::AtMost { level, cap: cap - 1 }),
-        Remedy::AtMostIn { ref domain, cap } => {
+/// The same kind of remedy with a change that is one step smaller, if there is one.
+fn one_step_smaller(remedy: &Remedy, rules: Rules) -> Option<Remedy> {
+    match remedy {
+        Remedy::AtMost { level, cap } => Some(Remedy::AtMost { level: *level, cap: cap - 1 }),
+        Remedy::AtMostIn { domain, cap } => {
             Some(Remedy::AtMostIn { domain: domain.clone(), cap: cap - 1 })
         }
         Remedy::MinDist(min_dist) => MinDist::new(min_dist.get() + 1).map(Remedy::MinDist),
         Remedy::Degradation(lost) => Some(Remedy::Degradation(lost + 1)),
         Remedy::Replicas(replicas) => Some(Remedy::Replicas(replicas + 1)),
-        Remedy::Services(ref additions) => {
+        Remedy::Services(additions) => {
             let mut fewer = additions.clone();
             let last = fewer.last_mut()?;
             last.services -= 1;
@@ -66,38 +79,42 @@ fn less(rules: Rules, remedy: &Remedy) -> Option<Remedy> {
 }
 
 #[test]
-fn each_remedy_works_and_nothing_less_of_its_kind_does() {
-    let mut found = 0;
+fn each_remedy_works_and_no_smaller_one_of_its_kind_does() {
+    let mut judged = 0;
     for_all(20_000, instances(Size::SMALL), |instance, _| {
         let Instance { topology, rules, .. } = instance;
-        let is_kept = |(topology, rules): (Topology, Rules)| has_room(&topology, rules, 1);
         let remedies = topology.remedies(rules);
-        assert_eq!(remedies.is_empty(), is_kept((topology.clone(), rules)));
+        assert_eq!(remedies.is_empty(), is_satisfiable(&topology, rules));
+
         for remedy in &remedies {
-            assert!(with(&topology, rules, remedy).is_some_and(is_kept), "{remedy} by {rules}");
-            let less = less(rules, remedy).and_then(|less| with(&topology, rules, &less));
-            assert!(!less.is_some_and(is_kept), "less than {remedy} by {rules}");
-            found += 1;
+            assert!(works(remedy, &topology, rules), "{remedy} by {rules}");
+            if let Some(smaller) = one_step_smaller(remedy, rules) {
+                assert!(!works(&smaller, &topology, rules), "less than {remedy} by {rules}");
+            }
+            judged += 1;
         }
     });
-    assert_if_deep!(found > 1_000, "{found}");
+    assert_if_deep!(judged > 1_000, "{judged}");
 }
 
 #[test]
 fn services_are_added_where_they_change_least_and_harm_least() {
-    let said =
+    let last_remedy =
         |cluster: &str, rules: Rules| topology(cluster).remedies(rules).last().unwrap().to_string();
-    let five = Rules::new(5).unwrap();
-    let hosts = "a=s1.r1.h1.v1 b=s1.r1.h2.v1 c=s2.r1.h1.v1";
-    assert_eq!(said(hosts, five), "2 more volumes in s2.r1.h1");
-    assert_eq!(said(hosts, five.min_dist(MinDist::HOST)), "2 more hosts in s2.r1");
+    let five_replicas = Rules::new(5).unwrap();
+    let one_per_host = five_replicas.min_dist(MinDist::HOST);
+
+    let two_sites = "a=s1.r1.h1.v1 b=s1.r1.h2.v1 c=s2.r1.h1.v1";
+    assert_eq!(last_remedy(two_sites, five_replicas), "2 more volumes in s2.r1.h1");
+    assert_eq!(last_remedy(two_sites, one_per_host), "2 more hosts in s2.r1");
     assert_eq!(
-        said(hosts, five.at_most(Level::Site, 2).unwrap()),
+        last_remedy(two_sites, five_replicas.at_most(Level::Site, 2).unwrap()),
         "1 more volume in s2.r1.h1 and 1 more site"
     );
-    let two_apart = five.min_dist(MinDist::HOST).at_most(Level::Site, 2).unwrap();
+
+    let one_site = "a=s1.r1.h1.v1 b=s1.r1.h2.v1";
     assert_eq!(
-        said("a=s1.r1.h1.v1 b=s1.r1.h2.v1", two_apart),
+        last_remedy(one_site, one_per_host.at_most(Level::Site, 2).unwrap()),
         "2 more sites with 3 services in all"
     );
 }

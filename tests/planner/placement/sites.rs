@@ -1,4 +1,7 @@
 //! Among the minimal plans, those with few copies between sites are preferred.
+//!
+//! Each case bootstraps a cluster of several sites, changes some of these sites, and plans the
+//! change. [`fewest_copies`] gives the minimum for comparison.
 
 use std::cell::Cell;
 
@@ -13,7 +16,8 @@ use proptest::sample::select;
 use proptest::test_runner::{RngSeed, TestRunner};
 
 use crate::judges::sites::fewest_copies;
-use crate::{bands, depth};
+use crate::notation::digits;
+use crate::{bands, depth, domains};
 
 /// A site whose racks are alike.
 #[derive(Debug, Clone, Copy)]
@@ -83,11 +87,14 @@ impl Case {
     fn new_services(&self) -> Vec<Service> {
         let mut services = Vec::new();
         for (number, site) in self.changed_sites() {
-            let hosts = 0..site.hosts_per_rack;
             match self.change {
-                Change::RackJoins => services.extend(hosts.map(|i| host(number, site.racks, i))),
+                Change::RackJoins => {
+                    let new_rack = site.racks;
+                    let hosts = 0..site.hosts_per_rack;
+                    services.extend(hosts.map(|index| host(number, new_rack, index)));
+                }
                 Change::HostJoins | Change::HostIsReplaced | Change::HostDies => {
-                    services.push(host(number, 1, hosts.end));
+                    services.push(host(number, 1, site.hosts_per_rack));
                 }
                 Change::RackIsDrained | Change::HostIsDecommissioned => {}
             }
@@ -121,8 +128,7 @@ impl Case {
         if self.change == Change::HostDies {
             topology = topology.with_up(&leavers[0], false).unwrap();
         }
-        let indices: Vec<_> = leavers.iter().filter_map(|name| topology.find(name)).collect();
-        let cluster = topology.drained(&indices);
+        let cluster = domains::drained(&topology, leavers.iter().map(String::as_str));
         if !bands::is_satisfiable(cluster.services(), self.rules) {
             return None;
         }
@@ -179,10 +185,11 @@ fn cases() -> impl Strategy<Value = Case> {
         change,
         rules,
         tolerance: tolerance.parse().unwrap(),
-        digits: Digits::try_from(2).unwrap(),
+        digits: digits(2),
     })
 }
 
+/// At most 15 % of the moves of one plan, and 3 % of all moves, cross sites needlessly.
 #[test]
 fn few_more_copies_cross_sites_than_in_the_best_flow() {
     let all_needless = Cell::new(0);
@@ -195,28 +202,31 @@ fn few_more_copies_cross_sites_than_in_the_best_flow() {
         let needless = planned.copies_between_sites().saturating_sub(fewest);
         let moves = plan.moves() as u64;
         prop_assert!(100 * needless <= 15 * moves, "{needless} of {moves} cross needlessly");
+
         all_needless.update(|sum| sum + needless);
         all_moves.update(|sum| sum + moves);
         Ok(())
     });
     result.unwrap();
+
     let needless = all_needless.get();
     let moves = all_moves.get();
     assert!(100 * needless <= 3 * moves, "{needless} of {moves} cross needlessly");
 }
 
-/// A change of all of some equal sites, with 4,096 bases.
+/// Plans the same change in every site. The sites are equal, and the mapping has 4,096 bases.
 fn in_equal_sites(sites: usize, racks: usize, change: Change) -> Planned {
     let case = Case {
         sites: vec![Site { racks, hosts_per_rack: 3, changes: true }; sites],
         change,
         rules: Rules::new(3).unwrap().min_dist(MinDist::HOST),
         tolerance: Tolerance::ZERO,
-        digits: Digits::try_from(3).unwrap(),
+        digits: digits(3),
     };
     case.plan().unwrap()
 }
 
+/// At most 1 % of the moves cross sites.
 #[test]
 fn hardly_any_copy_crosses_if_no_site_gains_load() {
     for (sites, change) in

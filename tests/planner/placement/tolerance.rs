@@ -1,17 +1,65 @@
 //! With a tolerance, loads are as near to their shares as the same number of moves allows.
+//!
+//! The test changes the hosts and weights of a cluster, and plans a rebalance. It then looks for a
+//! replica that could go to a host with a lower load, without a further move.
 
 use itertools::Itertools;
-use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use meta0::reports::Band;
+use meta0::{Base, BootstrapOptions, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
 use proptest::prelude::*;
 
 use crate::bands::Bands;
 use crate::notation::{digits, topology};
 use crate::{depth, judge};
 
-/// Hosts in one rack with these weights, so that no band of a domain binds. Their names ascend.
-fn hosts(weights: &[u64]) -> Topology {
-    let host = |(at, weight)| format!("s{at:02}=h{at:02}.v*{weight}");
+/// Three replicas of 256 bases.
+const REPLICAS: u64 = 3 * 256;
+
+/// Hosts with these weights. They are in one rack, so that no band of a domain binds. Their names
+/// ascend, so the topology has the order of the weights.
+fn cluster(weights: &[u64]) -> Topology {
+    let host = |(index, weight)| format!("s{index:02}=h{index:02}.v*{weight}");
     topology(&weights.iter().enumerate().map(host).join(" "))
+}
+
+/// A host after the plan.
+struct Host<'a> {
+    address: &'a str,
+    load: u64,
+    band: Band,
+    /// How far the load is above the middle of the rounded share, in half replicas.
+    surplus: i64,
+}
+
+impl Host<'_> {
+    fn holds(&self, mapping: &PrefixMapping, base: Base) -> bool {
+        mapping.services_of(base).contains(&self.address)
+    }
+}
+
+fn hosts<'a>(after: &PrefixMapping, topology: &'a Topology, bands: &Bands) -> Vec<Host<'a>> {
+    let loads = judge::loads(after, topology);
+    let services = topology.services();
+    let weights = services.iter().map(|service| u64::from(service.weight().get())).collect_vec();
+    let total_weight: u64 = weights.iter().sum();
+
+    let mut hosts = Vec::new();
+    for (index, service) in services.iter().enumerate() {
+        let load = loads[index];
+        let share_floor = REPLICAS * weights[index] / total_weight;
+        let share_ceil = (REPLICAS * weights[index]).div_ceil(total_weight);
+        let surplus = (2 * load).cast_signed() - (share_floor + share_ceil).cast_signed();
+        hosts.push(Host { address: service.address(), load, band: bands.services[index], surplus });
+    }
+    hosts
+}
+
+/// Whether the transfer of one replica makes two loads more even, and leaves both in their bands.
+fn transfer_helps(from: &Host<'_>, to: &Host<'_>) -> bool {
+    let differ_by_more_than_one_replica = from.surplus - to.surplus > 2;
+    differ_by_more_than_one_replica
+        && from.band.distance(from.load - 1) == 0
+        && to.band.distance(to.load + 1) == 0
 }
 
 proptest! {
@@ -19,39 +67,31 @@ proptest! {
 
     #[test]
     fn no_change_without_a_further_move_makes_loads_more_even(
-        old in prop::collection::vec(1..4_u64, 10..16),
-        new in prop::collection::vec(1..4_u64, 10..16),
+        old_weights in prop::collection::vec(1..4_u64, 10..16),
+        new_weights in prop::collection::vec(1..4_u64, 10..16),
         per_cent in 2..40_u8,
     ) {
         let rules = Rules::default().cluster_level();
-        let first = BootstrapOptions::new(rules);
-        let before = PrefixMapping::bootstrap(&hosts(&old), digits(2), &first).unwrap();
-        let cluster = hosts(&new);
+        let bootstrap = BootstrapOptions::new(rules);
+        let old_cluster = cluster(&old_weights);
+        let before = PrefixMapping::bootstrap(&old_cluster, digits(2), &bootstrap).unwrap();
+
+        let new_cluster = cluster(&new_weights);
         let tolerance: Tolerance = format!("{per_cent}%").parse().unwrap();
         let options = RebalanceOptions::new(rules).tolerance(tolerance);
-        let after = before.apply(&before.rebalance(&cluster, &options).unwrap()).unwrap();
+        let after = before.apply(&before.rebalance(&new_cluster, &options).unwrap()).unwrap();
 
-        let loads = judge::loads(&after, &cluster);
-        let bands = Bands::new(&cluster, digits(2), rules, tolerance).unwrap().services;
-        let weight: u64 = new.iter().sum();
-        // In half replicas, from the middle of the rounded share.
-        let above_share = |at: usize| {
-            let replicas = 3 * 256 * new[at];
-            (2 * loads[at]).cast_signed() - (replicas / weight + replicas.div_ceil(weight)).cast_signed()
-        };
-        for (from, to) in (0..new.len()).cartesian_product(0..new.len()) {
-            if above_share(from) - above_share(to) <= 2
-                || bands[from].distance(loads[from] - 1) + bands[to].distance(loads[to] + 1) > 0
-            {
+        let bands = Bands::new(&new_cluster, digits(2), rules, tolerance).unwrap();
+        let hosts = hosts(&after, &new_cluster, &bands);
+        for (from, to) in hosts.iter().cartesian_product(&hosts) {
+            if !transfer_helps(from, to) {
                 continue;
             }
             for base in after.digits().bases() {
-                let holds = |mapping: &PrefixMapping, at: usize| {
-                    mapping.services_of(base).contains(&cluster.services()[at].address())
-                };
-                let is_possible = holds(&after, from) && !holds(&after, to);
-                let takes_a_move = holds(&before, from) && !holds(&before, to);
-                prop_assert!(!is_possible || takes_a_move, "base {base}: {from} to {to}");
+                if from.holds(&after, base) && !to.holds(&after, base) {
+                    let takes_a_move = from.holds(&before, base) && !to.holds(&before, base);
+                    prop_assert!(takes_a_move, "base {base}: {} to {}", from.address, to.address);
+                }
             }
         }
     }

@@ -1,130 +1,174 @@
-//! Clusters of 4,096 bases that grow and shrink, beside a bootstrap of the same services.
+//! A mapping stays spread and mixed while its cluster grows and shrinks.
+//!
+//! A mapping is *spread* if no base is crowded, and *mixed* if no two hosts share many bases. The
+//! tests compare an aged mapping with a fresh bootstrap of the same hosts.
 
 use std::ops::Range;
 
 use itertools::Itertools;
-use meta0::proxy::StepKind;
+use meta0::proxy::{Step, StepKind};
 use meta0::{
-    BootstrapOptions, DecommissionOptions, Digits, MinDist, Plan, PrefixMapping, RebalanceOptions,
-    Rules, Service, Topology,
+    BootstrapOptions, DecommissionOptions, MinDist, Plan, PrefixMapping, RebalanceOptions, Rules,
+    Service, Topology,
 };
 
-use super::EvenCaps;
+use super::even_caps::EvenCaps;
+use crate::notation::digits;
+
+const NO_LIMIT: usize = usize::MAX;
 
 fn rules() -> Rules {
     Rules::new(3).unwrap().min_dist(MinDist::HOST)
 }
 
-/// Hosts that are named by their number, and take turns among some racks.
+/// A service whose address is the number of its host.
+fn host(number: usize, rack: usize) -> Service {
+    Service::new(number.to_string(), format!("r{rack}.h{number}.v").parse().unwrap())
+}
+
+/// Hosts that are dealt to some racks in turn.
 fn hosts(numbers: Range<usize>, racks: usize) -> Topology {
-    let location = |host| format!("r{}.h{host}.v", host % racks).parse().unwrap();
-    Topology::new(numbers.map(|host| Service::new(host.to_string(), location(host)))).unwrap()
+    Topology::new(numbers.map(|number| host(number, number % racks))).unwrap()
 }
 
+/// A fresh mapping of 4,096 bases.
 fn bootstrap(topology: &Topology) -> PrefixMapping {
-    let digits = Digits::try_from(3).unwrap();
-    PrefixMapping::bootstrap(topology, digits, &BootstrapOptions::new(rules())).unwrap()
+    PrefixMapping::bootstrap(topology, digits(3), &BootstrapOptions::new(rules())).unwrap()
 }
 
-fn rebalance(mapping: &PrefixMapping, topology: &Topology) -> Plan {
+/// A fresh mapping of 256 bases.
+fn small_bootstrap(topology: &Topology) -> PrefixMapping {
+    PrefixMapping::bootstrap(topology, digits(2), &BootstrapOptions::new(rules())).unwrap()
+}
+
+fn complete_plan(mapping: &PrefixMapping, topology: &Topology) -> Plan {
     mapping.rebalance(topology, &RebalanceOptions::new(rules())).unwrap()
 }
 
-fn crowded(mapping: &PrefixMapping, topology: &Topology) -> usize {
-    EvenCaps::new(topology, mapping.digits(), rules()).crowded(mapping, None).len()
+fn limited_plan(mapping: &PrefixMapping, topology: &Topology, max_moves: usize) -> Plan {
+    mapping.rebalance(topology, &RebalanceOptions::new(rules()).max_moves(max_moves)).unwrap()
 }
 
-/// The most bases that two hosts have in common.
-fn worst_pair(mapping: &PrefixMapping) -> usize {
+fn count_crowded(mapping: &PrefixMapping, topology: &Topology) -> usize {
+    EvenCaps::new(topology, mapping.digits(), rules()).crowded(mapping).len()
+}
+
+/// The largest number of bases that two hosts share.
+fn max_shared_bases(mapping: &PrefixMapping) -> usize {
     let pairs =
         mapping.iter().flat_map(|(_, services)| services.sorted().array_combinations::<2>());
     pairs.counts().into_values().max().unwrap()
 }
 
+/// Whether two hosts share at most 35 % more bases than in a fresh mapping.
+fn is_well_mixed(mapping: &PrefixMapping, topology: &Topology) -> bool {
+    100 * max_shared_bases(mapping) <= 135 * max_shared_bases(&bootstrap(topology))
+}
+
 #[test]
 fn an_aged_mapping_is_spread_and_mixed_like_a_fresh_one() {
-    let series = [
+    // The number of racks, and the hosts after each change of the cluster.
+    let histories = [
         (2, vec![0..6, 0..8, 0..10, 0..12]),
         (3, vec![0..12, 0..15, 0..18, 0..27]),
         (1, vec![0..10, 0..15, 0..17]),
         (4, vec![0..12, 0..16, 4..16, 4..24, 12..24]),
     ];
-    for (racks, steps) in series {
-        let mut mapping = bootstrap(&hosts(steps[0].clone(), racks));
-        for step in steps {
-            let topology = hosts(step.clone(), racks);
-            mapping = mapping.apply(&rebalance(&mapping, &topology)).unwrap();
-            assert_eq!(crowded(&mapping, &topology), 0, "{racks} racks, hosts {step:?}");
-            let (aged, fresh) = (worst_pair(&mapping), worst_pair(&bootstrap(&topology)));
-            assert!(100 * aged <= 135 * fresh, "{racks} racks, hosts {step:?}: {aged} and {fresh}");
+    for (racks, history) in histories {
+        let mut mapping = bootstrap(&hosts(history[0].clone(), racks));
+        for numbers in history {
+            let topology = hosts(numbers.clone(), racks);
+            mapping = mapping.apply(&complete_plan(&mapping, &topology)).unwrap();
+
+            let case = format!("{racks} racks, hosts {numbers:?}");
+            assert_eq!(count_crowded(&mapping, &topology), 0, "{case}");
+            assert!(is_well_mixed(&mapping, &topology), "{case}: {}", max_shared_bases(&mapping));
         }
     }
 }
 
+/// Two of three racks have slightly more than a third of the hosts. So they need two replicas of
+/// some bases.
 #[test]
-fn a_domain_just_above_one_replica_of_each_base_has_two_of_few_bases() {
-    let topology = hosts(0..50, 3);
-    let mapping = bootstrap(&hosts(0..38, 3));
-    let after = mapping.apply(&rebalance(&mapping, &topology)).unwrap();
-    let doubled = |mapping: &PrefixMapping| {
+fn a_growth_adds_no_needless_bases_with_two_replicas_in_a_rack() {
+    let count_doubled = |mapping: &PrefixMapping| {
         let rack = |host: &str| host.parse::<usize>().unwrap() % 3;
         mapping.iter().filter(|(_, services)| !services.clone().map(rack).all_unique()).count()
     };
-    assert!(doubled(&after) <= doubled(&mapping).max(doubled(&bootstrap(&topology))));
+    let topology = hosts(0..50, 3);
+    let before = bootstrap(&hosts(0..38, 3));
+    let after = before.apply(&complete_plan(&before, &topology)).unwrap();
+
+    let allowed = count_doubled(&before).max(count_doubled(&bootstrap(&topology)));
+    assert!(count_doubled(&after) <= allowed);
 }
 
 #[test]
-fn a_growth_over_several_nights_crowds_no_base() {
-    let (mut mapping, topology) = (bootstrap(&hosts(0..12, 3)), hosts(0..18, 3));
+fn a_growth_in_several_limited_plans_crowds_no_base() {
+    let mut mapping = bootstrap(&hosts(0..12, 3));
+    let topology = hosts(0..18, 3);
     for _ in 0..5 {
-        let options = RebalanceOptions::new(rules()).max_moves(900);
-        mapping = mapping.apply(&mapping.rebalance(&topology, &options).unwrap()).unwrap();
-        assert_eq!(crowded(&mapping, &topology), 0);
+        mapping = mapping.apply(&limited_plan(&mapping, &topology, 900)).unwrap();
+        assert_eq!(count_crowded(&mapping, &topology), 0);
     }
-    assert!(rebalance(&mapping, &topology).is_empty());
-    assert!(100 * worst_pair(&mapping) <= 135 * worst_pair(&bootstrap(&topology)));
+    assert!(complete_plan(&mapping, &topology).is_empty());
+    assert!(is_well_mixed(&mapping, &topology));
 }
 
-/// The mapping after three equal sites got one host after the other, in plans of at most `most` moves.
-fn grown_in_turn(end: usize, most: usize) -> PrefixMapping {
-    let (mut mapping, options) =
-        (bootstrap(&hosts(0..12, 3)), RebalanceOptions::new(rules()).max_moves(most));
-    for topology in (13..=end).map(|end| hosts(0..end, 3)) {
-        let (fewest, mut moves) = (rebalance(&mapping, &topology).moves(), 0);
-        while moves < fewest {
-            let plan = mapping.rebalance(&topology, &options).unwrap();
-            assert!(!plan.is_empty() && plan.verify(&mapping, &topology).is_ok());
-            (mapping, moves) = (mapping.apply(&plan).unwrap(), moves + plan.moves());
-        }
-        assert_eq!((moves, rebalance(&mapping, &topology).moves()), (fewest, 0));
+/// The result of a series of limited plans. Panics unless the series reaches the goal with as many
+/// moves as the complete plan.
+fn rebalanced_in_series(
+    mut mapping: PrefixMapping,
+    topology: &Topology,
+    max_moves: usize,
+) -> PrefixMapping {
+    let needed = complete_plan(&mapping, topology).moves();
+    let mut made = 0;
+    while made < needed {
+        let plan = limited_plan(&mapping, topology, max_moves);
+        assert!(!plan.is_empty());
+        plan.verify(&mapping, topology).unwrap();
+        mapping = mapping.apply(&plan).unwrap();
+        made += plan.moves();
     }
+    assert_eq!(made, needed);
+    assert_eq!(complete_plan(&mapping, topology).moves(), 0);
     mapping
 }
 
+/// Three racks of four hosts get one host after the other.
 #[test]
-fn sites_that_grow_in_turn_end_spread_and_nearly_as_mixed_as_possible() {
-    // The last numbers are a tenth above those of a local search after each plan.
-    for (end, most, pair) in [(15, usize::MAX, 305), (15, 200, 330), (20, usize::MAX, 230)] {
-        let mapping = grown_in_turn(end, most);
-        assert!(100 * crowded(&mapping, &hosts(0..end, 3)) <= mapping.num_bases(), "{end}, {most}");
-        assert!(worst_pair(&mapping) <= pair, "{end}, {most}: {}", worst_pair(&mapping));
+fn racks_that_grow_in_turn_end_spread_and_nearly_as_mixed_as_possible() {
+    // Each `max_shared` is a tenth above the result of a local search after each plan.
+    for (final_count, max_moves, max_shared) in
+        [(15, NO_LIMIT, 305), (15, 200, 330), (20, NO_LIMIT, 230)]
+    {
+        let mut mapping = bootstrap(&hosts(0..12, 3));
+        for count in 13..=final_count {
+            mapping = rebalanced_in_series(mapping, &hosts(0..count, 3), max_moves);
+        }
+
+        let case = format!("{final_count} hosts, {max_moves} moves");
+        let crowded = count_crowded(&mapping, &hosts(0..final_count, 3));
+        assert!(100 * crowded <= mapping.num_bases(), "{case}: {crowded}");
+        let shared = max_shared_bases(&mapping);
+        assert!(shared <= max_shared, "{case}: {shared}");
     }
 }
 
 #[test]
-fn small_sites_that_grow_in_turn_survive_a_loss_again() {
-    let (digits, options) = (Digits::try_from(2).unwrap(), BootstrapOptions::new(rules()));
-    let mut mapping = PrefixMapping::bootstrap(&hosts(0..6, 3), digits, &options).unwrap();
-    for end in 7..=9 {
-        mapping = mapping.apply(&rebalance(&mapping, &hosts(0..end, 3))).unwrap();
+fn small_racks_that_grow_in_turn_end_without_crowded_bases() {
+    let mut mapping = small_bootstrap(&hosts(0..6, 3));
+    for count in 7..=9 {
+        mapping = mapping.apply(&complete_plan(&mapping, &hosts(0..count, 3))).unwrap();
     }
-    assert_eq!(crowded(&mapping, &hosts(0..9, 3)), 0);
+    assert_eq!(count_crowded(&mapping, &hosts(0..9, 3)), 0);
 }
 
 #[test]
-fn a_drain_crowds_no_base_in_any_way_to_plan_it() {
+fn no_way_to_drain_a_host_crowds_a_base() {
     let topology = hosts(0..20, 5);
-    let (mapping, rest) = (bootstrap(&topology), topology.without_named(["0"]).unwrap());
+    let mapping = bootstrap(&topology);
     let drain = RebalanceOptions::new(rules()).drain(["0"]);
     let plans = [
         mapping.rebalance(&topology, &drain).unwrap(),
@@ -132,54 +176,61 @@ fn a_drain_crowds_no_base_in_any_way_to_plan_it() {
         mapping.rebalance(&topology, &drain.max_moves(400)).unwrap(),
         mapping.decommission(&topology, ["0"], &DecommissionOptions::new(rules())).unwrap(),
     ];
+
+    let remaining = topology.without_named(["0"]).unwrap();
     for plan in plans {
-        assert_eq!(crowded(&mapping.apply(&plan).unwrap(), &rest), 0, "{plan}");
+        assert_eq!(count_crowded(&mapping.apply(&plan).unwrap(), &remaining), 0, "{plan}");
     }
 }
 
+/// The mapping was made for 20 hosts without racks. They are in four racks, and a fifth rack joins.
 #[test]
 fn moves_come_from_crowded_domains_first() {
-    // The mapping was made without racks. A fifth rack joins.
-    let location = |host| format!("r{}.h{host}.v", host / 5).parse().unwrap();
-    let topology = (0..25).map(|host| Service::new(host.to_string(), location(host)));
-    let (mapping, topology) = (bootstrap(&hosts(0..20, 1)), Topology::new(topology).unwrap());
-    let before = crowded(&mapping, &topology);
-    for most in [500, usize::MAX] {
-        let plan =
-            mapping.rebalance(&topology, &RebalanceOptions::new(rules()).max_moves(most)).unwrap();
-        let healed = before - crowded(&mapping.apply(&plan).unwrap(), &topology);
-        assert!(10 * healed >= 8 * plan.moves().min(before), "{healed} of {before} by {plan}");
+    let mapping = bootstrap(&hosts(0..20, 1));
+    let topology = Topology::new((0..25).map(|number| host(number, number / 5))).unwrap();
+    let crowded = count_crowded(&mapping, &topology);
+    for max_moves in [500, NO_LIMIT] {
+        let plan = limited_plan(&mapping, &topology, max_moves);
+        let repaired = crowded - count_crowded(&mapping.apply(&plan).unwrap(), &topology);
+        let maximum = plan.moves().min(crowded);
+        assert!(10 * repaired >= 8 * maximum, "{repaired} of {crowded} by {plan}");
     }
 }
 
 #[test]
 fn a_small_growth_and_a_limit_per_base_take_one_wave() {
     let mapping = bootstrap(&hosts(0..24, 4));
-    assert_eq!(rebalance(&mapping, &hosts(0..27, 4)).waves().len(), 1);
+    assert_eq!(complete_plan(&mapping, &hosts(0..27, 4)).waves().len(), 1);
+
     let options = RebalanceOptions::new(rules()).max_moves_per_base(1);
     let plan = mapping.rebalance(&hosts(0..32, 4), &options).unwrap();
-    assert_eq!((plan.waves().len(), plan.is_minimal()), (1, true));
+    assert_eq!(plan.waves().len(), 1);
+    assert!(plan.is_minimal());
+}
+
+/// The service that sends the file of a copy.
+fn sender(copy: &Step) -> String {
+    let body: serde_json::Value = serde_json::from_str(copy.body().unwrap()).unwrap();
+    body["from"].to_string()
 }
 
 #[test]
 fn all_peers_share_the_copies_of_a_dead_service() {
     let topology = hosts(0..16, 4);
-    let digits = Digits::try_from(2).unwrap();
-    let mapping =
-        PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules())).unwrap();
+    let mapping = small_bootstrap(&topology);
     let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules()).drain(["0"])).unwrap();
     let topology = topology.with_up("0", false).unwrap();
     let plan = plan.max_per_live_service(3, &mapping, &topology);
-    let copies =
-        plan.steps(&mapping, &topology, "NS").unwrap().filter(|it| it.kind() == StepKind::Copy);
-    let sender = |step: meta0::proxy::Step| {
-        let body: serde_json::Value = serde_json::from_str(step.body().unwrap()).unwrap();
-        (body["from"].to_string(), step.wave())
-    };
-    let sent = copies.map(sender).collect_vec();
-    assert_eq!(sent.len(), plan.moves());
-    assert!(sent.iter().counts().into_values().all(|in_wave| in_wave <= 3));
-    // The other hosts of its rack have no base in common with the dead one.
-    let most = sent.iter().map(|(sender, _)| sender).counts().into_values().max();
-    assert_eq!((plan.moves(), most, plan.waves().len()), (12 * 4, Some(5), 2));
+    assert_eq!(plan.moves(), 48);
+    assert_eq!(plan.waves().len(), 2);
+
+    let steps = plan.steps(&mapping, &topology, "NS").unwrap();
+    let copies = steps.filter(|step| step.kind() == StepKind::Copy).collect_vec();
+    assert_eq!(copies.len(), plan.moves());
+    let by_sender_and_wave = copies.iter().counts_by(|copy| (sender(copy), copy.wave()));
+    assert!(by_sender_and_wave.into_values().all(|count| count <= 3));
+
+    // The other hosts of its rack share no base with the dead host. So 12 hosts send the 48 copies.
+    let by_sender = copies.iter().counts_by(sender);
+    assert_eq!(by_sender.into_values().max(), Some(5));
 }
