@@ -1,41 +1,32 @@
-//! The wire format: what is refused and in which words, and properties against
-//! a naive reader.
+//! The wire format of a mapping. This file has fixed documents, each with its error message or
+//! with the JSON that the library writes for it.
 
+mod naive;
+mod random;
 mod resolved;
 mod stream;
 
-use std::collections::BTreeMap;
 use std::error::Error as _;
-use std::fmt;
-use std::io::Cursor;
 
-use meta0::{Base, Digits, Prefix, PrefixMapping};
-use proptest::prelude::*;
-use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
-use serde_json::Value;
+use itertools::Itertools;
+use meta0::{Digits, PrefixMapping, Service, Topology};
 
-use crate::depth;
-use crate::mapping::matching;
-
-const D: Digits = Digits::MAX;
-
-fn digits(digits: u8) -> Digits {
-    Digits::try_from(digits).unwrap()
-}
+use crate::notation::{base, digits};
 
 #[track_caller]
-fn refused(text: &str, of: Digits, message: &str) {
-    let error = PrefixMapping::from_json(text, of).unwrap_err();
+fn assert_refused(text: &str, digits: Digits, message: &str) {
+    let error = PrefixMapping::from_json(text, digits).unwrap_err();
     assert_eq!(error.to_string(), message);
 }
 
+/// Reads a document with four digits, and writes it again.
 #[track_caller]
-fn same(text: &str, of: Digits, json: &str) {
-    assert_eq!(PrefixMapping::from_json(text, of).unwrap().to_json(), json);
+fn rewritten(text: &str) -> String {
+    PrefixMapping::from_json(text, Digits::MAX).unwrap().to_json()
 }
 
 #[test]
-fn documents_that_are_no_object_of_prefixes() {
+fn a_document_that_is_no_object_of_prefixes_is_refused() {
     for (text, message) in [
         ("", "the mapping is not JSON at byte 0, before the first key"),
         ("\u{FEFF}", "the mapping is not JSON at byte 3, before the first key"),
@@ -64,31 +55,35 @@ fn documents_that_are_no_object_of_prefixes() {
         ("\u{FEFF}{\"+0AF\":[]}", "key \"+0AF\" at byte 4 is not a prefix: expected 4 hex digits"),
         ("{\"00g0\":7}", "key \"00g0\" at byte 1 is not a prefix: expected 4 hex digits"),
     ] {
-        refused(text, D, message);
+        assert_refused(text, Digits::MAX, message);
     }
-    let error = PrefixMapping::from_json("{", D).unwrap_err();
+}
+
+#[test]
+fn a_syntax_error_has_its_cause_as_its_source() {
+    let error = PrefixMapping::from_json("{", Digits::MAX).unwrap_err();
     let source = error.source().unwrap().to_string();
     assert_eq!(source, "EOF while parsing an object");
 }
 
 #[test]
-fn repeated_keys() {
+fn a_repeated_key_is_refused_in_upper_or_lower_case() {
     let twice = "{\"00AF\": [\"a\"], \"00AF\": [\"a\"]}";
-    refused(
+    assert_refused(
         twice,
-        D,
+        Digits::MAX,
         "key \"00AF\" at byte 16 repeats key \"00AF\" at byte 1: expected each prefix once",
     );
     let by_case = "\u{FEFF}{\"00AF\": [], \"00aF\": [\"a\"]}";
-    refused(
+    assert_refused(
         by_case,
-        D,
+        Digits::MAX,
         "key \"00aF\" at byte 16 repeats key \"00AF\" at byte 4: expected each prefix once",
     );
 }
 
 #[test]
-fn values_that_are_no_arrays_of_addresses() {
+fn a_value_that_is_no_array_of_addresses_is_refused() {
     for (value, message) in [
         ("\"a\"", "key \"0000\" has a string at byte 8: expected an array of addresses"),
         ("{\"a\":[]}", "key \"0000\" has an object at byte 8: expected an array of addresses"),
@@ -109,12 +104,12 @@ fn values_that_are_no_arrays_of_addresses() {
              a base",
         ),
     ] {
-        refused(&format!("{{\"0000\":{value}}}"), D, message);
+        assert_refused(&format!("{{\"0000\":{value}}}"), Digits::MAX, message);
     }
 }
 
 #[test]
-fn siblings_that_disagree() {
+fn siblings_that_disagree_are_refused_in_any_order() {
     let message = "prefixes 0A00 and 0A02 of base \"0A\" have different services: expected the same \
                    for all prefixes of a base, or more digits than 2";
     for text in [
@@ -122,248 +117,102 @@ fn siblings_that_disagree() {
         r#"{"0A03":["c"],"0B00":["a"],"0A02":["a"],"0A01":["b","a"],"0A00":["a","b"]}"#,
         r#"{"0B01":["c"],"0B00":["a"],"0A02":["a","c"],"0a00":["a","b"],"0A01":[]}"#,
     ] {
-        refused(text, digits(2), message);
-        assert!(PrefixMapping::from_json(text, D).is_ok());
+        assert_refused(text, digits(2), message);
+        assert!(PrefixMapping::from_json(text, Digits::MAX).is_ok());
     }
 }
 
 #[test]
-fn more_than_a_mapping_holds() {
+fn a_document_that_exceeds_the_size_limits_is_refused() {
     let array = |count: usize| {
-        let addresses: Vec<_> = (0..count).map(|address| format!("\"{address}\"")).collect();
-        format!("{{\"0000\":[{}]}}", addresses.join(","))
+        let addresses = (0..count).map(|address| format!("\"{address}\"")).join(",");
+        format!("{{\"0000\":[{addresses}]}}")
     };
-    refused(
+    assert_refused(
         &array(65_536),
         digits(0),
         "the address at byte 513179, of key \"0000\", is one too many: a mapping can have at most 65535 \
          services",
     );
-    refused(
+    assert_refused(
         &array(4097),
-        D,
+        Digits::MAX,
         "an array of 4097 addresses is too long: with 4 digits, a base can have 4096",
     );
+
     let base = digits(0).base(0).unwrap();
     let mapping = PrefixMapping::from_json(array(65_535), digits(0)).unwrap();
     assert_eq!(mapping.services_of(base).len(), 65_535);
 }
 
 #[test]
-fn what_reads_and_how_it_is_written() {
-    same("{}", D, "{}");
-    same("{\"0000\":[]}", D, "{}");
-    same("\u{FEFF}\r\n{ \"bEEf\" :\t[ \"b\" ,\n\"a\" ] }\n\n", D, r#"{"BEEF":["a","b"]}"#);
-    same(r#"{"\u0030001":["\/é\n"]}"#, D, r#"{"0001":["/é\n"]}"#);
+fn a_document_is_written_in_its_normal_form() {
+    assert_eq!(rewritten("{}"), "{}");
+    assert_eq!(rewritten("{\"0000\":[]}"), "{}");
+    assert_eq!(
+        rewritten("\u{FEFF}\r\n{ \"bEEf\" :\t[ \"b\" ,\n\"a\" ] }\n\n"),
+        r#"{"BEEF":["a","b"]}"#
+    );
+    assert_eq!(rewritten(r#"{"\u0030001":["\/é\n"]}"#), r#"{"0001":["/é\n"]}"#);
+
     let long = "[2001:db8:0000:0000:0000:0000:0000:1]:6001";
     let text = format!("{{\"0001\":[\"{long}0\",\"{long}1\",\"a\"]}}");
-    same(&text, D, &text);
+    assert_eq!(rewritten(&text), text);
+}
 
-    let mapping = PrefixMapping::from_json(r#"{"A7FF":["a"],"b000":["b"]}"#, digits(3)).unwrap();
-    let json = mapping.to_json();
-    assert_eq!(json.matches(':').count(), 32);
+/// The bases A7F and B00, with 16 prefixes each.
+fn two_bases() -> PrefixMapping {
+    PrefixMapping::from_json(r#"{"A7FF":["a"],"b000":["b"]}"#, digits(3)).unwrap()
+}
+
+fn count_keys(json: &str) -> usize {
+    json.matches(':').count()
+}
+
+#[test]
+fn all_prefixes_of_a_base_are_written() {
+    let json = two_bases().to_json();
+    assert_eq!(count_keys(&json), 32);
     assert!(json.starts_with(r#"{"A7F0":["a"],"A7F1":["a"],"#));
-    let bases = ["B00", "000", "B00"].map(|base| Base::parse(base, digits(3)).unwrap());
-    let part = mapping.to_json_of(bases.into_iter().chain(D.base(0xA7F)));
-    assert_eq!(part.matches(':').count(), 16);
-    assert!(part.starts_with(r#"{"B000":["b"],"#) && part.ends_with(r#""B00F":["b"]}"#));
+}
+
+#[test]
+fn a_selection_skips_repeated_and_missing_bases_and_those_of_other_digits() {
+    let mapping = two_bases();
+    let present = base(digits(3), "B00");
+    let missing = base(digits(3), "000");
+    let of_other_digits = Digits::MAX.base(0xA7F).unwrap();
+
+    let json = mapping.to_json_of([present, missing, present, of_other_digits]);
+    assert_eq!(count_keys(&json), 16);
+    assert!(json.starts_with(r#"{"B000":["b"],"#));
+    assert!(json.ends_with(r#""B00F":["b"]}"#));
     assert_eq!(mapping.to_json_of([]), "{}");
 }
 
 #[test]
 fn a_service_under_two_names_is_written_once() {
-    let services = vec![meta0::Service::new("a", "h.d".parse().unwrap()).with_id("id")];
-    let topology = meta0::Topology::new(services).unwrap();
-    let mapping = PrefixMapping::from_json(r#"{"0000":["a","b","id"]}"#, D).unwrap();
+    let service = Service::new("a", "h.d".parse().unwrap()).with_id("id");
+    let topology = Topology::new([service]).unwrap();
+    let mapping = PrefixMapping::from_json(r#"{"0000":["a","b","id"]}"#, Digits::MAX).unwrap();
     assert_eq!(mapping.resolve(&topology).to_json(), r#"{"0000":["a","b"]}"#);
 }
 
 #[test]
-fn pieces_are_the_whole() {
-    let mut mapping = PrefixMapping::new(D);
-    for base in D.bases().step_by(3) {
-        let (one, other) = (format!("a{}", base.index() % 977), "long ".repeat(9));
-        mapping.assign_services(base, [&*one, &*other]).unwrap();
-    }
-    let mut out = Vec::new();
-    mapping.write_json(&mut out).unwrap();
-    assert_eq!(String::from_utf8(out).unwrap(), mapping.to_json());
-    let mut part = Vec::new();
-    mapping.write_json_of(D.bases().skip(9).take(30_000), &mut part).unwrap();
-    let whole = mapping.to_json_of(D.bases().skip(9).take(30_000));
-    assert_eq!(String::from_utf8(part).unwrap(), whole);
-}
-
-/// Addresses of every kind of length, some that need escapes.
-fn address() -> impl Strategy<Value = String> {
-    prop_oneof![
-        4 => matching("10\\.0\\.[0-3]\\.[0-9]{1,3}:6001"),
-        2 => matching("[a-c]{1,40}"),
-        1 => matching("[ab\"\\\\\n\u{7f}é\u{10FFFF}]{1,5}"),
-    ]
-}
-
-fn rows() -> impl Strategy<Value = Vec<(u16, Vec<String>)>> {
-    let row = prop::collection::btree_set(address(), 1..5);
-    let prefix = prop_oneof![0_u16..40, any::<u16>()];
-    let rows = prop::collection::btree_map(prefix, row, 0..12);
-    let flat = |rows: BTreeMap<_, std::collections::BTreeSet<_>>| {
-        rows.into_iter().map(|(prefix, row)| (prefix, row.into_iter().collect())).collect()
-    };
-    rows.prop_map(flat)
-}
-
-fn mapping_of(rows: &[(u16, Vec<String>)], digits: Digits) -> PrefixMapping {
-    let mut mapping = PrefixMapping::new(digits);
-    for (prefix, row) in rows {
-        let base = Base::of(Prefix::new(*prefix), digits);
-        mapping.assign_services(base, row.iter().map(|name| &**name)).unwrap();
-    }
-    mapping
-}
-
-/// Entries in the order of a document, the repeated ones too.
-struct Entries(Vec<(String, Value)>);
-
-impl<'de> Deserialize<'de> for Entries {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct All;
-        impl<'de> Visitor<'de> for All {
-            type Value = Vec<(String, Value)>;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object")
-            }
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-                let mut entries = Vec::new();
-                while let Some(entry) = map.next_entry()? {
-                    entries.push(entry);
-                }
-                Ok(entries)
-            }
-        }
-        deserializer.deserialize_map(All).map(Entries)
-    }
-}
-
-/// What a document says, the slow and plain way.
-fn naive(text: &str, digits: Digits) -> Option<PrefixMapping> {
-    let text = text.strip_prefix('\u{FEFF}').unwrap_or(text);
-    let mut rows = BTreeMap::new();
-    for (key, value) in serde_json::from_str::<Entries>(text).ok()?.0 {
-        let prefix: Prefix = key.parse().ok()?;
-        let mut row = Vec::new();
-        for name in value.as_array()? {
-            row.push(name.as_str().filter(|name| !name.is_empty())?.to_owned());
-        }
-        row.sort();
-        if row.windows(2).any(|pair| pair[0] == pair[1]) || rows.insert(prefix.get(), row).is_some()
-        {
-            return None;
-        }
-    }
-    rows.retain(|_, row| !row.is_empty());
-    let agree = |(prefix, row): (&u16, &Vec<String>)| {
-        let first = Base::of(Prefix::new(*prefix), digits).first_prefix().get();
-        rows.range(first..).next().is_some_and(|(_, other)| other == row)
-    };
-    rows.iter().all(agree).then(|| mapping_of(&rows.into_iter().collect::<Vec<_>>(), digits))
-}
-
-#[derive(Debug, Clone)]
-enum Edit {
-    Replace(prop::sample::Index, String),
-    Delete(prop::sample::Index, usize),
-    Duplicate(prop::sample::Index, prop::sample::Index, usize),
-}
-
-fn edit() -> impl Strategy<Value = Edit> {
-    let index = any::<prop::sample::Index>;
-    let byte = matching("[\"\\\\\\[\\]{}:, \n\t\u{0}\u{1}0aAfFg1é/un]");
-    prop_oneof![
-        (index(), byte).prop_map(|(at, byte)| Edit::Replace(at, byte)),
-        (index(), 1..20_usize).prop_map(|(at, length)| Edit::Delete(at, length)),
-        (index(), index(), 1..40_usize)
-            .prop_map(|(from, to, length)| Edit::Duplicate(from, to, length)),
-    ]
-}
-
-fn edited(text: &str, edits: &[Edit]) -> String {
-    let mut chars: Vec<char> = text.chars().collect();
-    for edit in edits.iter().filter(|_| !text.is_empty()) {
-        let place = |index: &prop::sample::Index| index.index(text.len()).min(chars.len());
-        let range = |at: usize, length| at..usize::min(at + length, chars.len());
-        match edit {
-            Edit::Replace(at, with) => {
-                drop(chars.splice(range(place(at), 1), with.chars().collect::<Vec<_>>()));
-            }
-            Edit::Delete(at, length) => drop(chars.drain(range(place(at), *length))),
-            Edit::Duplicate(from, to, length) => {
-                let part = chars[range(place(from), *length)].to_vec();
-                let to = place(to);
-                drop(chars.splice(to..to, part));
-            }
-        }
-    }
-    chars.into_iter().collect()
-}
-
-/// A document of these rows: keys of mixed case, in some order, spaced.
-fn document(rows: &[(u16, Vec<String>)], case: u32, space: &str) -> String {
-    let entry = |(place, (prefix, row)): (usize, &(u16, Vec<String>))| {
-        let upper = case >> (place % 32) & 1 == 1;
-        let key = if upper { format!("{prefix:04X}") } else { format!("{prefix:04x}") };
-        let row: Vec<_> = row.iter().map(|name| Value::from(&**name).to_string()).collect();
-        format!("{space}\"{key}\"{space}:[{space}{}]", row.join(&format!("{space},{space}")))
-    };
-    let entries: Vec<_> = rows.iter().enumerate().map(entry).collect();
-    format!("{{{}{space}}}{space}", entries.join(","))
-}
-
-proptest! {
-    #![proptest_config(depth::config(256))]
-
-    #[test]
-    fn json_round_trip(rows in rows(), of in 0..=4_u8) {
-        let mapping = mapping_of(&rows, digits(of));
-        let read = PrefixMapping::from_json(mapping.to_json(), digits(of)).unwrap();
-        prop_assert_eq!(read.to_json(), mapping.to_json());
-        prop_assert_eq!(read, mapping);
-    }
-}
-
-proptest! {
-    #![proptest_config(depth::config(2000))]
-
-    #[test]
-    fn key_order_and_case_make_no_difference(
-        (rows, shuffled) in rows().prop_flat_map(|rows| (Just(rows.clone()), Just(rows).prop_shuffle())),
-        case: u32,
-        space in "[ \n\r\t]{0,3}",
-        mark in "\u{FEFF}?",
-        of in 0..=4_u8,
-    ) {
-        let plain = PrefixMapping::from_json(document(&rows, 0, ""), digits(of));
-        let text = mark + &document(&shuffled, case, &space);
-        match (plain, PrefixMapping::from_json(&text, digits(of))) {
-            (Ok(one), Ok(other)) => prop_assert_eq!(one, other),
-            (Err(one), Err(other)) => prop_assert_eq!(one.to_string(), other.to_string()),
-            (one, other) => prop_assert!(false, "{one:?} and {other:?}"),
-        }
+fn writing_to_a_stream_gives_the_same_text() {
+    let long_name = "long ".repeat(9);
+    let mut mapping = PrefixMapping::new(Digits::MAX);
+    for base in Digits::MAX.bases().step_by(3) {
+        let short_name = format!("a{}", base.index() % 977);
+        mapping.assign_services(base, [&short_name, &long_name]).unwrap();
     }
 
-    #[test]
-    fn edited_documents_read_as_the_naive_way(
-        rows in rows(),
-        case: u32,
-        space in "[ \n]?",
-        edits in prop::collection::vec(edit(), 0..4),
-        of in 0..=4_u8,
-    ) {
-        let text = edited(&document(&rows, case, &space), &edits);
-        let read = PrefixMapping::from_json(&text, digits(of));
-        let naive = naive(&text, digits(of));
-        prop_assert_eq!(read.as_ref().ok(), naive.as_ref(), "{:?}: {:?}", text, read);
-        let streamed = PrefixMapping::read_json(Cursor::new(&text), digits(of));
-        prop_assert_eq!(streamed.map_err(|error| error.to_string()), read.map_err(|error| error.to_string()));
-    }
+    let mut written = Vec::new();
+    mapping.write_json(&mut written).unwrap();
+    assert_eq!(String::from_utf8(written).unwrap(), mapping.to_json());
+
+    let some_bases = || Digits::MAX.bases().skip(9).take(30_000);
+    let mut written = Vec::new();
+    mapping.write_json_of(some_bases(), &mut written).unwrap();
+    assert_eq!(String::from_utf8(written).unwrap(), mapping.to_json_of(some_bases()));
 }

@@ -1,5 +1,5 @@
-//! What a mapping says of itself before anything is planned: which bases are dead or lack
-//! a quorum, and whether it was made for fewer digits.
+//! Which bases of a mapping are dead or have no quorum, and whether the mapping was made for fewer
+//! digits. The tests compare the library's answers for random mappings with a plain recount.
 
 use std::collections::BTreeSet;
 
@@ -7,73 +7,92 @@ use itertools::Itertools;
 use meta0::{Base, CheckOptions, Digits, PrefixMapping, Service, Topology};
 use proptest::prelude::*;
 
-use crate::depth;
 use crate::instance::{Instance, Size, for_all, instances};
+use crate::notation::digits;
+use crate::{depth, domains};
 
-/// How many services a base names, and how many of them are up.
-fn count(mapping: &PrefixMapping, topology: &Topology, base: Base) -> (usize, usize) {
-    let service = |name: &str| topology.find(name).map(|at| &topology.services()[at.index()]);
-    let (mut names, mut up) = (BTreeSet::new(), BTreeSet::new());
+/// The numbers of different services of a base.
+struct Replicas {
+    all: usize,
+    up: usize,
+}
+
+fn count_replicas(mapping: &PrefixMapping, topology: &Topology, base: Base) -> Replicas {
+    let mut all = BTreeSet::new();
+    let mut up = BTreeSet::new();
     for name in mapping.services_of(base) {
-        let known = service(name);
-        names.insert(known.map_or(name, Service::address));
-        up.extend(known.filter(|service| service.is_up()).map(Service::address));
+        let service = domains::find(topology, name);
+        let address = service.map_or(name, Service::address);
+        all.insert(address);
+        if service.is_some_and(Service::is_up) {
+            up.insert(address);
+        }
     }
-    (names.len(), up.len())
+    Replicas { all: all.len(), up: up.len() }
 }
 
 #[test]
-fn bases_are_dead_or_without_quorum_by_a_recount() {
-    let mut found = [0, 0];
+fn dead_bases_and_bases_without_quorum_match_a_recount() {
+    let mut total_dead = 0;
+    let mut total_without_quorum = 0;
     for_all(2_000, instances(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let bases = |holds: fn(usize, usize) -> bool| -> Vec<_> {
-            let counts = |base: &Base| count(mapping, topology, *base);
-            let is_so = |base: &Base| counts(base).0 > 0 && holds(counts(base).0, counts(base).1);
-            mapping.digits().bases().filter(is_so).collect()
-        };
-        let (dead, without) = (bases(|_, up| up == 0), bases(|all, up| up < all / 2 + 1));
-        found = [found[0] + dead.len(), found[1] + without.len()];
+        let mut dead = Vec::new();
+        let mut without_quorum = Vec::new();
+        for base in mapping.digits().bases() {
+            let replicas = count_replicas(mapping, topology, base);
+            // A missing base is in neither list.
+            if replicas.all == 0 {
+                continue;
+            }
+            if replicas.up == 0 {
+                dead.push(base);
+            }
+            let quorum = replicas.all / 2 + 1;
+            if replicas.up < quorum {
+                without_quorum.push(base);
+            }
+        }
+
         let report = mapping.check(topology, &CheckOptions::new(*rules));
-        let counts = [dead.len(), without.len()].map(|count| count as u64);
-        assert_eq!([report.dead(), report.without_quorum()], counts);
+        assert_eq!(report.dead(), dead.len() as u64);
+        assert_eq!(report.without_quorum(), without_quorum.len() as u64);
         assert_eq!(mapping.dead_bases(topology), dead);
-        assert_eq!(mapping.bases_without_quorum(topology), without);
+        assert_eq!(mapping.bases_without_quorum(topology), without_quorum);
+        total_dead += dead.len();
+        total_without_quorum += without_quorum.len();
     });
-    assert_if_deep!(found[0] > 100 && found[1] > 2 * found[0], "{found:?}");
+    assert_if_deep!(total_dead > 100, "{total_dead}");
+    assert_if_deep!(total_without_quorum > 2 * total_dead, "{total_without_quorum}, {total_dead}");
 }
 
-/// The fewest digits at which no base has prefixes that differ, each compared.
-fn fewest_digits(mapping: &PrefixMapping) -> Digits {
-    let own = mapping.digits();
-    let row = |base: Base| mapping.services_of(base).collect::<Vec<_>>();
-    let agree = |digits: &Digits| {
-        own.bases().cartesian_product(own.bases()).all(|(a, b)| {
-            let [of_a, of_b] = [a, b].map(|base| Base::of(base.first_prefix(), *digits));
-            of_a != of_b || row(a) == row(b)
-        })
-    };
-    (0..=own.get()).filter_map(Digits::new).find(agree).expect("its own at least")
+/// Whether all bases that share their first `digits` have the same services.
+fn siblings_agree(mapping: &PrefixMapping, digits: Digits) -> bool {
+    let coarse = |base: Base| Base::of(base.first_prefix(), digits);
+    let pairs = mapping.digits().bases().cartesian_product(mapping.digits().bases());
+    let mut siblings = pairs.filter(|&(a, b)| coarse(a) == coarse(b));
+    siblings.all(|(a, b)| mapping.services_of(a).eq(mapping.services_of(b)))
 }
 
 proptest! {
     #![proptest_config(depth::config(200))]
 
     #[test]
-    fn a_mapping_is_coarser_where_siblings_agree(
-        made in 0..3_u8,
-        names in prop::collection::vec(0..3_u8, 256),
-        changed in prop::option::of(0..256_usize),
+    fn coarser_digits_are_the_fewest_at_which_siblings_agree(
+        made_for in 0..3_u8,
+        services in prop::collection::vec(0..3_u8, 256),
+        odd_base in prop::option::of(0..256_usize),
     ) {
-        let (made, read) = (Digits::new(made).unwrap(), Digits::new(2).unwrap());
-        let rows = read.bases().map(|base| {
-            let name = names[Base::of(base.first_prefix(), made).index()];
-            // One base may be on its own, and one name stands for none.
-            let name = if Some(base.index()) == changed { 9 } else { name };
-            (base, (name > 0).then(|| name.to_string()))
+        // The mapping is made for 0 to 2 digits, and read with 2. One base may get a service of its
+        // own. The service 0 stands for a missing base.
+        let rows = digits(2).bases().map(|base| {
+            let coarse = Base::of(base.first_prefix(), digits(made_for));
+            let service = if Some(base.index()) == odd_base { 9 } else { services[coarse.index()] };
+            (base, (service > 0).then(|| service.to_string()))
         });
-        let mapping = PrefixMapping::from_rows(read, rows).unwrap();
-        let fewest = fewest_digits(&mapping);
-        prop_assert_eq!(mapping.coarser_digits(), Some(fewest).filter(|&it| it < read));
+        let mapping = PrefixMapping::from_rows(digits(2), rows).unwrap();
+
+        let expected = (0..2).map(digits).find(|&fewer| siblings_agree(&mapping, fewer));
+        prop_assert_eq!(mapping.coarser_digits(), expected);
     }
 }

@@ -1,54 +1,69 @@
-//! Mappings that are read with the names of a topology.
+//! The readers that take a topology replace each service ID by its address. They do so before they
+//! compare the prefixes of a base. The tests read fixed documents from a text and from a stream.
 
 use std::io::Cursor;
 
-use meta0::PrefixMapping;
+use meta0::{PrefixMapping, Topology};
 
 use crate::notation::{digits, topology};
 
-/// The first row of what is read.
-fn read(text: &str, of: u8) -> Result<String, String> {
-    let topology = topology("a#id-a=h.a b=h.b");
-    let of_text = PrefixMapping::from_json_resolved(text, digits(of), &topology);
-    let of_input = PrefixMapping::read_json_resolved(Cursor::new(text), digits(of), &topology);
-    let [text, input] =
-        [of_text, of_input].map(|read| read.map(|it| it.to_json()).map_err(|e| e.to_string()));
-    assert_eq!(text, input);
-    text.map(|json| json.split_inclusive(']').next().unwrap_or_default().to_owned())
+/// The service `a` has the ID `id-a`.
+fn cluster() -> Topology {
+    topology("a#id-a=h.a b=h.b")
+}
+
+/// Reads a document, and returns the JSON of the mapping up to the end of its first row, or the
+/// error message. Panics unless a text and a stream give the same result.
+fn first_row(text: &str, digit_count: u8) -> Result<String, String> {
+    let digits = digits(digit_count);
+    let whole = PrefixMapping::from_json_resolved(text, digits, &cluster());
+    let whole = whole.map(|mapping| mapping.to_json()).map_err(|error| error.to_string());
+    let streamed = PrefixMapping::read_json_resolved(Cursor::new(text), digits, &cluster());
+    let streamed = streamed.map(|mapping| mapping.to_json()).map_err(|error| error.to_string());
+    assert_eq!(whole, streamed);
+
+    let json = whole?;
+    Ok(json.split_inclusive(']').next().unwrap_or_default().to_owned())
 }
 
 #[test]
 fn siblings_that_name_one_service_differently_agree() {
     let text = r#"{"FF00":["id-a","b"],"FF01":["b","a"],"FFAA":["a","b"]}"#;
     assert!(PrefixMapping::from_json(text, digits(2)).is_err());
-    assert_eq!(read(text, 2).unwrap(), r#"{"FF00":["a","b"]"#);
+    assert_eq!(first_row(text, 2).unwrap(), r#"{"FF00":["a","b"]"#);
 }
 
 #[test]
 fn siblings_that_disagree_are_refused_under_any_name() {
     let text = r#"{"FF00":["id-a","x"],"FF01":["x","a"],"FF02":["a","b"]}"#;
-    let refused = read(text, 2).unwrap_err();
+    let refused = first_row(text, 2).unwrap_err();
     assert!(refused.starts_with("prefixes FF00 and FF02 of base \"FF\" "), "{refused}");
-    // One more replica under another name makes another row.
+
+    // A row that names a service twice differs from a row that names it once.
     let text = r#"{"FF00":["id-a"],"FF01":["id-a","a"]}"#;
-    assert!(read(text, 2).unwrap_err().starts_with("prefixes FF00 and FF01"));
+    assert!(first_row(text, 2).unwrap_err().starts_with("prefixes FF00 and FF01"));
 }
 
 #[test]
-fn a_document_in_which_something_is_unusual_is_resolved_as_well() {
+fn a_document_with_an_escape_and_an_empty_array_is_resolved_too() {
     let text = r#"{"0000":["\u0069d-a","dead"],"0001":[],"0002":["dead","a"]}"#;
-    assert_eq!(read(text, 0).unwrap(), r#"{"0000":["a","dead"]"#);
-    assert!(read("{", 0).is_err());
+    assert_eq!(first_row(text, 0).unwrap(), r#"{"0000":["a","dead"]"#);
 }
 
 #[test]
-fn reading_resolved_is_reading_and_resolving() {
+fn a_truncated_document_is_refused() {
+    assert!(first_row("{", 0).is_err());
+}
+
+#[test]
+fn resolving_while_reading_equals_resolving_afterwards() {
     let text = r#"{"0000":["id-a","a"],"8000":["id-a","b","x"]}"#;
-    let topology = topology("a#id-a=h.a b=h.b");
+    let topology = cluster();
     let plain = PrefixMapping::from_json(text, digits(1)).unwrap();
     let resolved = PrefixMapping::from_json_resolved(text, digits(1), &topology).unwrap();
     assert_eq!(resolved, plain.resolve(&topology));
     assert!(resolved.names().eq(["a", "b", "x"]));
-    let twice = resolved.services_of(digits(1).base(0).unwrap());
-    assert!(twice.eq(["a", "a"]), "a check is to see a service under two names");
+
+    let first_base = resolved.services_of(digits(1).base(0).unwrap());
+    assert!(first_base.eq(["a", "a"]), "a check has to see that the base names a service twice");
 }

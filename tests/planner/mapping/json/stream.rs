@@ -1,58 +1,63 @@
-//! Reading from an input in pieces: what comes of it is what comes of its text.
+//! `read_json` reads an input in pieces. It has to give the same mapping or error as `from_json`
+//! gives for the whole text.
 
 use std::error::Error as _;
 use std::io::{self, Cursor, Read};
 
+use itertools::Itertools;
 use meta0::parts::JsonError;
-use meta0::{Base, PrefixMapping};
+use meta0::{Base, Digits, PrefixMapping};
 
-use super::D;
+/// An input that gives at most 7 bytes at a time.
+struct SlowInput<'a> {
+    text: Cursor<&'a str>,
+    /// Reading fails from this offset on.
+    fails_at: Option<u64>,
+}
 
-/// An input that gives a few bytes at a time, and fails at a place.
-struct Halting(Cursor<Vec<u8>>, u64);
-
-impl Read for Halting {
-    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        if self.0.position() >= self.1 {
+impl Read for SlowInput<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.fails_at.is_some_and(|offset| self.text.position() >= offset) {
             return Err(io::Error::other("the disk is gone"));
         }
-        let few = out.len().min(7);
-        self.0.read(&mut out[..few])
+        let length = buffer.len().min(7);
+        self.text.read(&mut buffer[..length])
     }
 }
 
-/// 65,536 entries of mixed lengths, some long, the last as given.
-fn long_document(last: &str) -> String {
-    let long = "x".repeat(2_000);
-    let row = |base: Base| match base.index() % 1_000 {
-        7 => format!("\"a\",\"{long}\""),
-        index => format!("\"{index}\", \"é\""),
+/// A document with all 65,536 prefixes, a few of which have a long address. `last_value` is the
+/// text after the last key.
+fn long_document(last_value: &str) -> String {
+    let long_address = "x".repeat(2_000);
+    let addresses = |base: Base| match base.index() % 1_000 {
+        7 => format!("\"a\",\"{long_address}\""),
+        number => format!("\"{number}\", \"é\""),
     };
-    let rows = D.bases().take(65_535).map(|base| format!("\"{base}\":[{}],\n", row(base)));
-    format!("\u{FEFF}{{{}\"FFFF\":{last}}}\n", rows.collect::<String>())
+    let all_but_last = Digits::MAX.bases().take(65_535);
+    let entries = all_but_last.map(|base| format!("\"{base}\":[{}],\n", addresses(base))).join("");
+    format!("\u{FEFF}{{{entries}\"FFFF\":{last_value}}}\n")
 }
 
 #[test]
-fn a_streamed_document_is_that_of_its_text() {
-    let endless = format!("[\"{}\"]", "x".repeat(3 << 20));
-    for last in ["[\"a\"]", "[\"\\u0061\"]", "[\"a\",\"a\"]", "[\"a\"", &endless] {
-        let text = long_document(last);
-        let (all, whole) = (u64::MAX, PrefixMapping::from_json(&text, D));
-        let read = PrefixMapping::read_json(Halting(Cursor::new(text.into()), all), D);
-        match (read, whole) {
-            (Ok(read), Ok(whole)) => assert_eq!(read, whole),
-            (read, whole) => {
-                assert_eq!(read.unwrap_err().to_string(), whole.unwrap_err().to_string());
-            }
-        }
+fn a_streamed_document_gives_the_same_result_as_its_text() {
+    let huge_address = format!(r#"["{}"]"#, "x".repeat(3 << 20));
+    for last_value in [r#"["a"]"#, r#"["\u0061"]"#, r#"["a","a"]"#, r#"["a""#, &huge_address] {
+        let text = long_document(last_value);
+        let whole = PrefixMapping::from_json(&text, Digits::MAX);
+        let input = SlowInput { text: Cursor::new(&text), fails_at: None };
+        let streamed = PrefixMapping::read_json(input, Digits::MAX);
+        assert_eq!(
+            streamed.map_err(|error| error.to_string()),
+            whole.map_err(|error| error.to_string())
+        );
     }
 }
 
 #[test]
-fn a_document_starts_where_its_input_stands() {
+fn offsets_count_from_the_initial_position_of_the_input() {
     let mut input = Cursor::new("skipped {\"0000\":7}");
     input.set_position(8);
-    let error = PrefixMapping::read_json(&mut input, D).unwrap_err();
+    let error = PrefixMapping::read_json(&mut input, Digits::MAX).unwrap_err();
     assert_eq!(
         error.to_string(),
         "key \"0000\" has a number at byte 8: expected an array of addresses"
@@ -60,34 +65,44 @@ fn a_document_starts_where_its_input_stands() {
 }
 
 #[test]
-fn inputs_that_give_no_text() {
+fn a_failing_input_gives_an_io_error() {
     let text = long_document("[]");
-    for place in [0, 100_000] {
-        let input = Halting(Cursor::new(text.clone().into()), place);
-        let error = PrefixMapping::read_json(input, D).unwrap_err();
+    for offset in [0, 100_000] {
+        let input = SlowInput { text: Cursor::new(&text), fails_at: Some(offset) };
+        let error = PrefixMapping::read_json(input, Digits::MAX).unwrap_err();
         assert!(matches!(error, JsonError::Io { .. }));
         assert_eq!(error.to_string(), "the mapping can't be read");
         assert_eq!(error.source().unwrap().to_string(), "the disk is gone");
     }
-    // Before anything else that is wrong.
+}
+
+#[test]
+fn invalid_utf8_is_reported_before_any_other_error() {
     for (bytes, offset) in [(&b"{7\xFF"[..], 2), (b"\xEF\xBB", 0), (b"{\"0000\":[\"\xC3\"]}", 10)] {
         let message = format!("the mapping is not UTF-8 at byte {offset}");
-        for read in [PrefixMapping::read_json(bytes, D), PrefixMapping::from_json(bytes, D)] {
-            assert_eq!(read.unwrap_err().to_string(), message);
-        }
+        assert_eq!(PrefixMapping::read_json(bytes, Digits::MAX).unwrap_err().to_string(), message);
+        assert_eq!(PrefixMapping::from_json(bytes, Digits::MAX).unwrap_err().to_string(), message);
     }
 }
 
 #[test]
-fn an_error_far_behind_names_what_was_read_long_before() {
-    let error = PrefixMapping::read_json(long_document("[\"a\"],\n\"00aF\":[]").as_bytes(), D);
-    let JsonError::RepeatedKey { offset, key, first_offset, first } = error.unwrap_err() else {
-        panic!("the last key repeats one");
+fn a_repeated_key_at_the_end_names_its_first_occurrence_near_the_start() {
+    let text = long_document("[\"a\"],\n\"00aF\":[]");
+    let error = PrefixMapping::read_json(text.as_bytes(), Digits::MAX).unwrap_err();
+    let JsonError::RepeatedKey { offset, key, first_offset, first } = error else {
+        panic!("expected a repeated key: {error}");
     };
-    assert_eq!((&*key, &*first), ("00aF", "00AF"));
-    assert!(first_offset < 10_000 && offset > 1_000_000, "{first_offset} and {offset}");
+    assert_eq!(&*key, "00aF");
+    assert_eq!(&*first, "00AF");
+    assert!(first_offset < 10_000, "{first_offset}");
+    assert!(offset > 1_000_000, "{offset}");
+}
+
+#[test]
+fn a_syntax_error_at_the_end_has_its_offset_and_its_key() {
     let text = long_document("[\"a\"");
-    let error = PrefixMapping::read_json(text.as_bytes(), D).unwrap_err();
+    let error = PrefixMapping::read_json(text.as_bytes(), Digits::MAX).unwrap_err();
     assert_eq!(error.source().unwrap().to_string(), "expected `,` or `]`");
-    assert_eq!((error.offset(), error.key()), (Some(text.len() - 2), Some("FFFF")));
+    assert_eq!(error.offset(), Some(text.len() - 2));
+    assert_eq!(error.key(), Some("FFFF"));
 }
