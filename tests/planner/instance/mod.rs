@@ -20,7 +20,8 @@ use std::fmt;
 
 use itertools::Itertools;
 use meta0::{
-    Base, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules, Tolerance, Topology,
+    Base, DecommissionOptions, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
+    Tolerance, Topology,
 };
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -78,6 +79,17 @@ pub(crate) struct Leavers {
     pub(crate) services: Vec<String>,
     /// The bases that the services lose. `None` means all their bases.
     pub(crate) bases: Option<Vec<Base>>,
+}
+
+impl Leavers {
+    /// Options with these rules, which select the bases.
+    pub(crate) fn options(&self, rules: Rules) -> DecommissionOptions {
+        let options = DecommissionOptions::new(rules);
+        match &self.bases {
+            Some(bases) => options.bases(bases.iter().copied()),
+            None => options,
+        }
+    }
 }
 
 impl Instance {

@@ -14,7 +14,7 @@ use meta0::{
 };
 use serde_json::json;
 
-use super::{STRATEGIES, decommission_options};
+use super::STRATEGIES;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{filled, mapping, rules, topology, with_services};
 use crate::oracle::{self, Restrictions};
@@ -97,7 +97,7 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
         let leavers = instance.leavers(seed);
         let names = leavers.services.iter().map(String::as_str).collect_vec();
         let bases = leavers.bases.as_deref();
-        let options = decommission_options(*rules, &leavers).tolerance(*tolerance);
+        let options = leavers.options(*rules).tolerance(*tolerance);
         let fits = |cluster: &Topology| {
             oracle::least_decommission(mapping, cluster, *rules, *tolerance, &names, bases)
                 .is_some()

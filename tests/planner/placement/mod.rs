@@ -9,18 +9,7 @@ mod spread;
 mod tolerance;
 mod weights;
 
-use meta0::{DecommissionOptions, Rules, Strategy};
-
-use crate::instance::Leavers;
+use meta0::Strategy;
 
 const STRATEGIES: [Strategy; 3] =
     [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability];
-
-/// Options that select the bases of these leavers.
-fn decommission_options(rules: Rules, leavers: &Leavers) -> DecommissionOptions {
-    let options = DecommissionOptions::new(rules);
-    match &leavers.bases {
-        Some(bases) => options.bases(bases.clone()),
-        None => options,
-    }
-}

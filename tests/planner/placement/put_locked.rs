@@ -6,7 +6,7 @@ use itertools::Itertools;
 use meta0::plans::VerifyError;
 use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, RebalanceOptions, Service, Topology};
 
-use super::{STRATEGIES, decommission_options};
+use super::STRATEGIES;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, filled, mapping, rules, show, topology};
 
@@ -50,7 +50,7 @@ fn a_decommission_gives_locked_services_nothing() {
         let before = mapping.resolve(topology);
 
         for strategy in STRATEGIES {
-            let options = decommission_options(*rules, &leavers).strategy(strategy);
+            let options = leavers.options(*rules).strategy(strategy);
             let plan = mapping.decommission(topology, &names, &options);
             let holding = options.hold(locked_except(topology, &[]));
             let held_by_name = mapping.decommission(&unlocked.topology, &names, &holding);

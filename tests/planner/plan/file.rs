@@ -13,7 +13,6 @@ use serde::Deserializer as _;
 use serde::de::{MapAccess, Visitor};
 use serde_json::{Map, Value, json};
 
-use super::decommission_options;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, mapping, rules, topology};
 
@@ -55,7 +54,7 @@ fn rebalances(instance: &Instance, held: &[&str], drained: &[&str]) -> Vec<Plan>
 fn decommissions(instance: &Instance, held: &[&str], seed: u64) -> Vec<Plan> {
     let Instance { topology, mapping, tolerance, .. } = instance;
     let leavers = instance.leavers(seed);
-    let options = decommission_options(instance, &leavers).tolerance(*tolerance).hold(held);
+    let options = leavers.options(instance.rules).tolerance(*tolerance).hold(held);
 
     let mut plans = Vec::new();
     for strategy in [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability] {

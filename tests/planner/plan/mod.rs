@@ -12,17 +12,17 @@ mod rest;
 mod senders;
 mod waves;
 
-use meta0::{DecommissionOptions, Plan, RebalanceOptions, Service, Topology};
+use meta0::{Plan, RebalanceOptions, Service, Topology};
 
 pub(crate) use self::waves::assert_waves_are_safe;
 use crate::domains;
-use crate::instance::{Instance, Leavers};
+use crate::instance::Instance;
 
 /// Six rebalances and a decommission for an instance, without those that the planner refuses.
 pub(crate) fn plans(instance: &Instance, seed: u64) -> Vec<Plan> {
     let Instance { topology, mapping, .. } = instance;
     let leavers = instance.leavers(seed);
-    let options = decommission_options(instance, &leavers);
+    let options = leavers.options(instance.rules);
     let decommission = mapping.decommission(topology, &leavers.services, &options).ok();
 
     let mut plans = Vec::new();
@@ -47,15 +47,6 @@ fn rebalance_options(instance: &Instance) -> Vec<RebalanceOptions> {
         held.clone().max_moves(max_moves),
         held.max_moves_per_base(max_moves_per_base),
     ]
-}
-
-/// Options with the rules of the instance, and with the bases of the leavers if they name any.
-pub(crate) fn decommission_options(instance: &Instance, leavers: &Leavers) -> DecommissionOptions {
-    let options = DecommissionOptions::new(instance.rules);
-    match &leavers.bases {
-        Some(bases) => options.bases(bases.iter().copied()),
-        None => options,
-    }
 }
 
 /// Whether the topology has a service with this name, and this service is up.

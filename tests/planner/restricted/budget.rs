@@ -245,9 +245,9 @@ fn the_bounds_of_a_forged_plan_are_true_if_it_is_verified() {
             return;
         }
 
-        for (forgery, _) in FORGERIES {
+        for forgery in FORGERIES {
             let mut forger = Forger::of(instance.clone(), &honest, seed);
-            forgery(&mut forger);
+            (forgery.edit)(&mut forger);
             let Ok(plan) = Plan::from_json(forger.plan.to_string()) else {
                 refused += 1;
                 continue;

@@ -10,10 +10,9 @@ use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy};
 use serde_json::{Value, json};
 
 use self::python::Cases;
-use super::forged::{FORGERIES, Forger, Forgery, reorder_changes};
+use super::forged::{FORGERIES, Forger, reorder_changes};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, mapping, topology};
-use crate::plan::decommission_options;
 
 /// A plan, and a word for its kind, which becomes part of the names of its files.
 struct NamedPlan {
@@ -66,7 +65,7 @@ fn rebalances(instance: &Instance) -> Vec<NamedPlan> {
 fn decommissions(instance: &Instance, seed: u64) -> Vec<NamedPlan> {
     let Instance { topology, mapping, tolerance, .. } = instance;
     let leavers = instance.leavers(seed);
-    let options = decommission_options(instance, &leavers).tolerance(*tolerance);
+    let options = leavers.options(instance.rules).tolerance(*tolerance);
     let held = if seed.is_multiple_of(2) { instance.some_services() } else { Vec::new() };
 
     let mut plans = Vec::new();
@@ -168,8 +167,8 @@ fn both_verifiers_accept_honest_plans() {
 /// The number of forgeries at the start of the list that need a plan with a certificate.
 const FORGERIES_OF_PROOFS: usize = 2;
 
-fn all_forgeries() -> Vec<Forgery> {
-    let mut forgeries = FORGERIES.iter().map(|&(forgery, _)| forgery).collect_vec();
+fn all_forgeries() -> Vec<fn(&mut Forger)> {
+    let mut forgeries = FORGERIES.iter().map(|forgery| forgery.edit).collect_vec();
     forgeries.push(reorder_changes);
     forgeries
 }

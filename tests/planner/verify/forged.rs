@@ -14,20 +14,18 @@ use meta0::{
 };
 
 pub(crate) use self::forger::Forger;
-use self::forgeries::append_exchange;
-pub(crate) use self::forgeries::{FORGERIES, Forgery, reorder_changes};
+pub(crate) use self::forgeries::{FORGERIES, reorder_changes};
+use self::forgeries::{Forgery, append_exchange};
 use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::assert_valid_and_balanced;
 
 #[test]
 fn no_false_claim_is_verified() {
-    for (index, (forgery, is_always_invalid)) in FORGERIES.into_iter().enumerate() {
-        let Tally { forged, accepted } = forge_and_verify(forgery);
-        let context = format!("FORGERIES[{index}]: {accepted} of {forged} plans are accepted");
-        if is_always_invalid {
-            assert_eq!(accepted, 0, "{context}");
-        }
+    for Forgery { name, edit, may_be_valid } in FORGERIES {
+        let Tally { forged, accepted } = forge_and_verify(edit);
+        let context = format!("{name}: {accepted} of {forged} plans are accepted");
+        assert!(may_be_valid || accepted == 0, "{context}");
         assert_if_deep!(accepted < forged, "{context}");
     }
 }
@@ -50,12 +48,12 @@ struct Tally {
 }
 
 /// Forges random plans in one way, and panics if a plan with a false claim is accepted.
-fn forge_and_verify(forgery: Forgery) -> Tally {
+fn forge_and_verify(edit: fn(&mut Forger)) -> Tally {
     let mut tally = Tally::default();
     for_all(2_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
         let Some(mut forger) = Forger::new(instance, seed) else { return };
         let original = forger.plan.clone();
-        forgery(&mut forger);
+        edit(&mut forger);
         if forger.plan == original {
             return;
         }

@@ -10,7 +10,6 @@ use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, topology};
-use crate::plan::decommission_options;
 
 /// Verifies a plan, and panics unless the result has the moves and the bound of the plan.
 #[track_caller]
@@ -66,7 +65,7 @@ fn a_decommission_verifies_as_minimal_with_every_strategy() {
     for_all(6_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, tolerance, .. } = &instance;
         let leavers = instance.leavers(seed);
-        let options = decommission_options(&instance, &leavers).tolerance(*tolerance);
+        let options = leavers.options(instance.rules).tolerance(*tolerance);
         for strategy in [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability] {
             let options = options.clone().strategy(strategy);
             let Ok(plan) = mapping.decommission(topology, &leavers.services, &options) else {

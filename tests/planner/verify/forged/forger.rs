@@ -8,7 +8,6 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use crate::instance::Instance;
-use crate::plan::decommission_options;
 
 /// A plan as JSON, and the instance that it was made for.
 pub(crate) struct Forger {
@@ -147,7 +146,7 @@ fn honest_plan(instance: &Instance, seed: u64) -> Option<Plan> {
         }
         _ => {
             let leavers = instance.leavers(seed);
-            let options = decommission_options(instance, &leavers).tolerance(*tolerance);
+            let options = leavers.options(instance.rules).tolerance(*tolerance);
             mapping.decommission(topology, &leavers.services, &options).ok()
         }
     }

@@ -9,31 +9,43 @@ use serde_json::{Value, json};
 use super::forger::{Bound, Forger};
 use crate::domains;
 
-pub(crate) type Forgery = fn(&mut Forger);
+/// One way to edit a plan.
+#[derive(Clone, Copy)]
+pub(crate) struct Forgery {
+    pub(super) name: &'static str,
+    pub(crate) edit: fn(&mut Forger),
+    /// Whether the edit can happen to give another valid plan.
+    pub(super) may_be_valid: bool,
+}
 
-const ALWAYS_INVALID: bool = true;
-const SOMETIMES_VALID: bool = false;
+impl Forgery {
+    const fn always_invalid(name: &'static str, edit: fn(&mut Forger)) -> Self {
+        Self { name, edit, may_be_valid: false }
+    }
 
-/// The forgeries, each with whether the forged plan is always invalid.
-///
-/// The first two need a plan with a certificate. [`reorder_changes`] and [`append_exchange`] have
-/// tests of their own.
-pub(crate) const FORGERIES: [(Forgery, bool); 15] = [
-    (edit_certificate, SOMETIMES_VALID),
-    (edit_lower_bound, ALWAYS_INVALID),
-    (append_move, ALWAYS_INVALID),
-    (remove_change, SOMETIMES_VALID),
-    (edit_receiver, SOMETIMES_VALID),
-    (turn_move_into_removal, ALWAYS_INVALID),
-    (edit_source, SOMETIMES_VALID),
-    (edit_base, SOMETIMES_VALID),
-    (edit_count, ALWAYS_INVALID),
-    (flip_bit_of_digest, ALWAYS_INVALID),
-    (edit_rules, SOMETIMES_VALID),
-    (edit_list, SOMETIMES_VALID),
-    (add_limit, SOMETIMES_VALID),
-    (remove_proof_and_change, ALWAYS_INVALID),
-    (clear_certificate, SOMETIMES_VALID),
+    const fn sometimes_valid(name: &'static str, edit: fn(&mut Forger)) -> Self {
+        Self { name, edit, may_be_valid: true }
+    }
+}
+
+/// The first two forgeries need a plan with a certificate. [`reorder_changes`] and
+/// [`append_exchange`] have tests of their own.
+pub(crate) const FORGERIES: [Forgery; 15] = [
+    Forgery::sometimes_valid("edit_certificate", edit_certificate),
+    Forgery::always_invalid("edit_lower_bound", edit_lower_bound),
+    Forgery::always_invalid("append_move", append_move),
+    Forgery::sometimes_valid("remove_change", remove_change),
+    Forgery::sometimes_valid("edit_receiver", edit_receiver),
+    Forgery::always_invalid("turn_move_into_removal", turn_move_into_removal),
+    Forgery::sometimes_valid("edit_source", edit_source),
+    Forgery::sometimes_valid("edit_base", edit_base),
+    Forgery::always_invalid("edit_count", edit_count),
+    Forgery::always_invalid("flip_bit_of_digest", flip_bit_of_digest),
+    Forgery::sometimes_valid("edit_rules", edit_rules),
+    Forgery::sometimes_valid("edit_list", edit_list),
+    Forgery::sometimes_valid("add_limit", add_limit),
+    Forgery::always_invalid("remove_proof_and_change", remove_proof_and_change),
+    Forgery::sometimes_valid("clear_certificate", clear_certificate),
 ];
 
 /// A base as a file names it.
