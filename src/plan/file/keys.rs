@@ -337,6 +337,10 @@ impl Keys {
         let Fraction(tolerance) = take!(self.tolerance)?;
         let GoalServices { drained, held } = self.services()?;
         let leaving = self.leaving.take().map_or_else(|| drained.clone(), to_names);
+        if let Some(service) = held.iter().find(|name| leaving.binary_search(name).is_ok()) {
+            let message = format!("{service:?} is both held and leaving: expected one of the two");
+            return Err(Invalid::new(Path::key("held"), message));
+        }
 
         let mut options = DecommissionOptions::new(rules).tolerance(tolerance);
         let is_undrained = |name: &&String| drained.binary_search(name).is_err();

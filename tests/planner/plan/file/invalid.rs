@@ -276,6 +276,10 @@ fn values_that_contradict_a_decommission_are_refused() {
             json!({"leaving": ["b"]}),
             "leaving: \"b\" loses all its bases: expected it in \"drained\"",
         ),
+        (
+            json!({"held": ["a"], "drained": [], "leaving": ["a"], "bases": ["0000"]}),
+            "held: \"a\" is both held and leaving: expected one of the two",
+        ),
         (json!({"strategy": "custom"}), "lower_bound: expected null: this strategy has no proof"),
         (
             json!({"strategy": "best"}),

@@ -159,7 +159,7 @@ fn edit_list(forger: &mut Forger) {
     let keys_of_command: &[&str] = if forger.plan["command"] == "rebalance" {
         &["held", "held_bases"]
     } else {
-        &["leaving", "bases"]
+        &["held", "leaving", "bases"]
     };
     let key = if keys_of_command.contains(&drawn_key) { drawn_key } else { "drained" };
 
