@@ -20,8 +20,7 @@ fn text_and_json_and_status_agree() {
     for_all(20, instances(Size::SMALL), |instance, _| {
         write_cluster(folder.path(), &instance);
         for command in commands(&instance) {
-            // The first error ends the case.
-            let Some(report) = run_in_both_formats(folder.path(), &command) else { return };
+            let Some(report) = run_in_both_formats(folder.path(), &command) else { continue };
             verdicts.insert(report["verdict"].to_string());
             if command.starts_with("check") {
                 assert_eq!(report["ok"], is_clean(&report["before"]), "{command}: {report}");

@@ -4,10 +4,11 @@
 use itertools::Itertools;
 use meta0::questions::{Alternative, Cost, ExplainedBase, Obstacle, Replica, ServiceState};
 use meta0::{
-    Base, BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, RebalanceOptions, Rules,
-    Service, Tolerance, Topology,
+    Base, BootstrapOptions, Level, MinDist, PrefixMapping, RebalanceOptions, Rules, Service,
+    Tolerance, Topology,
 };
 
+use crate::bands::Bands;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, mapping, topology};
 use crate::{domains, judge};
@@ -237,19 +238,11 @@ impl Trial<'_> {
         true
     }
 
-    /// The distance of each load from its band: first of the available services, then of the
-    /// domains.
+    /// The distance of each available service and each domain from its band.
     fn distances_from_bands(&self, mapping: &PrefixMapping) -> Vec<u64> {
         let Instance { topology, rules, tolerance, .. } = self.instance;
-        let report = mapping.check(topology, &CheckOptions::new(*rules).tolerance(*tolerance));
-        let mut distances = Vec::new();
-        for service in report.loads().iter().filter(|service| service.is_available()) {
-            distances.push(service.band().unwrap().distance(service.load()));
-        }
-        for domain in Level::ALL.into_iter().flat_map(|level| report.domain_loads(level)) {
-            distances.push(domain.band().unwrap().distance(domain.load()));
-        }
-        distances
+        let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance).unwrap();
+        bands.distances(&judge::loads(mapping, topology))
     }
 }
 
@@ -303,22 +296,29 @@ fn the_full_domain_with_the_smallest_cap_is_the_obstacle() {
 fn a_replica_on_a_held_service_does_not_move() {
     let topology = topology("a=h1.v!0 b=h2.v c=h3.v d=h4.v!down");
     let options = RebalanceOptions::new(Rules::new(2).unwrap());
-    let line_for_c = |row: &str, options: &RebalanceOptions| {
-        let explained = explain_first_base(&mapping(0, row), &topology, options);
+    let explain = |row: &str, options: &RebalanceOptions| {
+        explain_first_base(&mapping(0, row), &topology, options)
+    };
+    let line_for_c = |explained: &ExplainedBase| {
         let alternatives = explained.alternatives();
         alternatives.iter().find(|alternative| alternative.address() == "c").unwrap().to_string()
     };
 
-    // These services have the score 0, are down, and are unknown.
+    // `a` has the score 0, `d` is down, and `gone` is unknown.
     for service in ["a", "d", "gone"] {
         let row = format!(": {service} b");
-        assert_eq!(line_for_c(&row, &options), format!("c: 1 move, from {service}"));
-        let with_hold = line_for_c(&row, &options.clone().hold([service]));
-        assert!(!with_hold.contains("in place of"), "{service}: {with_hold}");
+        assert_eq!(line_for_c(&explain(&row, &options)), format!("c: 1 move, from {service}"));
+
+        let with_hold = explain(&row, &options.clone().hold([service]));
+        assert!(!line_for_c(&with_hold).contains(&format!("from {service}")), "{with_hold}");
+        let replica =
+            with_hold.replicas().iter().find(|replica| replica.name() == service).unwrap();
+        assert!(replica.is_held(), "{replica}");
+        assert!(replica.to_string().ends_with("held"), "{replica}");
     }
 
-    let all_held = options.hold(["a", "b"]);
-    assert_eq!(line_for_c(": a b", &all_held), "c: all replicas of the base are held");
+    let all_held = explain(": a b", &options.hold(["a", "b"]));
+    assert_eq!(line_for_c(&all_held), "c: all replicas of the base are held");
 }
 
 #[test]

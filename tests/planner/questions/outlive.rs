@@ -1,5 +1,6 @@
 //! `ways_to_outlive` lists changes with which every base survives a loss, the cheapest first. The
-//! tests compare the ways with plain rebalances, and try every loss on their mappings.
+//! tests compare the ways that need no new services with plain rebalances, and try every loss on
+//! their mappings.
 
 use itertools::Itertools;
 use meta0::questions::Way;
@@ -64,6 +65,7 @@ fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16
     let after = mapping.apply(plan).unwrap();
     let target = plan.target(topology);
     assert!(rules.tolerated(level) >= losses, "{rules}");
+    assert!(way.outlook().report().tolerated(level) >= Some(losses.into()), "{rules}");
     if !way.additions().is_empty() {
         return;
     }
@@ -189,7 +191,7 @@ fn no_number_of_replicas_is_cheaper_than_the_first_way() {
 }
 
 #[test]
-fn a_held_base_prevents_all_ways_unless_it_is_dead() {
+fn a_held_base_in_one_rack_prevents_all_ways_unless_it_is_dead() {
     let cluster = topology("a=r1.h1.d b=r1.h2.d c=r1.h3.d d=r2.h1.d e=r3.h1.d x=r4.h1.d");
     let cluster = cluster.with_up("x", false).unwrap();
     let mapping = filled(1, &["a", "b", "c"], "0: x");

@@ -61,7 +61,8 @@ fn draw_addresses<'a>(services: &'a [Service], rng: &mut StdRng) -> Vec<&'a str>
     services.sample(rng, count).map(Service::address).collect()
 }
 
-/// The plans of a round are minimal. Unless bases are dead, the mapping is valid and balanced.
+/// The plans of a round are minimal. The mapping is valid and balanced, or only bases that no plan
+/// can repair are invalid.
 #[track_caller]
 fn assert_keeps_guarantees(scenario: &Scenario, outcome: &Outcome) {
     assert!(outcome.is_minimal(), "{} of {:?}", outcome.moves(), outcome.lower_bound());
@@ -72,11 +73,9 @@ fn assert_keeps_guarantees(scenario: &Scenario, outcome: &Outcome) {
     // A base without a quorum has no master, so it can't lose its extra replicas.
     let mut excused = mapping.bases_without_quorum(scenario.topology());
     excused.retain(|&base| mapping.services_of(base).len() > scenario.rules().replicas().into());
+    // A dead base keeps its services.
+    excused.extend(dead);
 
-    // Dead bases keep their services, so the mapping can't become valid.
-    if !dead.is_empty() {
-        return;
-    }
     if excused.is_empty() {
         assert_valid_and_balanced(scenario, outcome);
     } else {

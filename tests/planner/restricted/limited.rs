@@ -100,7 +100,7 @@ fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
         let Some(plan) = instance.rebalance(&options) else { return };
         let verified = plan.verify(mapping, topology).unwrap();
         let Some(budget) = verified.budget() else {
-            assert!(plan.lower_bound() <= Some(picks.max_moves));
+            assert!(plan.lower_bound().unwrap() <= picks.max_moves);
             return;
         };
 

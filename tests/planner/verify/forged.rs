@@ -9,8 +9,7 @@ mod forgeries;
 use meta0::plans::Verified;
 use meta0::proof::Goal;
 use meta0::{
-    CheckOptions, CheckReport, DecommissionError, Plan, PrefixMapping, RebalanceOptions, Service,
-    Topology,
+    CheckOptions, CheckReport, DecommissionError, Plan, PrefixMapping, RebalanceOptions, Topology,
 };
 
 pub(crate) use self::forger::Forger;
@@ -19,6 +18,7 @@ use self::forgeries::{Forgery, append_exchange};
 use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::assert_valid_and_balanced;
+use crate::notation::with_services;
 
 #[test]
 fn no_false_claim_is_verified() {
@@ -173,10 +173,8 @@ fn a_plan_that_takes_an_unknown_name_for_a_service_id_is_refused() {
         };
         let first = &topology.services()[0];
         let mut services = topology.services().to_vec();
-        services[0] = Service::new(first.address(), first.location().clone())
-            .with_score(first.score())
-            .with_id(unknown_name);
-        let Ok(with_false_id) = Topology::new(services) else { return };
+        services[0] = first.clone().with_id(unknown_name);
+        let with_false_id = with_services(topology, services);
 
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let plan = mapping.rebalance(&with_false_id, &options).unwrap();

@@ -14,14 +14,14 @@ use meta0::{Plan, PrefixMapping, Topology};
 use crate::notation::short_json;
 
 /// Verifies many cases in one process. It reads their names, and prints a line for each, which
-/// begins with 0 for an accepted plan, 1 for a refused plan, and 2 after any other error.
+/// begins with 0 for an accepted plan, 1 for a refused or malformed plan, and 2 after a crash.
 const DRIVER: &str = "
 import gc, sys, verify
 gc.disable()
 for name in sys.stdin.read().split():
     files = [f'{name}.{part}.json' for part in ('services', 'mapping', 'plan')]
     try: print(0, *verify.verify(*files), sep=' | ')
-    except SystemExit as refusal: print(1, refusal)
+    except (SystemExit, ValueError) as refusal: print(1, refusal)
     except Exception as error: print(2, repr(error))
 ";
 
@@ -89,7 +89,9 @@ impl Cases {
 
         let mut disagreements = Vec::new();
         for (Case { name, result }, line) in self.all.iter().zip(output.lines()) {
-            if result.is_ok() != line.starts_with('0') {
+            // A crash of the Python verifier is no refusal.
+            let expected_status = if result.is_ok() { '0' } else { '1' };
+            if !line.starts_with(expected_status) {
                 disagreements.push(format!("{name}: Rust: {result:?}, Python: {line}"));
             }
         }
