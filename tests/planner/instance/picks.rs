@@ -25,6 +25,8 @@ pub(crate) struct Picks {
 
 impl Picks {
     pub(super) fn new(seed: u64, topology: &Topology, digits: Digits) -> Self {
+        // Each pick starts a new generator, so that it doesn't depend on the draws before it. The
+        // offsets are arbitrary, and two picks may share one.
         let generator = |offset: u64| StdRng::seed_from_u64(seed + offset);
         let services = topology.services();
 

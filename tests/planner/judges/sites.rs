@@ -15,14 +15,17 @@ use meta0::{Base, Level, PrefixMapping, Rules, Service, Topology};
 use super::flow::Network;
 use crate::bands::{self, Exact};
 use crate::domains::{self, count_near};
+use crate::judge;
 
 /// It outweighs any number of copies between sites.
 const MOVE_COST: i64 = 1 << 20;
 /// The reward for a replica that a domain must have. It outweighs any number of moves.
 const FLOOR_REWARD: i64 = 1 << 40;
 
-/// The fewest copies between sites that lead from `before` to a mapping as good as `after`. The
+/// The copies between sites that lead from `before` to a mapping as good as `after`. The
 /// services that the plan empties have to be unavailable in `topology`.
+///
+/// The result is the exact count of a real mapping. If peers send copies, a better one may exist.
 pub(crate) fn fewest_copies(
     before: &PrefixMapping,
     after: &PrefixMapping,
@@ -33,10 +36,9 @@ pub(crate) fn fewest_copies(
     let source = network.vertex();
     let sink = network.vertex();
     let mut vertices = BTreeMap::new();
-    for service in topology.services() {
-        let load = after.managed_bases(service.address()).count();
+    for (service, load) in topology.services().iter().zip(judge::loads(after, topology)) {
         let vertex = network.vertex();
-        network.arc(vertex, sink, load as u64, 0);
+        network.arc(vertex, sink, load, 0);
         vertices.insert(service.address(), vertex);
     }
 
@@ -91,7 +93,8 @@ impl<'a> Rows<'a> {
         self.after.len().saturating_sub(self.before.len())
     }
 
-    /// The cost of the nth replica in the site of a service.
+    /// The cost of the nth replica in the site of a service. It estimates [`Self::copies_to`], which
+    /// is no sum over replicas, so a flow can't minimize it directly.
     fn cost(&self, replica: usize, member: &Service) -> i64 {
         let had = count_near(&self.before, member, Level::Site);
         let is_gain = replica > had;

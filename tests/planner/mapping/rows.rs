@@ -82,9 +82,8 @@ fn assign_one_by_one(mut mapping: PrefixMapping, rows: &[Row]) -> PrefixMapping 
 
 /// Reads a row from its end, and restores the order. Panics if the iterator reports a wrong length.
 fn read_from_the_end((base, services): (Base, ServicesOf<'_>)) -> Row {
-    let length = services.len();
-    let mut names = services.rev().map(str::to_owned).collect_vec();
-    assert_eq!(length, names.len());
+    let mut names = services.clone().rev().map(str::to_owned).collect_vec();
+    assert_eq!(services.len(), names.len());
     names.reverse();
     Row { base, names }
 }

@@ -79,7 +79,9 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
             match oracle::least(mapping, cluster, *rules, *tolerance, restrictions) {
                 None => false,
                 // The oracle can't judge bases without room. `restricted::fewest_broken` does.
-                Some(least) if least.takes_too_much => mapping.rebalance(cluster, &options).is_ok(),
+                Some(least) if least.lacks_replacement => {
+                    mapping.rebalance(cluster, &options).is_ok()
+                }
                 Some(least) => !least.overloads,
             }
         });

@@ -1,7 +1,7 @@
 //! With a tolerance, loads are as near to their shares as the same number of moves allows.
 //!
 //! The test changes the hosts and weights of a cluster, and plans a rebalance. It then looks for a
-//! replica that could go to a host with a lower load, without a further move.
+//! replica that could go to a host with less surplus over its share, without a further move.
 
 use itertools::Itertools;
 use meta0::reports::Band;
@@ -37,10 +37,14 @@ impl Host<'_> {
     }
 }
 
-fn hosts<'a>(after: &PrefixMapping, topology: &'a Topology, bands: &Bands) -> Vec<Host<'a>> {
+fn hosts<'a>(
+    after: &PrefixMapping,
+    topology: &'a Topology,
+    weights: &[u64],
+    bands: &Bands,
+) -> Vec<Host<'a>> {
     let loads = judge::loads(after, topology);
     let services = topology.services();
-    let weights = services.iter().map(|service| u64::from(service.weight().get())).collect_vec();
     let total_weight: u64 = weights.iter().sum();
 
     let mut hosts = Vec::new();
@@ -82,7 +86,7 @@ proptest! {
         let after = before.apply(&before.rebalance(&new_cluster, &options).unwrap()).unwrap();
 
         let bands = Bands::new(&new_cluster, digits(2), rules, tolerance).unwrap();
-        let hosts = hosts(&after, &new_cluster, &bands);
+        let hosts = hosts(&after, &new_cluster, &new_weights, &bands);
         for (from, to) in hosts.iter().cartesian_product(&hosts) {
             if !transfer_helps(from, to) {
                 continue;

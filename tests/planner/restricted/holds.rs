@@ -34,7 +34,7 @@ fn compare_with_oracle(instance: &Instance, restrictions: Restrictions<'_>) -> b
     let plan = match plan {
         Ok(plan) => plan,
         Err(RebalanceError::Unsatisfiable(error)) if error.max_load.is_some() => {
-            assert!(least.overloads || least.takes_too_much, "{restrictions:?}");
+            assert!(least.overloads || least.lacks_replacement, "{restrictions:?}");
             return false;
         }
         Err(error) => panic!("{error}, by {restrictions:?}"),
@@ -48,8 +48,9 @@ fn compare_with_oracle(instance: &Instance, restrictions: Restrictions<'_>) -> b
     assert!(plan.is_minimal(), "{:?} by {restrictions:?}", plan.lower_bound());
     assert!(after.rebalance(topology, &options).unwrap().is_empty(), "{restrictions:?}");
 
-    // The oracle drops a replica that a plan has to keep. `fewest_broken` judges such cases.
-    if least.takes_too_much {
+    // The oracle drops a replica that a plan has to keep. `fewest_broken` judges such cases on
+    // tiny clusters.
+    if least.lacks_replacement {
         return false;
     }
     assert!(!least.overloads, "{restrictions:?}");
@@ -119,10 +120,10 @@ fn a_plan_with_held_bases_matches_the_oracle() {
 #[test]
 fn a_plan_with_held_services_that_are_down_matches_the_oracle() {
     let mut compared = 0;
-    for_all(1_500, satisfiable(Size::SMALL), |all_up, seed| {
-        let held = if seed % 2 == 0 { all_up.some_services() } else { all_up.far_services() };
-        let topology = all_up.topology.with_down_named(&held).unwrap();
-        let instance = Instance { topology, ..all_up.clone() };
+    for_all(1_500, satisfiable(Size::SMALL), |drawn, seed| {
+        let held = if seed % 2 == 0 { drawn.some_services() } else { drawn.far_services() };
+        let topology = drawn.topology.with_down_named(&held).unwrap();
+        let instance = Instance { topology, ..drawn.clone() };
         if instance.is_satisfiable() {
             return;
         }

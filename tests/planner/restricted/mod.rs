@@ -104,7 +104,7 @@ fn assert_no_worse(
     assert!(!has_worse_load(before, after, topology, rules, tolerance), "a load is worse");
 }
 
-/// Panics if a base breaks a further rule, or loses a replica or its quorum. Also panics if a
+/// Panics if a base gets a new breach, or loses a replica or its quorum. Also panics if a
 /// service rises above its maximum load.
 #[track_caller]
 fn assert_bases_and_max_loads_kept(

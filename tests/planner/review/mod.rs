@@ -1,5 +1,5 @@
 //! Reviews on random clusters of unequal domains. An operator who trusts the verdict `Ok`, or
-//! follows advice, is never less safe without a warning.
+//! follows advice, is never less safe without being told.
 //!
 //! The first group of modules has the tests, and the second group has their helpers. `recount`
 //! judges the reviews, and shares nothing with the library.

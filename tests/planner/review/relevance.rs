@@ -103,7 +103,7 @@ fn is_drained_or_held(service: &Service, review: &Review) -> bool {
     names.any(|name| name == service.address() || location.starts_with(&format!("{name}.")))
 }
 
-/// Whether a plan empties many services only because their score is 0: they are on several hosts,
+/// Whether a plan empties services only because their score is 0, and these are on several hosts
 /// and have over a quarter of the replicas.
 fn is_evacuation(scene: &Scene, review: &Review) -> bool {
     let old_load = |service: &Service| load(&scene.mapping, service.address());
@@ -123,7 +123,7 @@ fn is_evacuation(scene: &Scene, review: &Review) -> bool {
 }
 
 #[test]
-fn a_complete_plan_has_a_warning_exactly_if_it_empties_many_services_with_score_0() {
+fn a_complete_plan_has_a_warning_exactly_if_it_evacuates_services_with_score_0() {
     let mut seen = Tally::new();
     for_all_reviews(|scene, review| {
         let has_warning = review.find(Concern::Evacuation).is_some();

@@ -96,7 +96,7 @@ impl Operator<'_> {
 
     /// Removes the faults that a report names. Fails if one of its problems names no fault.
     fn remove_named_faults(&mut self, outcome: &Outcome) -> Verdict<()> {
-        // With three replicas or more, a third file can end the doubt about a damaged one.
+        // Only a pair may leave it in doubt which file is damaged: a third file would end the doubt.
         let may_doubt = self.player.stage.subjects.iter().all(|subject| subject.old.len() == 2);
         let defects = &mut self.player.defects;
         for problem in &outcome.problems {

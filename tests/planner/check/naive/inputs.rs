@@ -1,4 +1,5 @@
-//! Clusters and mappings for the check. They are larger and more broken than those of `instance/`.
+//! Clusters and mappings for the check. Their bases can have more replicas, and more faults, than
+//! those of `instance/`.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Tests that invalid lists of services are refused, with one example of each message.
+//! Tests that invalid lists of services are refused, with examples of each message.
 
 use std::error::Error;
 

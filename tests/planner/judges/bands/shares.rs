@@ -66,7 +66,8 @@ pub(crate) fn shares_beside(
     Some(shares)
 }
 
-/// The number of replicas that the available services divide between them.
+/// The number of replicas that the available services divide between them. These three cases are
+/// part of the definition of fair shares, in `docs/algorithm.md`.
 fn replicas_to_share(topology: &Topology, bases: usize, rules: Rules, absent: usize) -> usize {
     let replicas = usize::from(rules.replicas());
     let room = Room::new(topology, rules, bases);
@@ -75,11 +76,11 @@ fn replicas_to_share(topology: &Topology, bases: usize, rules: Rules, absent: us
     }
     // Not all replicas have room, but the absent ones need none.
     let present = (bases * replicas).saturating_sub(absent);
-    let room_of_one_base = Room::new(topology, rules, 1).of_cluster(topology.services());
-    if room_of_one_base + absent.div_ceil(bases) < replicas {
+    let room_under_caps = bases * Room::new(topology, rules, 1).of_cluster(topology.services());
+    if present >= room_under_caps + bases {
         return present;
     }
-    // With its absent replicas, a base can be complete. The services then share what fits.
+    // They exceed the caps by less than one replica for each base, so the services share what fits.
     present.min(room.of_cluster(topology.services()))
 }
 
@@ -176,6 +177,18 @@ mod tests {
         assert_eq!(shares(1, Level::Site), [3, 1, 2, 1].map(sevenths));
         assert_eq!(shares(3, Level::Site), [16, 8, 16, 8].map(Exact::whole));
         assert_eq!(shares(3, Level::Host), [12; 4].map(Exact::whole));
+    }
+
+    #[test]
+    fn absent_replicas_need_no_room() {
+        let topology = topology("a=h1.v b=h2.v");
+        let rules = Rules::new(3).unwrap();
+        let share_of_a = |absent| Some(shares_beside(&topology, digits(1), rules, absent)?["a"]);
+        // The two services have room for 32 of the 48 replicas.
+        assert_eq!(share_of_a(0), None);
+        assert_eq!(share_of_a(1), Some(Exact::whole(16)));
+        assert_eq!(share_of_a(16), Some(Exact::whole(16)));
+        assert_eq!(share_of_a(20), Some(Exact::whole(14)));
     }
 
     #[test]

@@ -128,6 +128,7 @@ fn moves_to_quorum(mapping: &PrefixMapping, caps: &Caps<'_>, base: Base) -> Opti
     // The search starts at 1, since no service can leave the base unless another one joins it.
     (1..=wanted).find(|new| {
         let up_after = up + new;
+        // Each new service replaces one that is down, and surplus services that are down leave too.
         let replicas_after = replicas.min(wanted).max(up_after);
         2 * up_after > replicas_after
     })

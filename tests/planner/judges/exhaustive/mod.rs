@@ -10,7 +10,7 @@ use itertools::Itertools;
 use meta0::{Base, PrefixMapping, Service};
 
 use self::choices::{Choices, Rating};
-pub(crate) use self::curve::{Left, Repairs, curve, misplaced};
+pub(crate) use self::curve::{Repairs, curve, misplaced};
 use crate::bands::{self, Bands, Distance};
 use crate::instance::{Instance, Leavers, Size, for_all, instances, satisfiable};
 use crate::judge::{Caps, Standing};

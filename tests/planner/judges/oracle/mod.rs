@@ -14,7 +14,8 @@ use crate::bands::{self, Bands, Distance};
 use crate::judge::{self, Caps, Rule, Standing};
 use crate::{domains, notation};
 
-/// A rebalance minimizes these three, in this order: each cost outweighs any sum of the next one.
+/// Within the maximum loads, a rebalance minimizes these three in this order: each cost outweighs
+/// any sum of the next one.
 const REBALANCE_COSTS: Costs =
     Costs { service_distance: 1 << 40, domain_distance: 1 << 20, moves: 1 };
 
@@ -30,7 +31,7 @@ pub(crate) struct Least {
     pub(crate) mapping: PrefixMapping,
     /// Whether some base loses a replica, and has no room for a replacement. A plan would keep this
     /// replica, so the other fields then say nothing about a plan.
-    pub(crate) takes_too_much: bool,
+    pub(crate) lacks_replacement: bool,
     /// Whether the replicas that may move have no room under the maximum loads.
     pub(crate) overloads: bool,
 }
@@ -136,7 +137,7 @@ impl Rebalance<'_> {
         Some(Least {
             distance: bands.distance(&judge::loads(&after, topology)),
             moves: judge::moves_between(before, &after) as u64,
-            takes_too_much: bases.any(|base| lacks_replacement(base, before, &after, &caps)),
+            lacks_replacement: bases.any(|base| lacks_replacement(base, before, &after, &caps)),
             overloads: solution.overloads,
             mapping: after,
         })
@@ -154,7 +155,8 @@ fn wanted_replicas(old: &Standing, kept: &Standing, rules: Rules) -> usize {
     lacking.max(lacking_up)
 }
 
-/// Whether a base has lost a replica that it needs.
+/// Whether a base has lost a replica that it needs: it ends short although it gave up a service, or
+/// it has too few replicas by [`takes_too_much`].
 fn lacks_replacement(
     base: Base,
     before: &PrefixMapping,

@@ -202,7 +202,7 @@ impl<'a> Task<'a> {
     fn cap(&self, base: &BaseTask<'_>, level: Level, member: ServiceIndex) -> usize {
         let domain = self.domain(level, member);
         let had = self.count_in(&base.holders, level, domain);
-        let mut smallest = (self.further_cap)(level, domain, had).min(u16::MAX.into());
+        let mut smallest = (self.further_cap)(level, domain, had);
         for rule in Rule::ALL {
             let Some(cap) = self.caps.by(rule, level, self.service(member)) else { continue };
             let cap = if base.waived.contains(&rule) { cap.max(had) } else { cap };

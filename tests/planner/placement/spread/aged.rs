@@ -1,7 +1,7 @@
 //! A mapping stays spread and mixed while its cluster grows and shrinks.
 //!
-//! A mapping is *spread* if no base is crowded, and *mixed* if no two hosts share many bases. The
-//! tests compare an aged mapping with a fresh bootstrap of the same hosts.
+//! A mapping is *spread* if hardly any base is crowded, and *mixed* if no two hosts share many
+//! bases. Some tests take a fresh bootstrap of the same hosts as their measure.
 
 use std::ops::Range;
 

@@ -1,7 +1,7 @@
 //! Counts the replicas of each base in each domain, and compares them with the even caps.
 //!
-//! The *even cap* of a domain is its fair share divided by the number of bases, rounded up. A base
-//! is *crowded* if it has more replicas in a domain.
+//! The *even cap* of a domain is its fair share divided by the number of bases, rounded up, and
+//! at least 1. A base is *crowded* if it has more replicas in a domain.
 
 use std::collections::BTreeMap;
 

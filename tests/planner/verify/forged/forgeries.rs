@@ -212,7 +212,7 @@ fn clear_certificate(forger: &mut Forger) {
 }
 
 /// Gives each change a wave of its own. In half of the plans, the changes of each base are also
-/// shuffled, and each new service replaces another old service than planned.
+/// shuffled, and exchange their old services.
 pub(crate) fn reorder_changes(forger: &mut Forger) {
     let mut changes = forger.changes();
     if forger.rng.random() {
