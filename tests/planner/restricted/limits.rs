@@ -58,6 +58,26 @@ fn a_plan_keeps_its_limit_and_makes_nearly_all_allowed_moves() {
 }
 
 #[test]
+fn a_plan_that_its_limit_cuts_short_is_not_minimal_and_counts_the_moves_that_are_left() {
+    let mut judged = 0;
+    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, .. } = &instance;
+        let options = unrestricted(&instance);
+        let needed = mapping.rebalance(topology, &options).unwrap().moves();
+        if needed == 0 {
+            return;
+        }
+
+        let plan = mapping.rebalance(topology, &options.max_moves(needed / 2)).unwrap();
+        assert!(!plan.is_minimal());
+        assert!(!plan.verify(mapping, topology).unwrap().is_minimal());
+        assert_eq!(plan.shortfall().unwrap().moves(), needed - plan.moves());
+        judged += 1;
+    });
+    assert_if_deep!(judged > 500, "{judged}");
+}
+
+#[test]
 fn a_plan_keeps_its_limit_per_base() {
     for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
         for per_base in 0..3 {
