@@ -145,13 +145,13 @@ fn table(rows: &[Vec<String>]) -> String {
     let column_width = |column: usize| rows.iter().map(|row| width(&row[column])).max().unwrap();
     let widths = (0..rows[0].len()).map(column_width).collect_vec();
 
-    let rule = format!("+{}+\n", widths.iter().map(|width| "-".repeat(width + 2)).join("+"));
+    let border = format!("+{}+\n", widths.iter().map(|width| "-".repeat(width + 2)).join("+"));
     let line = |row: &Vec<String>| {
         let pad =
             |(cell, wanted): (&String, &usize)| cell.clone() + &" ".repeat(wanted - width(cell));
         format!("| {} |\n", row.iter().zip(&widths).map(pad).join(" | "))
     };
-    format!("{rule}{}{rule}{}{rule}", line(&rows[0]), rows[1..].iter().map(line).join(""))
+    format!("{border}{}{border}{}{border}", line(&rows[0]), rows[1..].iter().map(line).join(""))
 }
 
 fn separated(rows: &[Vec<String>], separator: char, quotes_all: bool) -> String {
@@ -240,24 +240,24 @@ fn assert_rejected(list: impl AsRef<[u8]>, options: &str, words: &str) {
 
 #[test]
 fn a_table_that_may_lack_a_part_is_rejected() {
-    let rule = "+------+----------+-------+\n";
-    let head = format!("{rule}| Addr | Location | Score |\n{rule}");
+    let border = "+------+----------+-------+\n";
+    let head = format!("{border}| Addr | Location | Score |\n{border}");
     let row = "| a:1  | r.h      |    90 |\n";
     for (table, words) in [
         (
-            format!("{head}{row}|      | 1.v0     |       |\n{rule}"),
+            format!("{head}{row}|      | 1.v0     |       |\n{border}"),
             "line 5 continues the line above",
         ),
         (
-            format!("{rule}| Addr | Locat | Score |\n| | ion | |\n{rule}{row}{rule}"),
+            format!("{border}| Addr | Locat | Score |\n| | ion | |\n{border}{row}{border}"),
             "line 3 continues",
         ),
         (format!("+------+---\n-------+-------+\n{row}"), "line 2 continues the line above"),
-        (format!("{head}{row}"), "line 1 begins a table without its closing rule"),
-        (format!("{row}{rule}"), "line 1 begins a table without its first rule"),
-        (format!("{head}| a:1  | r.h      |\n{rule}"), "line 4 doesn't have the 3 cells"),
-        (format!("{head}{row}{rule}{row}{rule}"), "line 6 is below the closing rule"),
-        (format!("{head}{rule}"), "has no services"),
+        (format!("{head}{row}"), "line 1 begins a table without its bottom border"),
+        (format!("{row}{border}"), "line 1 begins a table without its top border"),
+        (format!("{head}| a:1  | r.h      |\n{border}"), "line 4 doesn't have the table's 3 cells"),
+        (format!("{head}{row}{border}{row}{border}"), "line 6 is below the bottom border"),
+        (format!("{head}{border}"), "has no services"),
     ] {
         assert_rejected(table, "", words);
     }
