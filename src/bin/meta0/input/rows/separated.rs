@@ -27,14 +27,18 @@ pub(super) fn find(text: &str) -> Option<Header> {
     let mut candidates = Vec::new();
     let mut start = 0;
     for (line, content) in (1..=ABOVE).zip(text.split_inclusive('\n')) {
-        for separator in SEPARATORS.into_iter().filter(|_| content.len() <= MAX_HEADER_BYTES) {
+        let line_start = start;
+        start += content.len();
+        if content.len() > MAX_HEADER_BYTES {
+            continue;
+        }
+        for separator in SEPARATORS {
             let first_record = reader(content, separator).into_records().flatten().next();
             let known = count_known(&cells_of(&first_record.unwrap_or_default()));
             if known > 0 {
-                candidates.push((known, Header { line, start, separator }));
+                candidates.push((known, Header { line, start: line_start, separator }));
             }
         }
-        start += content.len();
     }
     let (_, header) = candidates.into_iter().min_by_key(|&(known, _)| Reverse(known))?;
     Some(header)
