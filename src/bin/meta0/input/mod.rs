@@ -167,7 +167,7 @@ impl Input {
             | ServiceListError::Weight { text: number, .. }
                 if number.contains(',') =>
             {
-                failure.hint("write the number without a comma")
+                failure.hint("write the number without a comma: 1,500 can mean 1500 or 1.5")
             }
             ServiceListError::Weight { text: weight, .. } if weight.contains('.') => {
                 failure.hint("for decimals, give the key or column another name, and use --weight-from")

@@ -92,7 +92,8 @@ impl Columns {
         };
         for (index, name) in header.cells.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
             if let Some(earlier) = columns.add(name, index) {
-                let [first, second] = [earlier, index].map(|index| shortened(&header.cells[index]));
+                let first = shortened(&header.cells[earlier]);
+                let second = shortened(name);
                 let what = format!("has a column twice: {first:?} and {second:?}");
                 return Err(header.error(what, &["remove or rename one of them"]));
             }
@@ -274,8 +275,10 @@ impl Columns {
         match self.cell(row, Meaning::Part(level)) {
             Some(part) if part.contains('.') => {
                 let what = format!("has a dot in the {level} {:?}", shortened(part));
-                let hints =
-                    &["dots separate the parts of a location: leave out the domain, or write -"];
+                let hints = &[
+                    "dots separate the parts of a location",
+                    "leave out the domain, or replace each dot with a dash",
+                ];
                 Err(row.error(what, hints))
             }
             part => Ok(part),
@@ -293,7 +296,8 @@ impl Columns {
                 && let Some(part) = self.part(row, level)?
                 && location.token(level) != Some(part)
             {
-                let [text, part] = [text, part].map(shortened);
+                let text = shortened(text);
+                let part = shortened(part);
                 let what =
                     format!("has the location {text:?}, which contradicts its {level} {part:?}");
                 return Err(row.error(what, CONTRADICTION_HINTS));
