@@ -206,7 +206,11 @@ fn a_series_of_limited_plans_reaches_the_goal_with_few_extra_moves() {
         minimum.moves += complete.moves();
         minimum.plans += complete.moves().div_ceil(max_moves);
 
+        // Five plans should be enough. A planner that goes in circles must fail, and not hang.
+        let mut rounds = 0;
         loop {
+            rounds += 1;
+            assert!(rounds <= 100, "the series doesn't end");
             let plan = limited_plan(&instance, max_moves);
             instance.mapping = instance.mapping.apply(&plan).unwrap();
             actual.moves += plan.moves();
