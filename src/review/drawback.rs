@@ -5,6 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::concern::Concern;
+use super::guards::{Exposure, is_within};
 use super::setting::Setting;
 use crate::cluster::{Base, Level};
 use crate::impact::Harm;
@@ -12,6 +13,9 @@ use crate::util::{first_few, plural};
 
 /// The number of bases that a text names.
 const SHOWN_BASES: usize = 3;
+
+/// What stands between a fact and its reason.
+const BEFORE_REASON: &str = ": ";
 
 /// A fact that speaks against a plan. Prints as its text. Serializes as an object with its fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -38,6 +42,12 @@ pub struct Drawback {
     /// The loss that harms the bases, if it is about one.
     #[serde(skip)]
     pub(super) loss: Option<LossKind>,
+    /// The length of the fact in `text`, if a reason follows it.
+    #[serde(skip)]
+    pub(super) fact_length: Option<usize>,
+    /// Whether the plan has neither caused it nor made it worse.
+    #[serde(skip)]
+    pub(super) is_unchanged: bool,
 }
 
 /// How much a [`Drawback`] matters beside the others of its review. The most relevant sorts first.
@@ -100,6 +110,59 @@ impl Drawback {
         (loss.domains == 1).then_some(loss.level)
     }
 
+    /// The text without its [reason](Self::reason), for a headline.
+    #[must_use]
+    pub fn fact(&self) -> &str {
+        self.fact_length.and_then(|length| self.text.get(..length)).unwrap_or(&self.text)
+    }
+
+    /// The end of the text that says why the [fact](Self::fact) is so, if it has one.
+    #[must_use]
+    pub fn reason(&self) -> Option<&str> {
+        self.text.get(self.fact_length? + BEFORE_REASON.len()..)
+    }
+
+    /// Whether the loss of this drawback proves that of another. Both are about `state`.
+    ///
+    /// The loss of a rack does all the harm that the loss of one of its hosts does, and a loss that
+    /// destroys bases stops them too.
+    pub(super) fn implies(&self, other: &Self, state: &Exposure) -> bool {
+        let (Some(loss), Some(other_loss)) = (self.loss, other.loss) else { return false };
+        let is_part = other.names.iter().all(|domain| match self.names.as_slice() {
+            [] => state.harmed(loss.level, loss.harm, Some(domain)) > 0,
+            parts => parts.iter().any(|part| is_within(part, domain)),
+        });
+        let is_as_small = loss.level >= other_loss.level && loss.domains <= other_loss.domains;
+        let is_as_harmful = loss.harm == other_loss.harm || loss.harm == Harm::Dead;
+
+        // Without a name, the bases may be those of a domain elsewhere, or of several domains.
+        let is_total = other.concern == Concern::DataLoss && other.domain().is_none();
+        let mut bases = self.bases;
+        if loss.domains == 1 && !is_total {
+            bases = bases.min(state.harmed(loss.level, loss.harm, other.domain()).into());
+        }
+        is_part && is_as_small && is_as_harmful && bases >= other.bases
+    }
+
+    /// The lost domain of a loss. `None` stands for any domain of its level.
+    pub(super) fn domain(&self) -> Option<&str> {
+        self.names.first().map(String::as_str)
+    }
+
+    /// Whether two drawbacks of a review are the same finding.
+    pub(super) fn has_subject_of(&self, other: &Self) -> bool {
+        self.concern == other.concern && self.loss == other.loss && self.names == other.names
+    }
+
+    pub(super) fn destroys_bases(&self) -> bool {
+        self.loss.is_some_and(|loss| loss.harm == Harm::Dead)
+    }
+
+    /// Whether this is the note that weights have no effect. The others about weights name services.
+    pub(super) const fn ignores_weights(&self) -> bool {
+        matches!(self.concern, Concern::Weight) && self.names.is_empty()
+    }
+
     pub(super) fn note(concern: Concern, text: impl Into<String>) -> Self {
         Self {
             concern,
@@ -111,6 +174,8 @@ impl Drawback {
             obstacle: None,
             proposals: Vec::new(),
             loss: None,
+            fact_length: None,
+            is_unchanged: false,
         }
     }
 
@@ -143,8 +208,13 @@ impl Drawback {
         Self { loss: Some(loss), ..self }
     }
 
-    pub(super) fn with_relevance(self, relevance: Relevance) -> Self {
-        Self { relevance, ..self }
+    pub(super) fn because(self, reason: impl fmt::Display) -> Self {
+        let text = format!("{}{BEFORE_REASON}{reason}", self.text);
+        Self { fact_length: Some(self.text.len()), text, ..self }
+    }
+
+    pub(super) fn unchanged_if(self, is_unchanged: bool) -> Self {
+        Self { is_unchanged, ..self }
     }
 
     pub(super) fn with_names(self, names: impl IntoIterator<Item: Into<String>>) -> Self {

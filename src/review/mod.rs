@@ -145,6 +145,28 @@ impl Review {
         self.drawbacks.iter().find(|drawback| drawback.concern == concern)
     }
 
+    /// The advice against one of the drawbacks. If a loss has none of its own, this is the advice
+    /// against another loss that prevents both, as a cap for racks also protects against a host.
+    #[must_use]
+    pub fn advice_against(&self, drawback: &Drawback) -> Option<&Advice> {
+        let is_own = |advice: &&Advice| {
+            advice.drawback.as_ref().is_some_and(|target| target.has_subject_of(drawback))
+        };
+        let own = self.advice.iter().find(is_own);
+        own.or_else(|| self.advice.iter().find(|advice| advice.prevents_loss(drawback)))
+    }
+
+    /// For a bootstrap or a check: a loss of one domain that destroys bases, although a cap would
+    /// prevent this. It is no warning, since no plan causes it, so the verdict can be `Ok`.
+    #[must_use]
+    pub fn preventable_data_loss(&self) -> Option<&Drawback> {
+        if self.wish.has_moves() {
+            return None;
+        }
+        let losses = self.drawbacks.iter().filter(|drawback| drawback.destroys_bases());
+        losses.filter(|loss| self.advice_against(loss).is_some()).min_by_key(|loss| loss.relevance)
+    }
+
     pub(crate) fn warnings(&self) -> impl Iterator<Item = &Drawback> {
         self.drawbacks.iter().filter(|drawback| drawback.is_warning)
     }
@@ -173,7 +195,7 @@ impl Serialize for Review {
     }
 }
 
-/// The first word of a report. Serializes as in its JSON, such as `ok_but`.
+/// The judgement of a plan. Serializes as `verdict` in the JSON of a report, such as `ok_but`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

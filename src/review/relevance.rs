@@ -1,139 +1,99 @@
-//! Decides which drawbacks a person needs to read: each cause once, and one for the first line.
+//! Decides which drawbacks a person needs to read, and which one belongs in the first line.
 //!
-//! A finding sets the relevance that it has alone: it is minor if the plan doesn't change it, and
-//! a note is the main one if it may be in the first line. This file compares the drawbacks.
+//! A drawback is minor for only two reasons: the plan doesn't change it, or a shown one implies it.
 
-use super::{Advice, Concern, Drawback, Relevance, Review};
-use crate::impact::Harm;
+use std::cmp::Reverse;
+
+use super::{Concern, Drawback, Relevance, Review};
 
 impl Review {
-    /// Sets the final relevance of the drawbacks, also in the advice against them.
+    /// Sets the relevance of the drawbacks, also in the advice against them.
     pub(super) fn ranked(mut self) -> Self {
-        for place in 0..self.drawbacks.len() {
-            let (worse, rest) = self.drawbacks.split_at(place);
-            let (drawback, milder) = rest.split_first().expect("the place is in the list");
-            if worse.iter().any(|cause| self.explains(cause, drawback))
-                || milder.iter().any(|other| self.replaces(other, drawback))
-            {
-                self.drawbacks[place].relevance = Relevance::Minor;
-            }
-        }
-
-        let main = main_drawback(&self.drawbacks);
+        let shown = self.shown();
+        let main = self.main_warning(&shown).or_else(|| self.main_note(&shown));
         for (place, drawback) in self.drawbacks.iter_mut().enumerate() {
-            if Some(place) == main {
-                drawback.relevance = Relevance::Main;
-            } else if drawback.relevance == Relevance::Main {
-                drawback.relevance = Relevance::Normal;
-            }
+            let relevance = match main {
+                Some(main) if main == place => Relevance::Main,
+                _ if shown.contains(&place) => Relevance::Normal,
+                _ => Relevance::Minor,
+            };
             for copy in self.advice.iter_mut().filter_map(|advice| advice.drawback.as_mut()) {
-                if copy.concern == drawback.concern && copy.text == drawback.text {
-                    copy.relevance = drawback.relevance;
+                if copy.has_subject_of(drawback) {
+                    copy.relevance = relevance;
                 }
             }
+            drawback.relevance = relevance;
         }
         self
     }
 
-    /// Whether the reader of one drawback needs no line about a milder one.
+    /// The places of the drawbacks that aren't minor.
+    fn shown(&self) -> Vec<usize> {
+        let is_explained = |place: usize, causes: &[usize]| {
+            let mut others = causes.iter().filter(|&&other| other != place);
+            others.any(|&other| self.explains(&self.drawbacks[other], &self.drawbacks[place]))
+        };
+        let mut places: Vec<_> = (0..self.drawbacks.len()).collect();
+        places.retain(|&place| !self.drawbacks[place].is_unchanged);
+
+        // The mildest goes first, so of two drawbacks that explain each other the worse one stays.
+        let mut causes = places.clone();
+        for &place in places.iter().rev() {
+            if is_explained(place, &causes) {
+                causes.retain(|&other| other != place);
+            }
+        }
+        places.retain(|&place| !is_explained(place, &causes));
+        places
+    }
+
+    /// Whether the reader of one drawback needs no line about another.
     fn explains(&self, cause: &Drawback, effect: &Drawback) -> bool {
-        // A note never hides a warning.
-        if cause.relevance == Relevance::Minor || (effect.is_warning && !cause.is_warning) {
+        use Concern::{Crowded, Crowding, Load, Pair, Unequal, Weight};
+        if effect.is_warning && !cause.is_warning {
             return false;
         }
-        if effect.loss.is_some() {
-            let hides_advice =
-                self.advice_against(effect).is_some() && self.advice_against(cause).is_none();
-            return !hides_advice && loss_implies(cause, effect);
-        }
-
-        let is_cured = self
-            .advice_against(cause)
-            .is_some_and(|advice| advice.review.find(effect.concern).is_none());
+        let cure = |drawback| self.advice_against(drawback).filter(|advice| advice.is_advised());
+        let has_same_cure = cause.concern < effect.concern
+            && cure(cause).is_some_and(|advice| advice.review.find(effect.concern).is_none());
         match effect.concern {
             // Crowding matters because of losses. Beside a loss, it adds only its own hint.
-            Concern::Crowding | Concern::Crowded if cause.loss.is_some() => {
-                is_cured || self.advice_against(effect).is_none()
-            }
+            Crowding | Crowded if cause.loss.is_some() => has_same_cure || cure(effect).is_none(),
             // The note that weights have no effect answers the user's own option.
-            Concern::Weight if effect.relevance == Relevance::Main => false,
-            Concern::Crowding
-            | Concern::Load
-            | Concern::Unequal
-            | Concern::Weight
-            | Concern::Pair => is_cured,
-            _ => false,
+            Crowding | Load | Unequal | Weight | Pair => has_same_cure && !effect.ignores_weights(),
+            _ => cause.implies(effect, &self.exposure),
         }
     }
 
-    /// Whether `other` is about the same bases as a worse loss, and says what helps.
-    fn replaces(&self, other: &Drawback, loss: &Drawback) -> bool {
-        let has_only_advice =
-            self.advice_against(other).is_some() && self.advice_against(loss).is_none();
-        has_only_advice
-            && loss.loss.is_some()
-            && other.bases == loss.bases
-            && self.explains(other, loss)
+    /// The place of the worst of the `shown` warnings.
+    fn main_warning(&self, shown: &[usize]) -> Option<usize> {
+        let mut warnings = shown.iter().copied().filter(|&place| self.drawbacks[place].is_warning);
+        // Among new losses, the likeliest is the worst: that of the fewest and smallest domains.
+        let first = warnings.clone().min_by_key(|&place| {
+            let Drawback { concern, loss, .. } = self.drawbacks[place];
+            let new_loss = loss.filter(|_| concern == Concern::QuorumLoss);
+            (concern, new_loss.map(|loss| (loss.domains, Reverse(loss.level))))
+        })?;
+
+        // A new loss sorts before a larger one of the same kind, but may harm fewer bases.
+        let Drawback { loss, bases, .. } = self.drawbacks[first];
+        let is_larger =
+            |other: &Drawback| loss.is_some() && other.loss == loss && other.bases > bases;
+        warnings.find(|&place| is_larger(&self.drawbacks[place])).or(Some(first))
     }
 
-    fn advice_against(&self, drawback: &Drawback) -> Option<&Advice> {
-        self.advice.iter().filter(|advice| advice.is_advised()).find(|advice| {
-            advice.drawback.as_ref().is_some_and(|other| other.text == drawback.text)
-        })
-    }
-}
-
-/// Whether a loss follows from a worse one in the same state.
-fn loss_implies(worse: &Drawback, other: &Drawback) -> bool {
-    let (Some(worse_loss), Some(other_loss)) = (worse.loss, other.loss) else { return false };
-    // A drawback without a name is about all domains of its level.
-    let overlaps = match (worse.names.first(), other.names.first()) {
-        (Some(one), Some(another)) => contains(one, another) || contains(another, one),
-        _ => true,
-    };
-    if !overlaps || worse_loss.domains != other_loss.domains {
-        return false;
-    }
-    let has_same_bases = worse.bases == other.bases;
-    match (worse_loss.harm, other_loss.harm) {
-        // A loss that destroys bases stops them too.
-        (Harm::Dead, Harm::WithoutQuorum) => {
-            let is_coarser = other_loss.level < worse_loss.level;
-            other_loss.level == worse_loss.level || (is_coarser && has_same_bases)
-        }
-        (Harm::WithoutQuorum, Harm::Dead) => false,
-        // The loss of a host is a part of the loss of its rack.
-        _ => has_same_bases,
-    }
-}
-
-/// Whether a domain is another, or has it as a part.
-fn contains(domain: &str, part: &str) -> bool {
-    part.strip_prefix(domain).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-}
-
-/// The place of the drawback for the first line: the worst warning, or else a note that may be
-/// there.
-fn main_drawback(drawbacks: &[Drawback]) -> Option<usize> {
-    let shown = || {
-        drawbacks.iter().enumerate().filter(|(_, drawback)| drawback.relevance != Relevance::Minor)
-    };
-    let Some((first_place, first)) = shown().find(|(_, drawback)| drawback.is_warning) else {
-        let notes = shown().filter(|(_, note)| note.relevance == Relevance::Main);
+    /// The place of the `shown` note that the reader of `OK` expects least, if there is one.
+    fn main_note(&self, shown: &[usize]) -> Option<usize> {
+        let is_about_mapping = self.is_clean() && !self.wish.has_moves();
+        let notes = shown.iter().map(|&place| (place, &self.drawbacks[place]));
+        let surprises = notes.filter(|(_, note)| match note.concern {
+            Concern::DataAtRisk | Concern::WorstLoss => is_about_mapping,
+            Concern::VitalHost => true,
+            // The loss of several domains is too unlikely for the first line.
+            _ => note.lost_level().is_some() || note.ignores_weights(),
+        });
         // Whoever gives weights wants to know first that they have no effect, unless data is at risk.
-        let is_urgent = |note: &Drawback| {
-            note.concern == Concern::Weight || note.loss.is_some_and(|loss| loss.harm == Harm::Dead)
-        };
-        return notes.min_by_key(|(_, note)| !is_urgent(note)).map(|(place, _)| place);
-    };
-
-    // A new loss sorts before a larger one of the same kind, but may harm fewer bases.
-    let is_larger = |other: &Drawback| {
-        other.is_warning
-            && other.loss.is_some()
-            && other.loss == first.loss
-            && other.bases > first.bases
-    };
-    let larger = shown().find(|(_, other)| is_larger(other));
-    Some(larger.map_or(first_place, |(place, _)| place))
+        let is_urgent = |note: &Drawback| note.destroys_bases() || note.ignores_weights();
+        surprises.min_by_key(|(_, note)| !is_urgent(note)).map(|(place, _)| place)
+    }
 }

@@ -42,10 +42,24 @@ pub struct Advice {
 
 impl Advice {
     /// False if the settings only even out loads, and are less safe. That is never worth a risk.
+    /// Advice that lets weights take effect is an exception, since the user has asked for them.
     #[must_use]
     pub const fn is_advised(&self) -> bool {
         use Concern::{Balance, Load, Unequal, Weight};
-        self.risks.is_empty() || !matches!(self.concern, Load | Unequal | Weight | Balance)
+        let is_asked_for = matches!(&self.drawback, Some(drawback) if drawback.ignores_weights());
+        let is_about_loads = matches!(self.concern, Load | Unequal | Weight | Balance);
+        self.risks.is_empty() || is_asked_for || !is_about_loads
+    }
+
+    /// Whether this is advice against a loss, after which the loss of `other` harms no base either.
+    pub(super) fn prevents_loss(&self, other: &Drawback) -> bool {
+        let Some(loss) = other.loss else { return false };
+        let result = &self.review.exposure;
+        let is_harmless = match loss.domains {
+            1 => result.harmed(loss.level, loss.harm, other.domain()) == 0,
+            domains => result.tolerated(loss.level) >= Some(domains),
+        };
+        is_harmless && self.drawback.as_ref().is_some_and(|drawback| drawback.loss.is_some())
     }
 }
 

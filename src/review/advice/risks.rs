@@ -3,14 +3,15 @@
 use crate::cluster::{Level, Rules};
 use crate::impact::Harm;
 use crate::review::findings::{has_level, loss_warnings};
-use crate::review::guards::{Baseline, Decline};
+use crate::review::guards::{Baseline, Decline, Exposure};
 use crate::review::{Concern, Drawback, Review};
 use crate::util::plural;
 
 /// The risks of the `new` result that the `old` one doesn't have, the worst first.
 pub(super) fn of_advice(old: &Review, new: &Review) -> Vec<Drawback> {
     let decline = Decline::new(&old.exposure, new.state());
-    let mut risks = loss_warnings(&decline, &new.target, Baseline::WithoutAdvice);
+    let mut risks =
+        without_implied(loss_warnings(&decline, Baseline::WithoutAdvice), &new.exposure);
     if risks.is_empty()
         && let Some(risk) = while_services_are_down(old, new)
     {
@@ -29,6 +30,17 @@ pub(super) fn of_advice(old: &Review, new: &Review) -> Vec<Drawback> {
         }
     }
     risks.sort_by_key(|risk| risk.concern);
+    risks
+}
+
+/// The risks that no other risk implies.
+fn without_implied(mut risks: Vec<Drawback>, state: &Exposure) -> Vec<Drawback> {
+    for place in (0..risks.len()).rev() {
+        let risk = risks.remove(place);
+        if !risks.iter().any(|other| other.implies(&risk, state)) {
+            risks.insert(place, risk);
+        }
+    }
     risks
 }
 
@@ -58,6 +70,7 @@ pub(super) fn of_remedy(refused: Rules, new: &Review) -> Vec<Drawback> {
             risks.push(drawback.clone().without_proposals());
         }
     }
+    let mut risks = without_implied(risks, &new.exposure);
     let warns_of_loss = new.warnings().any(|warning| warning.concern.is_loss());
     if !warns_of_loss
         && let Some(risk) =

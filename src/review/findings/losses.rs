@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::cluster::{InputError, Level, RulesError, Topology};
+use crate::cluster::{InputError, Level, RulesError};
 use crate::impact::Harm;
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
 use crate::review::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
-use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::plural;
 
 /// A loss that does more harm in one state than in another.
@@ -19,22 +19,11 @@ enum Loss<'a> {
 }
 
 impl<'a> Loss<'a> {
-    /// The losses of a comparison that are worth a sentence, the worst first.
-    fn selected(decline: &'a Decline, topology: &Topology) -> Vec<Self> {
-        // A base in one host is in one rack too, so a coarser level says more only with more bases.
-        let mut confined: Vec<_> = decline.confined.iter().rev().collect();
-        confined.dedup_by(|coarser, finer| coarser.bases <= finer.bases);
-        let mut selected: Vec<_> = confined.into_iter().map(Self::Destroys).collect();
-
-        // Two levels with equally many domains have the same losses.
-        let mut stops: Vec<_> = decline.losses.iter().collect();
-        stops.dedup_by_key(|loss| topology.domains(loss.level).len());
-        selected.extend(stops.into_iter().map(Self::Stops));
-
-        let is_implied = |loss: &WorstLoss| decline.grown.iter().any(|other| implies(other, loss));
-        let grown = decline.grown.iter().filter(|loss| !is_implied(loss));
-        selected.extend(grown.map(Self::Grown));
-        selected
+    /// The losses of a comparison, the worst first.
+    fn all(decline: &'a Decline) -> impl Iterator<Item = Self> {
+        let destroys = decline.confined.iter().rev().map(Self::Destroys);
+        let stops = decline.losses.iter().map(Self::Stops);
+        destroys.chain(stops).chain(decline.grown.iter().map(Self::Grown))
     }
 
     fn warning(self, baseline: Baseline) -> Drawback {
@@ -70,30 +59,16 @@ impl Drawback {
     }
 }
 
-/// Whether `loss` says all that another loss says. With the same numbers of bases, the loss of a
-/// finer domain says more, and so does a loss that destroys the bases.
-fn implies(loss: &WorstLoss, other: &WorstLoss) -> bool {
-    let has_same_numbers = loss.bases == other.bases && loss.before == other.before;
-    let is_as_fine = loss.level >= other.level;
-    let is_as_harmful = loss.harm == other.harm || loss.harm == Harm::Dead;
-    loss != other && has_same_numbers && is_as_fine && is_as_harmful
-}
-
 /// The warnings for a comparison of two states, without proposals.
-pub(in crate::review) fn loss_warnings(
-    decline: &Decline,
-    topology: &Topology,
-    baseline: Baseline,
-) -> Vec<Drawback> {
-    Loss::selected(decline, topology).into_iter().map(|loss| loss.warning(baseline)).collect()
+pub(in crate::review) fn loss_warnings(decline: &Decline, baseline: Baseline) -> Vec<Drawback> {
+    Loss::all(decline).map(|loss| loss.warning(baseline)).collect()
 }
 
 impl Case<'_> {
     /// The losses that harm more bases after the plan than before, each with a cap against it.
     pub(super) fn losses(&self, review: &Review) -> Vec<Drawback> {
         let decline = review.safety.decline();
-        let losses = Loss::selected(&decline, &review.target);
-        losses.into_iter().map(|loss| self.loss_drawback(loss, review)).collect()
+        Loss::all(&decline).map(|loss| self.loss_drawback(loss, review)).collect()
     }
 
     /// The drawback for a loss, with a proposal or with the reason why there is none.
@@ -104,11 +79,10 @@ impl Case<'_> {
             Loss::Stops(loss) => self.against_quorum_loss(loss),
             Loss::Grown(loss) => {
                 drawback.is_warning = !is_rounding(loss);
-                drawback.relevance = Relevance::Main;
                 // Read alone, the count of a milder domain would pass for the worst one.
                 if loss.bases < review.exposure.harmed(loss.level, loss.harm, None) {
-                    let cause = format!("more bases depend on a single {}", loss.level);
-                    drawback.text = format!("{cause}: {}", drawback.text);
+                    let fact = format!("more bases depend on a single {}", loss.level);
+                    drawback = Drawback { text: fact, ..drawback }.because(loss);
                 }
                 return drawback.with_proposals(self.against_loss(loss, review));
             }

@@ -5,7 +5,8 @@ use std::slice;
 use crate::cluster::{Level, Service};
 use crate::plan::Plan;
 use crate::review::case::Case;
-use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
+use crate::review::guards::CROWDED;
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, first_few, grouped, plural};
 
 /// The numbers by which advice raises a limit on moves. If they are too small, it drops the limit.
@@ -68,7 +69,11 @@ impl Case<'_> {
         proposals.push(Proposal::new(hold, effect));
 
         let text = format!("a rebalance moves all replicas off {absent}, where no service is up");
-        Some(Drawback::note(Concern::Absent, text).with_names(names).with_proposals(proposals))
+        // A check moves nothing. A hold matters to its reader only if another repair can't wait.
+        let down = self.topology.services().iter().filter(|service| !service.is_up()).count();
+        let is_idle = self.wish.is_check() && self.select(&names).len() == down;
+        let note = Drawback::note(Concern::Absent, text).unchanged_if(is_idle);
+        Some(note.with_names(names).with_proposals(proposals))
     }
 
     /// A setting, after the [change to a rebalance](Self::as_rebalance) if the wish needs one.
@@ -110,10 +115,10 @@ impl Case<'_> {
         }
         let are = if bases == 1 { "is" } else { "are" };
         let subject = plural(bases, "base");
-        let text = format!("{subject} {are} crowded: more replicas share a domain than necessary");
         let spread = Proposal::new(self.in_rebalance(Setting::Spread(true)), "spreads them");
-        let relevance = if self.wish.has_moves() { Relevance::Minor } else { Relevance::Normal };
-        let note = Drawback::note(Concern::Crowded, text).with_relevance(relevance);
+        let note = Drawback::note(Concern::Crowded, format!("{subject} {are} crowded"))
+            .because(CROWDED)
+            .unchanged_if(self.wish.has_moves());
         Some(note.with_bases(bases).with_proposals([spread]))
     }
 

@@ -8,7 +8,7 @@ use crate::placement::Shares;
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
 use crate::review::guards::SEARCH_STEPS;
-use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::plural;
 
 impl Drawback {
@@ -72,14 +72,11 @@ impl Case<'_> {
             && let Some(note) = vital_host(target, rules, &safety.check_after, &safety.spread_after)
         {
             // A plan that makes a host vital has a warning instead.
-            let relevance = if self.wish.has_moves() { Relevance::Minor } else { Relevance::Main };
-            notes.push(self.with_worst_host(note, review).with_relevance(relevance));
+            notes.push(self.with_worst_host(note, review).unchanged_if(self.wish.has_moves()));
         }
-        if let Some(mut note) = unequal_loads(target, self.mapping.digits(), rules) {
-            if note.relevance != Relevance::Main && !self.is_about_shares(review) {
-                note.relevance = Relevance::Minor;
-            }
-            notes.push(note);
+        if let Some(note) = unequal_loads(target, self.mapping.digits(), rules) {
+            let is_news = note.ignores_weights() || self.is_about_shares(review);
+            notes.push(note.unchanged_if(!is_news));
         }
 
         if self.wish.is_check() {
@@ -204,8 +201,6 @@ fn degradation(review: &Review) -> Option<Drawback> {
     let effect = format!("makes the loss of {domains} harmless");
     let proposal = Proposal::new([Setting::Degradation(losses)], effect).at(level);
     let loss = LossKind { level, domains: losses.into(), harm: Harm::WithoutQuorum };
-    // The loss of several domains is too unlikely for the first line.
-    let relevance = if losses == 1 { Relevance::Main } else { Relevance::Normal };
-    let note = Drawback::note(Concern::Degradation, text).with_relevance(relevance);
+    let note = Drawback::note(Concern::Degradation, text);
     Some(note.with_loss(loss).with_bases(bases).with_proposals([proposal]))
 }

@@ -5,7 +5,7 @@ use std::num::NonZeroU16;
 use crate::check::{CheckReport, ServiceLoad};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Topology, service_label};
 use crate::placement::Shares;
-use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, plural};
 
 /// The minimum ratio of two loads that is a drawback, in percent.
@@ -135,19 +135,18 @@ pub(super) fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) ->
         None => limiting_cap(cluster, digits, by_service.rules, &best.shares, best.low),
     };
 
-    let high = Shown(service_label(cluster.at(current.high).address()));
-    let low = Shown(service_label(cluster.at(current.low).address()));
+    let names = [current.high, current.low].map(|service| cluster.at(service).address());
+    let [high, low] = names.map(|name| Shown(service_label(name)));
     let fact = format!("{high} gets {} the load of {low}", current.times());
     let note = if current.ignores_weights {
-        Drawback::note(Concern::Weight, format!("weights have no effect: {cause}"))
-            .with_relevance(Relevance::Main)
+        Drawback::note(Concern::Weight, "weights have no effect")
     } else if has_weights {
-        Drawback::note(Concern::Weight, format!("for its weight, {fact}: {cause}"))
+        Drawback::note(Concern::Weight, format!("for its weight, {fact}")).with_names(names)
     } else {
-        Drawback::note(Concern::Unequal, format!("{fact}: {cause}"))
+        Drawback::note(Concern::Unequal, fact).with_names(names)
     };
     let proposal = promise.map(|promise| Proposal::new(by_service.settings, promise));
-    Some(note.with_proposals(proposal))
+    Some(note.because(cause).with_proposals(proposal))
 }
 
 /// The level at which each service gets a load by its weight. `None` is the whole cluster: equal

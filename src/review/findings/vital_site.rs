@@ -7,7 +7,7 @@ use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::mapping::PrefixMapping;
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
-use crate::review::{Concern, Drawback, Proposal, Relevance, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, plural};
 
 /// Further moves are few if they are at most one in this many moves of the plan.
@@ -63,7 +63,8 @@ impl Case<'_> {
                 }
                 // A cap for one site passes its bases on to the others. It is only the last resort.
                 let for_all_sites = self.against_all_sites(&vital[0], review);
-                return for_all_sites.or(Some(note.with_relevance(Relevance::Minor)));
+                let before = self.exposure().harmed(Level::Site, Harm::WithoutQuorum, Some(name));
+                return for_all_sites.or(Some(note.unchanged_if(site.hurt() <= before)));
             }
         }
         None
@@ -125,7 +126,6 @@ fn site_note(site: &DomainsLost, caps: Setting) -> Option<Drawback> {
     let text = format!("the loss of site {} would stop {stopped}", Shown(name));
     let effect = format!("makes the loss of site {} harmless", Shown(name));
     let note = Drawback::note(Concern::VitalSite, text)
-        .with_relevance(Relevance::Main)
         .with_loss(LossKind::single(Level::Site, Harm::WithoutQuorum))
         .with_bases(site.hurt())
         .with_names([name]);

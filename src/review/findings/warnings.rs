@@ -7,6 +7,7 @@ use crate::check::{BreachKind, CheckOptions, ServiceLoad};
 use crate::cluster::{Base, Level};
 use crate::plan::WithoutSteps;
 use crate::review::case::Case;
+use crate::review::guards::CROWDED;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, first_few, grouped, plural};
 
@@ -76,16 +77,13 @@ impl Case<'_> {
         if left > 0 && !has_begun {
             return None;
         }
-        let text = format!(
-            "{} would be emptied because their score is 0: they hold {} of {}",
-            plural(names.len() as u64, "service"),
-            grouped(replicas),
-            plural(all_replicas, "replica")
-        );
+        let services = plural(names.len() as u64, "service");
+        let text = format!("{services} would be emptied because their score is 0");
+        let held =
+            format!("they hold {} of {}", grouped(replicas), plural(all_replicas, "replica"));
         let unlock = Proposal::new([Setting::UnlockScore(names.clone())], "keeps them in use");
-        Some(
-            Drawback::warning(Concern::Evacuation, text).with_names(names).with_proposals([unlock]),
-        )
+        let warning = Drawback::warning(Concern::Evacuation, text).because(held);
+        Some(warning.with_names(names).with_proposals([unlock]))
     }
 
     fn without_quorum(&self, review: &Review) -> Option<Drawback> {
@@ -133,13 +131,13 @@ impl Case<'_> {
         }
         // A half-changed base has one replica too many.
         let has_excess = review.safety.check_before.count(BreachKind::Excess) > 0;
-        let text = match &self.shared.run {
-            Some(run) if run.is_running => format!("a run is under way: {}", run.mark),
-            Some(run) if has_excess => format!("a run was interrupted: {}", run.mark),
-            None if has_excess && !self.states_replicas => self.signs_of_run()?,
-            _ => return None,
-        };
-        Some(Drawback::warning(Concern::Running, text))
+        let warning = |text: &str| Drawback::warning(Concern::Running, text);
+        match &self.shared.run {
+            Some(run) if run.is_running => Some(warning("a run is under way").because(&run.mark)),
+            Some(run) if has_excess => Some(warning("a run was interrupted").because(&run.mark)),
+            None if has_excess && !self.states_replicas => Some(warning(&self.signs_of_run()?)),
+            _ => None,
+        }
     }
 
     /// The sentence about the bases with one replica too many. `None` unless there are some, and
@@ -165,25 +163,25 @@ impl Case<'_> {
         }
         let bases = review.safety.check_before.count(BreachKind::Excess);
         let removals = plural(review.plan.removals() as u64, "replica");
+        let note = Drawback::note(Concern::Removals, format!("this plan removes {removals}"));
         if bases == 0 {
-            let text = format!("this plan removes {removals}");
-            return Some(Drawback::note(Concern::Removals, text));
+            return Some(note);
         }
 
         let subject = plural(bases, "base");
         let have = if bases == 1 { "has" } else { "have" };
         let wanted = self.options.rules.replicas();
-        let text = format!("this plan removes {removals}: {subject} {have} more than {wanted}");
+        let note = note.because(format!("{subject} {have} more than {wanted}")).with_bases(bases);
         // A run explains extra replicas better than a forgotten option.
         if self.states_replicas || self.shared.run.is_some() {
-            return Some(Drawback::note(Concern::Removals, text).with_bases(bases));
+            return Some(note);
         }
 
         // A user who adds replicas step by step, and forgets the option, would remove them again.
         let max_replicas = self.mapping.rows().map(<[_]>::len).max();
         let settings = max_replicas.and_then(|replicas| self.more_replicas(replicas));
         let keep = settings.map(|settings| Proposal::new(settings, "keeps these replicas"));
-        Some(Drawback::warning(Concern::Removals, text).with_bases(bases).with_proposals(keep))
+        Some(Drawback { is_warning: true, ..note }.with_proposals(keep))
     }
 
     fn last_copies(&self, review: &Review) -> Option<Drawback> {
@@ -196,7 +194,7 @@ impl Case<'_> {
     fn crowding(&self, review: &Review) -> Option<Drawback> {
         let text = review.safety.crowding()?;
         let bases = review.safety.crowded as u64;
-        let warning = Drawback::warning(Concern::Crowding, text).with_bases(bases);
+        let warning = Drawback::warning(Concern::Crowding, text).because(CROWDED).with_bases(bases);
         if self.options.rules.is_spread() {
             return Some(warning);
         }

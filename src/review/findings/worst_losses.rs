@@ -6,7 +6,7 @@ use crate::mapping::PrefixMapping;
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
 use crate::review::guards::{Exposure, SEARCH_STEPS, WorstLoss};
-use crate::review::{Concern, Drawback, Relevance, Review, Setting};
+use crate::review::{Concern, Drawback, Review, Setting};
 use crate::util::{Shown, plural};
 
 impl Case<'_> {
@@ -14,15 +14,15 @@ impl Case<'_> {
     pub(super) fn worst_losses(&self, review: &Review) -> Vec<Drawback> {
         let mut notes: Vec<Drawback> = Vec::new();
         for loss in self.notable_losses(review) {
-            // The same number of bases is the same loss, seen at another level or by another
-            // drawback. But a loss that only stops them doesn't tell of their data.
-            let names_loss = |other: &Drawback| {
-                let is_as_harmful =
-                    |kind: LossKind| kind.harm == loss.harm || kind.harm == Harm::Dead;
-                other.loss.is_some_and(is_as_harmful) && other.bases == u64::from(loss.bases)
+            let note = self.loss_note(&loss, review);
+            let is_same = |other: &Drawback| {
+                let has_as_much_help = note.proposals.is_empty() || !other.proposals.is_empty();
+                other.loss == note.loss
+                    && other.implies(&note, &review.exposure)
+                    && has_as_much_help
             };
-            if !review.drawbacks.iter().chain(&notes).any(names_loss) {
-                notes.push(self.loss_note(&loss, review));
+            if !review.drawbacks.iter().chain(&notes).any(is_same) {
+                notes.push(note);
             }
         }
         notes
@@ -37,41 +37,32 @@ impl Case<'_> {
         let text = if has_comparison { loss.to_string() } else { loss.effect() };
         let note = Drawback::note(concern, text).about(loss);
         if self.wish.has_moves() {
-            let has_grown = loss.bases > loss.before;
-            return note.with_relevance(if has_grown {
-                Relevance::Normal
-            } else {
-                Relevance::Minor
-            });
+            return note.unchanged_if(loss.bases <= loss.before);
         }
-        // The problems of a mapping come before its risks. Only data at risk gets a line beside them.
+        // The repair of a mapping comes before new caps, unless data is at risk.
         if !review.is_clean() && loss.harm == Harm::WithoutQuorum {
-            return note.with_relevance(Relevance::Minor);
+            return note;
         }
 
         let mut proposal = self.against_loss(loss, review);
         if let Some(proposal) = &mut proposal {
             proposal.settings = Setting::merged(self.as_rebalance().as_slice(), &proposal.settings);
         }
-        let relevance = if review.is_clean() { Relevance::Main } else { Relevance::Normal };
-        note.with_relevance(relevance).with_proposals(proposal)
+        note.with_proposals(proposal)
     }
 
-    /// The worst losses at the levels of warnings, and at the coarsest level that has several
-    /// domains.
+    /// The worst loss of data at each level, and the worst losses at the levels of warnings and at
+    /// the coarsest level that has several domains.
     fn notable_losses(&self, review: &Review) -> Vec<WorstLoss> {
         let worst = |level, harm| review.exposure.worst_loss(self.exposure(), level, harm);
-        let coarsest = |harm| {
-            let loss = Level::ALL.into_iter().find_map(|level| worst(level, harm))?;
-            self.is_up(&loss).then_some(loss)
-        };
         let safety = &review.safety;
         let rules = self.options.rules;
         let mut losses = Vec::new();
 
         // Each loss destroys single replicas.
         if rules.replicas() > 1 {
-            losses.extend(coarsest(Harm::Dead));
+            let destructive = Level::ALL.into_iter().filter_map(|level| worst(level, Harm::Dead));
+            losses.extend(destructive.filter(|loss| self.is_up(loss)));
         }
         // A warning that names a domain is about a new loss, which may not be the worst loss.
         if let Some(finest) = safety.confined.last()
@@ -81,7 +72,9 @@ impl Case<'_> {
         }
         // With up to 2 replicas, each loss stops bases.
         if rules.quorum() < rules.replicas() {
-            losses.extend(coarsest(Harm::WithoutQuorum));
+            let coarsest =
+                Level::ALL.into_iter().find_map(|level| worst(level, Harm::WithoutQuorum));
+            losses.extend(coarsest.filter(|loss| self.is_up(loss)));
         }
 
         let named_domains = safety.losses.iter().filter(|loss| !loss.domains.is_empty());
@@ -108,7 +101,7 @@ impl Drawback {
     pub fn recounted(&self, mapping: &PrefixMapping, topology: &Topology) -> Option<Self> {
         let loss = self.loss?;
         let LossKind { level, domains, harm } = loss;
-        let name = self.names.first().map(String::as_str);
+        let name = self.domain();
         let bases = if domains == 1 {
             Exposure::new(mapping, topology).harmed(level, harm, name)
         } else {

@@ -90,13 +90,18 @@ impl Exposure {
         Some(pair.loss(worst, harm))
     }
 
-    /// The number of bases that the loss of a named domain harms. Without a name, that of the worst
-    /// domain of the level.
+    /// The number of bases that the worst loss of one domain of a level harms. With a name, only
+    /// this domain and its parts count.
     pub(crate) fn harmed(&self, level: Level, harm: Harm, name: Option<&str>) -> u32 {
         let domains = self.at(level).domains.iter();
-        let named = domains.filter(|domain| name.is_none_or(|name| *domain.name == *name));
+        let named = domains.filter(|domain| name.is_none_or(|name| is_within(&domain.name, name)));
         named.map(|domain| domain.all(harm)).max().unwrap_or(0)
     }
+}
+
+/// Whether a domain is another, or a part of it.
+pub(crate) fn is_within(part: &str, domain: &str) -> bool {
+    part.strip_prefix(domain).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 /// One level of two states.

@@ -11,5 +11,6 @@ pub use decline::{Confined, ToleranceDrop, WorstLoss};
 pub use mistakes::Mistake;
 pub use safety::Safety;
 
-pub(crate) use decline::{Baseline, Decline, SEARCH_STEPS, State};
+pub(crate) use decline::{Baseline, Decline, SEARCH_STEPS, State, is_within};
 pub(crate) use exposure::Exposure;
+pub(crate) use safety::CROWDED;

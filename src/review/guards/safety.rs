@@ -15,6 +15,9 @@ use crate::options::RebalanceOptions;
 use crate::plan::{ApplyError, Plan};
 use crate::util::plural;
 
+/// The reason why a base counts as crowded.
+pub(crate) const CROWDED: &str = "more replicas share a domain than necessary";
+
 /// The number of examples of each kind of breach in the checks.
 const EXAMPLES: usize = 3;
 
@@ -160,7 +163,7 @@ impl Safety {
             return None;
         }
         let bases = plural(self.crowded as u64, "base");
-        Some(format!("this plan crowds {bases}: more replicas share a domain than necessary"))
+        Some(format!("this plan crowds {bases}"))
     }
 }
 
@@ -173,7 +176,7 @@ impl fmt::Display for Safety {
         lines.extend(self.losses.iter().map(ToString::to_string));
         lines.extend(self.grown.iter().map(ToString::to_string));
         if let Some(crowding) = self.crowding() {
-            lines.push(crowding);
+            lines.push(format!("{crowding}: {CROWDED}"));
         }
         f.write_str(&lines.join("\n"))
     }

@@ -6,7 +6,7 @@ use meta0::review::{Concern, Drawback, Relevance, Review};
 use meta0::{Level, Service};
 
 use super::claim::Claim;
-use super::recount::{LEVELS, Loss, Replicas, load};
+use super::recount::{LEVELS, Loss, Replicas, depth_of, load};
 use super::sample::{Tally, for_all_reviews};
 use super::scene::{Operation, Scene};
 
@@ -69,6 +69,44 @@ fn a_plan_shows_a_warning_if_a_loss_destroys_more_bases() {
         }
     });
     assert_if_deep!(seen > 0);
+}
+
+#[test]
+fn a_plan_shows_the_smallest_domain_whose_loss_it_makes_fatal() {
+    let mut seen = Tally::new();
+    for_all_reviews(|scene, review| {
+        if scene.operation == Operation::Bootstrap {
+            return;
+        }
+        let before = Replicas::new(&scene.mapping, &scene.topology);
+        let after = Replicas::after(review);
+        for loss in Loss::all().filter(|&loss| before.worst(loss) == 0 && after.worst(loss) > 0) {
+            let is_as_small = |claim: &Claim| depth_of(claim.loss.level) >= depth_of(loss.level);
+            let mut claims = shown(review).filter_map(Claim::read).filter(is_as_small);
+            assert!(claims.any(|claim| claim.covers(loss, &after)), "{loss:?}");
+            seen.add(loss.level);
+        }
+    });
+    seen.assert_has([Level::Site, Level::Rack, Level::Host]);
+}
+
+#[test]
+fn a_warning_about_a_loss_is_minor_only_beside_a_loss_that_is_as_small_and_as_harmful() {
+    for_all_reviews(|_, review| {
+        for hidden in Claim::read_all(&review.drawbacks) {
+            if !hidden.drawback.is_warning || hidden.drawback.relevance != Relevance::Minor {
+                continue;
+            }
+            let implies = |claim: Claim| {
+                claim.drawback.is_warning
+                    && claim.domains <= hidden.domains
+                    && depth_of(claim.loss.level) >= depth_of(hidden.loss.level)
+                    && (claim.loss.harm == hidden.loss.harm || claim.loss.harm == Harm::Dead)
+                    && claim.drawback.bases >= hidden.drawback.bases
+            };
+            assert!(shown(review).filter_map(Claim::read).any(implies), "{hidden:?}");
+        }
+    });
 }
 
 #[test]
