@@ -218,13 +218,13 @@ fn the_sites_are_forgotten() {
     };
 
     let report = run("", 0);
-    assert!(report.starts_with("OK, BUT the loss of one site would stop 8 bases "), "{report}");
+    assert!(report.starts_with("OK, BUT the loss of one rack would stop 8 bases "), "{report}");
     assert!(report.contains("\n  hint: --at-most site=1 "), "{report}");
     run("--strict --plan plan.json", 1);
     // Whoever is handed the plan alone hears of it too.
     let verify = "plan verify plan.json --services s.json --mapping m.json";
     let verified = answer(meta0(verify).current_dir(&folder), 0);
-    assert!(verified.contains("\nwarning: the loss of one site would stop 8 bases "), "{verified}");
+    assert!(verified.contains("\nwarning: the loss of one rack would stop 8 bases "), "{verified}");
     let report: Value = serde_json::from_str(&run("--format json", 0)).unwrap();
     assert_eq!(
         report["losses"]["levels"][0],
@@ -253,7 +253,7 @@ fn the_bases_that_stop_are_those_of_one_loss() {
     fs::write(folder.path().join("old.json"), filled(1, &["a", "c", "e"], "").to_json()).unwrap();
     run("diff old.json m.json --digits 1 --plan plan.json");
     let verified = run("plan verify plan.json --services s.json --mapping old.json");
-    assert!(verified.contains("\nwarning: the loss of one site would stop 8 bases "), "{verified}");
+    assert!(verified.contains("\nwarning: the loss of one rack would stop 8 bases "), "{verified}");
 }
 
 /// One of three sites goes for good. No plan can keep what it was worth; hosts may still be lost.
@@ -285,7 +285,7 @@ fn the_replicas_are_forgotten() {
     let fewer = format!("rebalance {cluster} --replicas 3");
     let report = answer(meta0(&fewer).current_dir(&folder), 0);
     assert!(report.contains("\nnote: this plan removes 32 replicas"), "{report}");
-    assert!(report.starts_with("OK, BUT the loss of 2 hosts would stop 7 bases "), "{report}");
+    assert!(report.starts_with("OK, BUT the loss of 2 volumes would stop 7 bases "), "{report}");
     assert!(!report.contains("hint: "), "{report}");
 }
 
@@ -467,7 +467,7 @@ fn more_hosts_make_the_cluster_weaker() {
     let grow = format!("grow s1.r.h{{7..9}}.v {cluster} --min-dist 2");
     let report = answer(meta0(&grow).current_dir(&folder), 0);
     assert!(report.contains("  OK, BUT\n"), "{report}");
-    assert!(report.contains(": the loss of one site would stop "), "{report}");
+    assert!(report.contains(": the loss of one rack would stop "), "{report}");
     let kept = answer(meta0(&format!("{grow} --at-most site=1")).current_dir(&folder), 0);
     assert!(!kept.contains("BUT"), "{kept}");
 }
@@ -482,7 +482,7 @@ fn more_hosts_make_a_second_site_vital() {
     let cluster = cluster.replace("m.json", "even.json");
     let report = answer(meta0(&format!("grow s2.r.h7.v {cluster}")).current_dir(&folder), 0);
     assert!(report.contains("  OK, BUT\n"), "{report}");
-    assert!(report.contains(": the loss of site s2 would stop "), "{report}");
+    assert!(report.contains(": the loss of rack s2.r would stop "), "{report}");
 }
 
 /// A rack came back with new addresses. It holds few replicas, so nobody is asked about them.

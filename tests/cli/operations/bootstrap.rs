@@ -17,7 +17,8 @@ fn a_mapping_that_survives_less_than_by_default_is_told() {
         notes.iter().filter(|note| note["about"] == "degradation").count()
     };
     assert_eq!(notes("--level site"), 1);
-    for fine in ["", "--degradation auto", "--level site --degradation 0"] {
+    assert_eq!(notes("--level site --degradation 0"), 1);
+    for fine in ["", "--degradation auto"] {
         assert_eq!(notes(fine), 0, "{fine}");
     }
 }

@@ -75,10 +75,10 @@ fn the_next_rebalance_is_to_drain_what_was_emptied() {
     let decommission = "decommission a:1 r1.h1.d2 --mapping m.json -o n.json";
     let notes = run(decommission)["notes"].clone();
     let note = notes.as_array().unwrap().iter().find(|note| note["about"] == "drain").unwrap();
-    let options =
-        note["hint"].as_str().unwrap().strip_suffix(" keeps this from happening").unwrap();
-    assert_eq!(options, "--drain a:1 --drain r1.h1.d2");
-    let report = run(&format!("{decommission} {options}"));
+    let store = note["hint"].as_str().unwrap().split('`').nth(1).unwrap();
+    assert_eq!(store, "meta0 rules --drain a:1 --drain r1.h1.d2 -o drained.json");
+    answer(meta0(store.strip_prefix("meta0 ").unwrap()).current_dir(&folder), 0);
+    let report = run(&format!("{decommission} --rules drained.json"));
     let notes = report["notes"].as_array().cloned().unwrap_or_default();
     assert!(notes.iter().all(|note| note["about"] != "drain"), "{report}");
 }

@@ -101,7 +101,8 @@ fn the_json_of_a_plan_key_by_key() {
     assert_eq!(
         run("decommission b:1"),
         format!(
-            "{{\"command\":\"decommission\",\"ok\":true,\"verdict\":\"ok\",\"digits\":0,\
+            "{{\"command\":\"decommission\",\"ok\":true,\"verdict\":\"ok\",\"finding\":\"ok\",\
+             \"digits\":0,\
              \"replicas\":2,\"min_dist\":1,\
              \"level\":\"volume\",\"degradation\":0,\"at_most\":{{}},\"bases\":1,\"before\":{before},\
              \"after\":{after},\
@@ -112,11 +113,13 @@ fn the_json_of_a_plan_key_by_key() {
              \"is_warning\":false,\"relevance\":\"normal\",\"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next rebalance fills b:1 again\",\
              \"obstacle\":null}}],\"advice\":[],\
              \"notes\":[{{\"severity\":\"note\",\"about\":\"drain\",\"text\":\
-             \"the next rebalance fills b:1 again\",\"hint\":\"--drain b:1 keeps this from happening\"}}]}}\n",
+             \"the next rebalance fills b:1 again\",\"hint\":\"`meta0 rules --drain b:1 -o drained.json` \
+             stores the drain; then add --rules drained.json to each command\"}}]}}\n",
         )
     );
     let still = run("rebalance");
-    let start = "{\"command\":\"rebalance\",\"ok\":true,\"verdict\":\"ok\",\"digits\":0,";
+    let start = "{\"command\":\"rebalance\",\"ok\":true,\"verdict\":\"ok\",\"finding\":\"ok\",\
+             \"digits\":0,";
     assert!(still.starts_with(start), "{still}");
     let end = "\"moves\":0,\"removals\":0,\"moved_bases\":0,\"multi_move_bases\":0,\"lower_bound\":0,\
                \"minimal\":true,\"waves\":0,\"drawbacks\":[{\"concern\":\"vital_host\",";
@@ -411,7 +414,7 @@ fn a_decommission_leaves_what_else_is_wrong() {
         depth::pick(("00", "256 bases before, 255"), ("0000", "65,536 bases before, 65,535"));
     let arguments = format!("decommission par1.r01 --base {base} {} --min-dist 2 --all", slices());
     let report = answer(&mut meta0(&arguments), 0);
-    assert!(report.starts_with("DONE: after 3 moves of 1 base in 3 waves, "), "{report}");
+    assert!(report.starts_with("PLANNED: after 3 moves of 1 base in 3 waves, "), "{report}");
     // A rebalance would not take this base off the rack.
     assert!(!report.contains("`meta0 rebalance"), "{report}");
     assert!(report.contains(&format!("\ntoo_close: {counts} after\n")), "{report}");
@@ -426,6 +429,6 @@ fn no_rebalance_is_recommended_for_dead_bases() {
     let files = "--services s.json --mapping m.json --digits 1 --replicas 1";
     let mut command = meta0(&format!("decommission a:1 {files} --dead leave"));
     let report = answer(command.current_dir(&folder), 0);
-    assert!(report.starts_with("DONE: after 4 moves "), "{report}");
+    assert!(report.starts_with("PLANNED: after 4 moves "), "{report}");
     assert!(!report.contains("`meta0 rebalance`"), "{report}");
 }

@@ -36,7 +36,7 @@ fn a_check_without_rules_says_that_one_host_can_destroy_bases() {
         report.contains("host h1 would destroy 8 bases\n  hint: `meta0 rebalance --min-dist 2` "),
         "{report}"
     );
-    assert!(report.starts_with("OK: ") && !report.contains("no loss"), "{report}");
+    assert!(report.starts_with("OK, BUT ") && !report.contains("no loss"), "{report}");
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn the_json_of_a_small_check() {
     assert_eq!(
         counts,
         concat!(
-            r#"{"command":"check","ok":false,"verdict":"not_ok","digits":1,"#,
+            r#"{"command":"check","ok":false,"verdict":"not_ok","finding":"not_ok","digits":1,"#,
             r#""replicas":2,"min_dist":2,"level":"host","degradation":0,"at_most":{},"bases":16,"#,
             r#""before":{"breaches":{"dead":0,"without_quorum":0,"missing":14,"short":0,"excess":1,"duplicate":0,"unknown":1,"#,
             r#""unavailable":0,"too_close":1,"degradation":0,"crowded":0},"examples":{"#,
@@ -103,6 +103,7 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     wanted["tolerance"] = json!("1/20");
     wanted["command"] = json!("check");
     (wanted["ok"], wanted["verdict"]) = (json!(false), json!("not_ok"));
+    wanted["finding"] = json!("not_ok");
     wanted["digits"] = serde_json::to_value(mapping.digits()).unwrap();
     wanted["bases"] = json!(256);
     wanted["before"] = serde_json::to_value(mapping.check(&topology, &judge)).unwrap();
@@ -125,6 +126,7 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     let mut wanted = serde_json::to_value(rules).unwrap();
     wanted["command"] = json!("rebalance");
     (wanted["ok"], wanted["verdict"]) = (json!(true), json!("partly"));
+    wanted["finding"] = json!("partly");
     wanted["digits"] = json!(2);
     wanted["drained"] = json!(["10.0.3.1:6111"]);
     wanted["held_bases"] = json!([held]);

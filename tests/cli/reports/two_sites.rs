@@ -67,8 +67,11 @@ fn a_loss_of_data_is_the_first_finding_of_a_mapping() {
         let loss = format!("the loss of site main would destroy {EXPOSED} bases");
         assert!(status == 0 && text.lines().next().unwrap().ends_with(&loss), "{text}");
         assert!(hints(&text)[0].contains("--at-most site=2"), "{text}");
-        // A loss that destroys bases stops them too.
-        assert!(!text.contains("site main would stop"), "{text}");
+        assert!(text.starts_with("OK, BUT "), "{text}");
+        // The same loss stops far more bases than it destroys.
+        assert!(text.contains("site main would stop 16 bases"), "{text}");
+        let report = cluster.json(command);
+        assert_eq!([&report["verdict"], &report["finding"]], ["ok", "ok_but"]);
     }
     let capped = cluster.json("bootstrap --at-most site=2");
     assert_eq!(capped["spread_after"]["confined"]["site"], 0);
@@ -89,6 +92,42 @@ fn weights_without_effect_are_in_the_first_line() {
 }
 
 #[test]
+fn weights_without_effect_keep_their_hint_if_it_is_less_safe() {
+    let text = Cluster::new(SITES).text("bootstrap --min-dist 2 --weight main=2");
+    assert!(hints(&text).iter().any(|hint| hint.starts_with("--level cluster")), "{text}");
+    assert!(text.contains("less safe: "), "{text}");
+}
+
+#[test]
+fn a_warning_about_the_input_changes_the_first_word_and_fails_a_strict_plan() {
+    let cluster = Cluster::new("a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v");
+    let command = "rebalance --add r.h4.v";
+    let (text, status) = cluster.run(command);
+    assert!(status == 0 && text.starts_with("OK, BUT r.h4.v "), "{text}");
+    let report = cluster.json(command);
+    assert_eq!([&report["verdict"], &report["finding"]], ["ok", "ok_but"]);
+    assert_eq!(cluster.run(&format!("{command} --strict")).1, 1);
+}
+
+#[test]
+fn a_loss_without_a_repair_is_no_plain_ok_and_has_the_cure() {
+    let cluster = Cluster::new("a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v");
+    let (text, status) = cluster.run("lose x --at-most site=1");
+    assert!(status == 0 && text.starts_with("OK, BUT without x, no repair"), "{text}");
+    assert_eq!(hints(&text)[0], hints(&cluster.text("rebalance --down x --at-most site=1"))[0]);
+}
+
+#[test]
+fn a_decommission_with_many_warnings_is_only_planned_and_names_the_refill() {
+    let cluster = Cluster::new(SITES);
+    let command = "decommission h6 --down h1 --down h3 --dead leave";
+    let text = cluster.text(command);
+    assert!(text.contains("the next rebalance fills far.r4.h6 again"), "{text}");
+    let report = cluster.json("decommission h6 --down h1");
+    assert_eq!([&report["verdict"], &report["finding"]], ["done", "planned"]);
+}
+
+#[test]
 fn a_comparison_counts_the_destroyed_bases_of_both_rules() {
     let cluster = Cluster::new(SITES);
     let command = "compare --from-rules r.json --at-most main=2,far=1";
@@ -101,10 +140,10 @@ fn a_comparison_counts_the_destroyed_bases_of_both_rules() {
 }
 
 #[test]
-fn a_loss_has_the_worst_warning_of_its_repair_and_the_command_for_the_rest() {
+fn a_loss_has_the_warnings_of_its_repair_and_the_command_for_the_rest() {
     let cluster = Cluster::new(SITES);
     let text = cluster.text("lose h6 h7");
-    assert_eq!(text.matches("with the repair").count(), 1, "{text}");
+    assert_eq!(text.matches("warning: with the repair").count(), 2, "{text}");
     let command = hints(&text).pop().unwrap().split('`').nth(1).unwrap();
     let repair = cluster.json(command.strip_prefix("meta0 ").unwrap());
     assert_eq!(repair["drawbacks"], cluster.json("lose h6 h7")["drawbacks"]);

@@ -52,7 +52,7 @@ fn a_retired_host_is_one_note_in_every_command() {
     for command in commands.into_iter().chain(others.map(str::to_owned)) {
         let run =
             |format| answer(meta0(&format!("{command} --format {format}")).current_dir(&folder), 0);
-        assert_eq!(run("text").matches("r.json names r1.stor-a").count(), 1, "{command}");
+        assert_eq!(run("text").matches(": r.json names r1.stor-a").count(), 1, "{command}");
         let report: Value = serde_json::from_str(&run("json")).unwrap();
         let notes = report["notes"].as_array().unwrap().iter();
         assert_eq!(notes.filter(|note| note["about"] == "gone").count(), 1, "{command}");

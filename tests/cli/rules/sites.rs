@@ -81,7 +81,7 @@ fn a_backup_site_that_becomes_vital_makes_a_cluster_less_safe() {
     cluster.list(&[("main", 6), ("backup", 4)]);
     let report = answer(&mut cluster.rebalance("--at-most site=2"), 0);
     let stopped = cluster.counts("backup").into_iter().filter(|&count| count > 1).count();
-    let first = format!("OK, BUT the loss of site backup would stop {stopped} bases");
+    let first = format!("OK, BUT the loss of rack backup.r would stop {stopped} bases");
     assert!(stopped > 0 && report.starts_with(&first), "{report}");
     cluster.rebalance("--at-most site=2 --strict").assert().code(1);
     answer(&mut cluster.rebalance("--at-most site=2 --strict --keep-tolerance"), 0);

@@ -81,7 +81,7 @@ fn the_mapping_may_come_by_standard_input() {
     let mapping = fs::read(fixture("mapping-12-slices.digits2.json")).unwrap();
     let services = "--services @services-12.conscience.json --digits 2";
     let report = answer(meta0(&format!("check {services} --mapping -")).write_stdin(mapping), 0);
-    assert!(report.starts_with("OK: "), "{report}");
+    assert!(report.starts_with("OK, BUT the loss of rack par1.r01 "), "{report}");
 }
 
 #[test]
@@ -120,7 +120,7 @@ mod linux {
         );
         let output = super::isolated("bash").args(["-c", &command]).output().unwrap();
         let report = String::from_utf8(output.stdout).unwrap();
-        assert!(report.starts_with("OK: "), "{report}");
+        assert!(report.starts_with("OK, BUT the loss of rack par1.r01 "), "{report}");
     }
 
     fn bootstrap_to(path: &Path) {

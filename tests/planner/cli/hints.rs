@@ -173,6 +173,12 @@ impl<'a> Run<'a> {
     }
 
     fn command_after(&self, hint: &str) -> String {
+        // Later hints need the rules as they are, so the changed rules go to another file.
+        if let Some(store) = hint.strip_prefix("`meta0 rules ") {
+            let (options, _) = store.split_once(" -o r.json`").unwrap();
+            text(self.folder, &format!("rules {options} -o stored.json"));
+            return self.command.replace("--rules r.json", "--rules stored.json");
+        }
         follow(&self.command, hint).remove(0)
     }
 

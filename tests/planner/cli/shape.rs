@@ -122,7 +122,7 @@ fn verdict_of(line: &str) -> Option<&'static str> {
         ("OK, BUT ", "ok_but"),
         ("NOT OK:", "not_ok"),
         ("AT RISK:", "at_risk"),
-        ("DONE:", "done"),
+        ("PLANNED:", "planned"),
         ("PARTLY:", "partly"),
     ] {
         if line.starts_with(words) {
@@ -137,7 +137,24 @@ fn verdict_of(line: &str) -> Option<&'static str> {
 fn assert_same_verdict(command: &str, printed: &str, json: &Value) {
     let verdicts: Vec<_> = printed.lines().filter_map(verdict_of).collect();
     assert_eq!(verdicts.len(), 1, "{command}: {verdicts:?}");
-    assert_eq!(json["verdict"], verdicts[0], "{command}");
+    assert_eq!(json["finding"], verdicts[0], "{command}");
+    if verdicts[0] == "ok" {
+        assert!(notes(json).iter().all(|note| note["severity"] == "note"), "{command}\n{printed}");
+    }
+}
+
+/// A short text has each drawback that the library doesn't call minor, however many there are.
+#[track_caller]
+fn assert_has_relevant_drawbacks(command: &str, short: &str, json: &Value) {
+    let short = short.replace("\n  cause:", ":");
+    for drawback in json["drawbacks"].as_array().into_iter().flatten() {
+        // A report words the problems of a mapping itself, and a lost domain is absent by definition.
+        let is_reworded = drawback["concern"] == "unfinished"
+            || (drawback["concern"] == "absent" && command.starts_with("lose"));
+        if drawback["relevance"] != "minor" && !is_reworded {
+            assert!(short.contains(drawback["text"].as_str().unwrap()), "{command}: {drawback}");
+        }
+    }
 }
 
 /// The lines that the text has to have for the notes of a JSON report, and for their hints.
@@ -218,6 +235,7 @@ fn an_ordinary_report_is_short_and_its_json_has_all_findings() {
             // `lose --any` has no option that shows more.
             let all = if command.contains("--any") { "" } else { "--all" };
             let whole = text(folder, &format!("{command} {all}"));
+            assert_has_relevant_drawbacks(&command, &printed, &json);
             assert_shortens(&command, &printed, &whole);
             assert_same_verdict(&command, &whole, &json);
             assert_same_findings(&command, &whole, &json);

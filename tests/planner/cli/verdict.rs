@@ -6,7 +6,7 @@ use std::path::Path;
 use meta0::{Level, Rules};
 use serde_json::Value;
 
-use super::run::write_cluster;
+use super::run::{notes, write_cluster};
 use crate::instance::{Instance, Size, for_all, instances};
 use crate::program::meta0;
 
@@ -93,11 +93,18 @@ fn run_in_both_formats(folder: &Path, command: &str) -> Option<Value> {
     }
     assert_eq!(report["ok"], status == 0, "{command}: {report}");
 
-    let verdict = printed_verdict(report["verdict"].as_str().unwrap());
+    let verdict = printed_verdict(report["finding"].as_str().unwrap());
     let text = String::from_utf8(text_run.stdout).unwrap();
     if prints_verdict(command) {
         assert!(headline(&text).starts_with(&verdict), "{command}: {text}");
     }
+    if report["finding"] == "ok" {
+        assert!(notes(&report).iter().all(|note| note["severity"] == "note"), "{command}: {text}");
+    }
+    // `verdict` keeps the words of earlier releases.
+    let words = ["verdict", "finding"].map(|key| report[key].as_str().unwrap());
+    let is_refined = matches!(words, ["ok", "ok_but"] | ["done", "planned"]);
+    assert!(words[0] == words[1] || is_refined, "{command}: {words:?}");
     Some(report)
 }
 

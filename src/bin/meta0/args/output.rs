@@ -87,7 +87,8 @@ pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub(crate) page: PageArgs,
 
-    /// Exit with status 1 unless the verdict is OK: if problems are left, or the plan has a warning
+    /// Exit with status 1 unless the first word is a plain OK: if problems are left, or the report
+    /// has a warning
     #[arg(long, help_heading = "Output")]
     pub(crate) strict: bool,
 

@@ -1,31 +1,35 @@
 //! Notes about a plan: what users should know before they carry it out.
 
 use std::num::NonZeroU64;
+use std::path::Path;
 
 use meta0::files::Setup;
+use meta0::parts::Naming;
 use meta0::review::{Advice, Concern, Drawback, Review};
-use meta0::{Level, Service};
+use meta0::{Level, Service, Topology};
 
 use crate::failure::advice::{Wording, prices, unlock_command};
 use crate::text::note::{Hint, Note};
-use crate::text::words::{first_n, fitting, quoted_option, repeated_option};
+use crate::text::words::{first_n, fitting, quoted_option, quoted_path, repeated_option};
 
 /// A drawback without a hint.
 pub(crate) fn plain_note(drawback: &Drawback) -> Note {
-    let about = drawback.concern.name();
-    // The reason is kept apart, since the layout gives a long reason its own line.
-    let note = match drawback.text.split_once(": ") {
-        Some((fact, reason)) => Note::new(about, fact).because(reason),
-        None => Note::new(about, &drawback.text),
+    let note = Note {
+        reason: drawback.reason().map(str::to_owned),
+        relevance: drawback.relevance,
+        ..Note::new(drawback.concern.name(), drawback.fact())
     };
-    let note = Note { relevance: drawback.relevance, ..note };
     if drawback.is_warning { note.warning() } else { note }
 }
 
 /// A drawback with its advice. Without any, the hint says what helps outside of this command.
-pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wording<'_>) -> Note {
-    let mut note = plain_note(drawback);
-    let remedy = advice.iter().find(|advice| advice.drawback.as_ref() == Some(drawback));
+pub(crate) fn drawback_note(
+    drawback: &Drawback,
+    remedy: Option<&Advice>,
+    wording: Wording<'_>,
+) -> Note {
+    let mut note =
+        Note { implies: implied_state(drawback, wording.cluster), ..plain_note(drawback) };
     if let Some(hint) = best_hint(drawback, remedy, wording) {
         note = note.hint(hint);
     }
@@ -34,6 +38,19 @@ pub(crate) fn drawback_note(drawback: &Drawback, advice: &[Advice], wording: Wor
         note = note.hint(format!("--replicas {replicas} confirms the removals")).with_best_hints(1);
     }
     note
+}
+
+/// The subject of the note about a state of services, if a drawback is about all these services.
+fn implied_state(drawback: &Drawback, cluster: &Topology) -> Option<&'static str> {
+    match drawback.concern {
+        Concern::Evacuation => Some("score"),
+        Concern::Absent => {
+            let absent = Naming { cluster, mapping: None }.services("", &drawback.names).ok()?;
+            let down = cluster.services().iter().filter(|service| !service.is_up());
+            (absent.len() == down.count()).then_some("down")
+        }
+        _ => None,
+    }
 }
 
 /// The words for a warning in the first line of a report.
@@ -54,11 +71,21 @@ fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: Wording<'_>)
             Some(Hint::from(text).with_prices(remedy.map(prices).unwrap_or_default()))
         }
         (_, Some(remedy)) => Some(wording.hint(remedy)),
-        (Concern::Refill, None) => {
-            let drain = repeated_option("--drain", &drawback.names);
-            Some(format!("{drain} keeps this from happening").into())
-        }
         (concern, None) => general_hint(concern).map(Hint::from),
+    }
+}
+
+/// The command that stores a drain in the rules `file`. The option `--drain` lasts only for one
+/// command.
+pub(crate) fn store_drain_hint(names: &[String], file: Option<&Path>) -> String {
+    let drain = repeated_option("--drain", names);
+    match file.map(quoted_path) {
+        Some(file) => format!("`meta0 rules --rules {file} {drain} -o {file}` stores the drain"),
+        // A file with a usual name, such as rules.json, may exist, and -o would replace it.
+        None => format!(
+            "`meta0 rules {drain} -o drained.json` stores the drain; then add --rules drained.json \
+             to each command"
+        ),
     }
 }
 

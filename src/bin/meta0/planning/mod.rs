@@ -121,9 +121,13 @@ impl<'a> PlanContext<'a> {
         let to_stderr = files.outputs().iter().any(|(_, output)| *output == Some(&Output::Stdout));
         // The review has its own warning about the bases that have to wait.
         let notes = staged.notes.iter().filter(|note| note.about != PEER_DOWN).cloned();
-        report.notes(notes).print(&assessment.json(), args.report.format, to_stderr)?;
+        report.notes.extend(notes);
+        if args.strict {
+            report = report.strict();
+        }
+        let verdict = report.print(&assessment.json(), args.report.format, to_stderr)?;
         staged.commit()?;
-        Ok(assessment.verdict)
+        Ok(verdict)
     }
 
     fn assessment<'r>(&'r self, command: &'static str, review: &'r Review) -> Assessment<'r> {
@@ -131,9 +135,6 @@ impl<'a> PlanContext<'a> {
         let Review { plan, topology, options, safety, .. } = review;
         let mapping = &self.setup.mapping;
         let mut assessment = Assessment::of_plan(command, review, mapping, rule_args);
-        if self.args.strict {
-            assessment.verdict = assessment.verdict.strict();
-        }
         if self.mark.is_some() || safety.check_before.count(BreachKind::Excess) > 0 {
             assessment.run = run_note(self.mark.as_ref(), mapping, options.get_rules().replicas());
         }

@@ -40,6 +40,7 @@ pub(crate) use self::verdict::Verdict;
 pub(crate) use self::worst::{Worst, losses_table, outlive_hint};
 use crate::args::{Format, PageArgs};
 use crate::failure::Failure;
+use crate::notes::plan::first_line_text;
 use crate::output::{SOURCE, Staged, is_quiet, print_text};
 use crate::system::terminal::{STRONG, wrap};
 use crate::text::note::{Note, Severity};
@@ -96,9 +97,9 @@ impl Report<'_> {
     }
 
     /// Adds what looks like a mistake in the input. It comes first, since it may be the cause of
-    /// all other findings. No text leaves it out.
+    /// all other findings.
     pub(crate) fn warnings(mut self, warnings: &[Note]) -> Self {
-        self.notes.splice(..0, warnings.iter().map(|note| note.clone().warning().main()));
+        self.notes.splice(..0, warnings.iter().map(|note| note.clone().warning()));
         self
     }
 
@@ -109,6 +110,36 @@ impl Report<'_> {
 
     pub(crate) fn detail(self, detail: Detail) -> Self {
         Self { detail, ..self }
+    }
+
+    /// For `--strict`: only a plain `OK` has exit status 0. Call this after the last note is added.
+    pub(crate) fn strict(mut self) -> Self {
+        if !self.verdict().is_plain_ok() {
+            self.verdict = self.verdict.failing();
+        }
+        self
+    }
+
+    /// The first problem or warning, if the command itself has found its result `OK`.
+    fn objection(&self) -> Option<&Note> {
+        if !self.verdict.is_plain_ok() {
+            return None;
+        }
+        self.notes.iter().find(|note| note.severity != Severity::Note)
+    }
+
+    /// The verdict, which is never a plain `OK` above a problem or a warning.
+    fn verdict(&self) -> Verdict {
+        if self.objection().is_some() { self.verdict.with_but() } else { self.verdict }
+    }
+
+    /// A head whose plain `OK` has given way to a line with the [objection](Self::objection).
+    fn with_objection(&self, head: &str) -> String {
+        let rest = head.strip_prefix(&format!("{}: ", self.verdict));
+        let (Some(objection), Some(rest)) = (self.objection(), rest) else {
+            return head.to_owned();
+        };
+        format!("{} {}\n{rest}", self.verdict(), escaped(&first_line_text(objection)))
     }
 
     /// The report as text.
@@ -122,11 +153,9 @@ impl Report<'_> {
         // The outcome has no paragraph of its own: it ends that of the notes, or else the head.
         let selection = Selection::new(&self.notes, self.detail);
         let ending = selection.text() + &outcome;
-        let mut paragraphs = if selection.notes.is_empty() {
-            vec![self.head.clone() + &ending]
-        } else {
-            vec![self.head.clone(), ending]
-        };
+        let head = self.with_objection(&self.head);
+        let mut paragraphs =
+            if selection.notes.is_empty() { vec![head + &ending] } else { vec![head, ending] };
         let facts = self.facts_for(Medium::Text).map(|fact| fact.to_string() + "\n");
         paragraphs.push(facts.collect());
         paragraphs.extend(self.sections.iter().map(Section::to_text));
@@ -157,7 +186,8 @@ impl Report<'_> {
             notes: Vec<&'a Note>,
         }
 
-        let Self { command, verdict, .. } = *self;
+        let command = self.command;
+        let verdict = self.verdict();
         let notes = self.earlier_notes.iter().chain(&self.notes).collect();
         to_line(&Json { command, verdict, keys, input: SOURCE.get(), notes })
     }

@@ -86,26 +86,24 @@ impl Outage {
         vec![Hint::from(text).with_prices(risk_lines(&repair.risks))]
     }
 
-    pub(super) const fn has_down(&self) -> bool {
-        !self.down.is_empty()
-    }
-
-    /// A sentence for the parts that are down, and one for those that are missing.
-    pub(super) fn sentences(&self) -> Vec<String> {
-        let mut sentences = Vec::new();
+    /// A note for the parts that are down, and one for those that are missing.
+    pub(super) fn notes(&self) -> Vec<Note> {
+        let mut notes = Vec::new();
         if !self.down.is_empty() {
-            sentences.push(sentence(&self.down, "down"));
+            let note = Note::new("outage", sentence(&self.down, "down"));
+            notes.push(Note { implies: Some("down"), ..note });
         }
         if !self.unlisted.is_empty() {
-            sentences.push(sentence(&self.unlisted, "missing from the list"));
+            notes.push(Note::new("outage", sentence(&self.unlisted, "missing from the list")));
         }
-        sentences
+        notes
     }
 }
 
 impl fmt::Display for Outage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.sentences().join("; "))
+        let sentences: Vec<_> = self.notes().iter().map(Note::sentence).collect();
+        f.write_str(&sentences.join("; "))
     }
 }
 

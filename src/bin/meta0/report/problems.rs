@@ -112,11 +112,10 @@ impl Problems {
 
     /// A note for each problem. The `causes` come before the problems of the mapping, and the first
     /// of all these gets the hints.
-    pub(super) fn into_notes(self, causes: Vec<String>, hints: Vec<Hint>) -> Vec<Note> {
+    pub(super) fn into_notes(self, causes: Vec<Note>, hints: Vec<Hint>) -> Vec<Note> {
         let mut notes = self.groups().concat();
         if let Some(first) = notes.iter().position(|note| note.about == MAPPING) {
-            let cause_notes = causes.into_iter().map(|cause| Note::new("outage", cause));
-            notes.splice(first..first, cause_notes);
+            notes.splice(first..first, causes);
             notes[first] = notes[first].clone().hints(hints).with_best_hints(1);
         }
         notes.into_iter().map(Note::problem).collect()

@@ -11,16 +11,16 @@ use serde::Serialize;
 
 use crate::system::terminal::{BAD, STRONG};
 
-/// Prints as the first word of a report. Serializes as `ok` and `verdict`, for a flattened field.
+/// Prints as the first word of a report. Serializes as `ok`, `verdict` and `finding`, for a
+/// flattened field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct Verdict {
     /// Whether the exit status is 0.
     ok: bool,
     #[serde(rename = "verdict")]
     name: &'static str,
-    /// The name of the first word, if `verdict` says something else.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    finding: Option<&'static str>,
+    /// The name of the first word.
+    finding: &'static str,
     #[serde(skip)]
     pub(crate) word: &'static str,
     /// [`BAD`] for problems.
@@ -42,6 +42,8 @@ impl Verdict {
     pub(crate) const NOT_OK: Self = Self::new(false, "not_ok", "NOT OK", BAD);
     /// The command did what was asked. The mapping can have problems.
     pub(crate) const DONE: Self = Self::new(true, "done", "DONE", STRONG);
+    /// A plan would do what was asked, and nothing has changed yet. Programs know it as `done`.
+    pub(crate) const PLANNED: Self = Self::new(true, "planned", "PLANNED", STRONG).as_finding();
     /// The plan reaches a part of its goal.
     pub(crate) const PARTLY: Self = Self::new(true, "partly", "PARTLY", BAD);
     /// Changes of the plan are left.
@@ -50,19 +52,19 @@ impl Verdict {
     const FOREIGN: Self = Self::new(false, "foreign", "FOREIGN", BAD).with_status(2);
 
     const fn new(ok: bool, name: &'static str, word: &'static str, style: Style) -> Self {
-        Self { ok, name, finding: None, word, style, status: None }
+        Self { ok, name, finding: name, word, style, status: None }
     }
 
     /// The verdict of a command that only answers a question. Its JSON has the verdict `done`, and
     /// this verdict as `finding`.
     pub(crate) const fn as_finding(self) -> Self {
-        Self { name: Self::DONE.name, finding: Some(self.name), ..self }
+        Self { name: Self::DONE.name, ..self }
     }
 
     /// The verdict of a command whose JSON has only `ok` or `not_ok` as its `verdict`, and this
     /// verdict as `finding`.
     pub(crate) const fn as_expectation(self) -> Self {
-        Self { name: Self::ok_if(self.ok).name, finding: Some(self.name), ..self }
+        Self { name: Self::ok_if(self.ok).name, ..self }
     }
 
     pub(crate) const fn with_status(self, status: u8) -> Self {
@@ -77,7 +79,7 @@ impl Verdict {
         match verdict {
             review::Verdict::Ok => Self::OK,
             review::Verdict::OkBut => Self::OK_BUT,
-            review::Verdict::Done => Self::DONE,
+            review::Verdict::Done => Self::PLANNED,
             review::Verdict::Partly => Self::PARTLY,
             _ => Self::NOT_OK,
         }
@@ -93,9 +95,19 @@ impl Verdict {
         }
     }
 
-    /// The verdict for `--strict`: only [`Self::OK`] has exit status 0.
-    pub(crate) fn strict(self) -> Self {
-        Self { ok: self == Self::OK, ..self }
+    /// Whether the first word is `OK`, without `BUT`.
+    pub(crate) fn is_plain_ok(self) -> bool {
+        self.finding == Self::OK.finding
+    }
+
+    /// The first word `OK, BUT`, with the same `verdict` and exit status.
+    pub(crate) const fn with_but(self) -> Self {
+        Self { ok: self.ok, name: self.name, status: self.status, ..Self::OK_BUT }
+    }
+
+    /// The same words with exit status 1.
+    pub(crate) const fn failing(self) -> Self {
+        Self { ok: false, ..self }
     }
 
     /// Whether the exit status is 0.

@@ -20,6 +20,8 @@ pub(crate) struct Note {
     pub(crate) relevance: Relevance,
     /// The subject, for programs. A note about breaches has the name of their kind.
     pub(crate) about: &'static str,
+    /// The subject of other notes that say nothing beyond this one.
+    pub(crate) implies: Option<&'static str>,
     /// One fact.
     pub(crate) text: String,
     /// Why the fact is so.
@@ -90,6 +92,7 @@ impl Note {
             severity: Severity::Note,
             relevance: Relevance::Normal,
             about,
+            implies: None,
             text: text.into(),
             reason: None,
             hints: Vec::new(),
@@ -126,10 +129,7 @@ impl Note {
         Self { severity: Severity::Warning, ..self }
     }
 
-    pub(crate) fn main(self) -> Self {
-        Self { relevance: Relevance::Main, ..self }
-    }
-
+    /// For a note that follows from another note of its report.
     pub(crate) fn minor(self) -> Self {
         Self { relevance: Relevance::Minor, ..self }
     }

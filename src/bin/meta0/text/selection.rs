@@ -3,14 +3,8 @@
 use meta0::review::Relevance;
 
 use crate::system::terminal::STRONG;
-use crate::text::note::{Note, Severity, to_text};
+use crate::text::note::{Note, to_text};
 use crate::text::words::plural;
-
-/// A short text takes a plain note only if all its notes then fit into this many lines.
-const USUAL_LINES: usize = 7;
-
-/// The same limit for problems and warnings. The main note has no limit.
-const MAX_LINES: usize = 11;
 
 /// How much of its notes a text has. The JSON and the page always have all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,15 +40,10 @@ impl Selection {
 
         let mut shown = Vec::new();
         let mut hides_advice = false;
-        for note in notes.iter().filter(|note| note.relevance != Relevance::Minor) {
-            let max_lines = if note.severity == Severity::Note { USUAL_LINES } else { MAX_LINES };
-            let is_needed = shown.is_empty() || note.relevance == Relevance::Main;
+        for note in notes.iter().filter(|note| is_shown(note, notes)) {
             let short = shortened(note);
             hides_advice |= short.hints != note.hints;
             shown.push(short);
-            if !is_needed && to_text(&shown).lines().count() > max_lines {
-                shown.pop();
-            }
         }
 
         let rest = match notes.len() - shown.len() {
@@ -68,6 +57,13 @@ impl Selection {
     pub(crate) fn text(&self) -> String {
         to_text(&self.notes) + &self.more
     }
+}
+
+/// Whether a short text has one of `all` notes. Its length never decides this.
+fn is_shown(note: &Note, all: &[Note]) -> bool {
+    let mut relevant = all.iter().filter(|cause| cause.relevance != Relevance::Minor);
+    let is_implied = relevant.any(|cause| cause.implies == Some(note.about));
+    note.relevance != Relevance::Minor && !is_implied
 }
 
 /// A note without its minor hints, and with only the worst price of each other hint.
@@ -103,10 +99,9 @@ mod tests {
     }
 
     #[test]
-    fn warnings_get_more_lines_than_notes() {
-        let notes = vec![Note::new("", "a"); 20];
-        let warnings: Vec<_> = notes.iter().cloned().map(Note::warning).collect();
-        assert_eq!([short(&notes), short(&warnings)].map(|text| text.lines().count()), [8, 12]);
-        assert!(short(&notes).ends_with("--all shows 13 further findings\n"));
+    fn a_text_has_every_note_that_is_not_minor() {
+        let mut notes = vec![Note::new("", "a"); 20];
+        notes.push(Note::new("", "b").minor());
+        assert_eq!(short(&notes), "note: a\n".repeat(20) + "more: --all shows 1 further finding\n");
     }
 }

@@ -13,7 +13,7 @@ const MAX_HEADLINE_LENGTH: usize = 105;
 
 /// Returns `long` if it fits into the first line of a report after the verdict, and else `short`.
 pub(crate) fn fitting(long: String, short: impl Into<String>) -> String {
-    let room = MAX_HEADLINE_LENGTH - "PARTLY: ".len();
+    let room = MAX_HEADLINE_LENGTH - "PLANNED: ".len();
     if long.chars().count() <= room { long } else { short.into() }
 }
 

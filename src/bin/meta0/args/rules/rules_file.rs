@@ -1,7 +1,7 @@
 //! Adds a rules file to the options of the command line, and makes a rules file of the options.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{env, fmt};
 
 use meta0::Topology;
@@ -36,6 +36,13 @@ pub(crate) struct RulesSource {
     /// Whether the proxies are those of the file.
     #[serde(skip)]
     pub(super) has_proxies: bool,
+}
+
+impl RulesSource {
+    /// `None` if the rules are not from a file of their own.
+    pub(crate) fn path(&self) -> Option<&Path> {
+        if let Input::File(path) = &self.input { Some(path) } else { None }
+    }
 }
 
 impl fmt::Display for RulesSource {

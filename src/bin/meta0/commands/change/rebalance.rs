@@ -116,7 +116,7 @@ fn report_curve(
     let full_head = format!("{STRONG}{result}{STRONG:#}\n{claim}\n");
     let head = if moves == 0 { result + "\n" } else { full_head.clone() };
 
-    let mut report = Report::new("rebalance", Verdict::DONE, head)
+    let mut report = Report::new("rebalance", Verdict::PLANNED, head)
         .warnings(context.cluster.obsolete.as_slice())
         .warnings(&context.warnings);
     report.page_head = Some(full_head);

@@ -289,6 +289,8 @@ impl<'a> Tally<'a> {
             Verdict::NOT_OK
         } else if self.counts.stopped {
             Verdict::OPEN
+        } else if self.counts.dry_run {
+            Verdict::PLANNED
         } else {
             Verdict::DONE
         };

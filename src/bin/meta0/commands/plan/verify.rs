@@ -11,9 +11,11 @@ use serde::Serialize;
 use crate::args::{ClusterArgs, FormatArgs, Locations};
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
+use crate::notes::plan::plain_note;
 use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
 use crate::text::note::Note;
+use crate::text::selection::Detail;
 use crate::text::words::{grouped, if_any};
 
 const HELP: &str = "\
@@ -85,10 +87,9 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
         Json { verified, steps: steps.unwrap_or(0), outdated_steps: steps.is_none(), losses };
 
     let verdict = if warnings.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
-    let mut report = Report::new("plan verify", verdict, json.head());
-    for warning in &warnings {
-        report.notes.push(Note::new(warning.concern.name(), &warning.text).warning());
-    }
+    let mut report = Report::new("plan verify", verdict, json.head())
+        .notes(warnings.iter().map(plain_note))
+        .detail(Detail::SHORT);
     if json.outdated_steps {
         let text = "the steps in the file are outdated, and can lose writes";
         report.notes.push(Note::new("steps", text).hints(OUTDATED));

@@ -172,7 +172,7 @@ impl Outlived<'_> {
         report.risks.push(("", self.risk));
 
         let hints = self.ways.iter().map(|way| self.hint(way, rules, current));
-        let risk = Note::new("loss", self.risk_text()).hints(hints).main();
+        let risk = Note::new("loss", self.risk_text()).hints(hints);
         report.notes.push(if self.is_safe() { risk } else { risk.problem() });
         // If the loss stops no further base, the text of the risk has this number already.
         if self.risk.stopped > 0 && self.risk.without_quorum > 0 {

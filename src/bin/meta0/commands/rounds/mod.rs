@@ -9,7 +9,7 @@ use meta0::files::RulesFile;
 use meta0::parts::InputError;
 use meta0::plans::Shortfall;
 use meta0::questions::{ExpectedOutcome, Outcome, Round, RoundFile, Scenario};
-use meta0::review::{Drawback, Relevance};
+use meta0::review::Drawback;
 use meta0::{Level, PrefixMapping};
 use serde::Serialize;
 
@@ -70,12 +70,10 @@ impl Source<'_> {
     }
 }
 
-/// A warning of a round, and what the same loss does after the last round.
+/// A warning, and the place of its round.
 struct Warning<'a> {
     place: usize,
     drawback: &'a Drawback,
-    /// `None` in the last round, and unless the warning is about a loss.
-    at_end: Option<Drawback>,
 }
 
 /// A scenario with its rounds, as [`Scenario::of_files`] makes them.
@@ -197,13 +195,16 @@ impl PlayedRounds {
         page: &PageArgs,
         format: Format,
     ) -> Result<Verdict, Failure> {
-        let warnings = self.warnings(end);
-        let head = self.head(source, warnings.first());
+        let warnings = self.warnings();
+        let before_end = warnings.first().filter(|worst| worst.place + 1 < self.rounds.len());
+        let at_end =
+            before_end.and_then(|worst| worst.drawback.recounted(end.mapping(), end.topology()));
+        let head = self.head(source, warnings.first(), at_end.as_ref());
         let mut report = Report::new(source.command(), self.verdict().as_expectation(), head)
             .notes(self.notes(source, &warnings))
             .warnings(mistakes)
             .detail(Detail::SHORT);
-        if self.verdict().is_ok() && warnings.first().is_some_and(|worst| worst.at_end.is_some()) {
+        if self.verdict().is_ok() && at_end.is_some() {
             report.outcome.push(self.end_line());
         }
         report.sections.push(self.section());
@@ -215,15 +216,12 @@ impl PlayedRounds {
     }
 
     /// The warnings of all rounds in their order, except that the worst comes first.
-    fn warnings(&self, end: &Scenario) -> Vec<Warning<'_>> {
+    fn warnings(&self) -> Vec<Warning<'_>> {
         let mut warnings = Vec::new();
         for (place, round) in self.rounds.iter().enumerate() {
-            let is_last = place + 1 == self.rounds.len();
-            for drawback in round.outcome.drawbacks() {
-                let at_end =
-                    if is_last { None } else { drawback.recounted(end.mapping(), end.topology()) };
-                warnings.push(Warning { place, drawback, at_end });
-            }
+            warnings.extend(
+                round.outcome.drawbacks().iter().map(|drawback| Warning { place, drawback }),
+            );
         }
         let rank = |warning: &Warning<'_>| {
             let Drawback { relevance, concern, bases, .. } = *warning.drawback;
@@ -236,12 +234,18 @@ impl PlayedRounds {
     }
 
     /// The first lines of the report: the verdict, the `worst` warning, and the state at the end.
-    fn head(&self, source: Source<'_>, worst: Option<&Warning<'_>>) -> String {
+    /// `at_end` is what the loss of this warning does after the last round.
+    fn head(
+        &self,
+        source: Source<'_>,
+        worst: Option<&Warning<'_>>,
+        at_end: Option<&Drawback>,
+    ) -> String {
         let verdict = self.verdict();
         if verdict != Verdict::OK_BUT {
             return format!("{verdict}: {}\n", self.end_line());
         }
-        let Some(Warning { place, drawback, at_end }) = worst else {
+        let Some(Warning { place, drawback }) = worst else {
             return format!("{verdict} {}\n", self.end_line());
         };
 
@@ -285,29 +289,13 @@ impl PlayedRounds {
         let mut notes = Vec::new();
         for round in &self.rounds {
             for difference in &round.missed {
-                notes.push(round.note("unexpected", difference).problem().main());
+                notes.push(round.note("unexpected", difference).problem());
             }
         }
-        for (rank, warning) in warnings.iter().enumerate() {
-            let Warning { place, drawback, at_end } = warning;
-            let round = &self.rounds[*place];
-            let note = round.note(drawback.concern.name(), drawback.to_string()).warning();
-            if rank == 0 {
-                notes.push(note.hint(source.hint(*place)));
-            } else if drawback.relevance == Relevance::Minor {
-                notes.push(note.minor());
-            } else if let Some(loss) = at_end {
-                // What remains of a loss matters more than the round in which it began.
-                let end = Note::new(loss.concern.name(), format!("after the last round, {loss}"));
-                let is_new = notes.iter().all(|other| other.text != end.text)
-                    && warnings[0].at_end.as_ref() != Some(loss);
-                notes.push(note.minor());
-                if loss.bases > 0 && is_new {
-                    notes.push(end.warning());
-                }
-            } else {
-                notes.push(note);
-            }
+        for (rank, &Warning { place, drawback }) in warnings.iter().enumerate() {
+            let note = self.rounds[place].note(drawback.concern.name(), &drawback.text).warning();
+            let note = Note { relevance: drawback.relevance, ..note };
+            notes.push(if rank == 0 { note.hint(source.hint(place)) } else { note });
         }
         for round in &self.rounds {
             notes.extend(round.shortfall().map(|left| round.note("unfinished", left.to_string())));

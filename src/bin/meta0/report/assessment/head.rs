@@ -6,7 +6,6 @@ use meta0::review::{self, Concern, Relevance};
 use super::Assessment;
 use crate::notes::plan::first_line_text;
 use crate::report::sentences::proof_text;
-use crate::report::verdict::Verdict;
 use crate::text::note::Note;
 use crate::text::words::{escaped, first_n, fitting};
 
@@ -32,6 +31,10 @@ impl Assessment<'_> {
     /// The first lines: the verdict with the fact that matters most, and the plan with its proof.
     pub(super) fn head(&self, findings: &[Note]) -> Head {
         let verdict = self.verdict;
+        if let Some(loss) = self.preventable_data_loss() {
+            let headline = format!("{} {}", verdict.with_but(), escaped(loss.fact()));
+            return Head { headline, detail: Some(CLEAN.to_owned()) };
+        }
         if let Some(worst) = findings.first()
             && worst.is_warning()
             && self.is_headline(worst)
@@ -44,7 +47,7 @@ impl Assessment<'_> {
                 detail: self.plan_line(),
             };
         }
-        if verdict.word == Verdict::OK.word
+        if verdict.is_plain_ok()
             && let Some(caveat) = self.caveat()
         {
             let headline = format!("{verdict}: every base is valid, but {caveat}");
@@ -67,9 +70,6 @@ impl Assessment<'_> {
 
     /// What the reader of a plain `OK` wouldn't expect.
     fn caveat(&self) -> Option<String> {
-        if let Some(misread) = self.warnings.iter().find(|note| note.about == "location") {
-            return Some(misread.text.clone());
-        }
         let unmatched = self.drains().unmatched;
         if !unmatched.is_empty() {
             let names = first_n(2, unmatched.iter());
@@ -77,7 +77,7 @@ impl Assessment<'_> {
         }
         let main =
             self.review.drawbacks.iter().find(|drawback| drawback.relevance == Relevance::Main)?;
-        Some(escaped(&self.note_for(main).text))
+        Some(escaped(main.fact()))
     }
 
     /// The head of a report without a plan: the worst problem, after its cause if both fit.

@@ -15,7 +15,7 @@ use serde::Serialize;
 use crate::args::{RuleArgs, RulesSource};
 use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
-use crate::notes::plan::drawback_note;
+use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
@@ -118,10 +118,17 @@ impl<'a> Assessment<'a> {
         self.subject.checks_since(self.before)
     }
 
+    /// The loss that keeps a mapping without problems from a plain `OK`.
+    fn preventable_data_loss(&self) -> Option<&'a Drawback> {
+        if self.verdict.is_plain_ok() { self.review.preventable_data_loss() } else { None }
+    }
+
     /// The report. With `all`, its text has all findings and tables.
     pub(crate) fn report(&self, all: bool) -> Report<'a> {
         let findings = self.findings();
-        let mut report = Report::new(self.command, self.verdict, self.head(&findings).into_text());
+        let has_but = self.preventable_data_loss().is_some();
+        let verdict = if has_but { self.verdict.with_but() } else { self.verdict };
+        let mut report = Report::new(self.command, verdict, self.head(&findings).into_text());
         let facts = Facts {
             review: self.review,
             checks: self.checks(),
@@ -181,8 +188,6 @@ impl<'a> Assessment<'a> {
                 // These are the hints of the first problem.
                 Concern::Unfinished | Concern::OtherRules => {}
                 Concern::Limit => problems.push(self.note_for(drawback).problem()),
-                // Whoever has chosen a degradation knows about it.
-                Concern::Degradation if self.rule_args.degradation.is_some() => {}
                 _ if drawback.is_warning => warnings.push(self.note_for(drawback)),
                 _ => notes.push(self.note_for(drawback)),
             }
@@ -207,28 +212,14 @@ impl<'a> Assessment<'a> {
 
         // Wrong locations can be the cause of the notes about losses and loads.
         let is_cause = |note: &Note| note.is_warning() || note.about == "location";
-        let (mut causes, other_notes): (Vec<_>, Vec<_>) = self.own_notes().partition(is_cause);
+        let (mut causes, other_notes): (Vec<_>, Vec<_>) =
+            self.notes.iter().cloned().partition(is_cause);
         causes.extend(self.restrictions());
         if self.puts_warnings_first(&warnings) {
             [warnings, problems, causes, notes, other_notes].concat()
         } else {
             [problems, warnings, causes, notes, other_notes].concat()
         }
-    }
-
-    /// The notes of the command. Those that another finding repeats are minor.
-    fn own_notes(&self) -> impl Iterator<Item = Note> {
-        self.notes.iter().cloned().map(|note| {
-            let is_repeated = match note.about {
-                "score" => self.review.find(Concern::Evacuation).is_some(),
-                "down" => {
-                    self.outage().is_some_and(|outage| outage.has_down())
-                        || self.review.find(Concern::Absent).is_some()
-                }
-                _ => false,
-            };
-            if is_repeated { note.minor() } else { note }
-        })
     }
 
     /// Whether the warnings come before the problems.
@@ -247,15 +238,18 @@ impl<'a> Assessment<'a> {
         match &self.run {
             // The note about a run names the command that finishes it.
             Some(run) if drawback.concern == Concern::Running => run.clone().warning(),
-            _ => drawback_note(drawback, &self.review.advice, self.wording())
+            _ if drawback.concern == Concern::Refill => {
+                let file = self.rule_args.loaded.as_ref().and_then(RulesSource::path);
+                plain_note(drawback).hint(store_drain_hint(&drawback.names, file))
+            }
+            _ => drawback_note(drawback, self.review.advice_against(drawback), self.wording())
                 .hints(self.outlive_hint(drawback)),
         }
     }
 
     /// The hint for the main loss, if no cap prevents it. Only new services or replicas can then.
     fn outlive_hint(&self, drawback: &Drawback) -> Option<String> {
-        let Review { advice, options, .. } = self.review;
-        let has_advice = advice.iter().any(|advice| advice.drawback.as_ref() == Some(drawback));
+        let has_advice = self.review.advice_against(drawback).is_some();
         // Services that are absent or locked have better hints, and so have problems.
         let has_other_cause = [Concern::Absent, Concern::Evacuation, Concern::Unfinished]
             .into_iter()
@@ -271,7 +265,7 @@ impl<'a> Assessment<'a> {
         }
         // A rebalance has its drains among its options.
         let emptied = if matches!(self.command, "decommission" | "replace") {
-            let mut names = options.get_drain().to_vec();
+            let mut names = self.review.options.get_drain().to_vec();
             names.retain(|name| !self.rule_args.drain.contains(name));
             names
         } else {
@@ -293,7 +287,7 @@ impl<'a> Assessment<'a> {
 
     /// The problems, with the hints for the mapping below the first one that is about it.
     fn problem_notes(&self) -> Vec<Note> {
-        let causes = self.outage().map(|outage| outage.sentences()).unwrap_or_default();
+        let causes = self.outage().map(|outage| outage.notes()).unwrap_or_default();
         self.problems().into_notes(causes, self.repair_hints())
     }
 

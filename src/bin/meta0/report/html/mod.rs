@@ -23,7 +23,6 @@ use self::picture::{LEGEND, Shape};
 pub(crate) use self::picture::{LossEffects, Picture};
 use crate::args::PageArgs;
 use crate::report::table::{AlignedCell, Table};
-use crate::report::verdict::Verdict;
 use crate::report::{Medium, Report, Section};
 use crate::system::terminal::BAD;
 use crate::text::words::escaped;
@@ -44,8 +43,8 @@ impl<'a> Page<'a> {
     /// `cluster` has the sections for the views of the cluster.
     pub(crate) fn new(report: &'a Report<'a>, cluster: Vec<Section>, args: &'a PageArgs) -> Self {
         let styled_head = report.page_head.as_ref().unwrap_or(&report.head);
-        let plain_head = strip_str(styled_head).to_string();
-        let lines = report.verdict.strip_from(&plain_head).lines().map(str::trim);
+        let plain_head = strip_str(&report.with_objection(styled_head)).to_string();
+        let lines = report.verdict().strip_from(&plain_head).lines().map(str::trim);
         let head = lines.filter(|line| !line.is_empty()).map(str::to_owned).collect();
         let title = args.page_title.clone().or_else(|| report.purpose());
         Self { report, args, head, title, cluster }
@@ -106,10 +105,10 @@ impl<'a> Page<'a> {
 
     /// The CSS class of the verdict.
     fn tone(&self) -> &'static str {
-        let verdict = self.report.verdict;
+        let verdict = self.report.verdict();
         if verdict.style == BAD {
             "bad"
-        } else if verdict.word == Verdict::OK.word {
+        } else if verdict.is_plain_ok() {
             "good"
         } else {
             ""
@@ -227,7 +226,7 @@ impl<'a> SvgFile<'a> {
         let panels = pictures().flat_map(|picture| &picture.panels);
         let widest = panels.map(|panel| panel.width).max().unwrap_or(PANEL);
 
-        let title = format!("{} {}", page.report.verdict.word, page.head.join("; "));
+        let title = format!("{} {}", page.report.verdict().word, page.head.join("; "));
         let mut file = Self {
             width: u32::try_from(columns).unwrap_or(1) * (widest + GAP) + GAP,
             height: GAP,

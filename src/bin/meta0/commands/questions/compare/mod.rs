@@ -295,7 +295,7 @@ impl Compared<'_> {
     fn report<'a>(&self, from_file: &Input) -> Report<'a> {
         let mut report = Report::new("compare", self.verdict().as_finding(), self.head());
         // Omitted rules can be the cause of the findings.
-        report.notes.extend(self.omissions_note(from_file).map(Note::main));
+        report.notes.extend(self.omissions_note(from_file));
         report.notes.extend_from_slice(&self.findings);
         report.risks = vec![("now, ", self.risk.now), ("with the new rules, ", self.risk.to)];
 

@@ -7,7 +7,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::files::Setup;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
-use meta0::review::{self, Concern, Relevance, Review, Wish};
+use meta0::review::{self, Concern, Review, Wish};
 use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
@@ -214,9 +214,9 @@ impl LoseArgs {
             }
             Err(refusal) => {
                 let hints = Failure::refused(refusal, &setup, &[], &rules.max_load).into_hints();
-                let note =
-                    Note::new("repair", "no repair is possible").because(refusal.to_string());
-                let note = note.hint(self.repair_hint(loss, "shows what would give a repair"));
+                let names = fitting_names(&self.what, loss.services().len());
+                let note = Note::new("repair", format!("without {names}, no repair is possible"))
+                    .because(refusal.to_string());
                 report.notes.push(note.hints(hints).with_best_hints(1).problem());
                 let json = Json { loss: Some(loss), ..Json::default() };
                 report.publish(&json, self.report.format, &self.page)
@@ -244,7 +244,7 @@ impl LoseArgs {
         for fact in repair_facts {
             report.facts.push(if self.report.all { fact } else { fact.only(Medium::Page) });
         }
-        let command = self.repair_hint(loss, "shows the whole repair");
+        let command = self.repair_hint(loss);
         add_repair(&mut report, &assessment, command, self.report.all);
 
         let repaired_loss = loss.clone().repaired_by(repair);
@@ -259,13 +259,13 @@ impl LoseArgs {
         report.publish(&json, self.report.format, &self.page)
     }
 
-    /// The command that plans the repair of a loss, followed by its `effect`.
-    fn repair_hint(&self, loss: &Loss, effect: &str) -> String {
+    /// The command that plans the repair of a loss.
+    fn repair_hint(&self, loss: &Loss) -> String {
         let down = repeated_option("--down", &self.what);
         // A rebalance rejects dead bases unless it is told what to do with them.
         let needs_answer = self.input.confirm.dead == Dead::Refuse && loss.meanwhile().dead() > 0;
         let dead = if needs_answer { " --dead recreate" } else { "" };
-        format!("`meta0 rebalance {down}{dead}` {effect}{KEEP_OPTIONS}")
+        format!("`meta0 rebalance {down}{dead}` shows the whole repair{KEEP_OPTIONS}")
     }
 
     /// The level of the one domain that fails: the level that the user has named, or else the
@@ -399,8 +399,8 @@ fn cap_hint(current: &Setup, level: Level) -> Option<Hint> {
     (advice.proposal.level <= level).then(|| wording.hint(advice))
 }
 
-/// Adds the repair to the report of its loss. Without `all`, the text has only its size, its worst
-/// finding, and the `command` that shows the rest.
+/// Adds the repair to the report of its loss. Without `all`, the text has only its size, its
+/// findings, and the `command` that shows the rest.
 fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: String, all: bool) {
     if let Some(line) = repair.plan_line() {
         report.head = format!("{}repair: {line}\n", report.head);
@@ -410,12 +410,15 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: Str
     let mut command = Some(command);
     for note in repair_report.notes {
         let mut note = Note { text: format!("with the repair, {}", note.text), ..note };
-        let is_serious = note.severity != Severity::Note && note.relevance != Relevance::Minor;
+        let is_serious = note.severity != Severity::Note;
         if let Some(command) = command.take_if(|_| is_serious) {
             note.hints.insert(0, command.into());
             report.notes.push(note.with_best_hints(1));
-        } else {
+        } else if note.about == Concern::Absent.name() {
+            // The line about the repair implies that the lost domain is emptied.
             report.notes.push(note.minor());
+        } else {
+            report.notes.push(note.with_best_hints(0));
         }
     }
     if let Some(command) = command
