@@ -16,7 +16,7 @@ use serde_json::Value;
 use self::fields::{Field, Fields, other_type};
 use super::location::Location;
 use super::service::Service;
-use crate::util::byte_offset;
+use crate::util::{LIMIT, byte_offset};
 
 pub use error::ServiceListError;
 
@@ -44,7 +44,7 @@ pub enum MissingLocation {
 ///
 /// [`ServiceListError`], with the place in the list (from 0), the address, or the byte offset.
 /// Invalid JSON is reported first, wherever it is. [`Topology::new`](crate::Topology::new) reports
-/// two services with the same address.
+/// two services with the same address. A list can have at most 65,535 meta1 services.
 ///
 /// # Examples
 ///
@@ -122,6 +122,10 @@ impl<'de> Visitor<'de> for ListVisitor {
                 // The rest is still read: invalid JSON in it is reported instead.
                 while entries.next_element::<Value>()?.is_some() {}
                 return Ok(Err(error));
+            }
+            if list.services.len() > LIMIT {
+                while entries.next_element::<IgnoredAny>()?.is_some() {}
+                return Ok(Err(ServiceListError::TooManyServices));
             }
             place += 1;
         }
