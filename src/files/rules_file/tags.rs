@@ -36,10 +36,18 @@ pub(super) fn read_numbers(list: &str, tag: &str) -> ListedNumbers {
     for entry in read_entries(list) {
         let Some(address) = address_of(&entry) else { continue };
         let Some(value) = value_of(&entry, tag) else { continue };
-        let number = DecimalWeight::deserialize(&value).map_err(|_| value.to_string());
+        let number = read_number(&value).ok_or_else(|| value.to_string());
         numbers.insert(address.to_owned(), number);
     }
     numbers
+}
+
+/// Reads a number above 0. A text can have an exponent too, as in the statistics of `openio`.
+fn read_number(value: &Value) -> Option<DecimalWeight> {
+    match value.as_str() {
+        Some(text) if text.contains(['e', 'E']) => serde_json::from_str(text).ok(),
+        _ => DecimalWeight::deserialize(value).ok(),
+    }
 }
 
 /// The hint for a tag that no service has: the option that lists it, or else the numbers that the
@@ -88,7 +96,7 @@ fn numeric_tags(entry: &Entry) -> Vec<&str> {
 }
 
 fn has_number(entry: &Entry, tag: &str) -> bool {
-    value_of(entry, tag).is_some_and(|value| DecimalWeight::deserialize(value).is_ok())
+    value_of(entry, tag).is_some_and(|value| read_number(&value).is_some())
 }
 
 /// The value of an entry for a tag. `None` also if the value stands for an absent one.
@@ -130,7 +138,7 @@ mod tests {
             {"addr": "a:1", "tags": {"tag.size": 4}}, {"addr": "b:1", "tags": {"tag.size": "8"}},
             {"addr": "c:1", "tags": {}}, {"addr": "d:1", "tags": {"tag.size": 1.5}}]"#;
         let listed = r#"[
-            {"Addr": "a:1", "Tags": "tag.x=1 tag.size=4"}, {"Addr": "b:1", "Tags": "tag.size=8"},
+            {"Addr": "a:1", "Tags": "tag.x=1 tag.size=4"}, {"Addr": "b:1", "Tags": "tag.size=0.8e+01"},
             {"Addr": "c:1", "Tags": ""}, {"Addr": "d:1", "Tags": "tag.size=1.5"}]"#;
         for list in [conscience, listed] {
             let found = read_numbers(list, "tag.size");

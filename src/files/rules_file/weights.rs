@@ -339,9 +339,9 @@ fn check_complete(
     // An invalid value is reported before absent ones.
     for &address in &missing {
         if let Some(Err(json)) = listed.get(address) {
-            let comma = if json.contains(',') { ", without a comma" } else { "" };
-            let reason =
-                format!("service {address} has the value {json}: expected a number above 0{comma}");
+            let reason = format!(
+                "service {address} has the value {json}: expected a number above 0, without a comma or unit"
+            );
             return Err(InputError::new(reason).under(&key));
         }
     }
