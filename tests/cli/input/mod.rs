@@ -1,9 +1,11 @@
 //! How files, names and values are read.
 
 mod databases;
+mod edited_rows;
 mod encodings;
 mod file_values;
 mod host_names;
+mod inventories;
 mod names;
 mod planned;
 mod rows;

@@ -168,7 +168,7 @@ fn separated(rows: &[Vec<String>], separator: char, quotes_all: bool) -> String 
 
 /// The first mapping for a list on standard input.
 #[track_caller]
-fn mapping_of(list: impl Into<Vec<u8>>, options: &str) -> String {
+pub(super) fn mapping_of(list: impl Into<Vec<u8>>, options: &str) -> String {
     let mut command =
         meta0(&format!("bootstrap --services - --digits 2 --level cluster -q -o - {options}"));
     answer(command.write_stdin(list), 0)
@@ -229,7 +229,7 @@ fn a_list_is_read_beyond_its_start() {
 
 /// Asserts that a list is rejected with these words, and that no file is written.
 #[track_caller]
-fn assert_rejected(list: impl AsRef<[u8]>, options: &str, words: &str) {
+pub(super) fn assert_rejected(list: impl AsRef<[u8]>, options: &str, words: &str) {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("f"), list).unwrap();
     let mut command = meta0(&format!("bootstrap --services f --replicas 1 -o m {options}"));
@@ -256,7 +256,7 @@ fn a_table_that_may_lack_a_part_is_rejected() {
         (format!("{head}{row}"), "line 1 begins a table without its bottom border"),
         (format!("{row}{border}"), "line 1 begins a table without its top border"),
         (format!("{head}| a:1  | r.h      |\n{border}"), "line 4 doesn't have the table's 3 cells"),
-        (format!("{head}{row}{border}{row}{border}"), "line 6 is below the bottom border"),
+        (format!("{head}{row}{border}{row}"), "line 1 begins a table without its bottom border"),
         (format!("{head}{border}"), "has no services"),
     ] {
         assert_rejected(table, "", words);
@@ -271,14 +271,14 @@ fn rows_that_are_in_doubt_are_rejected() {
         ("title\naddress,location,ADDR\n", r#"line 2 has a column twice: "address" and "ADDR""#),
         ("address,location,rack\na:1,r1.h.d,r2\n", r#"contradicts its rack "r2""#),
         ("address,port,location\na:1,2,h.d\n", "line 2 has the address \"a:1\", which contradicts"),
-        ("address,host,disk\na:1,h.example.org,d\n", "line 2 has a dot in the host"),
-        ("address,site,host,disk\na:1,s,h,d\n", "no column rack"),
+        ("address,rack,host\na:1,r.1,h\n", "line 2 has a dot in the rack"),
+        ("address,site,rack\na:1,s,r\n", "no column host"),
         ("address,rack,host\na:1,r,h\nb:1,,i\n", "line 3 has no rack"),
         ("ip,location\n10.0.0.1,h.d\n", "line 2 has no port"),
         ("ip,port,location\na,61100000,h.d\n", "line 2 has the port"),
         ("address,location\n,h.d\n", "line 2 has no address"),
         ("address,location\na:1,\"h\n1.d\"\n", "line 2 has a line break"),
-        ("address,location\n#a:1,h.d\n", "line 2 looks like a comment"),
+        ("address,location\n#a:1,h.d\n", "no services: line 2 of the list is skipped"),
         ("address,location,note\na:1,h.d,\"new\nb:1,h.e,old\n", "line 2 opens a quote"),
         ("address,location,note\na:1,h.d,\"new\nb:1,h.e\n", "line 2 opens a quote"),
         ("address;location;max_load\na:1;h.d;5,000\n", "without a comma"),
@@ -294,6 +294,7 @@ fn rows_that_are_in_doubt_are_rejected() {
 
 #[test]
 fn a_long_header_does_not_make_a_huge_list() {
-    let list = format!("address,{}\n{}", "x".repeat(60_000), "a,1\n".repeat(2_000));
+    let rows = (0..2_000).map(|port| format!("a:{port},1")).join("\n");
+    let list = format!("address,{}\n{rows}", "x".repeat(60_000));
     assert_rejected(list, "", "larger than the limit of 100 MB");
 }

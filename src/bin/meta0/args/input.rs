@@ -93,11 +93,11 @@ impl InputArgs {
         Ok((cluster, self.confirm.apply(setup)))
     }
 
-    /// Like [`Self::setup`], with the [warnings](Self::warnings) of a question.
-    pub(crate) fn setup_for_question(&self) -> Result<(Setup, Vec<Note>), Failure> {
+    /// Like [`Self::setup`], with the [warnings](Self::warnings) of a question in the cluster.
+    pub(crate) fn setup_for_question(&self) -> Result<(Cluster, Setup), Failure> {
         let (cluster, setup) = self.setup()?;
         let warnings = self.warnings(&cluster, &setup);
-        Ok((setup, warnings))
+        Ok((Cluster { warnings, ..cluster }, setup))
     }
 
     /// The warnings of a report without notes about the services: those of the cluster and its
@@ -118,7 +118,7 @@ impl InputArgs {
         if !self.rules.live.has_given_services {
             return Ok(None);
         }
-        let listed = self.cluster.services()?.read_cluster(self.rules.missing_location())?;
+        let listed = self.cluster.services()?.read_cluster(self.rules.list_options())?;
         let note = match self.rules.live.unreachable(&listed.topology) {
             Ok(down) if down.is_empty() => return Ok(None),
             Ok(down) => {
@@ -198,7 +198,7 @@ impl ClusterArgs {
         let cluster = if self.list.services.is_none() && self.has_added() {
             Cluster::without_list()
         } else {
-            self.services()?.read_cluster(rules.missing_location())?
+            self.services()?.read_cluster(rules.list_options())?
         };
         let topology = self.what_if.apply(cluster.topology, rules)?;
         let patterns = self.what_if.add.iter();

@@ -76,6 +76,7 @@ struct Content {
     new: PrefixMapping,
     /// The services of --services.
     cluster: Option<Topology>,
+    list_notes: Vec<Note>,
 }
 
 impl DiffArgs {
@@ -90,10 +91,11 @@ impl DiffArgs {
 
     fn read(&self) -> Result<Content, Failure> {
         reject_shared_stdin(&self.inputs())?;
-        let cluster = self.services.as_ref().map(Input::read_topology).transpose()?;
+        let list = self.services.as_ref().map(Input::read_topology).transpose()?;
+        let (cluster, list_notes) = list.unzip();
         let old = self.old.read_mapping(self.rules.digits(), cluster.as_ref())?;
         let new = self.new.read_mapping(self.rules.digits(), cluster.as_ref())?;
-        Ok(Content { old, new, cluster })
+        Ok(Content { old, new, cluster, list_notes: list_notes.unwrap_or_default() })
     }
 }
 
@@ -114,7 +116,7 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     let files = PlanFiles::new(&args.old, args.output.as_ref(), true, &args.waves);
     let files = files.named_by(Some(&args.rules)).checked_against(&args.inputs())?;
-    let Content { old, mut new, cluster } = args.read()?;
+    let Content { old, mut new, cluster, list_notes } = args.read()?;
     let topology = match &cluster {
         Some(cluster) => cluster.clone(),
         None => assumed_cluster(&old, &new)?,
@@ -148,6 +150,7 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
         cluster: cluster.as_ref(),
         plan: &plan,
         warnings: &warnings,
+        list_notes: &list_notes,
     };
     report.deliver(files, &topology, args.report)
 }

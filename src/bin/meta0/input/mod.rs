@@ -5,6 +5,7 @@
 pub(crate) mod containers;
 mod not_json;
 mod rows;
+mod services;
 mod text;
 pub(crate) mod volume;
 
@@ -16,18 +17,18 @@ use std::fs::File;
 use std::io::{self, BufReader, Cursor};
 use std::path::PathBuf;
 
-use meta0::parts::{JsonError, ServiceList, ServiceListError};
-use meta0::{Base, Digits, Location, MissingLocation, Plan, PrefixMapping, Service, Topology};
+use meta0::parts::JsonError;
+use meta0::{Base, Digits, Plan, PrefixMapping, Topology};
 use serde::de::{DeserializeOwned, Error as _};
 use serde_path_to_error::Segment;
 
 use self::not_json::WrongContent;
-use self::rows::RowsError;
+pub(crate) use self::rows::ListOptions;
+pub(crate) use self::services::Cluster;
 pub(crate) use self::text::FileKind;
 use self::text::{Decoder, Pieces, ReadError};
 use crate::failure::{Failure, Kind, RejectedName};
-use crate::text::note::Note;
-use crate::text::words::{escaped, first_names, grouped};
+use crate::text::words::escaped;
 
 /// A mapping, and the cluster that it is for.
 pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);
@@ -59,142 +60,7 @@ impl fmt::Display for Input {
     }
 }
 
-/// The cluster of a list of services, and further facts about the list.
-#[derive(Debug, Clone)]
-pub(crate) struct Cluster {
-    pub(crate) topology: Topology,
-    /// The number of services of other types.
-    pub(crate) passed_over: usize,
-    /// The number of services without a score.
-    pub(crate) without_score: usize,
-    /// Whether --location-from-address is given, and has changed no location.
-    pub(crate) is_host_option_unused: bool,
-    /// The list as JSON, which has the numbers for --weight-from.
-    pub(crate) list: String,
-    /// A note about names of the rules file that the list lacks.
-    pub(crate) obsolete: Option<Note>,
-    /// Warnings about the locations of planned services. They come first in a report, since it may
-    /// answer another question than the user meant.
-    pub(crate) warnings: Vec<Note>,
-}
-
-impl Cluster {
-    /// A cluster without services, to which planned services can be added.
-    pub(crate) fn without_list() -> Self {
-        Self {
-            topology: Topology::new([]).expect("no services have no conflict"),
-            passed_over: 0,
-            without_score: 0,
-            is_host_option_unused: false,
-            list: "[]".to_owned(),
-            obsolete: None,
-            warnings: Vec::new(),
-        }
-    }
-}
-
 impl Input {
-    /// Reads a list of services for a command that doesn't need their locations.
-    pub(crate) fn read_topology(&self) -> Result<Topology, Failure> {
-        Ok(self.read_cluster(MissingLocation::UseHost)?.topology)
-    }
-
-    pub(crate) fn read_cluster(
-        &self,
-        without_location: MissingLocation,
-    ) -> Result<Cluster, Failure> {
-        let mut text = self.read(FileKind::SERVICES)?;
-        let mut services = meta0::read_services(&text, without_location);
-        if let Err(ServiceListError::Syntax { .. }) = services
-            && let Some(json) = self.convert_rows(&text)?
-        {
-            text = json;
-            services = meta0::read_services(&text, without_location);
-        }
-        let services = services.map_err(|error| self.invalid_services(&text, &error))?;
-        if services.services().is_empty() {
-            return Err(self.without_services(&services));
-        }
-        let passed_over = services.passed_over();
-        let without_score = services.without_score();
-        let mut topology = Topology::new(services).map_err(|error| self.failure(&error))?;
-
-        // `--location-from-address` has two effects: it reads bare names as hosts, and it has given
-        // the host of its address to each service without a location.
-        let mut is_host_option_unused = false;
-        if without_location == MissingLocation::UseHost {
-            match topology.with_host_locations() {
-                Some(on_hosts) => topology = on_hosts,
-                None => is_host_option_unused = !topology.services().iter().any(is_at_its_address),
-            }
-        }
-        Ok(Cluster {
-            topology,
-            passed_over,
-            without_score,
-            is_host_option_unused,
-            list: text,
-            obsolete: None,
-            warnings: Vec::new(),
-        })
-    }
-
-    /// The JSON for a table or CSV. `None` if the text is neither.
-    fn convert_rows(&self, text: &str) -> Result<Option<String>, Failure> {
-        let max_bytes = usize::try_from(FileKind::SERVICES.max_bytes()).unwrap_or(usize::MAX);
-        rows::to_json(text, max_bytes).transpose().map_err(|RowsError { line, what, hints }| {
-            let failure = Failure::new(format!("{self}, line {} {what}", grouped(line)));
-            failure.of_kind(Kind::Input).hints(hints.iter().copied())
-        })
-    }
-
-    /// The failure for a text that the library rejects as a list of services.
-    fn invalid_services(&self, text: &str, error: &ServiceListError) -> Failure {
-        let failure = self.failure(error);
-        match error {
-            ServiceListError::NoLocation { .. } => {
-                failure.hint("--location-from-address uses the host of the address instead")
-            }
-            ServiceListError::NoScores => failure.hints([
-                "`openio cluster list meta1 -f json` prints scores if it has no option -c",
-                "a list that is written by hand needs no scores if its key or column is \"address\"",
-            ]),
-            ServiceListError::Weight { text: weight, .. } if weight == "0" => {
-                failure.hint("to empty a service, use --drain, or `drained` in a rules file")
-            }
-            ServiceListError::Score { text: number, .. }
-            | ServiceListError::MaxLoad { text: number, .. }
-            | ServiceListError::Weight { text: number, .. }
-                if number.contains(',') =>
-            {
-                failure.hint("write the number without a comma: 1,500 can mean 1500 or 1.5")
-            }
-            ServiceListError::Weight { text: weight, .. } if weight.contains('.') => {
-                failure.hint("for decimals, give the key or column another name, and use --weight-from")
-            }
-            // The file is of the right kind, so it needs no hint on where to get one.
-            ServiceListError::Location { .. }
-            | ServiceListError::Score { .. }
-            | ServiceListError::Up { .. }
-            | ServiceListError::MaxLoad { .. }
-            | ServiceListError::Weight { .. } => failure,
-            _ => self.invalid(FileKind::SERVICES, text, error),
-        }
-    }
-
-    /// The failure for a valid list that has no meta1 service.
-    fn without_services(&self, list: &ServiceList) -> Failure {
-        if list.passed_over() == 0 {
-            let failure = Failure::new(format!("{self} has no services"));
-            return failure.of_kind(Kind::Input).hints(FileKind::SERVICES.source.lines());
-        }
-        let others: Vec<_> =
-            list.other_types().map(|(name, count)| format!("{count} {name}")).collect();
-        Failure::new(format!("{self} has no meta1 services, only others: {}", first_names(others)))
-            .of_kind(Kind::Input)
-            .hint("`openio cluster list meta1 -f json` lists the meta1 services")
-    }
-
     /// Reads a mapping. With a topology, IDs of its services become addresses.
     pub(crate) fn read_mapping(
         &self,
@@ -353,11 +219,6 @@ impl Input {
             failure.hints(kind.source.lines())
         }
     }
-}
-
-/// Whether the location of a service is the host of its address.
-fn is_at_its_address(service: &Service) -> bool {
-    *service.location() == Location::of_host(service.address())
 }
 
 fn has_ids(topology: &Topology) -> bool {

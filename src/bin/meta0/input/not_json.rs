@@ -3,6 +3,9 @@
 use serde::de::IgnoredAny;
 use serde_json::Deserializer;
 
+/// The number of bytes that are read to recognize a file.
+pub(super) const START: usize = 64 << 10;
+
 /// The number of lines that are read to recognize a text.
 const LINES: usize = 3;
 

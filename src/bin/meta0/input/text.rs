@@ -8,7 +8,7 @@ use meta0::files::RulesFile;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use crate::input::not_json::{JsonState, WrongContent};
+use crate::input::not_json::{JsonState, START, WrongContent};
 use crate::input::rows;
 
 type Keys<'a> = BTreeMap<String, &'a RawValue>;
@@ -103,8 +103,10 @@ impl FileKind {
 
     /// Guesses the kind of a document. `keys` are its entries, if it is an object.
     fn detect(text: &str, keys: &Keys<'_>) -> Option<Self> {
-        if let Ok(entries) = serde_json::from_str::<Vec<Keys<'_>>>(text) {
-            entries.first().is_some_and(is_service).then_some(Self::SERVICES)
+        if let Some(entries) = text.trim_start().strip_prefix('[') {
+            // The other entries may not fit into memory.
+            let first = serde_json::Deserializer::from_str(entries).into_iter().next()?.ok()?;
+            is_service(&first).then_some(Self::SERVICES)
         } else if keys.contains_key("digest") {
             Some(Self::PLAN)
         } else if keys.contains_key("rounds") {
@@ -129,9 +131,6 @@ fn is_rule(key: &str, value: &RawValue) -> bool {
     let object = format!("{{{}:{value}}}", Value::from(key));
     serde_json::from_str::<RulesFile>(&object).is_ok()
 }
-
-/// The number of bytes that are read to recognize a file.
-const START: usize = 64 << 10;
 
 /// A text whose start has been read.
 pub(crate) struct Decoder {

@@ -161,7 +161,9 @@ impl Namespace {
     /// The services that the conscience lists, if it answers. No proxy is set aside, since a run
     /// has to flush all of them.
     pub(crate) fn topology(&self) -> Option<Topology> {
-        self.clone().services(false).and_then(|list| list.read_topology()).ok()
+        let (topology, _) =
+            self.clone().services(false).and_then(|list| list.read_topology()).ok()?;
+        Some(topology)
     }
 
     /// The mapping. `None` if the namespace has none yet.

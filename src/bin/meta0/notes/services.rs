@@ -17,17 +17,10 @@ use crate::text::words::{agree, first_n, plural, sorted_names};
 /// The notes about a list of services.
 pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules) -> Vec<Note> {
     let topology = &cluster.topology;
-    let mut notes = state_notes(topology);
+    let mut notes = cluster.notes.clone();
+    notes.extend(state_notes(topology));
     if let Some(note) = &cluster.obsolete {
         notes.push(note.clone());
-    }
-    if cluster.without_score > 0 {
-        let services = plural(cluster.without_score, "service");
-        notes.push(Note::new("list", format!("{services} without a score, which counts as 0")));
-    }
-    if cluster.passed_over > 0 {
-        let services = plural(cluster.passed_over, "service");
-        notes.push(Note::new("list", format!("{services} of other types in the list, ignored")));
     }
     if are_all_locked(topology) {
         notes.push(Note::with_hint("score", ALL_LOCKED, UNLOCK));

@@ -28,6 +28,7 @@ pub(crate) struct Difference<'a> {
     pub(crate) plan: &'a Plan,
     /// What looks like a mistake in the input.
     pub(crate) warnings: &'a [Note],
+    pub(crate) list_notes: &'a [Note],
 }
 
 /// The loads of a service, and the replicas that it gains and loses.
@@ -77,6 +78,7 @@ impl Difference<'_> {
         };
         let head = format!("{STRONG}{summary}{STRONG:#}\n");
         let mut report = Report::new("diff", Verdict::DONE, head).warnings(self.warnings);
+        report.notes.extend_from_slice(self.list_notes);
         if let Some(copies) = copies.filter(Copies::are_any) {
             report.outcome.push(copies.to_string());
         }

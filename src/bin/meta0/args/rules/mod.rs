@@ -22,7 +22,7 @@ use crate::args::{
 };
 use crate::cluster::topology::with_changed;
 use crate::failure::Failure;
-use crate::input::{Cluster, Input, bases};
+use crate::input::{Cluster, Input, ListOptions, bases};
 use crate::live::NamespaceArgs;
 use crate::output::Named;
 
@@ -143,6 +143,14 @@ impl RuleArgs {
 
     pub(crate) fn tolerance(&self) -> Tolerance {
         self.tolerance.unwrap_or_default()
+    }
+
+    /// How these rules read a list of services.
+    pub(crate) fn list_options(&self) -> ListOptions<'_> {
+        ListOptions {
+            without_location: self.missing_location(),
+            weight_from: self.weight_from.as_deref(),
+        }
     }
 
     /// What to do with services without a location.

@@ -118,7 +118,8 @@ fn report_curve(
 
     let mut report = Report::new("rebalance", Verdict::PLANNED, head)
         .warnings(context.cluster.obsolete.as_slice())
-        .warnings(&context.warnings);
+        .warnings(&context.warnings)
+        .notes(context.cluster.notes.clone());
     report.page_head = Some(full_head);
     report.sections.push(curve_section(curve));
     report.publish(&Json { moves, curve }, args.report.format, &args.page)

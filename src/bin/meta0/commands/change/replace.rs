@@ -143,6 +143,7 @@ fn readdress(args: &ReplaceArgs, named: &[Pair]) -> Result<Verdict, Failure> {
         cluster: Some(topology),
         plan: &plan,
         warnings: &warnings,
+        list_notes: &cluster.notes,
     };
     report.deliver(files, topology, args.plan.report)
 }

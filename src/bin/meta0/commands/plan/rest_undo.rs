@@ -79,13 +79,14 @@ struct Situation {
     mapping: PrefixMapping,
     /// The services, if they are given.
     cluster: Option<Topology>,
+    list_notes: Vec<Note>,
 }
 
 pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdict, Failure> {
     args.file.fetch(Some(&mut args.services))?;
     let files = args.checked_files()?;
     let situation = args.read()?;
-    let Situation { old, mapping, cluster } = &situation;
+    let Situation { old, mapping, cluster, list_notes } = &situation;
 
     // The notes come from a plan that ignores the services, since it still has the blocked bases.
     let (mut plan, left_out) = situation.derive(direction, None)?;
@@ -114,6 +115,7 @@ pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdic
     let plan = plan.with_namespace(old.namespace().unwrap_or_default());
     let plan = files.waves.arrange(plan, (mapping, &topology));
     let mut staged = files.stage(&plan, (mapping, &topology), &after)?;
+    staged.notes.extend_from_slice(list_notes);
     staged.notes.extend(notes);
     staged.notes.extend(situation.receivers_note(direction, &plan));
     let (command, title) = match direction {
@@ -207,12 +209,13 @@ impl RestUndoArgs {
 
     fn read(&self) -> Result<Situation, Failure> {
         let old = self.file.plan.read_plan()?;
-        let cluster = self.services.as_ref().map(Input::read_topology).transpose()?;
+        let list = self.services.as_ref().map(Input::read_topology).transpose()?;
+        let (cluster, list_notes) = list.unzip();
         let known = cluster.clone().or_else(|| known_services(&old));
         let file = self.file.mapping()?;
         let mapping = file.read_mapping(old.digits(), known.as_ref())?;
         reject_other_mapping(&old, file, &mapping)?;
-        Ok(Situation { old, mapping, cluster })
+        Ok(Situation { old, mapping, cluster, list_notes: list_notes.unwrap_or_default() })
     }
 
     fn reject_steps_without_services(&self) -> Result<(), Failure> {

@@ -89,6 +89,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let verdict = if warnings.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
     let mut report = Report::new("plan verify", verdict, json.head())
         .notes(warnings.iter().map(plain_note))
+        .notes(cluster.notes)
         .detail(Detail::SHORT);
     if json.outdated_steps {
         let text = "the steps in the file are outdated, and can lose writes";

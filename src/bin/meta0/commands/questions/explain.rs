@@ -16,9 +16,9 @@ use sha2::{Digest, Sha256};
 use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
 use crate::cluster::topology::{has_level, take_domains};
 use crate::failure::Failure;
+use crate::input::Cluster;
 use crate::report::{Cell, Fact, Report, Section, Table, Verdict, WIDE};
 use crate::system::terminal::{BAD, PLAIN};
-use crate::text::note::Note;
 use crate::text::words::{escaped, first_bases, if_any, plural};
 
 const HELP: &str = "\
@@ -74,22 +74,17 @@ const ID_DIGITS: usize = 64;
 
 pub(crate) fn run(mut args: ExplainArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
-    let (setup, warnings) = args.input.setup_for_question()?;
+    let (list, setup) = args.input.setup_for_question()?;
     let name = args.container.as_deref().or(args.what.as_deref()).unwrap_or_default();
     let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
     match find_base(name, naming, setup.mapping.digits())? {
-        Some(base) => args.explain_base(base, &setup, &warnings),
-        None => args.explain_load(name, &setup, &warnings),
+        Some(base) => args.explain_base(base, &setup, &list),
+        None => args.explain_load(name, &setup, &list),
     }
 }
 
 impl ExplainArgs {
-    fn explain_base(
-        &self,
-        base: Base,
-        setup: &Setup,
-        warnings: &[Note],
-    ) -> Result<Verdict, Failure> {
+    fn explain_base(&self, base: Base, setup: &Setup, list: &Cluster) -> Result<Verdict, Failure> {
         let Setup { topology, mapping, options, .. } = setup;
         let refused = |error| with_services(self.refusal(setup, &error), base, mapping);
         let explained = mapping.explain_base(topology, base, options).map_err(refused)?;
@@ -104,16 +99,13 @@ impl ExplainArgs {
 
         let found =
             FoundBase { container: self.container.as_deref(), explained: &explained, changes };
-        let report = base_report(&found, topology, self.report.all).warnings(warnings);
+        let report = base_report(&found, topology, self.report.all)
+            .warnings(&list.warnings)
+            .notes(list.notes.clone());
         report.print(&found, self.report.format, false)
     }
 
-    fn explain_load(
-        &self,
-        name: &str,
-        setup: &Setup,
-        warnings: &[Note],
-    ) -> Result<Verdict, Failure> {
+    fn explain_load(&self, name: &str, setup: &Setup, list: &Cluster) -> Result<Verdict, Failure> {
         let Setup { topology, mapping, options, .. } = setup;
         let naming = Naming { cluster: topology, mapping: Some(mapping) };
         let name = naming.one(name)?;
@@ -124,7 +116,9 @@ impl ExplainArgs {
             }
             Err(error) => return Err(self.refusal(setup, &error)),
         };
-        let report = load_report(&explained, topology, self.report.all).warnings(warnings);
+        let report = load_report(&explained, topology, self.report.all)
+            .warnings(&list.warnings)
+            .notes(list.notes.clone());
         report.print(&explained, self.report.format, false)
     }
 

@@ -51,7 +51,7 @@ pub(crate) struct OutliveArgs {
 pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
-    let (setup, warnings) = args.input.setup_for_question()?;
+    let (list, setup) = args.input.setup_for_question()?;
     let Setup { topology: cluster, mapping, options, .. } = &setup;
     let rule_args = &args.input.rules;
     let rules = rule_args.to_rules()?;
@@ -67,7 +67,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
 
     let check_options = CheckOptions::new(rules).tolerance(rule_args.tolerance());
     let check = mapping.check(cluster, &check_options);
-    let mut report = outlived.report(rules, &check).warnings(&warnings);
+    let mut report = outlived.report(rules, &check).warnings(&list.warnings).notes(list.notes);
     report.cluster = Some(Snapshot::new("now", &check, (mapping, cluster)).into());
     report.publish(&outlived, args.report.format, &args.page)
 }

@@ -54,7 +54,14 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     let (mut scenario, rounds) =
         prepare(&rules_file, &round_files, &listed, Some(mapping), confirm.dead)?;
     let played = play(&mut scenario, rounds)?;
-    played.report(Source::Steps(&args.steps), &warnings, &scenario, &args.page, args.report.format)
+    played.report(
+        Source::Steps(&args.steps),
+        &warnings,
+        cluster.notes,
+        &scenario,
+        &args.page,
+        args.report.format,
+    )
 }
 
 /// A round that rebalances the mapping as it is, and then a round for each step.

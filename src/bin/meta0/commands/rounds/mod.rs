@@ -191,6 +191,7 @@ impl PlayedRounds {
         &self,
         source: Source<'_>,
         mistakes: &[Note],
+        list_notes: Vec<Note>,
         end: &Scenario,
         page: &PageArgs,
         format: Format,
@@ -203,6 +204,7 @@ impl PlayedRounds {
         let mut report = Report::new(source.command(), self.verdict().as_expectation(), head)
             .notes(self.notes(source, &warnings))
             .warnings(mistakes)
+            .notes(list_notes)
             .detail(Detail::SHORT);
         if self.verdict().is_ok() && at_end.is_some() {
             report.outcome.push(self.end_line());

@@ -72,7 +72,7 @@ pub(crate) struct ScenarioArgs {
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
-    let Story { mut scenario, rounds, rules, mut warnings, added } = read(args)?;
+    let Story { mut scenario, rounds, rules, mut warnings, list_notes, added } = read(args)?;
     if args.plans.is_some() {
         reject(&warnings)?;
     }
@@ -89,7 +89,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     if let Some(dir) = &args.plans {
         write_folder("--plans", dir, &plan_files(&played))?;
     }
-    played.report(Source::File, &warnings, &scenario, &args.page, args.report.format)
+    played.report(Source::File, &warnings, list_notes, &scenario, &args.page, args.report.format)
 }
 
 impl ScenarioArgs {
@@ -131,6 +131,7 @@ struct Story {
     rules: RuleArgs,
     /// What looks like a mistake in the mapping.
     warnings: Vec<Note>,
+    list_notes: Vec<Note>,
     /// The locations that the rounds add.
     added: Vec<Locations>,
 }
@@ -167,7 +168,7 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     let mut rules = rules_input.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
     let typed = args.rules.0.as_ref().and_then(|options| options.location_from_address);
     rules.location_from_address = typed.or(rules.location_from_address);
-    let cluster = services_input.read_cluster(rules.missing_location())?;
+    let cluster = services_input.read_cluster(rules.list_options())?;
     let mapping = match &mapping_input {
         Some(input) => Some(input.read_mapping(rules.digits(), Some(&cluster.topology))?),
         None => None,
@@ -185,5 +186,5 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     // `prepare` has rejected invalid patterns.
     let patterns = file.rounds.iter().flat_map(|round| &round.add);
     let added = patterns.filter_map(|pattern| pattern.parse().ok()).collect();
-    Ok(Story { scenario, rounds, rules, warnings, added })
+    Ok(Story { scenario, rounds, rules, warnings, list_notes: cluster.notes, added })
 }

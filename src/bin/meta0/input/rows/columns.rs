@@ -1,337 +1,364 @@
-//! The meaning of the columns of a header, and the JSON object of a row.
+//! Which column of a section has which meaning, and the address of a row.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
-use std::num::NonZeroU16;
 
-use meta0::{Level, Location};
-use serde_json::{Map, Value};
+use itertools::Itertools;
+use meta0::{Level, MissingLocation};
 
-use super::{HEADER_HINTS, Row, RowsError};
+use super::address::{self, has_address, is_address, is_host};
+use super::lines::{Row, RowsError, is_one_of};
+use super::names::{Meaning, address_column, normalized};
+use super::sections::Section;
+use super::syntax::{DITTO_HINT, start_of};
 use crate::input::not_json::shortened;
-use crate::text::words::plural;
+use crate::text::words::{first_names, plural};
 
-const INCOMPLETE_HINTS: &[&str] = &["complete the line, or remove it if it is no service"];
+const INCOMPLETE_HINT: &str = "complete the line, or remove it if it is no service";
 
-const CONTRADICTION_HINTS: &[&str] = &["correct the line, or remove one of these columns"];
+const DITTO_MARKS: [&str; 13] =
+    ["\"", "”", "“", "„", "〃", "-\"-", "^", "↑", "ditto", "dito", "idem", "same", "as above"];
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Meaning {
-    Address,
-    Ip,
-    Port,
-    Location,
-    Part(Level),
-    /// A field that the JSON forms have under this key.
-    Field(&'static str),
-}
+/// More than a message shows of a name.
+const MAX_LABEL_BYTES: usize = 256;
 
-impl Meaning {
-    /// The meaning of a name in the form of [`normalized`].
-    fn of(name: &str) -> Option<Self> {
-        const KEYS: [&str; 11] = [
-            "id",
-            "type",
-            "Slots",
-            "up",
-            "score",
-            "Scores",
-            "Locks",
-            "put_locked",
-            "weight",
-            "max_load",
-            "Tags",
-        ];
-        Some(match name {
-            "address" | "addr" => Self::Address,
-            "ip" => Self::Ip,
-            "port" => Self::Port,
-            "location" => Self::Location,
-            "site" => Self::Part(Level::Site),
-            "rack" => Self::Part(Level::Rack),
-            "host" => Self::Part(Level::Host),
-            "volume" | "disk" => Self::Part(Level::Volume),
-            "service_id" => Self::Field("id"),
-            "stats" => Self::Field("Stats"),
-            _ => Self::Field(KEYS.into_iter().find(|key| key.eq_ignore_ascii_case(name))?),
-        })
-    }
-}
-
-/// A name in lower case, with `_` between its words.
-fn normalized(name: &str) -> String {
-    name.to_lowercase().replace([' ', '-'], "_")
-}
-
-/// The number of cells that name a column with a meaning.
-pub(super) fn count_known(cells: &[String]) -> usize {
-    cells.iter().filter_map(|cell| Meaning::of(&normalized(cell))).count()
-}
+const HOST: Meaning = Meaning::Part(Level::Host);
 
 /// The index of each column in a row.
-pub(super) struct Columns {
+pub(super) struct Columns<'s> {
+    header: &'s Row<'s>,
     known: BTreeMap<Meaning, usize>,
     /// The columns that only `--weight-from` reads, by their names as written and as normalized.
     others: BTreeMap<String, usize>,
     /// Whether the list is from `openio`, in which a missing score doesn't mean available.
-    is_from_openio: bool,
+    pub(super) is_from_openio: bool,
     /// The number of columns up to the last one with a name.
-    width: usize,
-    /// The number of cells of the header, which can end with empty ones.
-    max_width: usize,
+    pub(super) width: usize,
+    /// Whether some address has a port in its cell. All need a port then.
+    has_ports: bool,
+    /// Whether most hosts are IP addresses or have a domain. A plain word is no host then.
+    has_full_hosts: bool,
 }
 
-impl Columns {
-    pub(super) fn new(header: &Row) -> Result<Self, RowsError> {
+impl<'s> Columns<'s> {
+    pub(super) fn new(
+        section: &'s Section<'s>,
+        without_location: MissingLocation,
+    ) -> Result<Self, RowsError> {
+        let Section { header, rows, .. } = section;
         let mut columns = Self {
+            header,
             known: BTreeMap::new(),
             others: BTreeMap::new(),
-            is_from_openio: false,
-            width: 0,
-            max_width: header.cells.len(),
+            is_from_openio: header.cells.iter().any(|name| name.eq_ignore_ascii_case("addr")),
+            width: header.width(),
+            has_ports: false,
+            has_full_hosts: false,
         };
-        for (index, name) in header.cells.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
-            if let Some(earlier) = columns.add(name, index) {
-                let first = shortened(&header.cells[earlier]);
-                let second = shortened(name);
-                let what = format!("has a column twice: {first:?} and {second:?}");
-                return Err(header.error(what, &["remove or rename one of them"]));
-            }
-        }
-        columns.adapt_to_openio();
+        columns.add_standard_names()?;
+        // An export has columns that nobody has filled in.
+        let is_filled =
+            |index| rows.is_empty() || rows.iter().any(|row| !row.cell(index).is_empty());
+        columns.known.retain(|&meaning, index| meaning != Meaning::Location || is_filled(*index));
+        columns.add_synonyms(is_filled);
+        columns.choose_address(rows)?;
+        columns.choose_parts(without_location, is_filled)?;
 
-        if !columns.has(Meaning::Address) && !columns.has(Meaning::Ip) {
-            return Err(header.error("names no column address", HEADER_HINTS));
-        }
-        if let Some(level) = columns.missing_part() {
-            let what = format!("has parts of a location, but no column {level}");
-            return Err(header.error(what, &["add this column: one name can stand in all rows"]));
-        }
+        let full_rows = rows.iter().filter(|row| row.cells.len() >= columns.width);
+        let mut addresses: Vec<_> =
+            full_rows.filter_map(|row| columns.stated_address(row)).map(address::split).collect();
+        addresses.retain(|(host, _)| is_host(host));
+        columns.has_ports = addresses.iter().any(|(_, port)| port.is_some_and(address::is_digits));
+        let full_hosts = addresses.iter().filter(|(host, _)| host.contains(['.', ':'])).count();
+        columns.has_full_hosts = full_hosts > 0 && full_hosts * 2 >= addresses.len();
         Ok(columns)
     }
 
-    /// Adds a column. Returns the index of an earlier one with the same meaning.
-    fn add(&mut self, name: &str, index: usize) -> Option<usize> {
-        self.width = index + 1;
-        let plain_name = normalized(name);
-        if plain_name == "addr" {
-            self.is_from_openio = true;
+    fn add_standard_names(&mut self) -> Result<(), RowsError> {
+        let header = self.header;
+        for (index, name) in header.cells.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
+            let earlier = if let Some(meaning) = Meaning::of(name) {
+                self.known.insert(meaning, index)
+            } else {
+                let earlier = self.others.insert(normalized(name), index);
+                self.others.insert(name.to_owned(), index);
+                earlier
+            };
+            if let Some(earlier) = earlier {
+                let what = format!(
+                    "has a column twice: {} and {}",
+                    self.label(earlier),
+                    self.label(index)
+                );
+                return Err(header.line.error(what).hint("remove or rename one of them"));
+            }
         }
-        if let Some(meaning) = Meaning::of(&plain_name) {
-            return self.known.insert(meaning, index);
-        }
-        let earlier = self.others.insert(plain_name, index);
-        self.others.insert(name.to_owned(), index);
-        earlier
+        Ok(())
     }
 
-    /// Two columns of `openio` don't mean what they mean in an inventory.
-    fn adapt_to_openio(&mut self) {
-        // Before 2018, `Id` is the address.
-        let has_address = self.has(Meaning::Address) || self.has(Meaning::Ip);
-        if !has_address
-            && self.has(Meaning::Field("score"))
-            && let Some(index) = self.known.remove(&Meaning::Field("id"))
-        {
-            self.known.insert(Meaning::Address, index);
-            self.is_from_openio = true;
+    /// A synonym counts only if no other column has its meaning.
+    fn add_synonyms(&mut self, is_filled: impl Fn(usize) -> bool) {
+        let mut candidates: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (index, name) in self.header.cells.iter().enumerate() {
+            if let Some(meaning) = Meaning::of_synonym(name).filter(|_| is_filled(index)) {
+                candidates.entry(meaning).or_default().push(index);
+            }
         }
-        // `Volume` is a path, and no part of the location.
-        if self.is_from_openio && !self.has(Meaning::Part(Level::Host)) {
+        for (meaning, indices) in candidates {
+            let is_needless =
+                matches!(meaning, Meaning::Ip | Meaning::Port) && self.has(Meaning::Address);
+            if let ([index], false) = (&indices[..], is_needless) {
+                self.known.entry(meaning).or_insert(*index);
+            }
+        }
+    }
+
+    fn choose_address(&mut self, rows: &[Row<'_>]) -> Result<(), RowsError> {
+        // The name of a host is its address only if no ignored column has a better one.
+        let has_addresses = |&index: &usize| rows.iter().any(|row| is_address(row.cell(index)));
+        let candidates = || self.ignored().filter(has_addresses).map(|index| self.label(index));
+        match address_column(&self.known.keys().copied().collect_vec()) {
+            Some(Meaning::Address | Meaning::Ip) => {}
+            Some(HOST) if candidates().next().is_none() => {
+                self.known.insert(Meaning::Ip, self.known[&HOST]);
+            }
+            Some(id @ Meaning::Field(_)) => {
+                self.known.insert(Meaning::Address, self.known[&id]);
+                self.known.remove(&id);
+                self.is_from_openio = true;
+            }
+            _ => {
+                let names = candidates().take(4).join(" or ");
+                let hint = if names.is_empty() {
+                    "add the column address, and fill it in".to_owned()
+                } else {
+                    format!("rename the column {names} to address")
+                };
+                return Err(self.header.line.error("names no column address").hint(hint));
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps the columns that are parts of a location.
+    fn choose_parts(
+        &mut self,
+        without_location: MissingLocation,
+        is_filled: impl Fn(usize) -> bool,
+    ) -> Result<(), RowsError> {
+        let header = self.header;
+        self.known
+            .retain(|meaning, index| !matches!(meaning, Meaning::Part(_)) || is_filled(*index));
+        // Synonyms make a location only if they name the host, and if nothing else makes one.
+        let has_domains = self.levels().any(|level| level < Level::Host);
+        let has_volumes = self.has(Meaning::Part(Level::Volume)) && !self.is_from_openio;
+        let uses_address = without_location == MissingLocation::UseHost;
+        if self.has(Meaning::Location)
+            || (uses_address && !(self.has(HOST) && (has_domains || has_volumes)))
+        {
+            self.known.retain(|meaning, index| {
+                !matches!(meaning, Meaning::Part(_)) || Meaning::of(header.cell(*index)).is_some()
+            });
+        }
+        // The `Volume` of `openio` is a path.
+        if self.is_from_openio && !self.has(HOST) {
             self.known.remove(&Meaning::Part(Level::Volume));
         }
+
+        if self.has(Meaning::Location) || self.has(HOST) || self.levels().next().is_none() {
+            return Ok(());
+        }
+        let mut error = header.line.error("has parts of a location, but no column host with names");
+        let ignored = self.ignored().filter(|&index| is_filled(index));
+        let names = first_names(ignored.map(|index| self.label(index)).collect_vec());
+        if !names.is_empty() {
+            error = error.hint(format!(
+                "if one of these columns names the servers, rename it to host: {names}"
+            ));
+        }
+        Err(error.hint("give each row the name of its server, in a column host"))
     }
 
-    fn has(&self, meaning: Meaning) -> bool {
+    pub(super) fn has(&self, meaning: Meaning) -> bool {
         self.known.contains_key(&meaning)
     }
 
-    /// The levels of the location that the parts form: from the coarsest one with a column on.
-    fn levels(&self) -> impl Iterator<Item = Level> {
-        Level::ALL.into_iter().skip_while(|&level| !self.has(Meaning::Part(level)))
+    pub(super) fn is_used(&self, index: usize) -> bool {
+        self.known.values().contains(&index)
     }
 
-    /// A level that a location needs and that has no column. Without it, the parts above it would
-    /// stand for finer levels.
-    fn missing_part(&self) -> Option<Level> {
-        if self.has(Meaning::Location) || self.levels().next().is_none() {
-            return None;
+    /// The columns without a meaning, except those that `openio` always prints.
+    pub(super) fn ignored(&self) -> impl Iterator<Item = usize> {
+        let is_own =
+            |index| self.is_from_openio && is_one_of(self.name(index), &["Volume", "Locked"]);
+        (0..self.header.cells.len()).filter(move |&index| !self.is_used(index) && !is_own(index))
+    }
+
+    pub(super) fn name(&self, index: usize) -> &str {
+        self.header.cell(index)
+    }
+
+    /// A column in a message: its name in quotes, or its number.
+    pub(super) fn label(&self, index: usize) -> String {
+        match self.name(index) {
+            "" => format!("number {}", index + 1),
+            name => format!("{:?}", shortened(start_of(name, MAX_LABEL_BYTES))),
         }
-        let mut needed = self.levels().filter(|&level| level != Level::Volume).chain([Level::Host]);
-        needed.find(|&level| !self.has(Meaning::Part(level)))
+    }
+
+    pub(super) fn label_of(&self, meaning: Meaning) -> Option<String> {
+        Some(self.label(*self.known.get(&meaning)?))
+    }
+
+    /// The levels that have a column, the coarsest first.
+    pub(super) fn levels(&self) -> impl Iterator<Item = Level> {
+        Level::ALL.into_iter().filter(|&level| self.has(Meaning::Part(level)))
     }
 
     /// The cell of a row in a column, unless it stands for an absent value.
-    fn cell<'r>(&self, row: &'r Row, meaning: Meaning) -> Option<&'r str> {
-        let cell = row.cells[*self.known.get(&meaning)?].as_str();
+    pub(super) fn cell<'r>(&self, row: &'r Row<'_>, meaning: Meaning) -> Option<&'r str> {
+        let cell = row.cell(*self.known.get(&meaning)?);
         if matches!(cell, "" | "n/a") { None } else { Some(cell) }
     }
 
-    pub(super) fn object(&self, row: &Row) -> Result<Value, RowsError> {
-        self.check_width(row)?;
-        // A name with a line break would look like another one, and be a domain of its own.
-        let mut known_cells = self.known.values().map(|&index| &row.cells[index]);
-        if let Some(cell) = known_cells.find(|cell| cell.contains(char::is_control)) {
-            let what = format!("has a line break or a control character in {:?}", shortened(cell));
-            return Err(row.error(what, &["remove this character"]));
-        }
-
-        let mut object = Map::new();
+    /// The cells that go into the JSON of a row, with their keys.
+    pub(super) fn fields<'r>(&self, row: &'r Row<'_>) -> impl Iterator<Item = (&str, &'r str)> {
         let fields = self.known.iter().filter_map(|(meaning, index)| match meaning {
             Meaning::Field(key) => Some((*key, index)),
             _ => None,
         });
         let others = self.others.iter().map(|(name, index)| (name.as_str(), index));
-        for (key, &index) in fields.chain(others) {
-            let cell = &row.cells[index];
-            if !cell.is_empty() {
-                let text = if key == "id" { cell.clone() } else { with_decimal_point(cell) };
-                object.insert(key.to_owned(), text.into());
-            }
-        }
-
-        let address = self.address(row)?;
-        if let Some(location) = self.location(row, &address)? {
-            object.insert("location".to_owned(), location.into());
-        }
-        let key = if self.is_from_openio { "Addr" } else { "address" };
-        object.insert(key.to_owned(), address.into());
-        Ok(object.into())
+        let cells = fields.chain(others).map(move |(key, &index)| (key, row.cell(index)));
+        cells.filter(|(_, cell)| !cell.is_empty())
     }
 
-    fn check_width(&self, row: &Row) -> Result<(), RowsError> {
-        let cells = row.cells.len();
-        let what = || format!("has {}, but the header has {}", plural(cells, "cell"), self.width);
-        if cells < self.width {
-            return Err(row.error(what(), INCOMPLETE_HINTS));
+    /// The type of a service if it is not meta1.
+    pub(super) fn other_type<'r>(&self, row: &'r Row<'_>) -> Option<&'r str> {
+        self.cell(row, Meaning::Type).filter(|name| !name.eq_ignore_ascii_case("meta1"))
+    }
+
+    /// Fails unless a row is one service.
+    pub(super) fn check(&self, row: &Row<'_>) -> Result<(), RowsError> {
+        self.check_width(row)?;
+        for &index in self.known.values() {
+            let cell = row.cell(index);
+            // A name with a line break would look like another one, and be a domain of its own.
+            if cell.contains(char::is_control) {
+                let what =
+                    format!("has a line break or a control character in {:?}", shortened(cell));
+                return Err(row.line.error(what).hint("remove this character"));
+            }
+            if cell.split_once(" # ").is_some_and(|(_, rest)| !address::is_digits(rest)) {
+                let error = row.line.error(format!("has a comment in {:?}", shortened(cell)));
+                return Err(error.hint("put the comment on a line of its own"));
+            }
+            if is_one_of(cell, &DITTO_MARKS) {
+                let what = format!("has the mark {cell} in the column {}", self.label(index));
+                return Err(row.line.error(what).hint(DITTO_HINT));
+            }
         }
-        if row.cells.iter().skip(self.max_width).any(|cell| !cell.is_empty()) {
-            return Err(row.error(what(), &["put a value with a comma in quotes, such as \"3,5\""]));
+        if self.other_type(row).is_none() || self.stated_address(row).is_none() {
+            self.address(row)?;
         }
         Ok(())
     }
 
-    fn address(&self, row: &Row) -> Result<String, RowsError> {
-        let whole = self.cell(row, Meaning::Address);
-        let ip = self.cell(row, Meaning::Ip);
-        let Some(stated) = whole.or(ip) else {
-            return Err(row.error("has no address", INCOMPLETE_HINTS));
+    fn check_width(&self, row: &Row<'_>) -> Result<(), RowsError> {
+        let cells = row.cells.len();
+        let max_width = self.header.cells.len();
+        let error = || {
+            let what = format!("has {}, but the header has {}", plural(cells, "cell"), self.width);
+            row.line.error(what)
         };
-        if stated.starts_with('#') {
-            return Err(row.error("looks like a comment", &["remove the line"]));
+        if cells < self.width {
+            // Two marks in a row put the separator between them in quotes.
+            let has_marks = row.cells.iter().any(|cell| matches!(cell, "," | ";"));
+            let hint = match cells {
+                _ if has_marks => DITTO_HINT,
+                1 => "separate the cells as in the header, or remove the line if it is no service",
+                _ => INCOMPLETE_HINT,
+            };
+            return Err(error().hint(hint));
         }
 
-        let (host, stated_port) = split_address(stated);
+        // After a lost line break, the next row begins in the last cell. Its other cells can be empty.
+        let last_cell = row.cell(max_width - 1);
+        let is_next_row = has_address(last_cell) && self.stated_address(row) != Some(last_cell);
+        let may_be_two = cells > max_width && cells + 1 >= 2 * self.width;
+        if row.width() <= max_width && !(may_be_two && is_next_row) {
+            return Ok(());
+        }
+        let mut error = error();
+        if may_be_two {
+            error = error.hint("if these are two rows, put each on a line of its own");
+        }
+        Err(error.hint("name each column in the header, and put a value like \"3,5\" in quotes"))
+    }
+
+    fn stated_address<'r>(&self, row: &'r Row<'_>) -> Option<&'r str> {
+        self.cell(row, Meaning::Address).or_else(|| self.cell(row, Meaning::Ip))
+    }
+
+    /// The error for a row that has another text in place of its address.
+    fn no_address(&self, row: &Row<'_>, text: &str) -> RowsError {
+        let mut error = row.line.error(format!("has {:?} in place of an address", shortened(text)));
+        if let Some(index) = self.ignored().find(|&index| is_address(row.cell(index))) {
+            let label = self.label(index);
+            error = error.hint(format!(
+                "if {label} has the addresses, let only it have the name address or ip"
+            ));
+        }
+        error
+            .hint("write an address like 10.0.0.1:6111 or node1:6111")
+            .hint("or remove the line if it is no service")
+    }
+
+    pub(super) fn address(&self, row: &Row<'_>) -> Result<String, RowsError> {
+        let Some(stated) = self.stated_address(row) else {
+            return Err(row.line.error("has no address").hint(INCOMPLETE_HINT));
+        };
+        let (host, stated_port) = address::split(stated);
+        let is_word =
+            !stated.contains(|letter: char| letter.is_ascii_digit() || ".:".contains(letter));
+        if !is_host(host)
+            || stated_port.is_some_and(|port| port.parse::<u16>().is_err())
+            || (is_word && self.has_full_hosts && host != "localhost")
+        {
+            return Err(self.no_address(row, stated));
+        }
+
         let port = self.cell(row, Meaning::Port);
-        let contradicts = ip.is_some_and(|ip| split_address(ip).0 != host)
-            || port.zip(stated_port).is_some_and(|(port, stated)| port != stated);
+        let contradicts =
+            self.cell(row, Meaning::Ip).is_some_and(|ip| address::split(ip).0 != host)
+                || port.zip(stated_port).is_some_and(|(port, stated)| port != stated);
         if contradicts {
             let what = format!(
                 "has the address {:?}, which contradicts its ip or port",
                 shortened(stated)
             );
-            return Err(row.error(what, CONTRADICTION_HINTS));
+            return Err(row
+                .line
+                .error(what)
+                .hint("correct the line, or remove one of these columns"));
         }
 
+        let needs_port =
+            self.has_ports || self.has(Meaning::Port) || self.cell(row, Meaning::Address).is_none();
         match (stated_port, port) {
-            (None, Some(port)) => join_address(host, port).ok_or_else(|| {
-                row.error(format!("has the port {:?}: expected 1 to 65535", shortened(port)), &[])
-            }),
-            (None, None) if whole.is_none() || self.has(Meaning::Port) => {
-                Err(row.error("has no port", &["give each service its port, in a column port"]))
+            (None, Some(port)) => match address::port(port) {
+                Some(number @ 1..) => Ok(address::join(host, number)),
+                _ => {
+                    let what = format!("has the port {:?}: expected 1 to 65535", shortened(port));
+                    Err(row
+                        .line
+                        .error(what)
+                        .hint("write one port in plain digits, or remove the line"))
+                }
+            },
+            (None, None) if needs_port => {
+                let error = row.line.error(format!("has no port for {:?}", shortened(stated)));
+                Err(error.hint("give each service its port: after its address and a colon, or in a column port"))
             }
             _ => Ok(stated.to_owned()),
         }
-    }
-
-    /// `None` if the row has no location.
-    fn location(&self, row: &Row, address: &str) -> Result<Option<String>, RowsError> {
-        if let Some(location) = self.cell(row, Meaning::Location) {
-            self.check_parts(row, location)?;
-            return Ok(Some(location.to_owned()));
-        }
-        if self.levels().all(|level| self.cell(row, Meaning::Part(level)).is_none()) {
-            return Ok(None);
-        }
-
-        // Without its column, each service has a volume of its own, as with --location-from-address.
-        let of_address = Location::of_host(address);
-        let has_volumes = self.has(Meaning::Part(Level::Volume));
-        let own_volume = if has_volumes { None } else { of_address.token(Level::Volume) };
-        let mut parts = Vec::new();
-        let coarsest = self.levels().chain([Level::Host]).min();
-        for level in Level::ALL.into_iter().filter(|&level| Some(level) >= coarsest) {
-            let default = if level == Level::Volume { own_volume } else { None };
-            let Some(part) = self.part(row, level)?.or(default) else {
-                let hints = &["fill in every row: a merged cell has its text only in the first"];
-                return Err(row.error(format!("has no {level}"), hints));
-            };
-            parts.push(part);
-        }
-        Ok(Some(parts.join(".")))
-    }
-
-    fn part<'r>(&self, row: &'r Row, level: Level) -> Result<Option<&'r str>, RowsError> {
-        match self.cell(row, Meaning::Part(level)) {
-            Some(part) if part.contains('.') => {
-                let what = format!("has a dot in the {level} {:?}", shortened(part));
-                let hints = &[
-                    "dots separate the parts of a location",
-                    "leave out the domain, or replace each dot with a dash",
-                ];
-                Err(row.error(what, hints))
-            }
-            part => Ok(part),
-        }
-    }
-
-    /// Fails if the location of a row differs from its parts. The library rejects an invalid one.
-    fn check_parts(&self, row: &Row, text: &str) -> Result<(), RowsError> {
-        let Ok(location) = text.parse::<Location>() else { return Ok(()) };
-        for level in self.levels() {
-            // A volume can also be given as its path.
-            let is_path =
-                self.cell(row, Meaning::Part(level)).is_some_and(|part| part.starts_with('/'));
-            if !is_path
-                && let Some(part) = self.part(row, level)?
-                && location.token(level) != Some(part)
-            {
-                let text = shortened(text);
-                let part = shortened(part);
-                let what =
-                    format!("has the location {text:?}, which contradicts its {level} {part:?}");
-                return Err(row.error(what, CONTRADICTION_HINTS));
-            }
-        }
-        Ok(())
-    }
-}
-
-/// The host of an address, and its port if it has one.
-fn split_address(address: &str) -> (&str, Option<&str>) {
-    let is_bare = address.ends_with(']') || address.parse::<IpAddr>().is_ok();
-    let (host, port) = match address.rsplit_once(':') {
-        Some((host, port)) if !is_bare => (host, Some(port)),
-        _ => (address, None),
-    };
-    (host.trim_matches(['[', ']']), port)
-}
-
-/// `None` if the port is invalid. A spreadsheet can write it as `6110.0`.
-fn join_address(host: &str, port: &str) -> Option<String> {
-    let port: NonZeroU16 = port.strip_suffix(".0").unwrap_or(port).parse().ok()?;
-    Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
-}
-
-/// Replaces a decimal comma. A comma before three digits stays, since it may separate thousands.
-fn with_decimal_point(cell: &str) -> String {
-    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    match cell.split_once(',') {
-        Some((whole, decimals))
-            if is_number(whole) && is_number(decimals) && decimals.len() != 3 =>
-        {
-            format!("{whole}.{decimals}")
-        }
-        _ => cell.to_owned(),
     }
 }

@@ -1,100 +1,193 @@
-//! Lists of services as rows below a header: the table that `openio` prints, and CSV.
+//! Lists of services as rows below a header: tables and CSV.
 //!
-//! Each row becomes the JSON object that means the same, and the library reads these. So this
-//! module decides nothing about a service. It only rejects rows whose cells are in doubt.
+//! Each line and each column is used, named as skipped, or rejected with its number. Only titles,
+//! empty rows, borders and the columns of `openio` need no word.
+//!
+//! [`sections`] divides the lines among their headers. Each row with an address then becomes the
+//! JSON object that means the same, and the library reads these.
 
+mod address;
 mod columns;
-mod separated;
-mod table;
+mod findings;
+mod lines;
+mod location;
+mod names;
+mod numbers;
+mod sections;
+mod syntax;
 
+use std::collections::BTreeMap;
+
+use meta0::MissingLocation;
+use serde_json::{Map, Value};
+
+use self::address::{has_address, may_be_service};
 use self::columns::Columns;
-use super::not_json;
+use self::findings::Findings;
+pub(super) use self::lines::RowsError;
+use self::lines::{Line, Row, is_comment};
+use self::names::Meaning;
+use self::numbers::Numbers;
+use self::sections::Section;
+pub(super) use self::sections::has_header;
+use self::syntax::Splitter;
+use crate::text::note::Note;
+use crate::text::words::grouped;
 
-/// The maximum number of lines above a header.
-const ABOVE: usize = 50;
-
-/// The hints for a list without addresses.
-const HEADER_HINTS: &[&str] = &[
-    "write a header above the rows, such as address,location or ip,port,site,rack,host,disk",
-    "servers that don't exist yet need no list: --add 'dc.r1.h{1..3}.d1' plans them",
-];
-
-/// Why rows can't be read.
-#[derive(Debug)]
-pub(super) struct RowsError {
-    /// The number of the line, from 1.
-    pub(super) line: usize,
-    /// The words after `line 3`.
-    pub(super) what: String,
-    pub(super) hints: &'static [&'static str],
+/// The options that decide which columns are used.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ListOptions<'a> {
+    pub(crate) without_location: MissingLocation,
+    pub(crate) weight_from: Option<&'a str>,
 }
 
-/// A line of cells, without the white space around each.
-struct Row {
-    line: usize,
-    cells: Vec<String>,
+/// A list of services as JSON, and what is known of the rows that it was made from.
+#[derive(Default)]
+pub(super) struct List {
+    pub(super) json: String,
+    /// The line of each address.
+    pub(super) lines: BTreeMap<String, usize>,
+    /// The findings about lines and columns.
+    pub(super) notes: Vec<Note>,
 }
 
-impl Row {
-    fn error(&self, what: impl Into<String>, hints: &'static [&'static str]) -> RowsError {
-        RowsError { line: self.line, what: what.into(), hints }
+/// Reads the rows of a text. `None` if it is neither a table nor CSV. The JSON can have
+/// `max_bytes`.
+pub(super) fn read(
+    text: &str,
+    options: ListOptions<'_>,
+    max_bytes: usize,
+) -> Result<Option<List>, RowsError> {
+    let Some(page) = sections::divide(text, max_bytes)? else { return Ok(None) };
+    let mut findings = Findings::default();
+    let mut tables = Vec::new();
+    for section in &page.sections {
+        let columns = Columns::new(section, options.without_location)?;
+        if tables.is_empty() {
+            skip_outside(&page.outside, section, &columns, &mut findings)?;
+        }
+        let rows = service_rows(section, &columns, &mut findings)?;
+        tables.push((columns, rows));
     }
-}
 
-/// The rows of a text, beginning with the header.
-type Rows<'a> = Box<dyn Iterator<Item = Result<Row, RowsError>> + 'a>;
-
-/// Whether a text that begins like this has a table, or a header with a known column.
-pub(super) fn has_header(start: &str) -> bool {
-    let start = with_line_feeds(start);
-    table::find(&start).is_some() || separated::find(&start).is_some()
-}
-
-/// The JSON of the rows of a text. `None` if it has no rows. The JSON can have `max_bytes`.
-pub(super) fn to_json(text: &str, max_bytes: usize) -> Option<Result<String, RowsError>> {
-    let text = with_line_feeds(text);
-    if let Some(first_line) = table::find(&text) {
-        return Some(table::rows(&text, first_line).and_then(|rows| convert(rows, max_bytes)));
+    let numbers = Numbers::new(&tables, options.weight_from);
+    let mut list = List { json: "[".to_owned(), ..List::default() };
+    for (columns, rows) in &tables {
+        for row in rows {
+            let object = list.object(row, columns, &numbers, &mut findings)?;
+            list.push(object, row.line, max_bytes)?;
+        }
     }
-    if let Some(header) = separated::find(&text) {
-        return Some(convert(separated::rows(&text, header), max_bytes));
-    }
-    if !not_json::is_separated(&text) {
-        return None;
-    }
-    let line = 1 + text.lines().take_while(|line| line.trim().is_empty()).count();
-    Some(Err(RowsError { line, what: "names no column address".into(), hints: HEADER_HINTS }))
+    list.json.push(']');
+    list.notes = findings.into_notes(options.weight_from);
+    Ok(Some(list))
 }
 
-/// The text with LF at the end of each line.
-fn with_line_feeds(text: &str) -> String {
-    text.replace("\r\n", "\n").replace('\r', "\n")
-}
-
-fn convert(mut rows: Rows<'_>, max_bytes: usize) -> Result<String, RowsError> {
-    let Some(header) = rows.next().transpose()? else { return Ok("[]".to_owned()) };
-    let columns = Columns::new(&header)?;
-
-    let mut json = String::from("[");
-    for row in rows {
-        let row = row?;
-        // A ticket has a code fence below the rows. Lists that were joined repeat their header.
-        if row.cells.iter().all(String::is_empty)
-            || row.cells == ["```"]
-            || row.cells == header.cells
-        {
+/// Names the lines outside all sections, except the titles above the `first` section.
+fn skip_outside<'a>(
+    outside: &[Line<'a>],
+    first: &Section<'_>,
+    columns: &Columns<'_>,
+    findings: &mut Findings<'a>,
+) -> Result<(), RowsError> {
+    let Section { header, syntax, top, .. } = first;
+    let mut splitter = Splitter::new();
+    for &line in outside {
+        if line.number > header.line.number {
+            findings.skip(line);
             continue;
         }
-        if json.len() > 1 {
-            json.push(',');
+        let row = &splitter.row(line, syntax);
+        let text = line.text;
+        let has_cells = row.cells.len() >= columns.width && row.filled().count() > 1;
+        // The row may have had another header, so the order of its columns is unknown. Above a
+        // top border, it belongs to another table.
+        if has_cells && top.is_none() && !is_comment(text) && columns.address(row).is_ok() {
+            let number = grouped(header.line.number);
+            let error = row.line.error(format!("is a service above the header in line {number}"));
+            return Err(error.hint("put the header above the first row"));
         }
-        json += &columns.object(&row)?.to_string();
-        // Each object repeats the header, so a small file can give a large list.
-        if json.len() > max_bytes {
-            let what =
-                format!("makes the list larger than the limit of {} MB", max_bytes / 1_000_000);
-            return Err(row.error(what, &["remove the rows and columns that are not needed"]));
+        if has_cells || row.line.has_bars() || may_be_service(text) {
+            findings.skip(row.line);
         }
     }
-    Ok(json + "]")
+    Ok(())
+}
+
+/// The rows of a section that are services. The others are named as skipped, or rejected.
+fn service_rows<'s, 'a>(
+    section: &'s Section<'a>,
+    columns: &Columns<'_>,
+    findings: &mut Findings<'a>,
+) -> Result<Vec<&'s Row<'a>>, RowsError> {
+    let is_numbered = section.is_numbered();
+    let mut rows = Vec::new();
+    for row in &section.rows {
+        if is_comment(row.cell(0)) && !is_numbered {
+            // In a column of free text, `#12` can also be a value.
+            let is_clear = columns.is_used(0) || row.cell(0).starts_with("# ");
+            findings.skip_as(row.line, !is_clear && may_be_service(row.line.text));
+            continue;
+        }
+        match columns.check(row) {
+            Ok(()) => rows.push(row),
+            Err(_) if row.is_total() => findings.skip_as(row.line, has_address(row.line.text)),
+            Err(_) if section.is_remark(row) => findings.skip(row.line),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(rows)
+}
+
+impl List {
+    /// The JSON object of a row.
+    fn object(
+        &mut self,
+        row: &Row<'_>,
+        columns: &Columns<'_>,
+        numbers: &Numbers,
+        findings: &mut Findings<'_>,
+    ) -> Result<Map<String, Value>, RowsError> {
+        let mut object = Map::new();
+        // The library counts the services of other types, and needs no more of them.
+        if let Some(name) = columns.other_type(row) {
+            object.insert("type".to_owned(), name.into());
+            return Ok(object);
+        }
+        for (key, cell) in columns.fields(row) {
+            object.insert(key.to_owned(), numbers.plain(key, cell, row.line)?.into());
+        }
+        if columns.cell(row, Meaning::Type).is_some() {
+            object.insert("type".to_owned(), "meta1".into());
+        }
+
+        let address = columns.address(row)?;
+        if let Some(earlier) = self.lines.insert(address.clone(), row.line.number) {
+            let what = format!("repeats the address {address:?} of line {}", grouped(earlier));
+            return Err(row
+                .line
+                .error(what)
+                .hint("remove one of the lines, or correct its address"));
+        }
+        let location = location::of_row(columns, row, &address)?;
+        findings.add_service(columns, row, location.as_deref());
+        object.insert("location".to_owned(), location.into());
+        let key = if columns.is_from_openio { "Addr" } else { "address" };
+        object.insert(key.to_owned(), address.into());
+        Ok(object)
+    }
+
+    fn push(
+        &mut self,
+        object: Map<String, Value>,
+        line: Line<'_>,
+        max_bytes: usize,
+    ) -> Result<(), RowsError> {
+        if self.json.len() > 1 {
+            self.json.push(',');
+        }
+        self.json += &Value::from(object).to_string();
+        // Each object repeats the header, so a small file can give a large list.
+        if self.json.len() > max_bytes { Err(line.too_large(max_bytes)) } else { Ok(()) }
+    }
 }

@@ -139,7 +139,7 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
 impl AuditArgs {
     /// A run that audits all services of the namespace. It has not begun.
     fn driver(&self, namespace: &mut Namespace) -> Result<Driver, Failure> {
-        let topology = namespace.services(false)?.read_topology()?;
+        let (topology, _) = namespace.services(false)?.read_topology()?;
         let options = namespace
             .options()
             .jobs(self.jobs.into())

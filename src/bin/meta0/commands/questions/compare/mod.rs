@@ -124,7 +124,7 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
         from: Side { rule_args: &from, rules: old_rules, cluster: &old.topology },
         to: Side { rule_args: to, rules: new_rules, cluster: &new.topology },
     };
-    let mut report = compared.report(from_file).warnings(&warnings);
+    let mut report = compared.report(from_file).warnings(&warnings).notes(cluster.notes.clone());
     let check = comparison.to().report();
     report.cluster = Some(Snapshot::new("with the new rules", check, planned).into());
     report.publish(&compared, args.report.format, &args.page)

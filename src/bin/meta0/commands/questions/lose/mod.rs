@@ -15,7 +15,7 @@ use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, 
 use crate::cluster::topology::{domain_level, with_changed};
 use crate::failure::Failure;
 use crate::failure::advice::{KEEP_OPTIONS, Wording};
-use crate::input::Placement;
+use crate::input::{Cluster, Placement};
 use crate::output::reject_overwrites;
 use crate::report::{
     Assessment, ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section,
@@ -135,16 +135,16 @@ pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
     let unreachable = args.input.add_unreachable()?;
-    let (setup, mut warnings) = args.input.setup_for_question()?;
+    let (mut list, setup) = args.input.setup_for_question()?;
     let Setup { topology, mapping, .. } = &setup;
-    warnings.extend(unreachable);
+    list.warnings.extend(unreachable);
 
     let restricted = args.input.rules.restrict(topology, Some(mapping))?;
     let placement = (mapping, &restricted);
     match args.any {
-        Some(count) => args.lose_any(placement, &warnings, count),
-        None if args.temporary => args.restart(placement, &warnings),
-        None => args.lose(placement, &setup, &warnings),
+        Some(count) => args.lose_any(placement, &list, count),
+        None if args.temporary => args.restart(placement, &list),
+        None => args.lose(placement, &setup, &list),
     }
 }
 
@@ -160,7 +160,7 @@ impl LoseArgs {
     fn lose_any(
         &self,
         (mapping, topology): Placement<'_>,
-        warnings: &[Note],
+        list: &Cluster,
         count: usize,
     ) -> Result<Verdict, Failure> {
         let level = self.level(topology)?;
@@ -179,7 +179,11 @@ impl LoseArgs {
         let mut report = worst.report();
         report.cluster =
             check.as_ref().map(|check| Snapshot::new("now", check, (mapping, topology)).into());
-        report.warnings(warnings).publish(&worst, self.report.format, &self.page)
+        report.warnings(&list.warnings).notes(list.notes.clone()).publish(
+            &worst,
+            self.report.format,
+            &self.page,
+        )
     }
 
     /// Reports the loss of the named services, and its repair. The cluster of `current` has no
@@ -188,7 +192,7 @@ impl LoseArgs {
         &self,
         (mapping, topology): Placement<'_>,
         current: &Setup,
-        warnings: &[Note],
+        list: &Cluster,
     ) -> Result<Verdict, Failure> {
         let InputArgs { rules, confirm, .. } = &self.input;
         let services = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
@@ -205,7 +209,8 @@ impl LoseArgs {
             setup = setup.recreate_dead_bases();
         }
         let repair = setup.review(&Wish::rebalance());
-        let mut report = self.loss_report(&outage, current).warnings(warnings);
+        let mut report =
+            self.loss_report(&outage, current).warnings(&list.warnings).notes(list.notes.clone());
         match &repair {
             Ok(review) => self.publish_with_repair(report, &outage, review),
             // If the remaining services can satisfy the rules, the refusal is an error.
@@ -284,7 +289,7 @@ impl LoseArgs {
     fn restart(
         &self,
         (mapping, topology): Placement<'_>,
-        warnings: &[Note],
+        list: &Cluster,
     ) -> Result<Verdict, Failure> {
         let level = self.level(topology)?;
         let named = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
@@ -309,7 +314,11 @@ impl LoseArgs {
         }
         report.sections.push(restart::section(&restart, self.report.all));
         let json = Json { loss: loss.as_ref(), restart: Some(&restart), ..Json::default() };
-        report.warnings(warnings).publish(&json, self.report.format, &self.page)
+        report.warnings(&list.warnings).notes(list.notes.clone()).publish(
+            &json,
+            self.report.format,
+            &self.page,
+        )
     }
 
     /// The report of a loss, without its repair. `current` is the setup before the loss.

@@ -1,0 +1,149 @@
+//! Numbers as spreadsheets write them. `1.920` and `1,920` have two readings, so the other numbers
+//! of their column decide.
+
+use std::collections::BTreeMap;
+
+use super::address::is_digits;
+use super::columns::Columns;
+use super::lines::{Line, Row, RowsError};
+use super::names::normalized;
+use crate::input::not_json::shortened;
+
+/// About the square root of 1000. A number that is this many times larger than 1.92 is nearer to
+/// 1920.
+const HALFWAY: u64 = 31;
+
+/// A cell as a plain number, if its decimal mark is a point and if it is a comma.
+struct Readings {
+    with_point: Option<String>,
+    with_comma: Option<String>,
+}
+
+impl Readings {
+    fn of(cell: &str) -> Self {
+        Self { with_point: read(cell, '.', ','), with_comma: read(cell, ',', '.') }
+    }
+}
+
+/// What the numbers of a column show.
+#[derive(Default)]
+struct Evidence {
+    needs_point: bool,
+    needs_comma: bool,
+    /// The largest whole part of the numbers with one reading.
+    largest_clear: u64,
+    /// The smallest whole part of the numbers with two readings.
+    smallest_unclear: Option<u64>,
+}
+
+impl Evidence {
+    fn add(&mut self, cell: &str) {
+        let Readings { with_point, with_comma } = Readings::of(cell);
+        let Some(number) = with_point.as_ref().or(with_comma.as_ref()) else { return };
+        self.needs_point |= with_comma.is_none();
+        self.needs_comma |= with_point.is_none();
+        if with_point.is_some() && with_comma.is_some() && with_point != with_comma {
+            self.smallest_unclear =
+                self.smallest_unclear.into_iter().chain([whole_part(cell)]).min();
+        } else {
+            self.largest_clear = self.largest_clear.max(whole_part(number));
+        }
+    }
+
+    /// Whether the numbers with two readings are nearer to the others as decimals.
+    fn suggests_decimals(&self) -> bool {
+        self.smallest_unclear.is_none_or(|smallest| self.largest_clear / HALFWAY <= smallest)
+    }
+}
+
+/// The numbers of a list, by the keys of their columns.
+pub(super) struct Numbers {
+    columns: BTreeMap<String, Evidence>,
+    weight_from: Option<String>,
+}
+
+impl Numbers {
+    pub(super) fn new(tables: &[(Columns<'_>, Vec<&Row<'_>>)], weight_from: Option<&str>) -> Self {
+        let mut evidence: BTreeMap<_, Evidence> = BTreeMap::new();
+        for (columns, rows) in tables {
+            for (key, cell) in rows.iter().flat_map(|row| columns.fields(row)) {
+                evidence.entry(key).or_default().add(cell);
+            }
+        }
+        let columns = evidence.into_iter().map(|(key, column)| (key.to_owned(), column)).collect();
+        Self { columns, weight_from: weight_from.map(normalized) }
+    }
+
+    /// A cell as the library reads it. A text that is no number stays as it is.
+    pub(super) fn plain(&self, key: &str, cell: &str, line: Line<'_>) -> Result<String, RowsError> {
+        let Some(column) = self.columns.get(key).filter(|_| key != "id") else {
+            return Ok(cell.to_owned());
+        };
+        let Readings { with_point, with_comma } = Readings::of(cell);
+        let (with_point, with_comma) = match (with_point, with_comma) {
+            (Some(first), Some(second)) if first != second => (first, second),
+            (first, second) => return Ok(first.or(second).unwrap_or_else(|| cell.to_owned())),
+        };
+
+        // A point is a decimal point unless something speaks against it. No load has decimals.
+        let is_usual = cell.contains('.') && key != "max_load" && column.suggests_decimals();
+        match (column.needs_point, column.needs_comma) {
+            (true, false) => return Ok(with_point),
+            (false, true) => return Ok(with_comma),
+            _ if is_usual => return Ok(with_point),
+            _ => {}
+        }
+
+        let short = |number: &str| match number.split_once('.') {
+            Some(_) => number.trim_end_matches('0').trim_end_matches('.').to_owned(),
+            None => number.to_owned(),
+        };
+        let both = format!("{} or {}", short(&with_point), short(&with_comma));
+        let is_used = matches!(key, "weight" | "max_load" | "score")
+            || self.weight_from == Some(normalized(key));
+        if !is_used {
+            // Other rules may still name the column. The library then rejects this text.
+            return Ok(both);
+        }
+        let what = format!("has {cell} in the column {:?}, which can mean {both}", shortened(key));
+        let decimal = cell.replace(',', ".");
+        Err(line
+            .error(what)
+            .hint(format!("write thousands without a comma or point: {}", decimal.replace('.', "")))
+            .hint(format!("or give decimals a fourth digit: {decimal}0")))
+    }
+}
+
+fn whole_part(number: &str) -> u64 {
+    number.split(['.', ',']).next().and_then(|digits| digits.parse().ok()).unwrap_or(u64::MAX)
+}
+
+/// A number with a decimal point, and without groups and an exponent. `None` if the cell is no
+/// number with these marks.
+fn read(cell: &str, decimal_mark: char, group_mark: char) -> Option<String> {
+    if !cell.starts_with(|letter: char| letter.is_ascii_digit()) {
+        return None;
+    }
+    if cell.contains(['e', 'E']) {
+        // A float prints the 15 digits of a spreadsheet as they were read.
+        let number: f64 = cell.replace(decimal_mark, ".").parse().ok()?;
+        let is_valid = !cell.contains(group_mark) && number.is_finite();
+        return is_valid.then(|| number.to_string());
+    }
+
+    let (whole, decimals) = cell.split_once(decimal_mark).unzip();
+    let marks = [group_mark, ' ', '\u{A0}', '\u{202F}', '\'', '’'];
+    let groups: Vec<_> = whole.unwrap_or(cell).split(marks).collect();
+    let (first, others) = groups.split_first()?;
+    let are_thousands =
+        first.len() <= 3 && !first.starts_with('0') && others.iter().all(|group| group.len() == 3);
+    if !groups.iter().copied().chain(decimals).all(is_digits)
+        || !(others.is_empty() || are_thousands)
+    {
+        return None;
+    }
+    Some(match decimals {
+        Some(decimals) => format!("{}.{decimals}", groups.concat()),
+        None => groups.concat(),
+    })
+}

@@ -1,0 +1,189 @@
+//! Reads a list of services, as JSON or as [`rows`].
+
+use meta0::parts::{ServiceList, ServiceListError};
+use meta0::{Location, MissingLocation, Service, Topology};
+
+use super::rows::{self, List, ListOptions, RowsError};
+use super::{FileKind, Input};
+use crate::failure::{Failure, Kind};
+use crate::text::note::Note;
+use crate::text::words::{first_names, grouped, plural};
+
+/// The cluster of a list of services, and further facts about the list.
+#[derive(Debug, Clone)]
+pub(crate) struct Cluster {
+    pub(crate) topology: Topology,
+    /// What was skipped or ignored in the list. Every report has these notes.
+    pub(crate) notes: Vec<Note>,
+    /// Whether --location-from-address is given, and has changed no location.
+    pub(crate) is_host_option_unused: bool,
+    /// The list as JSON, which has the numbers for --weight-from.
+    pub(crate) list: String,
+    /// A note about names of the rules file that the list lacks.
+    pub(crate) obsolete: Option<Note>,
+    /// Warnings about the locations of planned services. They come first in a report, since it may
+    /// answer another question than the user meant.
+    pub(crate) warnings: Vec<Note>,
+}
+
+impl Cluster {
+    /// A cluster without services, to which planned services can be added.
+    pub(crate) fn without_list() -> Self {
+        Self {
+            topology: Topology::new([]).expect("no services have no conflict"),
+            notes: Vec::new(),
+            is_host_option_unused: false,
+            list: "[]".to_owned(),
+            obsolete: None,
+            warnings: Vec::new(),
+        }
+    }
+}
+
+impl Input {
+    /// Reads a list of services for a command that doesn't need their locations. Also returns the
+    /// notes about the list.
+    pub(crate) fn read_topology(&self) -> Result<(Topology, Vec<Note>), Failure> {
+        let options = ListOptions { without_location: MissingLocation::UseHost, weight_from: None };
+        let cluster = self.read_cluster(options)?;
+        Ok((cluster.topology, cluster.notes))
+    }
+
+    pub(crate) fn read_cluster(&self, options: ListOptions<'_>) -> Result<Cluster, Failure> {
+        let ListOptions { without_location, .. } = options;
+        let mut list = List { json: self.read(FileKind::SERVICES)?, ..List::default() };
+        let mut services = meta0::read_services(&list.json, without_location);
+        if let Err(ServiceListError::Syntax { .. }) = services
+            && let Some(rows) = self.read_rows(&list.json, options)?
+        {
+            list = rows;
+            services = meta0::read_services(&list.json, without_location);
+        }
+        let services = services.map_err(|error| self.invalid_services(&list, &error))?;
+        if services.services().is_empty() {
+            return Err(self.without_services(&services, &list.notes));
+        }
+        list.notes.extend(list_notes(&services));
+        let mut topology = Topology::new(services).map_err(|error| self.failure(&error))?;
+
+        // `--location-from-address` has two effects: it reads bare names as hosts, and it has given
+        // the host of its address to each service without a location.
+        let mut is_host_option_unused = false;
+        if without_location == MissingLocation::UseHost {
+            match topology.with_host_locations() {
+                Some(on_hosts) => topology = on_hosts,
+                None => is_host_option_unused = !topology.services().iter().any(is_at_its_address),
+            }
+        }
+        Ok(Cluster {
+            topology,
+            notes: list.notes,
+            is_host_option_unused,
+            list: list.json,
+            obsolete: None,
+            warnings: Vec::new(),
+        })
+    }
+
+    /// `None` if the text is neither a table nor CSV.
+    fn read_rows(&self, text: &str, options: ListOptions<'_>) -> Result<Option<List>, Failure> {
+        let max_bytes = usize::try_from(FileKind::SERVICES.max_bytes()).unwrap_or(usize::MAX);
+        rows::read(text, options, max_bytes).map_err(|RowsError { line, what, hints }| {
+            let failure = Failure::new(format!("{self}, line {} {what}", grouped(line)));
+            failure.of_kind(Kind::Input).hints(hints)
+        })
+    }
+
+    /// The failure for a text that the library rejects as a list of services.
+    fn invalid_services(&self, list: &List, error: &ServiceListError) -> Failure {
+        let line = address_in(error).and_then(|address| list.lines.get(address));
+        let failure = match line {
+            Some(&line) => Failure::because(format!("{self}, line {}", grouped(line)), error)
+                .of_kind(Kind::Input),
+            None => self.failure(error),
+        };
+        match error {
+ServiceListError::TooManyServices => failure.hint("list only the meta1 services of one namespace"),
+ServiceListError::NoLocation { .. } if line.is_some() => failure.hints([
+"give it in a column named location, or in columns named site, rack and host",
+"--location-from-address uses the host of the address instead",
+]),
+            ServiceListError::NoLocation { .. } => {
+                failure.hint("--location-from-address uses the host of the address instead")
+            }
+            ServiceListError::NoScores => failure.hints([
+                "`openio cluster list meta1 -f json` prints scores if it has no option -c",
+                "a list that is written by hand needs no scores if its key or column is \"address\"",
+            ]),
+            ServiceListError::Weight { text: weight, .. } if weight == "0" => {
+                failure.hint("to empty a service, use --drain, or `drained` in a rules file")
+            }
+            ServiceListError::Score { text: number, .. }
+            | ServiceListError::MaxLoad { text: number, .. }
+            | ServiceListError::Weight { text: number, .. }
+                if number.contains(',') =>
+            {
+                failure.hint("write the number without a comma: 1,500 can mean 1500 or 1.5")
+            }
+            ServiceListError::Weight { text: weight, .. } if weight.contains('.') => {
+                failure.hint("for decimals, give the key or column another name, and use --weight-from")
+            }
+            // The file is of the right kind, so it needs no hint on where to get one.
+            _ if address_in(error).is_some() => failure,
+_ => self.invalid(FileKind::SERVICES, &list.json, error),
+        }
+    }
+
+    /// The failure for a valid list that has no meta1 service.
+    fn without_services(&self, list: &ServiceList, notes: &[Note]) -> Failure {
+        if list.passed_over() == 0 {
+            let cause = notes.first().map(|note| format!(": {}", note.text)).unwrap_or_default();
+            let failure = Failure::new(format!("{self} has no services{cause}"));
+            return failure.of_kind(Kind::Input).hints(FileKind::SERVICES.source.lines());
+        }
+        Failure::new(format!("{self} has no meta1 services, only others: {}", other_types(list)))
+            .of_kind(Kind::Input)
+            .hints([
+                "if the column or key type means something else, such as a model, rename it",
+                "otherwise `openio cluster list meta1 -f json` lists the meta1 services",
+            ])
+    }
+}
+
+/// Whether the location of a service is the host of its address.
+fn is_at_its_address(service: &Service) -> bool {
+    *service.location() == Location::of_host(service.address())
+}
+
+/// The notes about the services of a list that get no replicas because of what it says or lacks.
+fn list_notes(list: &ServiceList) -> Vec<Note> {
+    let mut notes = Vec::new();
+    if list.without_score() > 0 {
+        let services = plural(list.without_score(), "service");
+        notes.push(Note::new("list", format!("{services} without a score, which counts as 0")));
+    }
+    if list.passed_over() > 0 {
+        let services = plural(list.passed_over(), "service");
+        let text = format!("{services} of other types in the list, ignored: {}", other_types(list));
+        notes.push(Note::new("list", text));
+    }
+    notes
+}
+
+fn other_types(list: &ServiceList) -> String {
+    first_names(list.other_types().map(|(name, count)| format!("{count} {name}")))
+}
+
+/// The address of the service that an error is about.
+fn address_in(error: &ServiceListError) -> Option<&String> {
+    match error {
+        ServiceListError::NoLocation { address }
+        | ServiceListError::Location { address, .. }
+        | ServiceListError::Score { address, .. }
+        | ServiceListError::Up { address, .. }
+        | ServiceListError::PutLocked { address, .. }
+        | ServiceListError::MaxLoad { address, .. }
+        | ServiceListError::Weight { address, .. } => Some(address),
+        _ => None,
+    }
+}

@@ -1,0 +1,231 @@
+//! Lists that were joined, sorted, cut and edited lose no service in silence, and gain none.
+
+use std::collections::BTreeSet;
+
+use itertools::Itertools;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::{Index, select};
+use proptest::test_runner::RngSeed;
+use serde_json::Value;
+
+use crate::depth;
+use crate::program::{meta0, services};
+
+/// One of the lists in a file.
+#[derive(Debug, Clone)]
+struct List {
+    columns: Vec<&'static str>,
+    /// A bar makes a table with borders.
+    separator: &'static str,
+    /// `%` stands for the number of a row.
+    host: &'static str,
+    is_upper_case: bool,
+    rows: usize,
+}
+
+#[derive(Debug, Clone, Default)]
+struct Line {
+    text: String,
+    /// The addresses of the intact rows in the line.
+    intact: Vec<String>,
+    /// Whether the line is the start of a row, which can look like a whole one.
+    is_truncated_row: bool,
+}
+
+impl Line {
+    fn other(text: impl Into<String>) -> Self {
+        Self { text: text.into(), ..Self::default() }
+    }
+}
+
+#[derive(Debug, Clone)]
+enum Edit {
+    Sort,
+    Repeat(Index),
+    Move(Index),
+    Remove,
+    CutAbove,
+    CutWithin(Index),
+    LoseLineBreak,
+    Insert(&'static str),
+    CommentOut,
+    /// Replaces the model in this line and in the next one.
+    Ditto,
+    /// Replaces the host of the address.
+    Placeholder(&'static str),
+}
+
+fn lists() -> impl Strategy<Value = List> {
+    let columns = select(vec![
+        "address,location",
+        "address,model",
+        "address,note",
+        "ip,port,host,model",
+        "IP Address,port,dc,rack,hostname,model,note",
+    ]);
+    let columns =
+        columns.prop_flat_map(|names| Just(names.split(',').collect_vec()).prop_shuffle());
+    let separator = select(vec![",", ";", "\t", " | "]);
+    let host = select(vec!["10.0.0.%", "fd00::%", "node%", "n%.example.org"]);
+    (columns, separator, host, any::<bool>(), 2..5_usize).prop_map(
+        |(columns, separator, host, is_upper_case, rows)| List {
+            columns,
+            separator,
+            host,
+            is_upper_case,
+            rows,
+        },
+    )
+}
+
+fn edits() -> impl Strategy<Value = Edit> {
+    let texts = vec!["Total,12", "Sum;;4;", "Second site", "# new, or old", "...", "```", "$ exit"];
+    prop_oneof![
+        Just(Edit::Sort),
+        any::<Index>().prop_map(Edit::Repeat),
+        any::<Index>().prop_map(Edit::Move),
+        Just(Edit::Remove),
+        Just(Edit::CutAbove),
+        any::<Index>().prop_map(Edit::CutWithin),
+        Just(Edit::LoseLineBreak),
+        select(texts).prop_map(Edit::Insert),
+        Just(Edit::CommentOut),
+        Just(Edit::Ditto),
+        select(vec!["?", "NULL", "tbd", "-", "10.0.0.x", "0.0.0.0"]).prop_map(Edit::Placeholder),
+    ]
+}
+
+impl List {
+    fn row(&self, number: usize) -> Line {
+        let host = self.host.replace('%', &number.to_string());
+        let address =
+            if host.contains(':') { format!("[{host}]:6110") } else { format!("{host}:6110") };
+        let cell = |column: &&str| match *column {
+            "address" => address.clone(),
+            "ip" | "IP Address" => host.clone(),
+            "port" => "6110".to_owned(),
+            "location" => format!("east.r1.h{number}.d1"),
+            "host" | "hostname" => format!("h{number}"),
+            "dc" => "east".to_owned(),
+            "rack" => "r1".to_owned(),
+            "model" => "X200".to_owned(),
+            _ => String::new(),
+        };
+        let text = self.columns.iter().map(cell).join(self.separator);
+        Line { text, intact: vec![address], is_truncated_row: false }
+    }
+
+    fn lines(&self, first_number: usize) -> Vec<Line> {
+        let header = self.columns.join(self.separator);
+        let header =
+            if self.is_upper_case { format!("\u{FEFF}{}", header.to_uppercase()) } else { header };
+        let mut lines = vec![Line::other(header)];
+        lines.extend((first_number..).take(self.rows).map(|number| self.row(number)));
+        if self.separator == " | " {
+            for line in &mut lines {
+                line.text = format!("| {} |", line.text);
+            }
+            let border = Line::other("+---".repeat(self.columns.len()) + "+");
+            for place in [lines.len(), 1, 0] {
+                lines.insert(place, border.clone());
+            }
+        }
+        lines
+    }
+}
+
+fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
+    let line = lines[place].clone();
+    match edit {
+        Edit::Sort => lines.sort_by_key(|line| line.text.clone()),
+        Edit::Repeat(target) => lines.insert(target.index(lines.len()), line),
+        Edit::Move(target) => {
+            lines.remove(place);
+            lines.insert(target.index(lines.len() + 1), line);
+        }
+        Edit::Remove => lines[place] = Line::default(),
+        Edit::CutAbove => *lines = lines.split_off(place),
+        Edit::CutWithin(end) => {
+            let text = line.text.chars().take(end.index(line.text.len() + 1)).collect();
+            let is_truncated_row = line.is_truncated_row || !line.intact.is_empty();
+            lines.truncate(place);
+            lines.push(Line { text, intact: Vec::new(), is_truncated_row });
+        }
+        Edit::LoseLineBreak if place > 0 => {
+            lines.remove(place);
+            let above = &mut lines[place - 1];
+            above.text += &line.text;
+            above.intact.extend(line.intact);
+            above.is_truncated_row |= line.is_truncated_row;
+        }
+        Edit::LoseLineBreak => {}
+        Edit::Insert(text) => lines.insert(place, Line::other(*text)),
+        Edit::CommentOut => lines[place] = Line::other(format!("#{}", line.text)),
+        Edit::Ditto => {
+            for line in lines.iter_mut().skip(place).take(2) {
+                line.text = line.text.replace("X200", "\"");
+            }
+        }
+        Edit::Placeholder(word) => {
+            if let Some(address) = lines[place].intact.pop() {
+                let host = address.trim_end_matches(":6110").trim_matches(['[', ']']);
+                lines[place].text = line.text.replace(host, word);
+            }
+        }
+    }
+}
+
+/// The numbers of the lines that a report names as skipped.
+pub(super) fn skipped_lines(report: &Value) -> BTreeSet<usize> {
+    let notes = report["notes"].as_array().into_iter().flatten();
+    let mut numbers = BTreeSet::new();
+    for note in notes.filter(|note| note["about"] == "lines") {
+        let (named, _) = note["text"].as_str().unwrap().split_once(" of the list").unwrap();
+        for range in named.split_once(' ').unwrap().1.split(", ") {
+            let (first, last) = range.split_once('-').unwrap_or((range, range));
+            numbers.extend(first.parse::<usize>().unwrap()..=last.parse().unwrap());
+        }
+    }
+    numbers
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(0), ..depth::config(10_000) })]
+
+    #[test]
+    fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service(
+        lists in vec(lists(), 1..4),
+        edits in vec((edits(), any::<Index>()), 0..4),
+    ) {
+        let mut lines = Vec::new();
+        for list in &lists {
+            lines.extend(list.lines(10 + lines.len()));
+        }
+        for (edit, place) in &edits {
+            let place = place.index(lines.len());
+            apply(edit, &mut lines, place);
+        }
+        let text = lines.iter().map(|line| &line.text).join("\n");
+
+        let options = "--digits 0 --replicas 1 --location-from-address --format json";
+        let mut command = meta0(&format!("bootstrap --services - {options}"));
+        let output = command.write_stdin(text.clone()).output().unwrap();
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        if output.status.code() == Some(2) {
+            prop_assert!(!edits.is_empty(), "{report}\n{text}");
+            return Ok(());
+        }
+
+        let mut found = services(&report["after"]);
+        let skipped = skipped_lines(&report);
+        let mut truncated_rows = 0;
+        for (_, line) in (1..).zip(&lines).filter(|(number, _)| !skipped.contains(number)) {
+            for address in &line.intact {
+                prop_assert!(found.remove(address.as_str()).is_some(), "{address} is lost:\n{text}");
+            }
+            truncated_rows += usize::from(line.is_truncated_row);
+        }
+        prop_assert!(found.len() <= truncated_rows, "{:?} are no rows:\n{text}", found.keys());
+    }
+}

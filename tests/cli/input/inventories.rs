@@ -1,0 +1,201 @@
+//! Inventories and pastes: what is read of them, and what the report says about the rest.
+
+use std::fs;
+
+use itertools::Itertools;
+use serde_json::Value;
+
+use super::edited_rows::skipped_lines;
+use super::rows::{assert_rejected, mapping_of};
+use crate::depth;
+use crate::program::{answer, folder_with, meta0, services};
+
+#[track_caller]
+fn report_of(list: &str, options: &str) -> Value {
+    let rules = "--digits 1 --replicas 1 --level cluster --format json";
+    let mut command = meta0(&format!("bootstrap --services - {rules} {options}"));
+    serde_json::from_str(&answer(command.write_stdin(list), 0)).unwrap()
+}
+
+/// The severities of the notes that have these words.
+fn severities<'a>(report: &'a Value, words: &str) -> Vec<&'a str> {
+    let notes = report["notes"].as_array().into_iter().flatten();
+    let found = notes.filter(|note| note["text"].as_str().unwrap().contains(words));
+    found.map(|note| note["severity"].as_str().unwrap()).collect()
+}
+
+const TABLE: &str = "+--+--+\n| address | host |\n+--+--+\n| a:1 | a |\n| b:1 | b |\n+--+--+\n";
+
+const CSV: &str = "host,address\na,a:1\nb,b:1\n";
+
+#[test]
+fn a_paste_gives_its_services_and_names_its_other_lines() {
+    let after =
+        |margin: &str, text: &str| text.lines().map(|line| format!("{margin}{line}")).join("\n");
+    let other = "+--+--+\n| Name | Size |\n+--+--+\n| c:1 | 12 |\n+--+--+\n";
+    let pastes: [(String, &[usize]); 14] = [
+        (after("> > ", TABLE), &[]),
+        (after("2024-05-01 10:30:00,123 INFO ", TABLE), &[]),
+        (after("2024-05-01 10:30:00,123 INFO ", CSV), &[]),
+        (after("node_1 | ", CSV), &[]),
+        (TABLE.replace('|', "│").replace('-', "─").replace('+', "┼"), &[]),
+        (format!("{other}{TABLE}"), &[2, 4]),
+        (format!("{TABLE}{other}"), &[8, 10]),
+        (format!("from 10.0.0.9\n{CSV}#c,c:1\n2,Total\nRegards, Ann\n"), &[1, 5, 6, 7]),
+        (format!("Servers with rack, IP, port, and size\n{CSV}"), &[1]),
+        ("|**host**|address|\n|:-|--:|\n|a|`a:1`|\n|b|`b:1`|\n".into(), &[]),
+        ("||host||address||\n|a|a:1|\n|b|b:1|\n".into(), &[]),
+        ("! host !! address\n|-\n| a || a:1\n|-\n| b || b:1\n|}\n".into(), &[]),
+        (" host | address\n---+---\n a | a:1\n b | b:1\n(2 rows)\n".into(), &[5]),
+        ("note,host,address\n\"new,\nfast\",a,a:1\n,b,b:1\nend\n".into(), &[5]),
+    ];
+    let wanted = report_of(CSV, "");
+    for (paste, skipped) in pastes {
+        let report = report_of(&paste, "");
+        assert_eq!(report["after"], wanted["after"], "{paste}");
+        assert_eq!(Vec::from_iter(skipped_lines(&report)), skipped, "{paste}");
+    }
+}
+
+#[test]
+fn a_skipped_line_is_a_warning_if_it_may_stand_for_services() {
+    for (line, severity) in
+        [("and 10.0.0.9", "warning"), ("...", "warning"), ("#c,c:1", "note"), ("Total,2", "note")]
+    {
+        assert_eq!(severities(&report_of(&format!("{CSV}{line}"), ""), "line 4"), [severity]);
+    }
+}
+
+#[test]
+fn usual_names_of_columns_make_the_address_and_the_location() {
+    for (list, options, address, location) in [
+        (
+            "Data Center,rack,Hostname,IP Address,port\ns,r,h,10.0.0.1/24,1",
+            "",
+            "10.0.0.1:1",
+            "s.r.h.1",
+        ),
+        ("dc,host,port\ns,h.example.org,1", "", "h.example.org:1", "s.all.h-example-org.1"),
+        ("address,location,host\na:1,,h", "", "a:1", "h.1"),
+        // Synonyms replace nothing.
+        ("address,ipv4,location,dc,server\na:1,10.0.0.1,h.d,s,i", "", "a:1", "h.d"),
+        ("address,site,dc,rack,host\na:1,s,t,r,h", "", "a:1", "s.r.h.1"),
+        ("address,hostname\na:1,h", "--location-from-address", "a:1", "a.1"),
+    ] {
+        let report = report_of(list, options);
+        assert_eq!(services(&report["after"])[address]["location"], location, "{list}");
+    }
+}
+
+#[test]
+fn an_ignored_column_is_a_warning_if_it_may_matter() {
+    for (name, first, second, severity) in [
+        ("Zone", "z1", "z2", "warning"),
+        ("Zone", "z1", "z1", "note"),
+        ("dc", "east", "west", "note"),
+        ("status", "active", "offline", "warning"),
+        ("status", "active", "Active", "note"),
+        ("role", "meta1", "rawx", "warning"),
+        ("model", "x", "y", "note"),
+    ] {
+        let list =
+            format!("address,location,{name}\na:1,east.r.a.d,{first}\nb:1,west.r.b.d,{second}");
+        assert_eq!(severities(&report_of(&list, ""), name), [severity], "{list}");
+    }
+    let own = "Addr,Volume,Location,Score,Locked,tb\na:1,/srv,h.d,9,False,4";
+    assert!(severities(&report_of(own, "--weight-from tb"), "column").is_empty());
+}
+
+#[test]
+fn the_whole_column_decides_what_a_number_means() {
+    let list =
+        |sizes: [&str; 2]| format!("address;host;gb\na:1;a;{}\nb:1;b;{}", sizes[0], sizes[1]);
+    let mapping = |sizes| mapping_of(list(sizes), "--replicas 1 --weight-from gb");
+    let wanted = mapping(["1", "2"]);
+    for sizes in [
+        ["9.6E+11", "1.92E+12"],
+        ["9,6E+11", "1,92E+12"],
+        ["960,0", "1.920"],
+        ["960.0", "1,920"],
+        ["960", "1 920"],
+        ["960.000", "1.920.000"],
+        ["0.96", "1.920"],
+        ["1.500", "3"],
+        ["1.819", "3.638"],
+    ] {
+        assert!(mapping(sizes) == wanted, "{sizes:?}");
+    }
+    assert_rejected(list(["960", "1.920"]), "--weight-from gb", "1.92 or 1920");
+    assert_rejected("address;host;max_load\na:1;a;5.000", "", "5 or 5000");
+    // Nothing reads the column.
+    report_of(&list(["960", "1.920"]), "");
+}
+
+#[test]
+fn a_rejection_names_its_cause() {
+    for (list, words) in [
+        ("a,a:1\nhost,address\nb,b:1", "line 1 is a service above the header in line 2"),
+        ("host,ip,port\na,10.0.0.1,1\nb,spare,1", r#"line 3 has "spare" in place of an address"#),
+        ("ip,port,model,host\na,1,\",a\nb,1,\",b", "as above"),
+        ("address,note\na:1,b:1,", "two rows"),
+        ("host,address\na,a:6110\nb,b:61", "line 3 looks truncated"),
+        ("host,address\na,a:1\nb,a:1", r#"line 3 repeats the address "a:1" of line 2"#),
+        ("Name,Location,Rack,address\na,,r,a:1", r#"rename it to host: "Name""#),
+        ("host,port,mgmt\na,1,10.0.0.1", r#"rename the column "mgmt" to address"#),
+        ("host,Type,address\na,X200,a:1", "such as a model, rename it"),
+        ("host,address,up\na,a:1,maybe", "line 2: "),
+        ("HOST  ADDRESS\na     a:1", "line 1 has only spaces"),
+        (&TABLE.replace("+\n| a:1", "+| a:1"), "a line of its own"),
+    ] {
+        assert_rejected(list, "", words);
+    }
+}
+
+#[test]
+fn reading_stops_at_a_limit() {
+    // The last entry of each list would be another error.
+    if depth::is_deep() {
+        let rows = "1.1.1.1\n".repeat(65_536);
+        assert_rejected(format!("address\n{rows}\"\n?"), "", "line 65,537 exceeds the limit");
+    }
+    let wide = format!("address,host{}\n{}\"\n?", ",".repeat(16_000), "a:1,a\n".repeat(1_000));
+    assert_rejected(wide, "", "limit of 100 MB");
+    let entries = r#"{"address":"a","location":"a"},"#.repeat(65_536);
+    assert_rejected(format!("[{entries}0]"), "", "limit of 65,535 services");
+    assert_rejected(format!("{CSV}{}", ",".repeat(1_000_001)), "", "line 4 has more than");
+}
+
+#[test]
+fn every_command_shows_the_findings_of_its_list() {
+    let list = "host,address,zone,model\na,a:1,x,m\nb,b:1,y,m\nc,c:1,y,m\nd,d:1,y,m\n";
+    let (folder, _) = folder_with("s", list);
+    let scenario = r#"{"services": "s", "rules": "r", "rounds": [{"rebalance": true}]}"#;
+    fs::write(folder.path().join("story"), scenario).unwrap();
+    fs::write(folder.path().join("r"), r#"{"digits": 1}"#).unwrap();
+    for command in [
+        "bootstrap -o m --services s --rules r",
+        "diff m m --services s --rules r",
+        "scenario story",
+        "check %",
+        "rebalance --plan p %",
+        "rebalance --curve %",
+        "decommission a:1 %",
+        "explain a:1 %",
+        "explain 0000 %",
+        "lose a:1 %",
+        "lose --any 1 %",
+        "lose --temporary %",
+        "outlive 1 host %",
+        "compare --from-rules r %",
+        "grow e.1 %",
+        "plan verify p %",
+        "plan rest p %",
+        "plan undo p %",
+    ] {
+        let arguments = command.replace('%', "--services s --mapping m --rules r");
+        let output = meta0(&format!("{arguments} --format json")).current_dir(&folder).output();
+        let report = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+        assert_eq!(severities(&report, "zone"), ["warning"], "{command}: {report}");
+        assert_eq!(severities(&report, "model"), ["note"], "{command}");
+    }
+}
