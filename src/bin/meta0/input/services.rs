@@ -98,22 +98,26 @@ impl Input {
     fn invalid_services(&self, list: &List, error: &ServiceListError) -> Failure {
         let line = address_in(error).and_then(|address| list.lines.get(address));
         let failure = match line {
-            Some(&line) => Failure::because(format!("{self}, line {}", grouped(line)), error)
-                .of_kind(Kind::Input),
+            Some(&line) => {
+                let place = format!("{self}, line {}", grouped(line));
+                Failure::because(place, error).of_kind(Kind::Input)
+            }
             None => self.failure(error),
         };
         match error {
-ServiceListError::TooManyServices => failure.hint("list only the meta1 services of one namespace"),
-ServiceListError::NoLocation { .. } if line.is_some() => failure.hints([
-"give it in a column named location, or in columns named site, rack and host",
-"--location-from-address uses the host of the address instead",
-]),
+            ServiceListError::TooManyServices => {
+                failure.hint("list only the meta1 services of one namespace")
+            }
+            ServiceListError::NoLocation { .. } if line.is_some() => failure.hints([
+                "give it in a column named location, or in columns named site, rack and host",
+                "--location-from-address uses the host of the address instead",
+            ]),
             ServiceListError::NoLocation { .. } => {
                 failure.hint("--location-from-address uses the host of the address instead")
             }
             ServiceListError::NoScores => failure.hints([
                 "`openio cluster list meta1 -f json` prints scores if it has no option -c",
-                "a list that is written by hand needs no scores if its key or column is \"address\"",
+                "a list needs no scores if its key or column is \"address\"",
             ]),
             ServiceListError::Weight { text: weight, .. } if weight == "0" => {
                 failure.hint("to empty a service, use --drain, or `drained` in a rules file")
@@ -125,12 +129,11 @@ ServiceListError::NoLocation { .. } if line.is_some() => failure.hints([
             {
                 failure.hint("write the number without a comma: 1,500 can mean 1500 or 1.5")
             }
-            ServiceListError::Weight { text: weight, .. } if weight.contains('.') => {
-                failure.hint("for decimals, give the key or column another name, and use --weight-from")
-            }
+            ServiceListError::Weight { text: weight, .. } if weight.contains('.') => failure
+                .hint("for decimals, give the key or column another name, and use --weight-from"),
             // The file is of the right kind, so it needs no hint on where to get one.
             _ if address_in(error).is_some() => failure,
-_ => self.invalid(FileKind::SERVICES, &list.json, error),
+            _ => self.invalid(FileKind::SERVICES, &list.json, error),
         }
     }
 

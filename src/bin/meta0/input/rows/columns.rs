@@ -15,8 +15,9 @@ use crate::text::words::{first_names, plural};
 
 const INCOMPLETE_HINT: &str = "complete the line, or remove it if it is no service";
 
-const DITTO_MARKS: [&str; 13] =
-    ["\"", "”", "“", "„", "〃", "-\"-", "^", "↑", "ditto", "dito", "idem", "same", "as above"];
+const DITTO_MARKS: [&str; 14] = [
+    "\"", "”", "“", "„", "〃", "''", "-\"-", "^", "↑", "ditto", "dito", "idem", "same", "as above",
+];
 
 /// More than a message shows of a name.
 const MAX_LABEL_BYTES: usize = 256;
@@ -280,7 +281,7 @@ impl<'s> Columns<'s> {
             return Err(error().hint(hint));
         }
 
-        // After a lost line break, the next row begins in the last cell. Its other cells can be empty.
+        // After a lost line break, the next row begins in the last cell. The rest can be empty.
         let last_cell = row.cell(max_width - 1);
         let is_next_row = has_address(last_cell) && self.stated_address(row) != Some(last_cell);
         let may_be_two = cells > max_width && cells + 1 >= 2 * self.width;
@@ -303,9 +304,8 @@ impl<'s> Columns<'s> {
         let mut error = row.line.error(format!("has {:?} in place of an address", shortened(text)));
         if let Some(index) = self.ignored().find(|&index| is_address(row.cell(index))) {
             let label = self.label(index);
-            error = error.hint(format!(
-                "if {label} has the addresses, let only it have the name address or ip"
-            ));
+            error = error
+                .hint(format!("if {label} has the addresses, remove the column with this text"));
         }
         error
             .hint("write an address like 10.0.0.1:6111 or node1:6111")
@@ -344,19 +344,17 @@ impl<'s> Columns<'s> {
         let needs_port =
             self.has_ports || self.has(Meaning::Port) || self.cell(row, Meaning::Address).is_none();
         match (stated_port, port) {
-            (None, Some(port)) => match address::port(port) {
-                Some(number @ 1..) => Ok(address::join(host, number)),
-                _ => {
+            (None, Some(port)) => {
+                let Some(number @ 1..) = address::port(port) else {
                     let what = format!("has the port {:?}: expected 1 to 65535", shortened(port));
-                    Err(row
-                        .line
-                        .error(what)
-                        .hint("write one port in plain digits, or remove the line"))
-                }
-            },
+                    let hint = "write one port in plain digits, or remove the line";
+                    return Err(row.line.error(what).hint(hint));
+                };
+                Ok(address::join(host, number))
+            }
             (None, None) if needs_port => {
                 let error = row.line.error(format!("has no port for {:?}", shortened(stated)));
-                Err(error.hint("give each service its port: after its address and a colon, or in a column port"))
+                Err(error.hint("write the port in a column port, or as in 10.0.0.1:6111"))
             }
             _ => Ok(stated.to_owned()),
         }

@@ -155,7 +155,9 @@ impl List {
             return Ok(object);
         }
         for (key, cell) in columns.fields(row) {
-            object.insert(key.to_owned(), numbers.plain(key, cell, row.line)?.into());
+            // A web page has no-break spaces in `put=80 get=80`.
+            let text = numbers.plain(key, &cell.replace('\u{A0}', " "), row.line)?;
+            object.insert(key.to_owned(), text.into());
         }
         if columns.cell(row, Meaning::Type).is_some() {
             object.insert("type".to_owned(), "meta1".into());

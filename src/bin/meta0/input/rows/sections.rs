@@ -252,7 +252,7 @@ impl<'a> Divider<'a> {
                 return Some((section.syntax.clone(), row.cells.len()));
             }
             let is_remark = line.text.starts_with("# ") && !is_comment(section.header.line.text);
-            if is_remark && !section.rows.is_empty() {
+            if is_remark {
                 return None;
             }
         }

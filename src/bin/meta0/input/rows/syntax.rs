@@ -201,6 +201,10 @@ fn cleaned<'c>(cells: impl Iterator<Item = &'c str>) -> StringRecord {
         [("**", "**"), ("`", "`"), ("\"", "\""), ("'", "'"), ("“", "”")];
     let clean = |cell: &'c str| {
         let cell = cell.trim_matches(is_blank);
+        // Two apostrophes are a mark for "as above".
+        if cell == "''" {
+            return cell;
+        }
         let inside = |(open, close)| cell.strip_prefix(open)?.strip_suffix(close);
         PAIRS.into_iter().find_map(inside).unwrap_or(cell).trim()
     };
