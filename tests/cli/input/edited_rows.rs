@@ -176,11 +176,11 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
     }
 }
 
-/// The numbers of the lines that a report names as skipped.
-pub(super) fn skipped_lines(report: &Value) -> BTreeSet<usize> {
+/// The numbers of the lines that a report names as skipped: whole `lines`, or their `cells`.
+pub(super) fn skipped_lines(report: &Value, about: &str) -> BTreeSet<usize> {
     let notes = report["notes"].as_array().into_iter().flatten();
     let mut numbers = BTreeSet::new();
-    for note in notes.filter(|note| note["about"] == "lines") {
+    for note in notes.filter(|note| note["about"] == about) {
         let (named, _) = note["text"].as_str().unwrap().split_once(" of the list").unwrap();
         for range in named.split_once(' ').unwrap().1.split(", ") {
             let (first, last) = range.split_once('-').unwrap_or((range, range));
@@ -217,15 +217,20 @@ proptest! {
             return Ok(());
         }
 
-        let mut found = services(&report["after"]);
-        let skipped = skipped_lines(&report);
+        let found = services(&report["after"]);
+        let mut others = found.clone();
+        let skipped = skipped_lines(&report, "lines");
+        let partly_skipped = skipped_lines(&report, "cells");
         let mut truncated_rows = 0;
-        for (_, line) in (1..).zip(&lines).filter(|(number, _)| !skipped.contains(number)) {
+        for (number, line) in (1..).zip(&lines).filter(|(number, _)| !skipped.contains(number)) {
             for address in &line.intact {
-                prop_assert!(found.remove(address.as_str()).is_some(), "{address} is lost:\n{text}");
+                let is_named = partly_skipped.contains(&number);
+                let is_service = found.contains_key(address.as_str());
+                others.remove(address.as_str());
+                prop_assert!(is_service || is_named, "{address} is lost:\n{text}");
             }
             truncated_rows += usize::from(line.is_truncated_row);
         }
-        prop_assert!(found.len() <= truncated_rows, "{:?} are no rows:\n{text}", found.keys());
+        prop_assert!(others.len() <= truncated_rows, "{:?} are no rows:\n{text}", others.keys());
     }
 }

@@ -53,15 +53,19 @@ fn a_paste_gives_its_services_and_names_its_other_lines() {
     for (paste, skipped) in pastes {
         let report = report_of(&paste, "");
         assert_eq!(report["after"], wanted["after"], "{paste}");
-        assert_eq!(Vec::from_iter(skipped_lines(&report)), skipped, "{paste}");
+        assert_eq!(Vec::from_iter(skipped_lines(&report, "lines")), skipped, "{paste}");
     }
 }
 
 #[test]
 fn a_skipped_line_is_a_warning_if_it_may_stand_for_services() {
-    for (line, severity) in
-        [("and 10.0.0.9", "warning"), ("...", "warning"), ("#c,c:1", "note"), ("Total,2", "note")]
-    {
+    for (line, severity) in [
+        ("and 10.0.0.9", "warning"),
+        ("...", "warning"),
+        ("c:6110;d,d:1", "warning"),
+        ("#c,c:1", "note"),
+        ("Total,2", "note"),
+    ] {
         assert_eq!(severities(&report_of(&format!("{CSV}{line}"), ""), "line 4"), [severity]);
     }
 }
@@ -138,6 +142,7 @@ fn a_rejection_names_its_cause() {
         ("host,ip,port\na,10.0.0.1,1\nb,spare,1", r#"line 3 has "spare" in place of an address"#),
         ("ip,port,model,host\na,1,\",a\nb,1,\",b", "as above"),
         ("address,note\na:1,b:1,", "two rows"),
+        ("location,address\na:1,h.d", "in another column"),
         ("host,address\na,a:6110\nb,b:61", "line 3 looks truncated"),
         ("host,address\na,a:1\nb,a:1", r#"line 3 repeats the address "a:1" of line 2"#),
         ("Name,Location,Rack,address\na,,r,a:1", r#"rename it to host: "Name""#),

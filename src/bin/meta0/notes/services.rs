@@ -17,11 +17,11 @@ use crate::text::words::{agree, first_n, plural, sorted_names};
 /// The notes about a list of services.
 pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules) -> Vec<Note> {
     let topology = &cluster.topology;
-    let mut notes = cluster.notes.clone();
-    notes.extend(state_notes(topology));
+    let mut notes = state_notes(topology);
     if let Some(note) = &cluster.obsolete {
         notes.push(note.clone());
     }
+    notes.extend_from_slice(&cluster.notes);
     if are_all_locked(topology) {
         notes.push(Note::with_hint("score", ALL_LOCKED, UNLOCK));
     }

@@ -116,12 +116,29 @@ pub(super) fn has_address(text: &str) -> bool {
     let mut words =
         text.split(|letter: char| !letter.is_alphanumeric() && !".:-_".contains(letter));
     numbers.any(|number| number.split('.').filter(|part| !part.is_empty()).count() >= 4)
+        || text.split(':').skip(1).any(starts_with_port)
         || words.any(|word| word.contains(':') && is_address(word.trim_matches(['.', '-'])))
 }
 
 /// Whether a line has an address, or a cell with a port. The name of a host can be any word.
 pub(super) fn may_be_service(text: &str) -> bool {
-    let cells = text.split([',', ';', '\t', '"']).flat_map(|piece| piece.split(BARS));
-    let mut ports = cells.filter_map(|cell| port(cell.trim()));
-    has_address(text) || ports.any(|port| USUAL_PORTS.contains(&port))
+    let mut cells = text.split([',', ';', '\t', '"']).flat_map(|piece| piece.split(BARS));
+    has_address(text) || cells.any(|cell| starts_with_port(cell.trim()))
+}
+
+/// Whether a cell may have a row with other separators. A sentence about a service is none.
+pub(super) fn has_row(cell: &str) -> bool {
+    let is_sentence = cell.contains(' ') && cell.matches(BARS).count() < 3;
+    let mut pieces = cell.split([',', ';', '\t', '|', ':']).map(str::trim);
+    !is_sentence
+        && cell.contains(|letter: char| letter.is_alphabetic() || letter == ':')
+        && pieces.clone().count() > 1
+        && pieces.any(starts_with_port)
+}
+
+/// After a lost line break, the next line follows a port directly.
+fn starts_with_port(text: &str) -> bool {
+    let Some((digits, rest)) = text.split_at_checked(4) else { return false };
+    let is_quantity = rest.starts_with(|letter: char| letter == ' ' || letter.is_ascii_digit());
+    !is_quantity && port(digits).is_some_and(|port| USUAL_PORTS.contains(&port))
 }

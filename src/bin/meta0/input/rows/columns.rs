@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use meta0::{Level, MissingLocation};
 
-use super::address::{self, has_address, is_address, is_host};
+use super::address::{self, has_address, has_row, is_address, is_host};
 use super::lines::{Row, RowsError, is_one_of};
 use super::names::{Meaning, address_column, normalized};
 use super::sections::Section;
@@ -295,8 +295,28 @@ impl<'s> Columns<'s> {
         Err(error.hint("name each column in the header, and put a value like \"3,5\" in quotes"))
     }
 
+    /// Whether the first or the last cell may have a row of another list, after a lost line break.
+    pub(super) fn may_hide_row(&self, row: &Row<'_>) -> bool {
+        let ends = [row.cell(0), row.cell(self.header.cells.len() - 1)];
+        ends.into_iter().any(|cell| has_row(cell) && self.stated_address(row) != Some(cell))
+    }
+
     fn stated_address<'r>(&self, row: &'r Row<'_>) -> Option<&'r str> {
         self.cell(row, Meaning::Address).or_else(|| self.cell(row, Meaning::Ip))
+    }
+
+    /// Fails if a row has a name as its address, and its address elsewhere. It has lost its header.
+    fn check_order(&self, row: &Row<'_>, stated: &str) -> Result<(), RowsError> {
+        if is_address(stated) {
+            return Ok(());
+        }
+        let has_port = |cell: &&str| is_address(cell) && address::split(cell).1.is_some();
+        let whole = if self.has(Meaning::Port) { None } else { row.filled().find(has_port) };
+        let Some(other) = whole.or(self.cell(row, HOST).filter(|host| is_address(host))) else {
+            return Ok(());
+        };
+        let what = format!("has the address {:?} in another column", shortened(other));
+        Err(row.line.error(what).hint("write a header above it, in the order of its cells"))
     }
 
     /// The error for a row that has another text in place of its address.
@@ -325,6 +345,8 @@ impl<'s> Columns<'s> {
         {
             return Err(self.no_address(row, stated));
         }
+
+        self.check_order(row, stated)?;
 
         let port = self.cell(row, Meaning::Port);
         let contradicts =

@@ -32,6 +32,8 @@ pub(super) struct Findings<'a> {
     ignored: BTreeMap<String, Ignored>,
     /// The lines with a placeholder in their location.
     unplaced: Vec<usize>,
+    /// The lines that may have a second row.
+    doubled: Vec<usize>,
     services: usize,
 }
 
@@ -51,9 +53,8 @@ impl<'a> Findings<'a> {
     pub(super) fn skip(&mut self, line: Line<'a>) {
         let content = line.text.trim_matches(|letter: char| "[]()<>|,; \t".contains(letter));
         let is_omission = content.starts_with("...") || content.starts_with('…');
-        // A row with semicolons can begin with an empty cell.
-        let is_deliberate = is_comment(line.text) && !line.text.starts_with(';');
-        self.skip_as(line, is_omission || (may_be_service(line.text) && !is_deliberate));
+
+        self.skip_as(line, is_omission || (may_be_service(line.text) && !is_comment(line.text)));
     }
 
     pub(super) fn skip_as(&mut self, line: Line<'a>, is_doubtful: bool) {
@@ -68,6 +69,9 @@ impl<'a> Findings<'a> {
         location: Option<&str>,
     ) {
         self.services += 1;
+        if columns.may_hide_row(row) {
+            self.doubled.push(row.line.number);
+        }
         let parts = location.map_or_else(Vec::new, |text| text.split('.').collect());
         if location.is_some() {
             self.origins.extend(location::origin(columns, row));
@@ -93,6 +97,13 @@ impl<'a> Findings<'a> {
         if let Some(text) = skipped_text(self.doubtful, ", but may stand for services") {
             let hint = "write each service as a row below the header, and remove the other lines";
             notes.push(Note::with_hint("lines", text, hint).warning());
+        }
+        // If most rows have a second address, it is a column of its own.
+        if (1..=self.services.div_ceil(2)).contains(&self.doubled.len()) {
+            let text =
+                format!("{} of the list: a second address is skipped", named_lines(&self.doubled));
+            let hint = "put each row on a line of its own, or remove the second address";
+            notes.push(Note::with_hint("cells", text, hint).warning());
         }
         if (1..self.services).contains(&self.unplaced.len()) {
             let lines = named_lines(&self.unplaced);

@@ -94,7 +94,7 @@ pub(super) fn is_blank(letter: char) -> bool {
 /// Whether a text begins with the mark of a comment, or is struck out.
 pub(super) fn is_comment(text: &str) -> bool {
     let is_failed_formula = ["#N/A", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!"].contains(&text);
-    let marks = ["#", "//", "/*", "-- ", ";", "<!--", "~~"];
+    let marks = ["#", "//", "/*", "-- ", "<!--", "~~"];
     !is_failed_formula && marks.iter().any(|mark| text.starts_with(mark))
 }
 

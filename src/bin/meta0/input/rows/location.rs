@@ -39,6 +39,9 @@ pub(super) fn origin(columns: &Columns<'_>, row: &Row<'_>) -> Option<String> {
     let mut parts = Vec::new();
     for level in Level::ALL {
         match columns.label_of(Meaning::Part(level)) {
+            Some(label) if columns.label_of(Meaning::Ip).as_ref() == Some(&label) => {
+                parts.push(format!("{label} as host and address"));
+            }
             Some(label) if label.eq_ignore_ascii_case(&format!("\"{level}\"")) => parts.push(label),
             Some(label) => parts.push(format!("{label} as {level}")),
             None if level == Level::Volume => parts.push("and the port as volume".to_owned()),

@@ -123,7 +123,8 @@ fn service_rows<'s, 'a>(
     let is_numbered = section.is_numbered();
     let mut rows = Vec::new();
     for row in &section.rows {
-        if is_comment(row.cell(0)) && !is_numbered {
+        // A semicolon is in the first cell only if it is no separator.
+        if (is_comment(row.cell(0)) || row.cell(0).starts_with(';')) && !is_numbered {
             // In a column of free text, `#12` can also be a value.
             let is_clear = columns.is_used(0) || row.cell(0).starts_with("# ");
             findings.skip_as(row.line, !is_clear && may_be_service(row.line.text));

@@ -2,7 +2,7 @@
 
 use meta0::Level;
 
-use super::lines::Row;
+use super::lines::{Row, is_blank};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Meaning {
@@ -52,7 +52,9 @@ impl Meaning {
     pub(super) fn of_synonym(name: &str) -> Option<Self> {
         // A header can be written as a comment. Textile has a mark before each name.
         if let Some(rest) = name.strip_prefix('#').or(name.strip_prefix("_.")) {
-            return Self::of_any(rest.trim_start_matches(['#', ' ']));
+            return Self::of_any(
+                rest.trim_start_matches(|letter| "#_.".contains(letter) || is_blank(letter)),
+            );
         }
         Some(match normalized(name).replace(['_', '.'], "").as_str() {
             "ipaddress" | "ipaddr" | "ipv4" | "ipv4address" | "ipv6" | "ipv6address"

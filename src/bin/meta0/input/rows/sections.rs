@@ -147,7 +147,7 @@ fn is_continued(line: Line<'_>, next: Line<'_>) -> bool {
 
 /// Whether a row names the columns of services.
 fn is_header(row: &Row<'_>) -> bool {
-    address_column(&meanings(row)).is_some() && !row.filled().any(has_address)
+    address_column(&meanings(row)).is_some() && !row.filled().any(may_be_service)
 }
 
 /// Whether a text that begins like this has a header.

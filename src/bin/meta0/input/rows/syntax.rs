@@ -91,8 +91,8 @@ impl<'a> Splitter<'a> {
         let Syntax::Csv { separator, margin: 0 } = *syntax else {
             return Ok(self.row(line, syntax));
         };
-        let is_remark = is_comment(line.text) && !line.text.starts_with(separator);
-        if !line.text.contains('"') || is_remark || !separator.is_ascii() {
+
+        if !line.text.contains('"') || is_comment(line.text) || !separator.is_ascii() {
             return Ok(self.row(line, syntax));
         }
 
@@ -100,7 +100,7 @@ impl<'a> Splitter<'a> {
         let further_lines = Lines::new(text).skip(1).count();
         let is_open = text.matches('"').count() % 2 == 1;
         let has_rows = |cell| has_swallowed_rows(cell, separator, width);
-        if further_lines > 0 && (is_open || record.iter().any(has_rows)) {
+        if (further_lines > 0 && is_open) || record.iter().any(has_rows) {
             let is_ditto = line.text.split(separator).any(|cell| cell.trim() == "\"");
             let hint = if is_ditto { DITTO_HINT } else { "remove or close the quote" };
             return Err(line.error("opens a quote that it doesn't close").hint(hint));
@@ -180,17 +180,19 @@ fn without_margin(text: &str, words: usize, separator: char) -> &str {
     if has_stamp { rest } else { text }
 }
 
-/// Whether a cell of several lines has parts of other rows. A remark can have several lines too.
+/// Whether a cell in quotes has parts of other rows. A remark can have several lines too.
 fn has_swallowed_rows(cell: &str, separator: char, width: usize) -> bool {
+    // From a quote to the one in the next row, there are as many separators as a row has.
+    let spans_a_row = cell.split(separator).count() >= width;
     if !cell.contains(['\n', '\r']) {
-        return false;
+        let has_lone_quote = cell.starts_with(separator) || cell.ends_with(separator);
+        return spans_a_row && has_lone_quote && may_be_service(cell);
     }
     let is_row = |line: Line<'_>| {
         let mut pieces = line.text.split([',', ';', '\t', '|']).map(str::trim);
         pieces.clone().count() > 1 && pieces.any(is_address)
     };
-    // From a quote to the one below it, there are as many separators as a row has.
-    let spans_a_row = cell.split(separator).count() >= width;
+
     let is_prose = cell.contains(&format!("{separator} ")) && !may_be_service(cell);
     (spans_a_row && !is_prose) || Lines::new(cell).any(is_row)
 }
