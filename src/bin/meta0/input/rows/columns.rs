@@ -341,6 +341,7 @@ impl<'s> Columns<'s> {
             !stated.contains(|letter: char| letter.is_ascii_digit() || ".:".contains(letter));
         if !is_host(host)
             || stated_port.is_some_and(|port| port.parse::<u16>().is_err())
+            || (is_word && row.filled().any(|cell| Meaning::of(cell) == Some(Meaning::Address)))
             || (is_word && self.has_full_hosts && host != "localhost")
         {
             return Err(self.no_address(row, stated));
