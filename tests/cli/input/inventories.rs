@@ -204,3 +204,11 @@ fn every_command_shows_the_findings_of_its_list() {
         assert_eq!(severities(&report, "model"), ["note"], "{command}");
     }
 }
+
+#[test]
+fn a_refusal_names_the_ignored_column_that_may_be_its_cause() {
+    let list = "address,host,zone\n10.0.0.1:6111,h1,a\n10.0.0.2:6111,h2,b\n10.0.0.3:6111,h3,c\n";
+    let mut command = meta0("bootstrap --services - --digits 0 --at-most site=1");
+    let error = complaint(command.write_stdin(list), 1);
+    assert!(error.contains("warning: the column \"zone\" is ignored"), "{error}");
+}

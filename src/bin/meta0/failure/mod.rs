@@ -139,6 +139,14 @@ impl Failure {
         self
     }
 
+    /// Adds the warnings among the notes about a list. A skipped line or column may be the cause.
+    pub(crate) fn with_list_warnings(mut self, notes: &[Note]) -> Self {
+        if self.is_impossible() {
+            self.problems.extend(notes.iter().filter(|note| note.is_warning()).cloned());
+        }
+        self
+    }
+
     /// The hints of all errors.
     pub(crate) fn into_hints(self) -> Vec<Hint> {
         self.problems.into_iter().flat_map(|problem| problem.hints).collect()

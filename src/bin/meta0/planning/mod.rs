@@ -78,7 +78,10 @@ impl<'a> PlanContext<'a> {
 
         self.warnings.clone_from(&self.cluster.warnings);
         self.warnings.extend(input.confirm.warnings(setup, &harmless));
-        result.map_err(|refusal| Failure::refused(&refusal, setup, leavers, &input.rules.max_load))
+        result.map_err(|refusal| {
+            Failure::refused(&refusal, setup, leavers, &input.rules.max_load)
+                .with_list_warnings(&self.cluster.notes)
+        })
     }
 
     /// Writes the requested files, and prints the report. A plan that is not OK gets only its page.

@@ -78,9 +78,10 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
 
     let empty = PrefixMapping::new(args.rules.digits());
     let setup = args.rules.setup(cluster.topology.clone(), empty)?;
-    let review = &setup
-        .review(&Wish::bootstrap(args.seed))
-        .map_err(|refusal| Failure::refused(&refusal, &setup, &[], &args.rules.max_load))?;
+    let review = &setup.review(&Wish::bootstrap(args.seed)).map_err(|refusal| {
+        Failure::refused(&refusal, &setup, &[], &args.rules.max_load)
+            .with_list_warnings(&cluster.notes)
+    })?;
     let mapping = &review.after;
 
     let mut files = Staged::default();

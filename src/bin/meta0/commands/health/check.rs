@@ -366,6 +366,7 @@ fn print_for_cron(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdic
     let is_found = |kind| assessment.subject.check.count(kind) > 0;
     let mistakes =
         assessment.warnings.iter().filter(|note| !note.about.parse().is_ok_and(is_found));
+    let mistakes = mistakes.chain(assessment.notes.iter().filter(|note| note.is_warning()));
     let problems = problem_lines(assessment).join("\n");
 
     let mut hints = Vec::new();

@@ -177,10 +177,10 @@ impl Ignored {
             _ => return None,
         };
         let values = first_names(self.values.iter().map(|value| format!("{value:?}")));
-        let text =
-            format!("the column {} is ignored, but looks like {subject}: {values}", self.label);
+        let text = format!("the column {} is ignored, but looks like {subject}", self.label);
         Some(
             Note::with_hint("columns", text, hint)
+                .because(values)
                 .hint("if it doesn't matter, remove it")
                 .warning(),
         )
