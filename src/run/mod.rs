@@ -18,5 +18,6 @@ pub use engine::Call;
 pub use mark::RunMark;
 pub use options::RunOptions;
 pub use report::{
-    Audit, Hindrance, OldCopies, Preview, Retention, RunError, RunProgress, RunReport, StuckBase,
+    Audit, Hindrance, NewerTable, OldCopies, Preview, Retention, RunError, RunProgress, RunReport,
+    StuckBase,
 };

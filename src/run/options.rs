@@ -108,7 +108,8 @@ impl RunOptions {
 
     /// Also removes or overwrites the old copies of bases that were restored, started empty or
     /// reduced to one replica. These copies may have data that exists nowhere else. So may the stray
-    /// files of an audit, if they are as many as a quorum.
+    /// files of an audit that are as many as a quorum, the files that [`Self::repaired`] keeps, and
+    /// [newer copies](crate::RunReport::newer_copies). With this option, no old copy is read.
     #[must_use]
     pub fn remove_kept(self, remove_kept: bool) -> Self {
         Self { remove_kept, ..self }
@@ -133,7 +134,8 @@ impl RunOptions {
     /// [damaged](crate::Hindrance::Damaged) were checked or restored, or that their data is given up.
     ///
     /// Only a whole file on a service that has stayed up counts. If all files that are up are damaged,
-    /// `OpenIO` renames them, and the database continues empty.
+    /// `OpenIO` renames them, and the database continues empty. So the files of the peers that are
+    /// down are [kept](Self::remove_kept).
     #[must_use]
     pub fn repaired(self, repaired: bool) -> Self {
         Self { repaired, ..self }

@@ -25,6 +25,8 @@ mod rare;
 mod request_log;
 mod schedule;
 mod stage;
+mod stops;
+mod strays;
 mod tally;
 mod text;
 mod trials;

@@ -7,8 +7,9 @@ use super::state::Handle;
 use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
-use crate::proxy::status::BAD_REQUEST;
+use crate::proxy::status::{BAD_REQUEST, NO_CONTAINER};
 use crate::proxy::{Answer, Cause, Request};
+use crate::run::database::Fact;
 use crate::run::engine::Retry;
 use crate::run::engine::checks::{ask, check_services, find_unchecking};
 use crate::run::report::{Preview, RunError};
@@ -84,8 +85,15 @@ fn services_of_plan(plan: &Plan, mapping: &PrefixMapping) -> Peers {
 async fn detect_direct_requests(handle: &Handle, base: Base, service: &str) {
     // Only a proxy that reads the name of the service rejects a request with two names.
     let load = Request::Load { base, service: format!("{service},{service}") };
-    let is_direct = ask(handle, 0, &load).await.error() == Some(BAD_REQUEST);
-    handle.with(|state| state.services.lack_direct_requests = !is_direct);
+    let is_direct = match ask(handle, 0, &load).await.error() {
+        Some(BAD_REQUEST) => Fact::Known(true),
+        Some(NO_CONTAINER) => Fact::Known(false),
+        _ => Fact::Unknown,
+    };
+    handle.with(|state| {
+        state.services.lack_direct_requests = is_direct != Fact::Known(true);
+        state.services.local_reads = is_direct;
+    });
 }
 
 /// Checks the proxies, `services`, and the services of the mapping.

@@ -11,14 +11,14 @@ use super::state::Handle;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
-use crate::proxy::status::{is_hanging, is_silence};
+use crate::proxy::status::{BAD_REQUEST, is_hanging, is_silence};
 use crate::proxy::{
     AdminRequest, Answer, Cause, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::{self, RunMark};
 use crate::run::report::{Damage, Hindrance};
-use crate::run::times::MAPPING_AGE;
+use crate::run::times::{GRACE, MAPPING_AGE};
 use crate::util::first_few;
 
 /// The version of the table that has the mapping.
@@ -98,6 +98,16 @@ async fn find_services(handle: &Handle) -> Result<Services, Hindrance> {
     // peers.
     let all = handle.with(|state| &state.own.meta0.peers | &listed);
     Ok(Services { all, listed })
+}
+
+/// Whether a proxy rejects a read with two names, as after OpenIO 7. An older proxy passes the read on,
+/// so the same question about a base would start its election.
+pub(super) async fn shows_local_reads(handle: &Handle) -> bool {
+    let Ok(services) = find_services(handle).await else { return false };
+    let up = handle.with(|state| &services.all - &state.own.meta0.down);
+    let Some(service) = up.first() else { return false };
+    let read = AdminRequest::GetProperties(database([service, service]));
+    handle.send(read.into()).await.error() == Some(BAD_REQUEST)
 }
 
 /// Makes meta0 store what [bases without a master](super::masterless) can't. The run gives up if that
@@ -341,6 +351,7 @@ async fn read(handle: &Handle, if_stale: IfStale) -> Result<PrefixMapping, Hindr
 
 /// Reads the mapping. The run gives up if that fails for too long.
 pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
+    let grace_end = handle.now().saturating_add(GRACE);
     let mut retry = Retry::new(handle);
     loop {
         let asked = handle.now();
@@ -356,7 +367,10 @@ pub(super) async fn list(handle: &Handle) -> Result<(), Hindrance> {
             Err(failure) => failure,
         };
         handle.note_failure(&failure);
-        if !retry.again(handle).await {
+        // After a stop, only the changes that have begun are worth the whole patience.
+        let is_ending =
+            handle.with(|state| state.stop.is_some() && state.own.jobs.active.is_empty());
+        if (is_ending && handle.now() >= grace_end) || !retry.again(handle).await {
             handle.lock(|exchange, state| {
                 state.own.meta0.is_known = false;
                 state.give_up(failure.to_string(), exchange.now);

@@ -21,6 +21,9 @@ pub(super) fn record(handle: &Handle, base: Base, outcome: Option<Outcome>) {
         for service in &outcome.renamed {
             add_renamed(&mut state.report, service, base);
         }
+        for (service, table) in std::mem::take(&mut outcome.newer) {
+            state.report.newer_copies.entry(service).or_default().insert(base, table);
+        }
         store(&mut state.own.jobs, base, outcome);
     });
 }

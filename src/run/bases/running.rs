@@ -50,10 +50,10 @@ pub(super) async fn begin(handle: &Handle) -> Result<EarlierRun, RunError> {
     Ok(earlier)
 }
 
-/// Stores the mark again, if that is due.
+/// Stores the mark again, if that is due and the run has not given up on meta0.
 pub(super) async fn renew(handle: &Handle) {
     let now = handle.now();
-    if handle.with(|state| now < state.own.meta0.renew_mark_at) {
+    if handle.with(|state| now < state.own.meta0.renew_mark_at || !state.own.meta0.is_known) {
         return;
     }
     let Some(own) = own_mark(handle) else { return };
@@ -94,5 +94,9 @@ async fn store(handle: &Handle, mark: Option<RunMark>) -> Result<(), Hindrance> 
     }
     let text = mark.and_then(|mark| serde_json::to_string(&mark).ok()).unwrap_or_default();
     let attempt = || meta0::store(handle, [(KEY.to_owned(), text.clone())].into());
+    if !handle.with(|state| state.own.meta0.is_known) {
+        // Each attempt can take 20 s, and meta0 has had its time.
+        return attempt().await;
+    }
     Retry::brief().run(handle, attempt).await
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::run::engine::Call;
-use crate::run::report::{Hindrance, Retention, RunError, RunReport, failing_disks};
+use crate::run::report::{Hindrance, NewerTable, Retention, RunError, RunReport, failing_disks};
 use crate::util::{Shown, first_few, plural};
 
 /// The maximum length of a row in meta1, with commas between its services.
@@ -55,6 +55,10 @@ pub struct Workload {
     /// it renames the file, and the container is lost.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_file: bool,
+    /// See [`Preview::removes_unread`](crate::run::Preview::removes_unread). This is checked only if
+    /// the first container of a move has left the service already, as after the return of that service.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub removes_unread: bool,
     /// The rdir services that have the index of the service.
     pub rdirs: Vec<String>,
     /// The rdir services whose replica of the index can't be listed, each with the reason.
@@ -172,6 +176,10 @@ pub struct Handled {
     /// The services outside the directory that may still have a file of it.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub old_copies: BTreeMap<String, Retention>,
+    /// The old copies that were seen to be newer than the master, by service. The container may lack
+    /// acknowledged writes, so these copies are kept.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub newer_copies: BTreeMap<String, NewerTable>,
     /// The reason why an index was not corrected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index_failure: Option<String>,

@@ -76,11 +76,16 @@ pub(super) async fn start(handle: &Handle, operation: &mut Operation) -> Result<
         None => count_index(handle, &replicas, &mut workload).await?,
     };
     // A namespace gives all containers the same number of replicas.
-    if operation.is_move()
+    if let Operation::Move { from, .. } = &*operation
         && let Some(first) = first
         && let Ok(Some(found)) = reference::find(handle, &first).await
     {
         workload.only_file = found.known.links.len() == 1;
+        let may_have_old_files = !found.known.row().contains(from) && !workload.down.contains(from);
+        if may_have_old_files && let Some(meta1) = found.known.meta1.first() {
+            let base = reference::base_of(handle, found.id);
+            workload.removes_unread = base.has_local_reads(meta1).await != Ok(true);
+        }
     }
     Ok(Checked { source, workload })
 }

@@ -103,6 +103,9 @@ pub(super) fn link_pair(view: &View<'_>) -> Check<Option<Step>> {
 /// Gives a receiver the database, before any list names the receiver.
 fn copy(view: &View<'_>, lead: &Lead<'_>, next: &Peers, receiver: &String) -> Decision {
     let View { facts, goal, row } = *view;
+    if let Some(step) = view.read_strays(lead, only(receiver)) {
+        return Ok(step);
+    }
     let mut actions = vec![Action::Announce(receiver.clone())];
     if row.len() == 1 && lead.content.peers.is_none() {
         // The peers tell this file from the one that replaces it if it fails its check.

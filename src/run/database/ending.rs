@@ -30,12 +30,17 @@ fn wait_for_late_peers(facts: &Facts) -> Check<()> {
 /// Checks the copies of a database that has its peers, and removes those of other services.
 pub(super) fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     let View { facts, goal, row } = *view;
+    let mut outsiders = &goal.former - row;
+    outsiders.extend(needless_receiver(view, lead).cloned());
+    // This comes before any wait, since each write of a client can hide that a file is newer.
+    if let Some(step) = view.read_strays(lead, outsiders.clone()) {
+        return Ok(step);
+    }
     let kept = facts.kept(lead.content);
     if kept != lead.content.kept {
         return Ok(Step::of(vec![Action::StorePeers(StorePeers::again(facts)?)]));
     }
-    let mut outsiders = &(&goal.former | &kept) - row;
-    outsiders.extend(needless_receiver(view, lead).cloned());
+    outsiders.extend(&kept - row);
     view.wait_for(&(row | &outsiders))?;
     if let Some(step) = view.catch_up(lead, row) {
         return Ok(step);

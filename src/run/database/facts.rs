@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::memory::{Copied, Memory};
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::History;
+use crate::run::report::{Hindrance, NewerTable};
 
 /// The result of a question. An error, a time-out or a question that was not asked is `Unknown`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -37,8 +38,8 @@ pub(in crate::run) struct Facts {
     pub(in crate::run) hanging: Peers,
     /// The services that were asked. Nothing is known of the others.
     pub(in crate::run) replicas: BTreeMap<String, Replica>,
-    /// The services outside the row whose files were seen with no write that the row lacks.
-    pub(in crate::run) superseded: Peers,
+    /// The services outside the row whose files this look has compared with those of the row.
+    pub(in crate::run) strays: BTreeMap<String, Stray>,
     pub(in crate::run) depth: Depth,
     /// The master on which the services agree.
     pub(in crate::run) master: Fact<String>,
@@ -105,6 +106,20 @@ pub(in crate::run) enum Version {
     Same,
     /// It has all writes of the master, and more.
     Ahead,
+}
+
+/// The file of a service outside the row, compared with the files of the row.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in crate::run) enum Stray {
+    /// Its versions show no write that the row lacks. Later writes to the row can hide such a write.
+    Superseded,
+    Newer(NewerTable),
+    /// It was not read. Up to OpenIO 7, its service would join the election, or show nothing.
+    Hidden,
+    /// Its service has found it damaged, and has renamed it.
+    Renamed,
+    /// A request has failed.
+    Unknown(Hindrance),
 }
 
 /// A request that has had no clear answer.

@@ -3,7 +3,7 @@
 //! A database whose files are all renamed starts anew, and looks healthy. So a job compares its
 //! looks, and the directory tells later runs of the [`Damage`].
 
-use super::facts::{Depth, Facts, Lead, only};
+use super::facts::{Depth, Facts, Lead, Stray, only};
 use super::memory::{Memory, Succession};
 use crate::plan::{Peers, has_quorum};
 use crate::proxy::Fetch;
@@ -17,6 +17,7 @@ impl Memory {
         // Only a new file lacks the name of the receiver.
         let is_unmarked = lead.as_ref().is_some_and(|lead| lead.content.receiver.is_none());
         self.follow_check(facts, is_unmarked);
+        self.follow_current(facts, lead.as_ref());
         self.holders.retain(|service| row.contains(service));
         let holders = &self.holders | &(row & &facts.holders());
         let has_fallen = |service: &String| {
@@ -41,6 +42,30 @@ impl Memory {
         Ok(())
     }
 
+    /// Records whose files can be removed unread, once their services have left the row.
+    fn follow_current(&mut self, facts: &Facts, lead: Option<&Lead<'_>>) {
+        // The master has lost writes, which a service that has left may still have.
+        if lead.is_some_and(|lead| lead.content.writes < self.writes) {
+            self.current.clear();
+        }
+        self.current.retain(|service| facts.has_file(service) && facts.content(service).is_none());
+        self.current.extend(facts.replicas.keys().filter(|peer| facts.is_current(peer)).cloned());
+    }
+
+    /// Records the stray files that are newer or renamed. The next look may not show this again.
+    pub(in crate::run) fn watch_strays(&mut self, facts: &Facts) {
+        for (service, stray) in &facts.strays {
+            match stray {
+                Stray::Newer(table) => {
+                    self.kept.insert(service.clone());
+                    self.newer.insert(service.clone(), table.clone());
+                }
+                Stray::Renamed => _ = self.renamed_outside.insert(service.clone()),
+                Stray::Superseded | Stray::Hidden | Stray::Unknown(_) => {}
+            }
+        }
+    }
+
     /// Whether the master has lost what a run has stored in it. The versions can hide this: clients
     /// can take a new database past the old version, and a single replica has no version.
     fn is_new_database(&self, lead: &Lead<'_>, row: &Peers) -> bool {
@@ -54,6 +79,7 @@ impl Memory {
     /// Forgets the files of a container that a client has deleted.
     pub(in crate::run) fn forget_files(&mut self) {
         self.holders.clear();
+        self.current.clear();
         self.renamed.clear();
         self.writes = 0;
         self.fetching = None;

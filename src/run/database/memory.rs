@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::plan::Peers;
-use crate::run::report::Damage;
+use crate::run::report::{Damage, NewerTable};
 
 /// What a job knows from its own requests, and no look shows.
 #[derive(Debug, Clone, Default)]
@@ -20,12 +20,14 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) fetchers: Peers,
     /// The peers that have renamed their files.
     pub(in crate::run) renamed: Peers,
-    /// The receivers that have renamed an old file, which says nothing about the files of the peers.
+    /// The other services that have renamed an old file, which says nothing about the files of the peers.
     pub(in crate::run) renamed_outside: Peers,
     /// The services that have failed to send or to remove their files.
     pub(in crate::run) refused: Peers,
     /// The services of the row that were seen with a file.
     pub(in crate::run) holders: Peers,
+    /// The services that were current peers when they were last read, and have answered ever since.
+    pub(in crate::run) current: Peers,
     /// The highest version that a majority was seen with.
     pub(in crate::run) writes: u64,
     /// Whether it has named a receiver in the database.
@@ -34,6 +36,8 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) damage: Option<Damage>,
     /// Services with kept copies that the database doesn't name yet.
     pub(in crate::run) kept: Peers,
+    /// The stray files that were seen to be newer than the master, by service.
+    pub(in crate::run) newer: BTreeMap<String, NewerTable>,
     /// For each service whose copy it has read: the lists of peers that the service had then, and
     /// those that were stored since. A service that goes silent returns with one of them.
     pub(in crate::run) lists: BTreeMap<String, BTreeSet<Peers>>,

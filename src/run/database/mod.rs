@@ -27,6 +27,9 @@
 //! until all remaining peers have been seen: it stores the new peers, and so refuses the writes of an
 //! older list. Without a file, the dropped service would create the database again and accept them.
 //!
+//! The peers can lose writes while a dropped service is away. So its file is read before it is removed
+//! or overwritten, unless the job has seen it leave as a current peer. A newer file is kept.
+//!
 //! A version doesn't show that a file is readable. [`succession`] keeps damage from spreading, and
 //! [`loss`] notices a database that has lost its data.
 //!
@@ -58,7 +61,7 @@
 //! | `SlaveHasWrongPeers` | a member of the election has other peers than the master | it leaves |
 //! | `Uninherited` | all lists agree, and the heir may lack the file of the source | elect the source, fetch |
 //! | `Ready` | all lists agree, and are not the target | copy, store peers, link, elect |
-//! | `Arrived` | all lists are the target | remove old copies, end |
+//! | `Arrived` | all lists are the target | read and remove old copies, end |
 
 mod change;
 mod damaged;
@@ -78,7 +81,7 @@ mod view;
 
 pub(super) use decide::decide;
 pub(super) use facts::{
-    Content, Depth, Effect, Fact, Facts, Late, Presence, Replica, Version, only, single,
+    Content, Depth, Effect, Fact, Facts, Late, Presence, Replica, Stray, Version, only, single,
 };
 pub(super) use goal::{Goal, Kind};
 pub(super) use memory::{Copied, Memory, Raise, Succession};

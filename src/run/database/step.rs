@@ -59,6 +59,8 @@ pub(in crate::run) enum Inspection {
     Elections(Peers),
     /// Makes these services join the election, and reads the copies.
     Master(Peers),
+    /// Compares the files of these services outside the row with that of the master.
+    Strays { master: String, services: Peers },
 }
 
 impl Step {

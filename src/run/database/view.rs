@@ -3,8 +3,8 @@
 use super::facts::{Facts, Lead, Replica, Version, only, single};
 use super::goal::Goal;
 use super::memory::Copied;
-use super::permit::{Check, CopyFile};
-use super::step::{Action, Step};
+use super::permit::{Check, CopyFile, needs_reading};
+use super::step::{Action, Inspection, Step};
 use crate::plan::{Peers, has_quorum};
 use crate::run::report::Hindrance;
 
@@ -65,6 +65,20 @@ impl View<'_> {
         let knows_master = row.contains(lead.master)
             || facts.stored(slave).is_some_and(|peers| peers.contains(lead.master));
         !knows_master && row.iter().any(|peer| facts.is_current(peer))
+    }
+
+    /// The step that reads the files of some services outside the row, if any still needs this.
+    pub(super) fn read_strays(&self, lead: &Lead<'_>, mut services: Peers) -> Option<Step> {
+        let Self { facts, goal, .. } = *self;
+        services.retain(|service| {
+            let is_unread = facts.has_file(service) && !facts.strays.contains_key(service);
+            is_unread && needs_reading(facts, goal, service)
+        });
+        // The versions of two histories can't be compared, and their files are kept anyway.
+        if services.is_empty() || goal.has_two_histories() {
+            return None;
+        }
+        Some(Step::inspect(Inspection::Strays { master: lead.master.clone(), services }))
     }
 
     /// The action that gives a receiver the database.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::late::LateRequests;
 use crate::plan::Peers;
 use crate::proxy::status::{is_hanging, is_silence};
+use crate::run::database::Fact;
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunProgress, RunReport};
 use crate::run::times::GRACE;
@@ -71,9 +72,11 @@ pub(in crate::run) struct Services {
     pub(in crate::run) lack_check_types: bool,
     /// The services whose copies don't show that their files are readable.
     pub(in crate::run) unchecking: Peers,
-    /// Whether a load reaches any peer, and a read starts an election, as up to OpenIO 7. Only the
-    /// checks of a plan find this out.
+    /// Whether a load may reach any peer, and a read may start an election, as up to OpenIO 7. Only the
+    /// checks of a plan set this, also if their request fails.
     pub(in crate::run) lack_direct_requests: bool,
+    /// Whether a read starts no election. A removal depends on this, so it needs a clear answer.
+    pub(in crate::run) local_reads: Fact<bool>,
     /// The hanging services that report errors of their disks, each with its message.
     pub(in crate::run) failing: BTreeMap<String, String>,
 }

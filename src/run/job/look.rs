@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 
 use super::directory::{Directory, Entry};
 use super::replicas::{Election, Files, Properties, Replicas};
+use super::strays::add_strays;
 use crate::plan::Peers;
 use crate::run::database::{
-    Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Version, only, single,
+    Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Stray, Version, only,
+    single,
 };
 use crate::run::report::Hindrance;
 
@@ -33,7 +35,7 @@ pub(super) async fn look(
         is_flushed: state.report.unflushed.is_empty(),
         hanging: &state.services.hanging & services,
         replicas: present,
-        superseded: Peers::new(),
+        strays: BTreeMap::new(),
         depth: Depth::Files,
         master: Fact::Unknown,
         late: state.late.of(*id),
@@ -82,6 +84,10 @@ pub(super) async fn inspect(
         Inspection::Master(services) => {
             facts.depth = Depth::Master;
             add_master(replicas, facts, &services).await
+        }
+        Inspection::Strays { master, services } => {
+            add_strays(replicas, facts, &master, services).await;
+            Ok(())
         }
     }
 }
@@ -138,7 +144,7 @@ async fn add_masterless_copies(
     let (of_peers, mut of_others): (BTreeMap<_, _>, BTreeMap<_, _>) =
         copies.into_iter().partition(|(service, _)| is_peer(service));
     of_others.retain(|_, other| of_peers.values().any(|copy| copy.has_all_of(other)));
-    facts.superseded = of_others.into_keys().collect();
+    facts.strays = of_others.into_keys().map(|service| (service, Stray::Superseded)).collect();
     for (service, copy) in of_peers {
         set_content(facts, &service, copy, Fact::Unknown);
     }

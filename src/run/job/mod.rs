@@ -11,9 +11,10 @@ mod directory;
 mod look;
 mod replicas;
 mod step;
+mod strays;
 mod wait;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use self::act::record;
@@ -23,7 +24,7 @@ pub(super) use self::wait::wait_for_services;
 use self::wait::{may_pass, outwait};
 use super::database::{Copied, Kind, Memory, Raise, only};
 use super::engine::{Handle, Retry, WaitFor, diagnose};
-use super::report::{Damage, Hindrance, Retention};
+use super::report::{Damage, Hindrance, NewerTable, Retention};
 use super::times::GRACE;
 use crate::plan::{Course, Peers};
 
@@ -55,6 +56,8 @@ pub(super) struct Job<D> {
     memory: Memory,
     /// Whether the job has changed the database, so that the signs of a change may be its own.
     has_acted: bool,
+    /// Whether the operator has declared the recorded damage repaired.
+    is_repaired: bool,
     /// The files that still count for the next look. `None` before the first look.
     seen: Option<Files>,
     /// The silent services for which the job may wait, by its latest look.
@@ -85,6 +88,8 @@ pub(super) struct Outcome {
     /// The number of changes of its course that the database has.
     pub(super) done: usize,
     pub(super) old_copies: Vec<(String, Retention)>,
+    /// The old copies that are newer than the master, by service.
+    pub(super) newer: BTreeMap<String, NewerTable>,
     /// The services that have renamed their files.
     pub(super) renamed: Peers,
     /// The peers of the last master that matched the row.
@@ -124,6 +129,7 @@ impl<D: Directory> Job<D> {
         parts: usize,
     ) -> Self {
         let lacks_vacuum = directory.replicas().handle.with(|state| state.services.lack_vacuum);
+        let is_repaired = directory.replicas().handle.with(|state| state.options.repaired);
         let mut memory = Memory {
             kept: directory.kept(),
             damage: directory.damage(),
@@ -143,6 +149,7 @@ impl<D: Directory> Job<D> {
             parts,
             memory,
             has_acted: false,
+            is_repaired,
             seen: None,
             awaited: Peers::new(),
             lagging: None,
@@ -265,6 +272,9 @@ impl<D: Directory> Job<D> {
     /// Pursues the aim, and keeps the record of damage in the directory.
     async fn reach(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
         let result = self.pursue(patience).await;
+        // The word of the operator doesn't cover the damage that this job has found.
+        self.is_repaired = false;
+        self.outcome.newer.clone_from(&self.memory.newer);
         self.outcome.renamed = &self.memory.renamed | &self.memory.renamed_outside;
         let damage = result.as_ref().err().and_then(Damage::of);
         let is_checking = matches!(self.memory.damage, Some(Damage::Checking(_)));

@@ -9,9 +9,9 @@ use crate::proxy::{
     Answer, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request,
     names_in, version_in,
 };
-use crate::run::database::only;
+use crate::run::database::{Fact, only};
 use crate::run::engine::{Handle, hanging};
-use crate::run::report::Hindrance;
+use crate::run::report::{Hindrance, NewerTable};
 
 /// The maximum number of services in one request. A proxy asks them one after the other.
 const SERVICES: usize = 50;
@@ -90,6 +90,16 @@ impl Properties {
     pub(in crate::run) fn has_all_of(&self, other: &Self) -> bool {
         let has = |(table, version)| self.versions.get(table).is_some_and(|own| own >= version);
         other.versions.iter().all(has)
+    }
+
+    /// The tables that have a higher version than in the copy of the master.
+    pub(super) fn newer_tables(&self, master: &Self) -> impl Iterator<Item = NewerTable> {
+        self.versions.iter().filter_map(|(key, &version)| {
+            // An empty table has the version 1.
+            let master_version = master.versions.get(key).copied().unwrap_or(1);
+            let table = key.trim_start_matches("version:main.").to_owned();
+            (version > master_version).then_some(NewerTable { table, version, master_version })
+        })
     }
 }
 
@@ -278,8 +288,17 @@ impl<O: Send + 'static> Replicas<O> {
     }
 
     /// Whether a copy can be read without an election, as after OpenIO 7. `service` is a peer.
-    pub(in crate::run) async fn has_local_reads(&self, service: &str) -> bool {
-        self.read_twice(service).await.is_ok()
+    pub(in crate::run) async fn has_local_reads(&self, service: &str) -> Result<bool, Hindrance> {
+        if let Fact::Known(has) = self.handle.with(|state| state.services.local_reads.clone()) {
+            return Ok(has);
+        }
+        let has = match self.read_twice(service).await {
+            Ok(()) => true,
+            Err((_, Answer::Properties(_))) => false,
+            Err((request, answer)) => return Err(Hindrance::failed(&request, answer)),
+        };
+        self.handle.with(|state| state.services.local_reads = Fact::Known(has));
+        Ok(has)
     }
 
     /// Succeeds after OpenIO 7. Later releases report the same version, but reject two names here.
@@ -309,7 +328,9 @@ impl<O: Send + 'static> Replicas<O> {
 
     pub(in crate::run) async fn properties(&self, service: &str) -> Result<Properties, Hindrance> {
         Properties::new(&self.system(service).await?).ok_or_else(|| Hindrance::Failed {
-            message: format!("admin/get_properties failed: {service} has no copy, or is down"),
+            message: format!(
+                "admin/get_properties failed: {service} has no readable copy, or is down"
+            ),
         })
     }
 }

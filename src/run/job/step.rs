@@ -23,25 +23,42 @@ impl<D: Directory> Job<D> {
             return Ok(AfterStep::Skipped);
         }
         self.outcome.is_half_changed |= is_joined;
-        self.refuse_damaged(is_first).await?;
+        self.refuse_damaged(facts.as_ref()).await?;
         let facts = facts?;
         self.directory.replicas().refuse_failing(&self.row()).await?;
         self.follow(facts, is_joined).await
     }
 
     /// Fails if damage is on record. Another check could rename the last file, and a new database looks
-    /// healthy. The word of the operator deletes the record, but only at the first look.
-    async fn refuse_damaged(&mut self, is_first: bool) -> Result<(), Hindrance> {
+    /// healthy. The word of the operator deletes the record.
+    async fn refuse_damaged(&mut self, facts: Result<&Facts, &Hindrance>) -> Result<(), Hindrance> {
         let Some(hindrance) = self.memory.damage.clone().and_then(Damage::hindrance) else {
             return Ok(());
         };
         if self.aim == Aim::Retreat {
             return Ok(());
         }
-        if is_first && self.handle().with(|state| state.options.repaired) {
-            return record(&self.directory, &mut self.memory, None).await;
+        if !self.is_repaired {
+            return Err(hindrance);
         }
-        Err(hindrance)
+        // The files that are up may have become empty since the operator has checked them.
+        let absent = self.absent_peers(facts.map_err(Hindrance::clone)?);
+        act(&self.directory, &mut self.memory, Action::Keep(absent), &Peers::new()).await?;
+        record(&self.directory, &mut self.memory, None).await
+    }
+
+    /// The peers that are down, and the former peers that may have a file.
+    fn absent_peers(&self, facts: &Facts) -> Peers {
+        let row = self.row();
+        let done = self.course.point(&row).unwrap_or_default().done;
+        let mut absent = &row | &self.strays;
+        if self.course.has_copies {
+            absent.extend(self.course.rows[..=done].iter().flatten().cloned());
+        }
+        absent.retain(|service| {
+            if row.contains(service) { !facts.is_up(service) } else { !facts.lacks_file(service) }
+        });
+        absent
     }
 
     /// Decides and acts, for as long as the facts of one look hold.
@@ -61,6 +78,7 @@ impl<D: Directory> Job<D> {
             match then {
                 Then::Inspect(inspection) => {
                     inspect(self.directory.replicas(), &mut facts, inspection).await?;
+                    self.memory.watch_strays(&facts);
                     self.directory.confirm(&facts).await?;
                 }
                 Then::Copied(receiver) => {

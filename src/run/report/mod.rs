@@ -11,5 +11,5 @@ pub(super) use damage::Damage;
 pub use error::RunError;
 pub use hindrance::Hindrance;
 pub use preview::{Audit, Preview};
-pub use result::{OldCopies, Retention, RunProgress, RunReport, StuckBase};
+pub use result::{NewerTable, OldCopies, Retention, RunProgress, RunReport, StuckBase};
 pub(super) use text::failing_disks;

@@ -53,6 +53,10 @@ pub struct RunReport {
     pub stuck: Vec<StuckBase>,
     /// The files that may still be on services outside the mapping.
     pub old_copies: Vec<OldCopies>,
+    /// For each service, its old copies that were seen to be newer than their masters. These bases may
+    /// lack acknowledged writes, so the copies are [kept](Retention::Kept).
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub newer_copies: BTreeMap<String, BTreeMap<Base, NewerTable>>,
     /// For each service, the bases whose files it was seen to rename to `*.corrupted`, ascending.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub renamed: BTreeMap<String, Vec<Base>>,
@@ -68,6 +72,11 @@ pub struct RunReport {
     /// for containers. No plan or move replaces such a service, if it is [down](Hindrance::Down).
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub down_in_directory: BTreeSet<String>,
+    /// The services that the conscience doesn't list, each with its number of containers among those
+    /// that were [elsewhere](crate::meta2::ContainerOutcome::Elsewhere). One of these names can be the
+    /// ID of the service that the caller has named by its address.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub unlisted: BTreeMap<String, usize>,
     /// Whether a container has had a [problem](crate::meta2::Handled::is_problem).
     #[serde(skip)]
     pub(in crate::run) has_failed_container: bool,
@@ -118,6 +127,18 @@ pub struct OldCopies {
     pub reason: Retention,
     /// The bases, ascending.
     pub bases: Vec<Base>,
+}
+
+/// A table that has a higher version in an old copy than on the master. Each write raises the version.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct NewerTable {
+    /// The name of the table.
+    pub table: String,
+    /// Its version in the old copy.
+    pub version: u64,
+    /// Its version on the master.
+    pub master_version: u64,
 }
 
 /// The reason why an old copy was not removed.

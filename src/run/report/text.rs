@@ -40,6 +40,8 @@ impl Preview {
         let Self {
             changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
             foreign, single, stale_meta0, down_meta0, meta0_failure, mark, audit, failing, only_file,
+            // It holds for each run on an older release, so it would leave no run without a risk.
+            removes_unread: _,
         } = self;
         let meta0_failure = meta0_failure
             .as_ref()
@@ -149,6 +151,8 @@ impl RunReport {
         }
         lines.extend(self.renamed_line());
         lines.extend(self.old_copies_line());
+        let with_newer: Vec<String> = self.newer_copies.keys().cloned().collect();
+        lines.extend(services(&with_newer, "old copies are newer than their bases"));
         lines
     }
 

@@ -121,7 +121,9 @@ fn is_justified(
             // Without a master, older releases can't tell whether the file of a receiver is kept.
             let is_unknown =
                 namespace.settings.release < Release::Master && !up.is_majority_of(row);
-            let may_be_kept = may_keep_copies(watch, subject) || watch.reduced.contains(&base);
+            let may_be_kept = may_keep_copies(watch, subject)
+                || watch.reduced.contains(&base)
+                || !(watch.newer(base) & subject.goal(way)).is_empty();
             !way.removes_kept && (may_be_kept || is_unknown)
         }
         // The manual's limit for dead peers that return.
@@ -202,7 +204,7 @@ fn leaves_no_stray_file(
         // A peer that missed two moves can return and elect services that were dropped.
         named_as_kept(namespace, base)
     } else {
-        Set::EMPTY
+        watch.newer(base) & named_as_kept(namespace, base)
     };
     let strays = (namespace.holders(base) & involved) - subject.goal(way) - kept;
     if !strays.is_empty() {

@@ -371,7 +371,7 @@ fn incidents() -> impl Strategy<Value = Incident> {
     ]
 }
 
-fn legs() -> impl Strategy<Value = Leg> {
+pub(super) fn legs() -> impl Strategy<Value = Leg> {
     let end = prop_oneof![3 => Just(Incident::Kill), 1 => Just(Incident::Stop)];
     let gap = || prop_oneof![0..6_usize, 0..40_usize];
     let end = prop::option::weighted(0.7, (0..100_usize, end));

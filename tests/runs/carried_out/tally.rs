@@ -12,6 +12,9 @@ use super::operator::Operator;
 use super::schedule::Schedule;
 use super::watch::Excuse;
 
+/// The number of schedules between two lines of progress.
+const PROGRESS: u32 = 20_000;
+
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     pub(super) schedules: u32,
@@ -77,7 +80,11 @@ impl Tally {
         let (tally, next) = (Mutex::new(Self::default()), AtomicUsize::new(0));
         let count = |schedule: &Schedule| {
             let played = play(schedule);
-            tally.lock().unwrap().add(&played);
+            let mut tally = tally.lock().unwrap();
+            tally.add(&played);
+            if tally.schedules.is_multiple_of(PROGRESS) {
+                print(&format!("played {}\n", tally.schedules));
+            }
             if let Err(breach) = &played.verdict {
                 print(&format!("{}: {}\n", breach.rule, schedule.to_json()));
             }

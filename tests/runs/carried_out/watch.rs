@@ -48,6 +48,8 @@ pub(super) struct Watch {
     endangered: BTreeSet<Base>,
     /// The bases that a plan or its way back reduces to one replica, which keeps an old file.
     pub(super) reduced: BTreeSet<Base>,
+    /// For each base, the services outside the row that have shown a newer file than the master.
+    newer: BTreeMap<Base, Set>,
     /// The forks that each run has announced, by its number.
     announced: BTreeSet<(usize, Base, ForkKind)>,
     /// The writes that were acknowledged when meta0 stopped naming a service.
@@ -73,6 +75,10 @@ impl Watch {
 
     pub(super) fn was_endangered(&self, base: Base) -> bool {
         self.endangered.contains(&base)
+    }
+
+    pub(super) fn newer(&self, base: Base) -> Set {
+        self.newer.get(&base).copied().unwrap_or_default()
     }
 
     /// A preview excuses nothing. A fork without one is a breach.
@@ -104,6 +110,7 @@ impl Watch {
                         .extend((old - new).iter().map(|it| ((base, it), acknowledged.clone())));
                 }
                 Fact::Fork(fork) => self.see_fork(namespace, base, &fork),
+                Fact::Newer { service } => self.newer.entry(base).or_default().insert(service),
                 Fact::Copy { at } => self.copies.push(at),
                 Fact::Hidden { writes } => self.see_hidden(base, &writes),
                 Fact::Loss { flaw, writes } => {

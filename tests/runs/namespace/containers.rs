@@ -16,7 +16,6 @@ use super::directory::Prefix;
 use super::message::{Reply, Request};
 use super::meta0s::META0S;
 use super::set::{Id, Set};
-use super::settings::Release;
 use super::{Namespace, PROXIES};
 
 /// The number of rdir services. In a request, their numbers follow those of the proxies.
@@ -128,12 +127,6 @@ impl Namespace {
             }
             ("lb/poll", _) => self.poll(&body()),
             _ if route.starts_with("reference/") => self.reference_route(request),
-            ("admin/get_properties", Some("meta1"))
-                if self.settings.release == Release::Master
-                    && request.parameter("service_id").is_some_and(|it| it.contains(',')) =>
-            {
-                Reply::error(400, 400, "Only one service can be requested")
-            }
             (_, Some("meta1")) => self.about_meta0(request),
             _ => return None,
         })

@@ -29,6 +29,10 @@ pub(crate) struct Defects {
     pub(crate) immutable: Set,
     /// The services with `sqliterepo.dump.check_type=0`. They check a file only if a fetch asks for it.
     pub(crate) unchecking: Set,
+    /// The services that have their files, and can't open them.
+    pub(crate) unreadable: Set,
+    /// Whether the election of meta0 has no result, as when all its services have new addresses.
+    pub(crate) is_meta0_masterless: bool,
     /// The services that reject all requests because of errors of their disks.
     pub(super) failing: Set,
     /// The frozen services that still answer the requests which need no disk.

@@ -16,6 +16,10 @@ pub(crate) struct Event {
 
 #[derive(Debug, Clone)]
 pub(crate) enum Fact {
+    /// A service outside the row has shown a file that is newer than that of the master.
+    Newer {
+        service: Id,
+    },
     /// A master has stored peers. `lists` are those of its election and of its file.
     Peers {
         lists: [Set; 2],

@@ -202,6 +202,17 @@ impl Namespace {
         let Some(services) = named.split(',').map(find).collect::<Option<Vec<_>>>() else {
             return self.network_error(2, "[errno=111] Connection refused");
         };
+        let is_read = request.route() == "admin/get_properties";
+        if is_read
+            && services.len() > 1
+            && request.parameter("service_id").is_some()
+            && self.settings.release == Release::Master
+        {
+            return Reply::error(400, 400, "Only one service can be requested");
+        }
+        if self.defects.is_meta0_masterless && (is_read || request.route() == "admin/status") {
+            return Reply::failure(503).after(self.settings.election_timeout);
+        }
         let hangs = |service: &usize| self.meta0s.services[*service].hangs;
         match request.route() {
             "admin/get_properties" => match services.iter().find(|service| !hangs(service)) {

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::Namespace;
 use super::damage::Check;
 use super::election::Role;
+use super::history::Fact;
 use super::message::Reply;
 use super::proxy::{About, Said};
 use super::replication::Change;
@@ -19,6 +20,12 @@ impl Namespace {
             self.settings.release == Release::Master && about.request.parameter("local").is_some();
         let mut reply = self.ask_first(about, |namespace, service| {
             namespace.fails(about.base, service, Check::Opening);
+            if namespace.defects.unreadable.has(service) {
+                return Said::status(500, "");
+            }
+            if is_local {
+                namespace.record_newer(about.base, service);
+            }
             let role = if is_local { Role::Alone } else { namespace.role(about.base, service) };
             match role {
                 Role::Undecided => Said::status(503, ""),
@@ -30,6 +37,21 @@ impl Namespace {
             reply.body.push_str(r#"{"properties":{},"system":{}}"#);
         }
         reply
+    }
+
+    /// Records whether a service outside the row shows a higher version of its data than the master.
+    fn record_newer(&mut self, base: usize, service: Id) {
+        let database = &self.databases[base];
+        let Some(stray) = database.file(service).filter(|_| !database.row.has(service)) else {
+            return;
+        };
+        let peers = database.master.map_or(database.row, Set::of);
+        let is_newer = peers.iter().filter_map(|peer| database.file(peer)).any(|live| {
+            stray.users > live.users || (self.settings.has_containers && stray.admin > live.admin)
+        });
+        if is_newer {
+            self.record(base, Fact::Newer { service });
+        }
     }
 
     fn properties(&self, base: usize, service: Id) -> Said {

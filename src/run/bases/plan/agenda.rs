@@ -323,6 +323,7 @@ impl Agenda {
         let mut preview = Preview {
             down: state.services.dead.iter().cloned().collect(),
             foreign: self.left_out.clone(),
+            removes_unread: state.services.lack_direct_requests,
             ..Preview::default()
         };
         for standing in self.standings(&state.own.mapping) {

@@ -39,6 +39,14 @@ pub(super) async fn carry_out(handle: &Handle, agenda: &Agenda) -> RunReport {
     handle.with(|state| report(state, agenda, &changes))
 }
 
+/// Ends a run that has no mapping from meta0 services that are up to date, and so begins nothing.
+pub(super) async fn give_up(handle: &Handle, agenda: &Agenda) -> RunReport {
+    if handle.with(|state| state.needs_flush) {
+        link::flush(handle).await;
+    }
+    handle.with(|state| RunReport { stopped: true, ..report(state, agenda, &[]) })
+}
+
 /// Completes a link that an earlier run may have left unfinished, and links the missing bases.
 async fn prepare(handle: &Handle, agenda: &Agenda) -> Result<(), Hindrance> {
     if agenda.is_resumed || handle.with(|state| state.stop.is_none()) {

@@ -35,6 +35,10 @@ pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     if handle.with(|state| state.lacks_known_mapping()) && meta0::list(handle).await.is_ok() {
         agenda = prepare(handle, &plan)?.agenda;
     }
+    if !handle.with(|state| state.own.meta0.is_known) {
+        // The run has given up or was stopped. Its mark would only wait for meta0 again.
+        return Ok(batches::give_up(handle, &agenda).await);
+    }
     if was_stale {
         checks::check_missing(handle, &plan).await?;
     }

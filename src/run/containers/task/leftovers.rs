@@ -84,7 +84,7 @@ async fn read(subject: &Subject<'_>, service: &str) -> Option<System> {
     }
     let base = reference::base_of(subject.handle, subject.id);
     let meta1 = subject.known().meta1;
-    if !base.has_local_reads(meta1.first()?).await {
+    if !base.has_local_reads(meta1.first()?).await.ok()? {
         return None;
     }
     let system = subject.replicas().system(service).await.ok()?;

@@ -43,6 +43,9 @@ pub(super) async fn visit(
     if let Some(Outcome::Stuck { reason, .. }) = &mut outcome {
         restart = explain(&subject, operation, reason).await;
     }
+    if outcome == Some(Outcome::Elsewhere) {
+        count_unlisted(&subject);
+    }
     let known = vacate(handle, id);
     Some(Handled {
         container: id.to_string(),
@@ -50,9 +53,23 @@ pub(super) async fn visit(
         restart,
         renamed: Vec::from_iter(subject.renamed),
         old_copies: subject.old_copies,
+        newer_copies: subject.newer_copies,
         index_failure: subject.index_failure.map(|failure| failure.to_string()),
         ..without_details(container, outcome?)
     })
+}
+
+/// Counts the services of a container that the conscience doesn't list. Only the conscience knows
+/// which address an ID has, so any of them can be the service of the operation.
+fn count_unlisted(subject: &Subject<'_>) {
+    let row = subject.known().row();
+    subject.handle.with(|state| {
+        for service in row {
+            if state.own.services.get(&service).is_none() {
+                *state.report.unlisted.entry(service).or_default() += 1;
+            }
+        }
+    });
 }
 
 /// The result for a container of which nothing was read.
@@ -63,6 +80,7 @@ fn without_details(container: &Container, outcome: Outcome) -> Handled {
         name: None,
         outcome,
         old_copies: BTreeMap::new(),
+        newer_copies: BTreeMap::new(),
         index_failure: None,
         restart: Vec::new(),
         renamed: Vec::new(),

@@ -228,6 +228,7 @@ impl Move<'_, '_> {
         let job = Job::new(self.subject.directory(), claim.course(self.from), Kind::Move, 1, 0);
         let mut result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies.drain(..));
+        self.subject.newer_copies.append(&mut result.newer);
         self.subject.renamed.append(&mut result.renamed);
         if !self.subject.handle.has_time()
             && let Some(reason) = result.hindrance

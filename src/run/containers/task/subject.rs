@@ -14,7 +14,7 @@ use crate::run::containers::state::{Containers, Handle, Known, SeenFiles};
 use crate::run::containers::system::{System, creation_time, is_initialized, sharding};
 use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
-use crate::run::report::{Damage, Hindrance, Retention};
+use crate::run::report::{Damage, Hindrance, NewerTable, Retention};
 use crate::run::times::CLIENT_TIME;
 
 /// An operation that ends early returns its outcome as `Err`.
@@ -25,6 +25,7 @@ pub(super) struct Subject<'a> {
     pub(super) container: &'a Container,
     pub(super) id: ContainerId,
     pub(super) old_copies: BTreeMap<String, Retention>,
+    pub(super) newer_copies: BTreeMap<String, NewerTable>,
     pub(super) renamed: Peers,
     pub(super) index_failure: Option<Hindrance>,
 }
@@ -36,6 +37,7 @@ impl<'a> Subject<'a> {
             container,
             id,
             old_copies: BTreeMap::new(),
+            newer_copies: BTreeMap::new(),
             renamed: Peers::new(),
             index_failure: None,
         }

@@ -2,7 +2,7 @@
 
 use super::ordinary::{Check, check_flush, check_late, lead, refuse_late, require, row};
 use super::request::{CopyFile, FetchFile, RemoveFile};
-use crate::run::database::facts::{Effect, Facts, Lead};
+use crate::run::database::facts::{Effect, Facts, Lead, Stray};
 use crate::run::database::goal::{Goal, Kind};
 use crate::run::database::succession;
 use crate::run::report::Hindrance;
@@ -71,12 +71,41 @@ fn check_old_file(
         // On the way back, the old copy may be all that is left of a single replica.
         Some(lead) => !(goal.original.contains(receiver) && is_kept(facts, goal, &lead, receiver)),
         // A master writes to a dropped peer until the next election, and a survivor can be behind.
-        None => facts.superseded.contains(receiver),
+        None => facts.strays.get(receiver) == Some(&Stray::Superseded),
     };
     require(
         is_superseded && senders.iter().all(releases_file),
         Hindrance::Kept { service: receiver.clone() },
-    )
+    )?;
+    check_not_newer(facts, goal, receiver)
+}
+
+/// Whether the file of a service outside the row has to be read before a request destroys it.
+pub(in crate::run::database) fn needs_reading(
+    facts: &Facts,
+    goal: &Goal<'_>,
+    service: &str,
+) -> bool {
+    !facts.memory.current.contains(service) && !goal.gives_up_kept(service)
+}
+
+/// Fails if such a file is newer than that of the master, or if this is unknown.
+fn check_not_newer(facts: &Facts, goal: &Goal<'_>, service: &str) -> Check<()> {
+    if !needs_reading(facts, goal, service) {
+        return Ok(());
+    }
+    match facts.strays.get(service) {
+        // If hidden files stayed, no returned service could be cleaned up. The preview names the risk.
+        Some(Stray::Superseded | Stray::Hidden) => Ok(()),
+        Some(Stray::Unknown(cause)) => Err(Hindrance::Failed {
+            message: format!(
+                "the old file on {service} can't be compared with the master: {cause}"
+            ),
+        }),
+        Some(Stray::Newer(_) | Stray::Renamed) | None => {
+            Err(Hindrance::Kept { service: service.to_owned() })
+        }
+    }
 }
 
 /// Chooses the sender for a database without a master.
@@ -121,7 +150,8 @@ impl FetchFile {
 }
 
 impl RemoveFile {
-    /// Fails unless each service of the row has all writes that this service may have.
+    /// Fails unless each service of the row has the version of the master, and this service is not
+    /// ahead of them.
     pub(in crate::run::database) fn check(
         facts: &Facts,
         goal: &Goal<'_>,
@@ -140,6 +170,7 @@ impl RemoveFile {
             !is_kept(facts, goal, &lead, service),
             Hindrance::Kept { service: service.clone() },
         )?;
+        check_not_newer(facts, goal, service)?;
         Ok(Self { service: service.clone() })
     }
 }

@@ -20,7 +20,7 @@ mod request;
 
 pub(super) use self::damaged::{check_dead, check_old_data};
 pub(in crate::run) use self::deleted::{Leftovers, Remains, Unlink};
-pub(super) use self::files::is_kept;
+pub(super) use self::files::{is_kept, needs_reading};
 pub(super) use self::ordinary::{Check, check_lists, refuse_late, row};
 pub(in crate::run) use self::request::{
     CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers,

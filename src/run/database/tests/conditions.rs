@@ -60,6 +60,13 @@ impl World<'_> {
         (self.also.kept[0] | self.also.kept[1]) & !self.empty() & !(peers & self.current())
     }
 
+    /// The services that were neither read with an older file, nor seen to leave as current peers.
+    fn maybe_newer(&self) -> Set {
+        let older = self.all(&[Seen::Current, Seen::Outdated]);
+        let read = if self.also.are_strays_unasked { 0 } else { older };
+        !(read | self.also.seen_leaving)
+    }
+
     /// Whether no late request can overwrite one of these peers, or bring back a list that fails a
     /// test.
     fn is_quiet(&self, peers: Set, is_harmless: impl Fn(Set) -> bool) -> bool {
@@ -192,7 +199,7 @@ impl World<'_> {
     pub(super) fn may_copy(&self, from: Set, to: Set) -> bool {
         let has_master = self.lists_of_master().is_some();
         let senders = self.row & if has_master { self.current() } else { self.holders() };
-        let is_kept = self.kept() & to != 0
+        let is_kept = (self.kept() | self.maybe_newer()) & to != 0
             || senders & self.all(&[Seen::Unread]) != 0
             || !has_master && self.all(&[Seen::Ahead, Seen::Unread]) & to != 0;
         self.is_quiet(to, |late| late & to == 0)
@@ -235,7 +242,7 @@ impl World<'_> {
             && !(is_single(self.row) && self.also.is_unflushed)
             && self.lists_of_master() == Some([self.row; 2])
             && self.row & !self.current() == 0
-            && (self.kept() & service == 0 || self.is_given_up(service))
+            && ((self.kept() | self.maybe_newer()) & service == 0 || self.is_given_up(service))
     }
 
     fn is_given_up(&self, service: Set) -> bool {

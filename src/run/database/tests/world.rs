@@ -4,8 +4,9 @@ use crate::plan::{Course, Peers};
 use crate::proxy::{Fetch, History};
 use crate::run::database::{
     Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Raise,
-    Replica, Version,
+    Replica, Stray, Version,
 };
+use crate::run::report::{Hindrance, NewerTable};
 
 /// One bit for each of the services `a` to `e`.
 pub(super) type Set = u8;
@@ -75,6 +76,10 @@ pub(super) struct Circumstances {
     /// The list that all services had at an earlier look.
     pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
+    /// Whether the look has compared no file outside the row.
+    pub(super) are_strays_unasked: bool,
+    /// The services that the job has seen leave as current peers.
+    pub(super) seen_leaving: Set,
     /// A container has files from the start, and never goes on without its dead services.
     pub(super) is_container: bool,
     pub(super) permissions: Permissions,
@@ -172,6 +177,22 @@ impl World<'_> {
         }
     }
 
+    fn stray(&self, service: usize) -> Option<Stray> {
+        if self.row >> service & 1 == 1 || self.also.are_strays_unasked {
+            return None;
+        }
+        match self.seen[service] {
+            Seen::Current | Seen::Outdated => Some(Stray::Superseded),
+            Seen::Ahead => Some(Stray::Newer(NewerTable {
+                table: String::new(),
+                version: 2,
+                master_version: 1,
+            })),
+            Seen::Unread => Some(Stray::Unknown(Hindrance::NoMaster)),
+            Seen::Empty | Seen::Dead | Seen::Stopped => None,
+        }
+    }
+
     pub(super) fn facts(&self) -> Facts {
         let also = self.also;
         let effect = |pending| match pending {
@@ -188,7 +209,9 @@ impl World<'_> {
             replicas: (0..SERVICES).map(|service| (name(service), self.replica(service))).collect(),
             is_flushed: !also.is_unflushed,
             hanging: Peers::new(),
-            superseded: peers(self.all(&[Seen::Current, Seen::Outdated]) & !self.row),
+            strays: (0..SERVICES)
+                .filter_map(|service| Some((name(service), self.stray(service)?)))
+                .collect(),
             depth: Depth::Master,
             master: self.master.map_or(Fact::Unknown, |master| Fact::Known(name(master.service))),
             late: late.into_iter().collect(),
@@ -196,6 +219,7 @@ impl World<'_> {
                 copies: peers(also.copied).into_iter().map(|peer| (peer, Copied::Done)).collect(),
                 checked: checked.map(|master| name(master.service)),
                 kept: peers(also.kept[1]),
+                current: peers(also.seen_leaving),
                 lists: (0..SERVICES)
                     .filter_map(|service| Some((name(service), [peers(also.last_seen?)].into())))
                     .collect(),
@@ -226,6 +250,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
     let none = Permissions::default();
     let mut list = vec![
         usual,
+        Circumstances { are_strays_unasked: true, seen_leaving: 0b00001, ..usual },
         Circumstances { is_container: true, ..usual },
         Circumstances { receiver: Some(3), ..usual },
         Circumstances { receiver: Some(3), checked: all, ..usual },
