@@ -78,8 +78,8 @@ impl Memory {
 
     /// Forgets the files of a container that a client has deleted.
     pub(in crate::run) fn forget_files(&mut self) {
+        self.was_deleted = true;
         self.holders.clear();
-        self.current.clear();
         self.renamed.clear();
         self.writes = 0;
         self.fetching = None;

@@ -30,6 +30,8 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) current: Peers,
     /// The highest version that a majority was seen with.
     pub(in crate::run) writes: u64,
+    /// Whether it has noticed that a client has deleted the container.
+    pub(in crate::run) was_deleted: bool,
     /// Whether it has named a receiver in the database.
     pub(in crate::run) has_announced: bool,
     /// What the directory records.

@@ -5,7 +5,7 @@ use super::look::{inspect, look};
 use super::{AfterStep, Aim, Directory, Files, Job, PARTS, Replicas};
 use crate::plan::{CoursePoint, Peers};
 use crate::run::database::{
-    Action, Fact, Facts, Goal, Kind, Presence, Replica, Step, Then, decide, earlier_effects,
+    Action, Fact, Facts, Goal, Kind, Presence, Replica, Step, Stray, Then, decide, earlier_effects,
     is_starting_empty,
 };
 use crate::run::report::{Damage, Hindrance};
@@ -78,7 +78,7 @@ impl<D: Directory> Job<D> {
             match then {
                 Then::Inspect(inspection) => {
                     inspect(self.directory.replicas(), &mut facts, inspection).await?;
-                    self.memory.watch_strays(&facts);
+                    self.watch_strays(&facts).await?;
                     self.directory.confirm(&facts).await?;
                 }
                 Then::Copied(receiver) => {
@@ -103,6 +103,15 @@ impl<D: Directory> Job<D> {
                 }
             }
         }
+    }
+
+    async fn watch_strays(&mut self, facts: &Facts) -> Result<(), Hindrance> {
+        // A file is also newer if a client has just deleted its container, and created it again.
+        if facts.strays.values().any(|stray| matches!(stray, Stray::Newer(_))) {
+            self.directory.refuse_deleted().await?;
+        }
+        self.memory.watch_strays(facts);
+        Ok(())
     }
 
     const fn is_advancing(&self) -> bool {

@@ -86,7 +86,9 @@ pub(in crate::run::database) fn needs_reading(
     goal: &Goal<'_>,
     service: &str,
 ) -> bool {
-    !facts.memory.current.contains(service) && !goal.gives_up_kept(service)
+    // The file of a deleted container is ahead of a new one with its name, and must not return.
+    let is_given_up = facts.memory.was_deleted || goal.gives_up_kept(service);
+    !facts.memory.current.contains(service) && !is_given_up
 }
 
 /// Fails if such a file is newer than that of the master, or if this is unknown.
