@@ -142,7 +142,8 @@ impl RunOptions {
     }
 
     /// Tells the run the site of each service. If no service that is up leaves a base, its file then
-    /// comes from the site of the receiver if possible. Only the locations of `topology` count.
+    /// comes from the site of the receiver if possible. In a cluster with one site, the same holds for
+    /// its racks. Only the locations of `topology` count.
     #[must_use]
     pub fn sites(self, topology: Topology) -> Self {
         Self { sites: Some(topology), ..self }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::agenda::Agenda;
 use super::batches;
 use super::ideal::IdealNamespace;
-use crate::cluster::{Base, Level, Topology};
+use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError};
 use crate::proxy::{Request, Step, percent_encode};
@@ -121,7 +121,6 @@ impl Plan {
         };
         let with_sites = compare(Some(topology));
         if with_sites.is_err()
-            && topology.domains(Level::Site).len() > 1
             && let Ok(steps) = compare(None)
         {
             return Ok(steps);
