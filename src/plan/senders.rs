@@ -167,7 +167,7 @@ impl Plan {
     ///
     /// The file comes from the service that leaves. If no such service is up, it comes from the
     /// site of the receiver if a peer there is up. A run transfers each file twice from this
-    /// service. `mapping` is the one that the plan is for.
+    /// service, and often once more from any peer. `mapping` is the one that the plan is for.
     ///
     /// # Examples
     ///

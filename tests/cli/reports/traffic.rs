@@ -29,3 +29,15 @@ fn reports_count_the_copies_that_cross_sites() {
     let page = fs::read_to_string(folder.path().join("p.html")).unwrap();
     assert!([text, page].iter().all(|report| report.contains("16 of 16 copies")));
 }
+
+#[test]
+fn a_reduction_transfers_a_base_for_each_removal_that_leaves_several_replicas() {
+    let services = "a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v d=x.r.h4.v";
+    let (folder, _) = cluster_files(services, &filled(1, &["a", "b", "c", "d"], ""));
+    for (row, removals) in [(&["a", "b", "c"][..], 16), (&["a", "b"], 32), (&["a"], 32)] {
+        std::fs::write(folder.path().join("n.json"), filled(1, row, "").to_json()).unwrap();
+        let mut diff = meta0("diff m.json n.json --digits 1 --services s.json");
+        let text = answer(diff.current_dir(&folder), 0);
+        assert!(text.contains(&format!("{removals} removals each take")), "{text}");
+    }
+}

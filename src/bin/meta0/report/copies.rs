@@ -1,8 +1,9 @@
-//! The copies of a plan that cross sites.
+//! The copies of a plan that cross sites, and its other transfers.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
-use meta0::{Level, Plan};
+use meta0::{Change, Level, Plan, Service};
 use serde::Serialize;
 
 use crate::input::Placement;
@@ -15,6 +16,9 @@ pub(crate) struct Copies {
     crossing: usize,
     #[serde(skip)]
     total: usize,
+    /// The number of removals before which a run checks a remaining file, by a fetch.
+    #[serde(skip)]
+    checks: usize,
 }
 
 impl Copies {
@@ -26,20 +30,52 @@ impl Copies {
         Some(Self {
             crossing: plan.cross_site_copies(mapping, cluster),
             total: if plan.has_copies() { plan.moves() } else { 0 },
+            checks: checked_removals(plan, (mapping, cluster)),
         })
     }
 
-    /// Whether the plan copies anything.
+    /// Whether the plan transfers anything.
     pub(crate) const fn are_any(&self) -> bool {
-        self.total > 0
+        self.total > 0 || self.checks > 0
     }
+}
+
+/// The number of removals of a service that is up, which leave at least two replicas.
+fn checked_removals(plan: &Plan, (mapping, cluster): Placement<'_>) -> usize {
+    if plan.removals() == 0 || !plan.has_copies() {
+        return 0;
+    }
+    let mut sizes = BTreeMap::new();
+    let mut checks = 0;
+    for Change { base, from, to } in plan.changes() {
+        let size = sizes.entry(base).or_insert_with(|| mapping.services_of(base).len());
+        match (from, to) {
+            (Some(leaver), None) => {
+                let service = cluster.find(leaver).and_then(|index| cluster.service(index));
+                let is_up = service.is_some_and(Service::is_up);
+                checks += usize::from(is_up && *size > 2);
+                *size = size.saturating_sub(1);
+            }
+            (None, _) => *size += 1,
+            (Some(_), Some(_)) => {}
+        }
+    }
+    checks
 }
 
 impl fmt::Display for Copies {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let total = agree(self.total, "copy", "copies");
-        let verb = if self.crossing == 1 { "crosses" } else { "cross" };
-        let crossing = grouped(self.crossing);
-        write!(f, "{crossing} of {total} {verb} sites; each copy is transferred twice")
+        let mut parts = Vec::new();
+        if self.total > 0 {
+            let total = agree(self.total, "copy", "copies");
+            let verb = if self.crossing == 1 { "crosses" } else { "cross" };
+            let crossing = grouped(self.crossing);
+            parts.push(format!("{crossing} of {total} {verb} sites; each takes 2 transfers, often more from any site"));
+        }
+        if self.checks > 0 {
+            let removals = agree(self.checks, "removal takes", "removals each take");
+            parts.push(format!("{removals} 1 transfer or more, from any site"));
+        }
+        f.write_str(&parts.join("; "))
     }
 }
