@@ -479,3 +479,13 @@ fn an_error_in_a_volume_is_no_missing_file() {
     });
     assert!(lab.json("index a", 1)["failure"].is_string());
 }
+
+#[test]
+fn a_move_from_an_unknown_address_names_the_unlisted_services_of_the_containers() {
+    let lab = Lab::new();
+    lab.server.namespace().renumber("a:1", "f:1");
+    let command = format!("move --from gone:1 {}", base(1).cid());
+    assert_eq!(lab.json(&command, 1)["unlisted"], json!({"a:1": 1}));
+    let text = lab.stdout(&command, 1);
+    assert!(text.contains("--from a:1") && !text.contains("no container"), "{text}");
+}

@@ -26,8 +26,9 @@ pub(crate) struct Driver<R = Run> {
     pub(crate) start: Instant,
 }
 
+#[expect(clippy::large_enum_variant, reason = "a run has only two events")]
 pub(crate) enum Event {
-    Preview(Box<Preview>),
+    Preview(Preview),
     End(Result<RunReport, RunError>),
 }
 
@@ -54,7 +55,7 @@ impl Driver {
                     if let Some(mark) = &mut preview.mark {
                         mark.has_ended |= is_killed(mark);
                     }
-                    return Event::Preview(Box::new(preview));
+                    return Event::Preview(preview);
                 }
                 Next::Done(result) => return Event::End(result),
             }

@@ -27,7 +27,8 @@ pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
 pub(crate) use self::stuck::{
-    FIND_RENAMED, ONLY_FILE, RENAMED, REPAIRED, Stuck, leftover_notes, stuck_hints, stuck_notes,
+    FIND_RENAMED, GET_DATA_BACK, ONLY_FILE, RENAMED, REPAIRED, Stuck, leftover_notes, newer_clause,
+    newer_text, stuck_hints, stuck_notes, unread_note,
 };
 use crate::failure::Failure;
 use crate::text::words::escaped;
@@ -168,7 +169,7 @@ impl NamespaceArgs {
 
         let run = Run::compare_meta0(&namespace.options());
         match Driver::new(run, namespace, 8).until_event(|_| {}) {
-            Event::Preview(preview) => *preview,
+            Event::Preview(preview) => preview,
             Event::End(_) => Preview::default(),
         }
     }

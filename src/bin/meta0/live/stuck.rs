@@ -2,13 +2,14 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
 use meta0::Base;
-use meta0::run::{Hindrance, OldCopies, Retention, RunReport, StuckBase};
+use meta0::run::{Hindrance, NewerTable, OldCopies, Retention, RunReport, StuckBase};
 
 use super::stale::GONE_META0;
 use crate::text::note::Note;
-use crate::text::words::{agree, first_bases, first_names, plural, quoted, quoted_option};
+use crate::text::words::{agree, first_bases, first_names, if_any, plural, quoted, quoted_option};
 
 /// The maximum number of reasons that get a note. Each base can have another reason.
 const SHOWN_REASONS: usize = 10;
@@ -16,8 +17,8 @@ const SHOWN_REASONS: usize = 10;
 const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
                          most 60), or lower --jobs";
 
-pub(crate) const RENAMED: &str = "check this disk. Keep the files of stuck databases; the other \
-                                  databases have got new files from their peers";
+pub(crate) const RENAMED: &str = "check this disk. Keep the files of stuck databases, and old \
+    copies that may have unique writes. The other files were replaced by those of their peers";
 
 pub(crate) const ONLY_FILE: [&str; 2] = [
     "no order of requests avoids this",
@@ -65,7 +66,42 @@ pub(crate) const FIND_RENAMED: &str = "first search the volumes for these files 
 /// The help of the option `--repaired`.
 pub(crate) const REPAIRED: &str = "Confirm that each database that is stuck as damaged has a whole \
     file on a service that has stayed up. The file of a service that is down doesn't count: OpenIO would \
-    rename the others, and leave the database empty";
+    rename the others, and leave the database empty. That file becomes a kept copy";
+
+/// How a database gets the data of a newer old copy. That copy stores its former peers, which must
+/// not be elected again.
+pub(crate) const GET_DATA_BACK: [&str; 5] = [
+    "to get the data back, copy the old file to NEW. Go on only if `sqlite3 NEW 'PRAGMA \
+     integrity_check'` says ok",
+    "stop the present services of the database, and save each FILE: only these have the writes \
+     since the old service left",
+    "give NEW the present peers: `sqlite3 NEW \"ATTACH 'FILE' AS live\" \"REPLACE INTO admin SELECT \
+     * FROM live.admin WHERE k IN ('sys.peers','sys.meta0.kept')\"`",
+    "copy NEW to FILE on each of these services, and start them",
+    "when you need no kept copy any more, repeat the command with --remove-kept",
+];
+
+/// The evidence that an old copy is newer than its master.
+pub(crate) fn newer_text(database: impl Display, newer: &NewerTable) -> String {
+    let NewerTable { table, version, master_version, .. } = newer;
+    format!(
+        "the table {table} of {database} has version {version} in the old file, and \
+         {master_version} on the master"
+    )
+}
+
+/// The end of a report's first line, if old copies are newer than their bases.
+pub(crate) fn newer_clause(report: &RunReport) -> String {
+    let bases: BTreeSet<_> = report.newer_copies.values().flat_map(BTreeMap::keys).collect();
+    if_any(bases.len(), |count| format!("; {} may have lost writes", plural(count, "base")))
+}
+
+/// The note before a run that can't compare old files with their databases.
+pub(crate) fn unread_note() -> Note {
+    Note::new("unread", "the old files of a service that has returned are removed unread")
+        .because("OpenIO up to 7.x doesn't show them")
+        .hint("if other files were lost or damaged while it was away, save its files first")
+}
 
 /// What is stuck. The ways around a service differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -271,6 +307,9 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
 /// Notes about old copies that remain, renamed files, and slow copies.
 pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let mut notes = Vec::new();
+    for (service, by_base) in &report.newer_copies {
+        notes.extend(newer_note(service, by_base));
+    }
     for (service, bases) in &report.renamed {
         let files = plural(bases.len(), "damaged file");
         let text = format!("{service} has renamed {files} to *.corrupted ({})", first_bases(bases));
@@ -294,6 +333,21 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
         notes.push(Note::with_hint("slow_copies", text, SLOW_COPY));
     }
     notes
+}
+
+/// The note about the old copies of one service that are newer than their bases.
+fn newer_note(service: &str, by_base: &BTreeMap<Base, NewerTable>) -> Option<Note> {
+    let (first, table) = by_base.first_key_value()?;
+    let bases: Vec<Base> = by_base.keys().copied().collect();
+    let files = agree(
+        bases.len(),
+        "old file that is newer than its base",
+        "old files that are newer than their bases",
+    );
+    let text = format!("{service} keeps {files} ({})", first_bases(&bases));
+    let others = if_any(bases.len() - 1, |_| "; --format json lists all".to_owned());
+    let reason = newer_text(first.first_prefix(), table) + &others;
+    Some(Note::new("newer_copies", text).because(reason).hints(GET_DATA_BACK).warning())
 }
 
 /// The note about all old copies that stay for one reason.

@@ -185,6 +185,24 @@ fn an_audit_finds_and_repairs_deleted_files() {
 }
 
 #[test]
+#[ignore = "waits for a minute"]
+fn a_repair_names_a_newer_stray_file_and_how_to_get_its_data_back() {
+    let lab = Lab::new();
+    let base = base(digits(1), "3");
+    {
+        let mut namespace = lab.server.namespace();
+        let peer = namespace.id("a:1");
+        let mut file = namespace.file(base, peer).unwrap().clone();
+        file.users = 77;
+        let outsider = namespace.set(["d:1"]);
+        namespace.restore_files(base, outsider, &file);
+    }
+    let report = lab.stdout("audit --repair", 1);
+    assert!(report.lines().next().unwrap().contains("lost writes"), "{report}");
+    assert!(report.contains("version 77") && report.contains("sqlite3"), "{report}");
+}
+
+#[test]
 fn monitors_get_the_statuses_that_they_expect() {
     let lab = Lab::new();
     let cron = "check --cron --fail-on rules";

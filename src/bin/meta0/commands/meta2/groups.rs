@@ -9,7 +9,9 @@ use meta0::meta2::{ContainerOutcome as Outcome, Handled, IndexFault};
 use meta0::run::Retention;
 
 use crate::input::volume::Volume;
-use crate::live::{FIND_RENAMED, Namespace, RENAMED, Stuck, stuck_hints};
+use crate::live::{
+    FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, Stuck, newer_text, stuck_hints,
+};
 use crate::text::note::Note;
 use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
 
@@ -131,6 +133,10 @@ pub(super) struct Groups {
     /// The reason for the first of these containers.
     index_failure: Option<String>,
     old_copies: BTreeMap<OldCopy, Group>,
+    /// The containers with an old copy that is newer than the master.
+    newer: Group,
+    /// The service and the versions of the first of these copies.
+    first_newer: Option<String>,
     pub(super) index_faults: BTreeSet<IndexFault>,
     /// The meta1 services that did not answer.
     pub(super) down_meta1: BTreeSet<String>,
@@ -166,6 +172,12 @@ impl Groups {
         if let Some(failure) = &handled.index_failure {
             self.index_failure.get_or_insert_with(|| failure.clone());
             self.unindexed.add(handled);
+        }
+        if let Some((service, table)) = handled.newer_copies.first_key_value() {
+            let name = handled.name.as_ref().unwrap_or(&handled.container);
+            self.first_newer
+                .get_or_insert_with(|| format!("on {service}, {}", newer_text(name, table)));
+            self.newer.add(handled);
         }
         for service in &handled.renamed {
             self.renamed.entry(service.clone()).or_default().add(handled);
@@ -215,6 +227,18 @@ impl Groups {
             notes.push(note.hints(index_hints(&self.index_faults)));
         }
         notes
+    }
+
+    /// The number of containers with an old copy that is newer than the master.
+    pub(super) const fn newer_count(&self) -> usize {
+        self.newer.count
+    }
+
+    pub(super) fn newer_note(&self) -> Option<Note> {
+        let fact = format!("an old file is newer, and is kept: {}", self.first_newer.as_ref()?);
+        let deleted =
+            "if a container was deleted and created again, its old file has only deleted data";
+        Some(self.newer.note("newer_copies", fact).hint(deleted).hints(GET_DATA_BACK).warning())
     }
 
     pub(super) fn renamed_notes(&self) -> impl Iterator<Item = Note> {

@@ -22,10 +22,13 @@ use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
 use crate::system::signals::interrupt;
 use crate::text::note::Note;
-use crate::text::words::{agree, escaped, first_names, grouped, if_any};
+use crate::text::words::{agree, escaped, first_names, grouped, if_any, quoted_option};
 
 /// The number of bytes of a report that stay in memory.
 const IN_MEMORY: usize = 1 << 20;
+
+/// The maximum number of unlisted services that get a note.
+const UNLISTED: usize = 10;
 
 /// The outcomes in which a container has reached its goal: the name in the JSON, and the words in
 /// the first line of the report.
@@ -51,6 +54,8 @@ struct Counts {
     /// The number of containers with each outcome.
     outcomes: BTreeMap<String, usize>,
     skipped_indexes: BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    unlisted: BTreeMap<String, usize>,
 }
 
 /// An entry of `containers` in the JSON report.
@@ -164,8 +169,9 @@ impl<'a> Tally<'a> {
         self.other_problems.extend(unflushed_notes(self.namespace, &report));
         // A stopped run may not have reached the containers that name the service.
         if !report.stopped {
-            self.other_problems.extend(self.unknown_service_note(workload));
+            self.other_problems.extend(self.unknown_service_note(workload, &report));
         }
+        self.advice.extend(report.unlisted.iter().take(UNLISTED).map(unlisted_note));
         self.advice.extend(skipped_note(&report.skipped_indexes));
 
         let uncounted = mem::take(&mut self.uncounted);
@@ -173,6 +179,7 @@ impl<'a> Tally<'a> {
         counts.done += report.done;
         counts.left += report.left.saturating_sub(uncounted);
         counts.stopped = report.stopped;
+        counts.unlisted.extend(report.unlisted);
         counts.skipped_indexes.extend(report.skipped_indexes);
         counts.failure = counts.failure.take().or(report.failure);
     }
@@ -234,7 +241,7 @@ impl<'a> Tally<'a> {
     }
 
     /// The problem if neither the namespace nor any container has known the service.
-    fn unknown_service_note(&self, workload: &Workload) -> Option<Note> {
+    fn unknown_service_note(&self, workload: &Workload, report: &RunReport) -> Option<Note> {
         let is_on_service = |outcome: &str| !matches!(outcome, "elsewhere" | "unknown" | "deleted");
         let has_containers = self.counts.outcomes.keys().any(|outcome| is_on_service(outcome));
         if !workload.unknown_service || has_containers {
@@ -242,8 +249,11 @@ impl<'a> Tally<'a> {
         }
         let service = workload.service.as_ref()?;
         let text = format!("neither the conscience nor any of the containers names {service}");
-        let hint =
-            "check its spelling. If the name is right, no container of the list is left there";
+        let hint = if report.unlisted.is_empty() {
+            "check its spelling. If the name is right, no container of the list is left there"
+        } else {
+            "if the service had an ID, only this ID finds its containers"
+        };
         Some(Note::with_hint("service", text, hint))
     }
 
@@ -257,6 +267,9 @@ impl<'a> Tally<'a> {
         for (outcome, words) in GOOD_OUTCOMES {
             if let Some(&count) = outcomes.get(outcome) {
                 reached += count;
+                // An unlisted ID can be another name of the service.
+                let may_be_there = outcome == "elsewhere" && !self.counts.unlisted.is_empty();
+                let words = if may_be_there { "on other or unlisted services" } else { words };
                 parts.push(format!("{} {words}", grouped(count)));
             }
         }
@@ -269,9 +282,13 @@ impl<'a> Tally<'a> {
             format!("; an index was not corrected for {}", grouped(count))
         });
 
+        let newer = if_any(self.groups.newer_count(), |count| {
+            format!("; {} may have lost writes", grouped(count))
+        });
+
         let containers = agree(total, "container", "containers");
         let time = if *dry_run { "a dry run".to_owned() } else { rounded(self.start.elapsed()) };
-        format!("{verdict}: {containers} in {time}{details}{unindexed}\n")
+        format!("{verdict}: {containers} in {time}{details}{newer}{unindexed}\n")
     }
 
     /// Prints the report, with these further `keys` if it is JSON.
@@ -296,6 +313,7 @@ impl<'a> Tally<'a> {
         };
         let mut report = Report::new(self.command, verdict, self.head(verdict))
             .notes(problems.into_iter().map(Note::problem))
+            .notes(self.groups.newer_note())
             .notes(self.groups.renamed_notes())
             .notes(self.groups.old_copy_notes())
             .notes(self.advice);
@@ -358,6 +376,15 @@ pub(super) fn or_interrupted(verdict: Verdict) -> Result<Verdict, Failure> {
         return Err(Failure::interrupted(signal, "interrupted: repeat the command"));
     }
     Ok(verdict)
+}
+
+/// A note about the containers of a service that has left the conscience.
+fn unlisted_note((service, &count): (&String, &usize)) -> Note {
+    let containers = agree(count, "container is", "containers are");
+    let text = format!("{containers} still on {service}, which the conscience doesn't list");
+    let from = quoted_option("--from", service);
+    let hint = format!("if this service is dead, run `meta0 meta2 move {from}` with the same list");
+    Note::with_hint("unlisted", text, hint).warning()
 }
 
 /// A note about the indexes of which a replica was skipped. `failures` has the reason for each

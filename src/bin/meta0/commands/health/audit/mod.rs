@@ -17,8 +17,8 @@ use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
 use crate::live::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
 use crate::live::{
-    Driver, Event, Namespace, ProgressBar, REPAIRED, YES, confirm, leftover_notes, stuck_notes,
-    unix_time,
+    Driver, Event, Namespace, ProgressBar, REPAIRED, YES, confirm, leftover_notes, newer_clause,
+    stuck_notes, unix_time, unread_note,
 };
 use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict};
@@ -29,6 +29,10 @@ use crate::text::words::{escaped, grouped, if_any, plural};
 const HELP: &str = "\
 Without --repair, nothing is changed. An audit compares no versions: a copy that has missed writes
 catches up at the next write or election of its base.
+
+--repair reads each stray file, and keeps it if a data table has a higher version than on the master.
+Later writes to the base can hide this. OpenIO up to 7.x doesn't show a stray file, so there it is
+removed unread. If a base has lost files while a service was away, save the files of this service.
 
 Exit status:
   0  all files are where the mapping says, or were repaired
@@ -56,8 +60,9 @@ pub(crate) struct AuditArgs {
     #[arg(short, long, help = YES, requires = "repair", help_heading = "Repair")]
     yes: bool,
 
-    /// Also remove the stray files that may have the only copy of some writes: the files of bases
-    /// that were restored, started empty, reduced to one replica, or given other services without a copy
+    /// Also remove the kept copies, which may have the only copy of some writes: stray files that
+    /// are newer than their base or unreadable, and those of bases that were restored, started empty,
+    /// declared repaired, reduced to one replica, or given other services without a copy
     #[arg(long, requires = "repair", help_heading = "Repair")]
     remove_kept: bool,
 
@@ -167,12 +172,15 @@ struct Survey<'a> {
     run: Option<Note>,
     /// Whether this run is under way.
     is_running: bool,
+    /// The note that a repair can't read the stray files.
+    unread: Option<Note>,
 }
 
 impl<'a> Survey<'a> {
     fn new(preview: Preview, namespace: &'a Namespace) -> Self {
         let meta0_note =
             stale_meta0_note(&preview.stale_meta0).or_else(|| unseen_meta0_note(&preview));
+        let unread = preview.removes_unread.then(unread_note);
         let disk_note = failing_note(&preview);
         let Preview { audit, down, changes, stale_meta0, down_meta0, mark, .. } = preview;
         let audit = audit.unwrap_or_default();
@@ -200,6 +208,7 @@ impl<'a> Survey<'a> {
             findings,
             run,
             is_running,
+            unread,
         }
     }
 
@@ -272,11 +281,14 @@ impl<'a> Survey<'a> {
         let deleted = stray.filter(|base| audit.stranded.binary_search(base).is_err()).count();
         let deletions = if_any(deleted, |count| {
             let files = plural(count, "stray file");
-            let even_or_except = if remove_kept { "even" } else { "except" };
-            format!(
-                "the repair will delete {files}, {even_or_except} those that may have the only \
-                 copy of some writes\n"
-            )
+            let limit = if remove_kept {
+                "even those that may have the only copy of some writes"
+            } else if self.unread.is_some() {
+                "except kept copies"
+            } else {
+                "except kept copies and files with a higher version than their base"
+            };
+            format!("{}the repair will delete {files}, {limit}\n", to_text(&self.unread))
         });
         let summary = summary(audit, self.namespace);
         format!("{summary}\n{}{updates}{fetches}{deletions}", to_text(&self.notes()))
@@ -290,7 +302,8 @@ impl<'a> Survey<'a> {
         let is_updated =
             !self.stale_meta0.is_empty() && report.failure.is_none() && !report.stopped;
         let updated = if is_updated { "; meta0 is up to date" } else { "" };
-        let head = format!("{verdict}: {done} of {bases} repaired{updated}\n");
+        let newer = newer_clause(report);
+        let head = format!("{verdict}: {done} of {bases} repaired{newer}{updated}\n");
 
         let mut problems = Vec::new();
         if let Some(cause) = &report.failure {
@@ -300,11 +313,12 @@ impl<'a> Survey<'a> {
         problems.extend(stuck_notes(&report.stuck, &report.down_in_directory));
         problems.extend(unseen_note(&self.audit, &self.down));
 
-        Report::new("audit", verdict, head)
+        let mut result = Report::new("audit", verdict, head)
             .notes(problems.into_iter().map(Note::problem))
             .notes(leftover_notes(report))
-            .notes([versions_note()])
-            .print(&self.json(Some(report)), format, false)
+            .notes([versions_note()]);
+        result.earlier_notes.extend(self.unread.clone());
+        result.print(&self.json(Some(report)), format, false)
     }
 }
 
@@ -364,7 +378,7 @@ fn read_state(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Fai
     let mut bar = ProgressBar::new("base");
     match driver.until_event(|run| bar.show(run.progress(), || run.obstacle())) {
         Event::Preview(preview) if preview.audit.as_ref().is_some_and(|audit| audit.bases > 0) => {
-            Ok(*preview)
+            Ok(preview)
         }
         Event::End(Err(error)) => Err(refusal(&error, namespace)),
         _ => Err(namespace.without_mapping()),

@@ -13,7 +13,9 @@ use crate::args::Format;
 use crate::failure::Failure;
 use crate::live::running::{conf_note, mark_note, unflushed_notes};
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
-use crate::live::{Namespace, ONLY_FILE, Proxy, leftover_notes, rounded, stuck_notes};
+use crate::live::{
+    Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes, unread_note,
+};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
 use crate::system::terminal::wrap;
@@ -135,6 +137,10 @@ impl Reporter<'_> {
             notes.extend(self.risk_note(preview, field, text));
         }
         notes.extend(conf_note(self.namespace));
+        // Only a repeat meets the old files of this plan.
+        if preview.removes_unread && preview.done_before > 0 {
+            notes.push(unread_note());
+        }
         if !self.has_sites {
             let text =
                 "the list of services can't be read, so lost replicas are copied from any site";
@@ -180,8 +186,15 @@ impl Reporter<'_> {
     /// the risks for data.
     pub(super) fn print_preview(&self, preview: &Preview, asks: bool) -> Result<(), Failure> {
         let text = if asks {
-            self.preview(preview)
-                + "the run will delete the files of the services that leave a base\n"
+            let unread = if preview.removes_unread {
+                ", and overwrite old files on receivers unread"
+            } else {
+                ""
+            };
+            let preview = self.preview(preview);
+            format!(
+                "{preview}the run will delete the files of the services that leave a base{unread}\n"
+            )
         } else if is_quiet() {
             to_text(self.risks(preview).iter().filter(|note| note.is_warning()))
         } else {
@@ -259,7 +272,8 @@ impl Reporter<'_> {
             format!("; {} stuck", agree(count, "base is", "bases are"))
         });
         let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
-        let head = format!("{verdict}: {done} in {}{stuck}{next}\n", rounded(time));
+        let newer = newer_clause(report);
+        let head = format!("{verdict}: {done} in {}{newer}{stuck}{next}\n", rounded(time));
 
         let problems = self.problems(preview, report).into_iter().map(Note::problem);
         let mut result =
