@@ -221,3 +221,29 @@ fn lasting_faults_are_named_in_time_and_the_hints_end_in_health() {
 fn many_schedules_with_lasting_faults_end_in_health() {
     super::without_forks(&super::play_many(100_000, schedules));
 }
+
+/// The report says `no_master` or `behind`, and not which fault has caused this. About one in a thousand
+/// of the many schedules breaks this rule.
+#[test]
+fn known_gap_a_report_can_name_only_the_effect_of_a_fault() {
+    let schedules = [
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs": [{"incidents": [[6,
+            {"Defect": {"Stopped": 0}}], [6, {"Defect": {"OrphanNode": 0}}]], "scope":
+            "Whole"}], "patience": 15, "release": "V7", "replicas": 3, "seed": 996530, "state":
+            "Healthy", "writes": 20}"#,
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs": [{"incidents": [[98,
+            {"Defect": {"Frozen": 0}}]], "scope": "Whole"}], "patience": 15, "release":
+            "V5_2_3", "replicas": 2, "seed": 535403, "state": "Healthy"}"#,
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "faults": {}, "has_unnamed_proxy": true, "is_lasting": true, "jobs": 8, "legs":
+            [{"incidents": [[99, {"Defect": {"Stopped": 0}}], [0, {"Defect": {"ReadOnlyVolume":
+            1}}]], "scope": "Whole"}], "patience": 60, "release": "V7", "replicas": 1, "seed":
+            749467, "state": "Healthy"}"#,
+    ];
+    for json in schedules {
+        let breach = tally::play(&serde_json::from_str(json).unwrap()).verdict.unwrap_err();
+        assert_eq!(breach.rule, "a report names no fault that was injected", "{json}");
+    }
+}
