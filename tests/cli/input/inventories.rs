@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::edited_rows::skipped_lines;
 use super::rows::{assert_rejected, mapping_of};
 use crate::depth;
-use crate::program::{answer, folder_with, meta0, services};
+use crate::program::{answer, complaint, folder_with, meta0, services};
 
 #[track_caller]
 fn report_of(list: &str, options: &str) -> Value {
