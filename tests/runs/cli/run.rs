@@ -193,7 +193,7 @@ fn a_namespace_grows_by_a_plan_without_steps() {
         "dry_run": false, "changes": 18, "done_before": 0, "down": [], "restored": [],
         "starting_empty": [], "returning": [], "blocked": [], "foreign": [], "done": 18, "left": 0,
         "stopped": false, "failure": null, "stuck": [], "old_copies": [], "unflushed": [],
-        "slow_copies": 0,
+        "slow_copies": 0, "finding": "done",
     });
     assert_eq!(report, expected);
     assert_eq!(lab.server.requests("admin/copy"), 18);

@@ -60,7 +60,9 @@ fn a_namespace_and_its_dump_give_the_same_answers() {
     for command in ["rebalance", "decommission a:1", "lose a:1", "explain 3", "replace a:1 d:1"] {
         let [live, saved] = [String::new(), files.to_owned()].map(|input| {
             let output = lab.live(&format!("{command} {input} --format json")).output().unwrap();
-            let mut report: Value = serde_json::from_slice(&output.stdout).unwrap();
+            // A hint names the rules file that the command has read.
+            let text = String::from_utf8(output.stdout).unwrap().replace("saved/rules", "rules");
+            let mut report: Value = serde_json::from_str(&text).unwrap();
             let keys = report.as_object_mut().unwrap();
             assert_eq!(keys.remove("input").is_some(), input.is_empty());
             keys.retain(|_, value| value.get("file").is_none());
