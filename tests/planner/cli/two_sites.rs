@@ -104,12 +104,17 @@ fn for_some_clusters(mut test: impl FnMut(&Path, &Cluster, &mut StdRng)) {
 }
 
 #[test]
-fn nine_of_ten_reports_have_at_most_8_lines_of_findings() {
+fn nine_of_ten_reports_have_at_most_8_lines_of_findings_and_only_known_ones_over_12() {
     let mut lengths = Vec::new();
+    let mut over_12 = Vec::new();
     for_some_clusters(|folder, cluster, _| {
         for command in cluster.commands() {
             let printed = text(folder, &command);
             let lines = finding_lines(&printed).len();
+            if lines > 12 {
+                let question = command.split(" --services").next().unwrap();
+                over_12.push(format!("{question}: {lines}"));
+            }
             assert!(!printed.contains("not advised"), "{command}\n{printed}");
             lengths.push(lines);
         }
@@ -118,6 +123,10 @@ fn nine_of_ten_reports_have_at_most_8_lines_of_findings() {
     assert!(!lengths.is_empty());
     let long_reports = lengths.iter().filter(|&&lines| lines > 8).count();
     assert!(10 * long_reports <= lengths.len(), "{lengths:?}");
+
+    // These plans have many warnings, and no finding is left out for the length of a report.
+    let known = ["decommission main.r2.h1: 13"];
+    assert_eq!(over_12, known[..depth::pick(0, known.len())]);
 }
 
 /// The hints of all notes of a JSON report, and those of its error.
