@@ -277,6 +277,16 @@ impl<'a> InitialFlow<'a> {
         self.kept.short.iter().map(|&(_, lacking)| lacking.into())
     }
 
+    /// Whether a base has to drop a replica that is allowed to stay on its service.
+    pub(super) const fn has_broken_bases(&self) -> bool {
+        self.bases.is_any_changed
+    }
+
+    /// Whether held services leave a base no room within the rules.
+    pub(super) fn has_waivers(&self) -> bool {
+        !self.bases.waivers.is_empty()
+    }
+
     /// A solver that takes the loads to these bands.
     pub(super) fn solver(self, bands: &[NodeSpec]) -> Solver<'a> {
         let tree = LoadTree::new(bands.to_vec(), &self.kept.loads, self.total);

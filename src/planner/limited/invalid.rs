@@ -23,7 +23,7 @@ pub(super) struct InvalidBase {
     /// The number of its replicas before the plan.
     pub(super) replicas: u16,
     /// The number of these replicas that are up.
-    up: u16,
+    pub(super) up: u16,
     /// The number of moves that restore its quorum; `None` if it has one, or has no replica up.
     pub(super) for_quorum: Option<u16>,
     /// The current number of its moves; `None` until its repair starts.
@@ -82,7 +82,7 @@ impl InvalidBase {
 
     /// Bases that need few moves come first. Among them, those that can become valid come first,
     /// and then those with few replicas up. The rank is a small number, for a counting sort.
-    fn rank(&self) -> usize {
+    pub(super) fn rank(&self) -> usize {
         let first_group = 2 * usize::from(self.needed);
         let group = if self.can_be_valid { first_group } else { first_group + 1 };
         group * UP_RANKS + usize::from(self.up).min(UP_RANKS - 1)
@@ -116,7 +116,7 @@ fn sorted_by_rank(list: Vec<InvalidBase>) -> Vec<InvalidBase> {
 }
 
 #[inline]
-fn narrow(number: usize) -> u16 {
+pub(super) fn narrow(number: usize) -> u16 {
     u16::try_from(number).expect("bases and names have 16 bits")
 }
 

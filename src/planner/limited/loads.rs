@@ -52,11 +52,6 @@ impl Loads {
         self.by_node[node.index()]
     }
 
-    /// Whether a service is at the upper end of its bounds, or above it.
-    pub(super) fn is_full(&self, place: Place) -> bool {
-        self.by_node[place.index()] >= self.bounds[place.index()].high
-    }
-
     /// The places below a node.
     pub(super) fn places(&self, node: Node) -> Range<usize> {
         self.places[node.index()].clone()
@@ -100,26 +95,6 @@ impl Loads {
         tree.excess[self.num_services..].iter().all(|&excess| excess == 0)
     }
 
-    /// Whether a replica can move from one service to another without increasing the overload.
-    #[inline]
-    pub(super) fn allows(&self, from: Place, to: Place) -> bool {
-        let mut losing = self.node(from).index();
-        let mut gaining = self.node(to).index();
-        let mut change = 0;
-        // Both ends climb to the node where they meet. Parents come after their children, so the
-        // node with the lower index has to climb.
-        while losing != gaining {
-            if losing < gaining {
-                change += overload_change(&self.bounds[losing], self.by_node[losing], -1);
-                losing = self.bounds[losing].parent.index();
-            } else {
-                change += overload_change(&self.bounds[gaining], self.by_node[gaining], 1);
-                gaining = self.bounds[gaining].parent.index();
-            }
-        }
-        change <= 0
-    }
-
     /// Whether a service can get another replica without increasing the overload.
     #[inline]
     pub(super) fn has_room(&self, place: Place) -> bool {
@@ -160,10 +135,22 @@ impl Loads {
         self.overload += change;
     }
 
-    /// The places of each domain around a service, from the finest domain to the root.
-    pub(super) fn domains(&self, place: Place) -> impl Iterator<Item = Range<usize>> + '_ {
-        let finest = self.parent(self.node(place));
-        iter::successors(finest, |&node| self.parent(node)).map(|node| self.places(node))
+    /// The finest node around a place whose load is beyond its bounds. Also returns the number of
+    /// replicas that the node has too many, which is negative if it has too few.
+    pub(super) fn beyond_bounds(&self, place: Place) -> Option<(Node, i64)> {
+        self.nodes_apart(place, Place::NONE).find_map(|node| {
+            let NodeSpec { low, high, .. } = self.bounds[node.index()];
+            let excess = self.of(node) - self.of(node).clamp(low, high);
+            (excess != 0).then_some((node, excess))
+        })
+    }
+
+    /// The nodes below the root that have one place and lack the `other`, the finest first.
+    pub(super) fn nodes_apart(&self, place: Place, other: Place) -> impl Iterator<Item = Node> {
+        let around = iter::successors(Some(self.node(place)), |&node| self.parent(node));
+        around.take_while(move |&node| {
+            self.parent(node).is_some() && !self.places[node.index()].contains(&other.index())
+        })
     }
 
     #[inline]
@@ -290,7 +277,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn an_allowed_move_takes_no_load_further_from_its_band(
+        fn a_load_within_its_bounds_is_no_further_from_its_band(
             bands in prop::collection::vec((0..6_i64, 0..3_i64), 7),
             before in prop::collection::vec(0..6_i64, SERVICES),
             shifts in prop::collection::vec((0..=SERVICES, 0..=SERVICES), 0..12),
@@ -306,13 +293,17 @@ mod tests {
                 if to < SERVICES {
                     naive_loads[to] += 1;
                 }
-                prop_assert_eq!(loads.has_room(place(to)), loads.allows(Place::NONE, place(to)));
-                if loads.are_within_bounds() && loads.allows(place(from), place(to)) {
+                let mut with_replica = loads.clone();
+                with_replica.add(place(to), 1);
+                let has_room = with_replica.overload() <= loads.overload();
+                prop_assert_eq!(loads.has_room(place(to)), has_room);
+
+                loads.shift(place(from), place(to));
+                if loads.are_within_bounds() {
                     let distances = naive_distances(&nodes, &naive_loads);
                     let mut pairs = distances.into_iter().zip(distances_before);
                     prop_assert!(pairs.all(|(new, old)| new <= old));
                 }
-                loads.shift(place(from), place(to));
             }
 
             for (from, to) in shifts {

@@ -1,9 +1,8 @@
 //! Limited plans: rebalances with a maximum number of moves, in total or for each base.
 //!
-//! A limited plan is not a part of the complete plan. It starts from the same bases, and then
-//! chooses its own moves. It restores quorums first, then makes bases valid, then balances the
-//! loads. The cluster may stay in the resulting state, so each load has to stay between its band
-//! and its value before the plan ([`loads`]).
+//! A limited plan restores quorums first, then makes bases valid, then balances the loads. The
+//! cluster may stay in the resulting state, so each load has to stay between its band and its value
+//! before the plan ([`loads`]).
 //!
 //! The result is not always the best one, and a larger limit can give a worse one.
 //! [`Budget`](crate::proof::Budget) tells how far it can be from the best.
@@ -12,12 +11,14 @@
 //!
 //! 1. Use the complete plan if it keeps the limits and makes no load worse
 //!    ([`Task::solve_within`]).
-//! 2. Choose a set of repairs, and let a flow make room for it ([`repair`]). The set has all
+//! 2. Take a [`portion`] of the complete plan. Usually no plan does more. Otherwise, the next steps
+//!    [`search`] for other moves, which are used if they are [better](Problem::is_better).
+//! 3. Choose a set of repairs, and let a flow make room for it ([`repair`]). The set has all
 //!    repairs or the cheapest ones, if they fit. Otherwise, prices for loads and moves [`select`]
 //!    it.
-//! 3. Spend the remaining moves on the loads, the cheapest paths first ([`balance`]).
-//! 4. If moves are still left, make the single moves that are [`harmless`] and help.
-//! 5. If something is held and bases stay invalid, repeat steps 2 to 4 with wider bounds for the
+//! 4. Spend the remaining moves on the loads, the cheapest paths first ([`balance`]).
+//! 5. If moves are still left, make the single moves that are [`harmless`] and help.
+//! 6. If something is held and bases stay invalid, repeat steps 3 to 5 with wider bounds for the
 //!    loads ([`Problem::repair_most`]). [`held`] bases that need no move don't count as a hold.
 //!
 //! [`draft`] has the plan under construction. [`curve`] uses the same repairs to find the best
@@ -30,12 +31,12 @@ mod harmless;
 mod held;
 mod invalid;
 mod loads;
+mod portion;
 mod repair;
+mod search;
 mod select;
 
 pub(crate) use curve::Milestone;
-
-use std::iter;
 
 use draft::{Draft, Unrepaired};
 use loads::{Loads, is_any_worse, widened};
@@ -124,7 +125,7 @@ impl Task<'_> {
         }
 
         let mut problem = Problem::new(self, survey);
-        let optimum = problem.optimum();
+        let optimum = problem.optimum(limits);
         let mut harmful_solution = None;
         if optimum.moves <= max_moves
             && let Some(complete) = problem.complete_solution(limits.per_base, &optimum)
@@ -146,7 +147,7 @@ impl Task<'_> {
             None if self.may_force_loads_up(&loads) => Fallback::WiderBounds,
             None => Fallback::None,
         };
-        let Some(attempt) = problem.best_attempt(limits, optimum.moves, fallback) else {
+        let Some(attempt) = problem.best_attempt(limits, &optimum, fallback) else {
             return harmful_solution.expect("without a complete plan, each attempt counts");
         };
 
@@ -174,12 +175,12 @@ struct Problem<'a> {
     reachable: Vec<NodeSpec>,
 }
 
-/// The facts about the complete flow without mixing, which is the fastest to solve.
+/// A complete flow.
 #[derive(Debug)]
-struct Optimum {
+struct Optimum<'a> {
+    bases: Bases<'a>,
+    mixing: Mixing,
     moves: usize,
-    /// The largest number of moves of one base.
-    max_moves_of_base: usize,
     /// The result of [`Task::final_loads`].
     movable_loads: Vec<i64>,
     potentials: Vec<i64>,
@@ -201,11 +202,34 @@ struct Attempt<'a> {
     moves: usize,
     /// The potentials that prove how many moves are left, if there are any.
     potentials: Option<Vec<i64>>,
-    /// Whether all bases are repaired and all loads are in their reachable bands.
-    is_complete: bool,
+    /// The number of replicas that services lack until all loads are in their reachable bands.
+    misplaced: usize,
+    /// Whether each base that stays invalid has the wanted number of replicas up.
+    can_wait: bool,
+    /// Whether it is known that no plan within the limits repairs or balances more.
+    is_best: bool,
     /// Whether wider bounds for the loads could allow more repairs.
     lacks_room: bool,
     unrepaired: Unrepaired,
+}
+
+impl<'a> Attempt<'a> {
+    fn new(draft: Draft<'a>) -> Self {
+        Self {
+            moves: draft.max_moves - draft.moves_left,
+            potentials: None,
+            misplaced: draft.loads.tree_to_bands().total_deficit(),
+            can_wait: draft.can_repairs_wait(),
+            is_best: false,
+            lacks_room: false,
+            unrepaired: draft.unrepaired(),
+            bases: draft.into_bases(),
+        }
+    }
+
+    const fn is_complete(&self) -> bool {
+        self.unrepaired.incomplete == 0 && self.misplaced == 0
+    }
 }
 
 impl<'a> Problem<'a> {
@@ -221,29 +245,45 @@ impl<'a> Problem<'a> {
         self.start.clone().solver(&self.load_nodes.nodes).run(mixing)
     }
 
-    fn optimum(&self) -> Optimum {
-        let (bases, potentials) = self.solve(Mixing::None);
-        Optimum {
-            moves: bases.total_moves(),
-            max_moves_of_base: bases.max_moves(),
-            movable_loads: self.task.final_loads(&bases),
-            potentials,
-        }
+    /// The complete flow. Unless a portion is taken from it, it has no mixing, which is fastest.
+    fn optimum(&self, limits: MoveLimits) -> Optimum<'a> {
+        let mixing = if !self.suits_a_portion(limits) {
+            Mixing::None
+        } else if limits.per_base >= self.task.replicas.into() {
+            Mixing::Free
+        } else {
+            Mixing::FewMovesPerBase
+        };
+        let (bases, potentials) = self.solve(mixing);
+        let movable_loads = self.task.final_loads(&bases);
+        Optimum { moves: bases.total_moves(), bases, mixing, movable_loads, potentials }
+    }
+
+    /// False if the hard part is the choice among the repairs, which only a search makes well.
+    fn suits_a_portion(&self, limits: MoveLimits) -> bool {
+        // Beside a hold, the repairs of the complete plan can take loads beyond their bounds.
+        let may_lack_room = self.task.may_miss_bands || !self.affords_all_repairs(limits);
+        let has_to_choose = self.start.has_broken_bases() && may_lack_room;
+        !has_to_choose && !self.start.has_waivers()
     }
 
     /// A complete plan with at most `per_base` moves of each base, if the solver finds one.
-    fn complete_solution(&self, per_base: usize, optimum: &Optimum) -> Option<CompleteSolution> {
+    fn complete_solution(
+        &self,
+        per_base: usize,
+        optimum: &Optimum<'a>,
+    ) -> Option<CompleteSolution> {
         // Each replica that a base lacks is a move in every complete plan.
         if self.start.lacking().any(|lacking| lacking > per_base) {
             return None;
         }
         // The best mixing comes first.
         for mixing in [Mixing::Free, Mixing::FewMovesPerBase, Mixing::None] {
-            let is_known_to_fail = mixing == Mixing::None && optimum.max_moves_of_base > per_base;
-            if is_known_to_fail {
-                continue;
-            }
-            let (bases, potentials) = self.solve(mixing);
+            let (bases, potentials) = if mixing == optimum.mixing {
+                (optimum.bases.clone(), optimum.potentials.clone())
+            } else {
+                self.solve(mixing)
+            };
             if bases.max_moves() <= per_base {
                 let makes_load_worse = self.makes_load_worse(&bases);
                 let solution = self.task.solution(&bases, &potentials, &self.load_nodes);
@@ -262,41 +302,69 @@ impl<'a> Problem<'a> {
         is_any_worse(&self.load_nodes.nodes, &self.loads_before, &loads_after)
     }
 
-    /// The limited plan. The complete plan has `complete_moves` moves. `None` if the fallback is
-    /// the complete plan, and that plan is better.
+    /// The limited plan. `None` if the fallback is the complete plan, and that plan is better.
     fn best_attempt(
         &self,
         limits: MoveLimits,
-        complete_moves: usize,
+        optimum: &Optimum<'a>,
         fallback: Fallback,
     ) -> Option<Attempt<'a>> {
-        let mut attempt = self.attempt(limits.at_most(complete_moves), fallback)?;
-        // An incomplete plan with as many moves as the complete one would count as minimal.
-        if !attempt.is_complete && attempt.moves >= complete_moves && complete_moves > 0 {
-            attempt = self.attempt(limits.at_most(complete_moves - 1), fallback)?;
+        let search = || self.search(limits, optimum.moves, fallback);
+        if optimum.moves == 0 || !self.suits_a_portion(limits) || fallback == Fallback::CompletePlan
+        {
+            return search();
         }
-        // The complete plan may make a load worse if bases would stay invalid otherwise.
-        if fallback == Fallback::CompletePlan && attempt.unrepaired.incomplete > 0 {
-            return None;
+        let portion = self.portion(limits, optimum);
+        if portion.is_best {
+            return Some(portion);
         }
-        Some(attempt)
+        let searched = search()?;
+        if self.is_better(&searched, &portion) {
+            return Some(searched);
+        }
+        // The bound that these potentials prove holds for any plan with as many moves.
+        Some(Attempt { potentials: searched.potentials, ..portion })
     }
 
-    /// A plan within the limits, which repairs all bases if possible.
-    fn attempt(&self, limits: MoveLimits, fallback: Fallback) -> Option<Attempt<'a>> {
-        if self.affords_all_repairs(limits) {
-            let wider_bounds = fallback.wider_bounds().iter().copied();
-            for bound in iter::once(LoadBound::AsBefore).chain(wider_bounds) {
-                if let Some(attempt) = self.repair_all(limits, bound) {
-                    return Some(attempt);
-                }
-            }
-            // If not all repairs have room, the complete plan is better than any other attempt.
-            if fallback == Fallback::CompletePlan {
-                return None;
-            }
+    /// A portion of a complete plan that has moves.
+    fn portion(&self, limits: MoveLimits, optimum: &Optimum<'a>) -> Attempt<'a> {
+        let complete = &optimum.bases;
+        let fewer_moves = limits.at_most(optimum.moves - 1);
+        let mut draft = self.draft(fewer_moves, self.loads(LoadBound::AsBefore));
+        let wastes_nothing = portion::take_portion(self.task, &mut draft, complete);
+        let unrepaired = draft.unrepaired();
+        let is_spent = draft.max_moves - draft.moves_left == limits.total(complete.changed.len());
+        let is_best = wastes_nothing && is_spent && unrepaired.without_quorum == 0;
+        if !is_spent && unrepaired.incomplete > 0 {
+            repair::repair(&mut draft, PartialRepairs::Allowed);
         }
-        Some(self.repair_most(limits, fallback))
+        harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
+        Attempt { is_best, ..Attempt::new(draft) }
+    }
+
+    /// Whether the result of a search is worth leaving the way of the complete plan.
+    fn is_better(&self, searched: &Attempt<'_>, portion: &Attempt<'_>) -> bool {
+        let is_on_its_way = !self.start.has_broken_bases() && 2 * portion.moves > searched.moves;
+        if searched.unrepaired != portion.unrepaired {
+            // The portion has spent moves on room for its repairs. To drain a running service
+            // sooner is not worth a crowded base, since no later plan spreads it again.
+            let is_hasty = is_on_its_way
+                && portion.can_wait
+                && self.count_crowding(searched) > self.count_crowding(portion);
+            return searched.unrepaired < portion.unrepaired && !is_hasty;
+        }
+        // Slightly better loads tonight can cost further moves and crowded bases later.
+        searched.misplaced < portion.misplaced && (searched.is_complete() || !is_on_its_way)
+    }
+
+    /// The number of bases that get a new replica in a domain where they are then crowded.
+    fn count_crowding(&self, attempt: &Attempt<'_>) -> usize {
+        let bases = &attempt.bases;
+        let is_crowding = |base, place| {
+            self.task.even().is_crowded(bases.row(base), place) && bases.cost(base, place) == 1
+        };
+        let changed = bases.all_changed().map(|(base, _)| base);
+        changed.filter(|&base| bases.movable(base).any(|place| is_crowding(base, place))).count()
     }
 
     /// Whether the limits allow a move for each replica that bases lack.
@@ -305,96 +373,9 @@ impl<'a> Problem<'a> {
         total <= limits.all && self.start.lacking().all(|lacking| lacking <= limits.per_base)
     }
 
-    /// A plan that repairs all bases at once, if they have room within a bound.
-    fn repair_all(&self, limits: MoveLimits, bound: LoadBound) -> Option<Attempt<'a>> {
-        let loads = self.loads(bound);
-        if !loads.can_hold_all() {
-            return None;
-        }
-        let mut draft = self.draft(limits, loads);
-        // Only valid bases are worth the widest bounds.
-        if bound == LoadBound::UpToMaximum && draft.invalid.iter().any(|base| !base.can_be_valid) {
-            return None;
-        }
-        if !repair::repair_all(&mut draft) {
-            return None;
-        }
-        Some(self.finish(draft))
-    }
-
-    /// A plan that repairs as many bases as possible. The loads get the wider bounds of the
-    /// fallback only if this helps to repair bases.
-    fn repair_most(&self, limits: MoveLimits, fallback: Fallback) -> Attempt<'a> {
-        let mut best = self.repair_within(limits, LoadBound::AsBefore, PartialRepairs::Allowed);
-        for &bound in fallback.wider_bounds() {
-            let is_repaired = best.unrepaired.incomplete == 0;
-            let lacks_only_moves = best.moves > 0 && !best.lacks_room;
-            if is_repaired || lacks_only_moves {
-                break;
-            }
-
-            // Any progress is better than an empty plan, which the next run would only repeat.
-            let is_empty = best.moves == 0 && self.task.changes(&best.bases).is_empty();
-            let partial_repairs = if bound == LoadBound::UpToMaximum && !is_empty {
-                PartialRepairs::OnlyForQuorum
-            } else {
-                PartialRepairs::Allowed
-            };
-            let wider = self.repair_within(limits, bound, partial_repairs);
-            let helps = if is_empty {
-                wider.unrepaired < best.unrepaired
-            } else {
-                bound.reasons(wider.unrepaired) < bound.reasons(best.unrepaired)
-            };
-            if helps {
-                best = wider;
-            }
-        }
-        best
-    }
-
-    /// Repairs bases and balances the loads, within one kind of bounds.
-    fn repair_within(
-        &self,
-        limits: MoveLimits,
-        bound: LoadBound,
-        partial_repairs: PartialRepairs,
-    ) -> Attempt<'a> {
-        let mut draft = self.draft(limits, self.loads(bound));
-        let lacks_room = repair::repair(&mut draft, partial_repairs);
-        Attempt { lacks_room, ..self.finish(draft) }
-    }
-
     fn draft(&self, limits: MoveLimits, loads: Loads) -> Draft<'a> {
         let solver = self.start.clone().solver(&self.reachable);
         Draft::new(self.task, solver, loads, limits)
-    }
-
-    /// Spends the moves that are left after the repairs.
-    fn finish(&self, mut draft: Draft<'a>) -> Attempt<'a> {
-        let potentials = balance::balance(&mut draft);
-        harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
-
-        let unrepaired = draft.unrepaired();
-        let is_repaired = unrepaired.incomplete == 0;
-        if is_repaired {
-            draft.solver.spread_second_moves();
-            draft.solver.separate_pairs();
-            draft.aim_at_bands();
-        }
-
-        // The potentials prove nothing if some bases may not move. Nor do they if bases moved to
-        // make room, since undoing such a move has a negative cost.
-        let may_all_move = draft.solver.max_moves_per_base >= draft.solver.bases.width;
-        let is_proven = is_repaired && may_all_move && !draft.has_moved_others;
-        Attempt {
-            moves: draft.max_moves - draft.moves_left,
-            potentials: is_proven.then_some(potentials),
-            is_complete: is_repaired && !draft.solver.has_source(),
-            lacks_room: false,
-            unrepaired,
-            bases: draft.into_bases(),
-        }
     }
 
     /// The loads before the plan, with their bounds.

@@ -109,7 +109,7 @@ fn known_gap_a_rest_that_refills_an_overloaded_service_does_not_verify() {
                 D: c | F: a c";
     let before = mapping(1, rows);
     let rules = Rules::new(2).unwrap().spread(true).at_most(Level::Host, 1).unwrap();
-    let held = digits(1).bases().filter(|base| [1, 3, 6, 8, 14].contains(&base.index()));
+    let held = digits(1).bases().filter(|base| [1, 6, 7, 11, 14].contains(&base.index()));
     let options = RebalanceOptions::new(rules).hold_bases(held).max_moves_per_base(1);
     let plan = before.rebalance(&cluster, &options).unwrap();
     plan.verify(&before, &cluster).unwrap();

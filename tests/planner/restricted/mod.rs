@@ -11,6 +11,7 @@ mod limited;
 mod limits;
 mod names;
 mod repairs;
+mod series;
 
 use std::collections::HashMap;
 use std::fs;

@@ -62,6 +62,15 @@ fn a_limit_leaves_a_base_as_many_replicas_as_it_had() {
     assert_eq!(show(&after), show(&filled(1, &["a", "b", "f"], "D: c e f")));
 }
 
+#[test]
+fn a_partly_repaired_base_keeps_no_more_drained_replicas_than_it_needs() {
+    let topology = topology("a=h1 b=h2 c=h3 w=h4 x=h5 y=h6 z=h7");
+    let mapping = filled(1, &["a", "b", "c"], "0: w x y z");
+    let options = RebalanceOptions::new(rules(3, 1)).drain(["w", "x", "y", "z"]).max_moves(1);
+    let after = rebalanced(&mapping, &topology, &options);
+    assert_eq!(after.services_of(base(digits(1), "0")).len(), 3, "{}", show(&after));
+}
+
 /// `c` is held, so base 3 has room only in its old volume. It keeps its running replica until the
 /// next plan.
 #[test]

@@ -14,7 +14,7 @@ use self::candidates::Candidates;
 use super::MoveLimits;
 use super::invalid::InvalidBase;
 use super::loads::Loads;
-use crate::planner::flow::{Bases, CapKind, Changed, Solver};
+use crate::planner::flow::{Bases, CapKind, Changed, Solver, Swap};
 use crate::planner::room::Waiver;
 use crate::planner::task::Task;
 use crate::util::Place;
@@ -147,6 +147,11 @@ impl<'a> Draft<'a> {
         unrepaired
     }
 
+    /// Whether each base that is still invalid has the wanted number of replicas up.
+    pub(super) fn can_repairs_wait(&self) -> bool {
+        self.invalid.iter().all(|base| base.has_moves(base.needed) || base.up >= self.task.replicas)
+    }
+
     /// The services that a base keeps within the rules.
     pub(super) fn kept(&self, base: usize) -> &[Place] {
         let width = self.solver.bases.width;
@@ -165,6 +170,13 @@ impl<'a> Draft<'a> {
             path.swaps().for_each(|swap| self.loads.shift(swap.from, swap.to));
             true
         })
+    }
+
+    /// Moves a replica of a valid base from an own service to a new one.
+    pub(super) fn make_move(&mut self, Swap { base, from, to }: Swap) {
+        self.solver.bases.replace(base, from, to);
+        self.loads.shift(from, to);
+        self.moves_left -= 1;
     }
 
     #[inline]

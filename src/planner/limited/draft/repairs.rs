@@ -124,6 +124,11 @@ impl Draft<'_> {
     pub(crate) fn repair_with(&mut self, repair: Repair, mut row: Vec<Place>, receiver: Place) {
         let empty_cell = row.iter_mut().find(|cell| cell.is_none());
         *empty_cell.expect("the base lacks a replica") = receiver;
+        self.repair_as(repair, row);
+    }
+
+    /// Makes a repair that gives the base the services of `row`.
+    pub(crate) fn repair_as(&mut self, repair: Repair, row: Vec<Place>) {
         // The row may keep other services than the start of the flow did.
         let base = usize::from(self.base_of(repair).base);
         self.solver.bases.change(base, Changed::Anywhere);

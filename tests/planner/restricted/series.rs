@@ -1,0 +1,165 @@
+//! A series of limited plans is as safe as the complete plan.
+//!
+//! The address of each service is its location, so a mapping alone shows what a loss does.
+
+use std::collections::BTreeSet;
+
+use itertools::Itertools;
+use meta0::{BootstrapOptions, MinDist, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+
+use crate::depth;
+use crate::notation::digits;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Change {
+    Growth,
+    Drain,
+    Weights,
+    /// A growth and a drain together.
+    Renewal,
+}
+
+/// The loss of a domain that stops or destroys at least one base.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct FatalLoss {
+    domain: String,
+    destroys: bool,
+}
+
+fn fatal_losses(mapping: &PrefixMapping) -> BTreeSet<FatalLoss> {
+    let mut losses = BTreeSet::new();
+    for (_, row) in mapping {
+        let replicas = row.len();
+        let domains = row.flat_map(|name| name.match_indices('.').map(|(end, _)| &name[..end]));
+        for (lost, domain) in domains.sorted().dedup_with_count() {
+            if replicas - lost <= replicas / 2 {
+                losses.insert(FatalLoss { domain: domain.to_owned(), destroys: false });
+            }
+            if lost == replicas {
+                losses.insert(FatalLoss { domain: domain.to_owned(), destroys: true });
+            }
+        }
+    }
+    losses
+}
+
+fn service(host: &str, weight: u16) -> Service {
+    let location = format!("{host}.v");
+    Service::new(&*location, location.parse().unwrap()).with_weight(weight.try_into().unwrap())
+}
+
+/// A bootstrapped mapping, and a change of its cluster.
+struct Case {
+    mapping: PrefixMapping,
+    topology: Topology,
+    options: RebalanceOptions,
+    nights: usize,
+}
+
+impl Case {
+    fn draw(change: Change, seed: u64) -> Self {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let sites = rng.random_range(1..=4);
+        let racks: Vec<_> =
+            (0..rng.random_range(4..=7)).map(|rack| format!("s{}.r{rack}", rack % sites)).collect();
+        let mut hosts = Vec::new();
+        for rack in &racks {
+            hosts.extend((0..rng.random_range(2..=4)).map(|host| format!("{rack}.h{host}")));
+        }
+        let replicas = *[3, 3, 5].choose(rng).unwrap();
+        let rules = Rules::new(replicas).unwrap().min_dist(MinDist::HOST).cluster_level();
+        let old = Topology::new(hosts.iter().map(|host| service(host, 1))).unwrap();
+        let mapping = PrefixMapping::bootstrap(&old, digits(2), &BootstrapOptions::new(rules));
+
+        let mut options = RebalanceOptions::new(rules);
+        if matches!(change, Change::Drain | Change::Renewal) {
+            let count = rng.random_range(1..=3);
+            options = options.drain(hosts.sample(rng, count));
+        }
+        if matches!(change, Change::Growth | Change::Renewal) {
+            for host in 0..rng.random_range(1..=5) {
+                hosts.push(format!("{}.new{host}", racks.choose(rng).unwrap()));
+            }
+        }
+        let max_weight = if change == Change::Weights { 4 } else { 2 };
+        let services = hosts.iter().map(|host| service(host, rng.random_range(2..=max_weight)));
+        let topology = Topology::new(services).unwrap();
+        Self { mapping: mapping.unwrap(), topology, options, nights: rng.random_range(2..=8) }
+    }
+
+    /// Plans the change at once, and in a series.
+    fn play(self) -> Series {
+        let Self { mut mapping, topology, options, nights } = self;
+        let complete = mapping.rebalance(&topology, &options).unwrap();
+        let end = mapping.apply(&complete).unwrap();
+        let mut accepted = fatal_losses(&mapping);
+        accepted.extend(fatal_losses(&end));
+        let spread = end.spread(&complete.target(&topology), options.get_rules());
+
+        let nightly = options.max_moves((complete.moves() / nights).max(3));
+        let mut moves = 0;
+        let mut is_as_safe = true;
+        for _ in 0..4 * nights {
+            let plan = mapping.rebalance(&topology, &nightly).unwrap();
+            mapping = mapping.apply(&plan).unwrap();
+            moves += plan.moves();
+            is_as_safe &= fatal_losses(&mapping).is_subset(&accepted);
+            if plan.shortfall().is_none() {
+                let has_to_crowd = !spread.crowded().is_empty();
+                return Series { is_as_safe, extra_moves: moves - complete.moves(), has_to_crowd };
+            }
+        }
+        panic!("the series doesn't end");
+    }
+}
+
+/// A series, compared with the complete plan.
+#[derive(Debug)]
+struct Series {
+    /// Whether no state has a fatal loss that both ends of the complete plan lack.
+    is_as_safe: bool,
+    extra_moves: usize,
+    /// Whether the complete plan leaves bases crowded.
+    has_to_crowd: bool,
+}
+
+#[test]
+fn no_night_has_a_fatal_loss_that_both_ends_of_a_spread_plan_lack() {
+    for change in [Change::Growth, Change::Drain, Change::Weights] {
+        for seed in 0..depth::pick(12, 500) {
+            let series = Case::draw(change, seed).play();
+            assert!(series.is_as_safe || series.has_to_crowd, "{change:?} {seed}");
+            if change == Change::Growth && seed != GROWTH_WITH_A_SPARE_MOVE {
+                assert_eq!(series.extra_moves, 0, "seed {seed}");
+            }
+        }
+    }
+}
+
+const GROWTH_WITH_A_SPARE_MOVE: u64 = 211;
+
+/// A night has one move left, and the last path of the complete plan needs two. A limited plan may
+/// not end while a single move helps, so the night makes a move that the complete plan lacks.
+#[test]
+fn known_gap_a_spare_move_can_make_a_growth_one_move_longer() {
+    assert_eq!(Case::draw(Change::Growth, GROWTH_WITH_A_SPARE_MOVE).play().extra_moves, 1);
+}
+
+/// If every minimal plan crowds some bases, each night chooses anew in which domains. A later night
+/// doesn't know the choice of the first complete plan.
+#[test]
+fn known_gap_a_series_can_crowd_other_domains_than_the_complete_plan() {
+    let mut all = (0..500).map(|seed| Case::draw(Change::Drain, seed).play());
+    assert!(all.any(|series| series.has_to_crowd && !series.is_as_safe));
+}
+
+/// Valid bases come before loads. So a night leaves the complete plan if it can then drain more
+/// bases without crowding one, and can use up the moves that a later night needs.
+#[test]
+fn known_gap_a_drain_beside_a_growth_can_end_less_safe() {
+    let mut all = (0..500).map(|seed| Case::draw(Change::Renewal, seed).play());
+    assert!(all.any(|series| !series.has_to_crowd && !series.is_as_safe));
+}
