@@ -6,6 +6,7 @@ mod filling;
 mod remedy;
 mod room;
 mod share;
+mod traffic;
 
 pub use addition::Addition;
 pub use remedy::Remedy;
@@ -14,3 +15,4 @@ pub use share::{Band, Shares};
 
 pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
 pub(crate) use room::Room;
+pub(crate) use traffic::{Gains, crosses_sites};

@@ -1,15 +1,14 @@
 //! Chooses the service that sends the copy of each change.
 //!
-//! A service that leaves sends its own file, since any other file could replace a whole one by a
-//! damaged one. If no such service is up, the peers in the site of the receiver come first:
-//! traffic between sites is slow or paid. The copies are divided evenly among these peers. Waves,
-//! steps and runs use the same choice.
+//! The candidates follow the rule of [`crosses_sites`], which also says what counts as a site. The
+//! copies are divided evenly among them. Waves, steps and runs use the same choice.
 
 use std::iter;
 
 use super::Plan;
 use crate::cluster::{Level, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
+use crate::placement::crosses_sites;
 use crate::util::{Lists, PlanIndex, distinct_sorted};
 
 /// The maximum number of passes of [`balance`]. Later passes gain little.
@@ -123,7 +122,7 @@ impl Services {
     fn new(names: &[&str], is_up: impl Fn(&str) -> bool, topology: Option<&Topology>) -> Self {
         let site_of = |name: &&str| {
             let topology = topology?;
-            topology.domain_of(Level::Site, topology.find(name)?)
+            topology.domain_of(topology.traffic_level(), topology.find(name)?)
         };
         Self {
             is_up: names.iter().map(|name| is_up(name)).collect(),
@@ -186,7 +185,18 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn cross_site_copies(&self, mapping: &PrefixMapping, topology: &Topology) -> usize {
-        let has_several_sites = topology.domains(Level::Site).len() >= 2;
+        if topology.traffic_level() == Level::Site {
+            self.crossing_copies(mapping, topology)
+        } else {
+            0
+        }
+    }
+
+    /// Like [`Self::cross_site_copies`], for the domains of [`Topology::traffic_level`]. In a cluster
+    /// with one site and several racks, these are the copies between racks.
+    #[must_use]
+    pub fn crossing_copies(&self, mapping: &PrefixMapping, topology: &Topology) -> usize {
+        let has_several_sites = topology.domains(topology.traffic_level()).len() >= 2;
         if !has_several_sites || !self.has_copies || mapping.digits() != self.digits {
             return 0;
         }
@@ -225,7 +235,7 @@ impl Sites {
     fn new(names: &[Box<str>], topology: &Topology) -> Self {
         let service_at = |place| {
             let service = topology.index_at(place)?;
-            let site = topology.domain_at(Level::Site, service);
+            let site = topology.domain_at(topology.traffic_level(), service);
             Some(SitedService { site, is_up: topology.at(service).is_up() })
         };
         Self(topology.locate(names).into_iter().map(service_at).collect())
@@ -254,12 +264,8 @@ fn cross_site_copies_of_base(
     for change in changes {
         let leaver_site = sites.if_up(change.from.index());
         if let Some(receiver) = sites.get(change.to.index()) {
-            let is_cross_site = match leaver_site {
-                Some(site) => site != receiver.site,
-                // A peer sends the copy, from the site of the receiver if possible.
-                None => !live_sites.is_empty() && !live_sites.contains(&receiver.site),
-            };
-            if is_cross_site {
+            let has_local_peer = || live_sites.contains(&receiver.site);
+            if !live_sites.is_empty() && crosses_sites(leaver_site, receiver.site, has_local_peer) {
                 copies += 1;
             }
         }

@@ -139,7 +139,7 @@ pub(crate) struct Caps {
     pub(crate) open_flags: Vec<bool>,
     /// Whether each service is up.
     up: Vec<bool>,
-    /// The sites, without caps.
+    /// The domains of the [`Topology::traffic_level`], without caps.
     pub(crate) sites: Tier,
 }
 
@@ -158,7 +158,7 @@ impl Caps {
             by_rule.push(RuleTier { rule: rule_caps.rule, tier });
         }
 
-        let site_domains = topology.domains(Level::Site).iter();
+        let site_domains = topology.domains(topology.traffic_level()).iter();
         let site_tiles = site_domains.map(|site| Tile { places: site.members(), most: u16::MAX });
         let sites = Tier::new(site_tiles, num_places);
         let up = topology.by_place().map(Service::is_up).collect();
@@ -168,6 +168,12 @@ impl Caps {
     /// Whether a service is up. False for an unknown service.
     pub(crate) fn is_up(&self, id: TaskIndex) -> bool {
         self.up.get(id.index()).copied().unwrap_or(false)
+    }
+
+    /// The site from which a service can send a copy. `None` if it is down or unknown.
+    #[inline]
+    pub(crate) fn sending_site(&self, place: Place) -> Option<CappedDomain> {
+        self.sites.around(place).filter(|_| self.is_up(place.into()))
     }
 
     /// The number of places.

@@ -23,6 +23,7 @@
 //! | fixed, leaving replica | has to stay; has to be removed |
 //! | short base | lacks replicas |
 //! | frozen base | must not change |
+//! | site | for copies: a domain of the coarsest level that has several |
 //! | tier | domains that cover all places, each with a cap |
 //! | exclusive domain | the largest domain around a service that has the cap 1 |
 //! | even cap, floor | the share of a domain for one base, rounded up; rounded down |

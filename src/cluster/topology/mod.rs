@@ -232,6 +232,14 @@ impl Topology {
         &self.places.domains[level.index()]
     }
 
+    /// The coarsest level that has several domains, or else [`Level::Site`]. Plans prefer copies
+    /// within these domains, since the links between them are the slowest.
+    #[must_use]
+    pub fn traffic_level(&self) -> Level {
+        let mut levels = [Level::Site, Level::Rack, Level::Host].into_iter();
+        levels.find(|&level| self.domains(level).len() > 1).unwrap_or(Level::Site)
+    }
+
     /// The domain of a service, as an index into [`Topology::domains`]. `O(1)`.
     ///
     /// `None` if the service belongs to another topology and is out of range here.

@@ -1,10 +1,7 @@
-//! Counts the copies between sites that one base needs.
-//!
-//! A service that leaves sends its own file if it is up. So each replica that a site *gains* is a
-//! copy between sites. There is one exception: if the base lacked replicas that are up, any peer
-//! can send these. Such a copy is local if the site had a replica that is up.
+//! Counts the copies between sites that one base needs, from the [`Gains`] of its sites.
 
 use super::bases::Bases;
+use crate::placement::Gains;
 use crate::planner::caps::{CappedDomain, Caps};
 use crate::planner::room::FullDomains;
 use crate::util::Place;
@@ -40,27 +37,11 @@ impl InSite {
     }
 }
 
-/// The replicas that the sites of a base have gained.
-#[derive(Debug, Clone, Copy, Default)]
-struct Gains {
-    all: usize,
-    /// Those in sites that had no replica.
-    far: usize,
-    /// The number that peers may send, since no service that is up leaves for them.
-    from_peers: usize,
-}
-
-impl Gains {
-    fn copies(self) -> usize {
-        self.all.saturating_sub(self.from_peers).max(self.far)
-    }
-
-    /// The gains after a replica has moved from one site to another.
-    fn after(mut self, old: InSite, new: InSite) -> Self {
-        self.all = self.all - usize::from(old.gained() > 0) + usize::from(new.lost() == 0);
-        self.far = self.far - usize::from(old.before == 0) + usize::from(new.before == 0);
-        self
-    }
+/// The gains after a replica has moved from one site to another.
+fn after_move(mut gains: Gains, old: InSite, new: InSite) -> Gains {
+    gains.all = gains.all - usize::from(old.gained() > 0) + usize::from(new.lost() == 0);
+    gains.far = gains.far - usize::from(old.before == 0) + usize::from(new.before == 0);
+    gains
 }
 
 impl Copies {
@@ -73,8 +54,7 @@ impl Copies {
     /// Counts the replicas of a base, in place of those of the last base.
     pub(super) fn count(&mut self, bases: &Bases<'_>, base: usize, caps: &Caps) {
         self.sites.clear();
-        let site_if_up =
-            |place: Place| caps.sites.around(place).filter(|_| caps.is_up(place.into()));
+        let site_if_up = |place: Place| caps.sending_site(place);
         for site in bases.before.places(base).filter_map(site_if_up) {
             self.entry(site).before += 1;
         }
@@ -105,7 +85,7 @@ impl Copies {
 
     /// The number of copies between sites.
     pub(super) fn total(&self) -> usize {
-        self.gains.copies()
+        self.gains.crossing_copies()
     }
 
     pub(super) fn sites(&self) -> &[InSite] {
@@ -125,7 +105,7 @@ impl Copies {
         if old.site.has(to) {
             return 0;
         }
-        let copies = self.gains.after(old, self.near(to)).copies();
+        let copies = after_move(self.gains, old, self.near(to)).crossing_copies();
         copies.cast_signed() - self.total().cast_signed()
     }
 

@@ -47,7 +47,8 @@
 //!    break other ties.
 //! 6. In a small plan, second moves are transferred to bases without a move. A move is also
 //!    transferred if it lets two hosts share too many bases ([`transfers`]). Between these two
-//!    passes, bases take needless copies between sites back ([`traffic`]).
+//!    passes, bases take needless copies between sites back ([`traffic`]). Here and in
+//!    these modules, a *site* is a domain of the [`traffic_level`](crate::Topology::traffic_level).
 //!
 //! The residual arc between two services is a base: "`b` holds `s` and could hold `t` instead", at
 //! cost `new(t) - new(s)`. [`vacancy`] finds these arcs without looking at each `t`. So a search
@@ -161,7 +162,6 @@ mod transfers;
 mod vacancy;
 
 pub(crate) use bases::{Bases, Before, Changed};
-pub(crate) use direct::most_overloaded;
 pub(crate) use load_tree::{LoadTree, NodeSpec};
 pub(crate) use path::Swap;
 pub(crate) use random::Random;

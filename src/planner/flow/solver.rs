@@ -29,7 +29,8 @@ pub(crate) struct Solver<'a> {
     pub(super) hosts: &'a [u16],
     /// See [`TieBreakers::fair`].
     pub(super) shares: Vec<RangeInclusive<i64>>,
-    /// Whether few copies between sites are preferred. False if there is one site.
+    /// Whether few copies between sites are preferred. False if there is one site, or one service
+    /// in each.
     pub(super) saves_traffic: bool,
     /// The caps that searches and paths keep at the moment.
     pub(crate) cap_kind: CapKind,
@@ -82,7 +83,7 @@ impl<'a> Solver<'a> {
             floors: ties.floors,
             hosts: ties.hosts,
             shares: ties.fair,
-            saves_traffic: caps.sites.all().nth(1).is_some(),
+            saves_traffic: (2..caps.places()).contains(&caps.sites.all().count()),
             cap_kind: CapKind::Rules,
             crowding: Crowding::default(),
             random: ties.random,
@@ -116,6 +117,7 @@ impl<'a> Solver<'a> {
             self.ignore_spread();
         }
         debug_check_tree(&self.tree, &self.short);
+        let has_broken_bases = self.bases.is_any_changed;
 
         // At potential 0, only paths that need no move are tight.
         self.take_all_paths(&USUAL_CAP_KINDS);
@@ -127,6 +129,10 @@ impl<'a> Solver<'a> {
             self.raise_by(1);
             debug_check_tree(&self.tree, &self.short);
             passes = self.move_directly(mixing);
+            // Large repairs leave many paths, which would undo the local copies of the direct moves.
+            if has_broken_bases && self.saves_traffic {
+                self.take_rounds(CapKind::Local);
+            }
             self.take_all_paths(&USUAL_CAP_KINDS);
         }
 

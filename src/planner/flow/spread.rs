@@ -69,7 +69,7 @@ impl<'a> Solver<'a> {
                 if leaving.is_some() || !full_domains.covers(confining) {
                     full_domains.confine(confining);
                 }
-                if cap_kind == CapKind::Local {
+                if cap_kind == CapKind::Local && leaving.is_some() {
                     if bases.is_changed(base) {
                         copies.count(bases, base, caps);
                         copies.close_far_sites(leaving, full_domains);
@@ -224,7 +224,11 @@ impl<'a> Solver<'a> {
 
     /// Replaces one replica of a base at a reduced cost of 0, and returns whether it could.
     /// `prepare` tells whether a replica should move, and finds the full domains for this.
-    fn change_for_free(&mut self, base: usize, prepare: impl Fn(&mut Self, Place) -> bool) -> bool {
+    pub(super) fn change_for_free(
+        &mut self,
+        base: usize,
+        prepare: impl Fn(&mut Self, Place) -> bool,
+    ) -> bool {
         for cell in 0..self.bases.width {
             let from = self.bases.row(base)[cell];
             let is_movable = from.is_some() && !self.bases.before.is_fixed(base, cell, from);

@@ -1,7 +1,7 @@
 //! Among the flows with the same loads and spread, finds one with few copies between sites.
 //!
-//! [Direct moves](super::direct) avoid most needless copies, but paths don't look at sites. A copy
-//! can be needless if its site both sends and receives copies. If this holds for more than 2 % of
+//! [Direct moves](super::direct) avoid most needless copies, but few paths look at sites. A copy
+//! can be needless if its site both sends and receives copies. If this holds for more than 3 % of
 //! the moves:
 //!
 //! 1. Bases take such copies back, by changes with a reduced cost of 0. Loads are ignored, so
@@ -15,15 +15,20 @@
 //! fewest copies, since the last paths of step 2 are the shortest and not the cheapest.
 
 use super::bases::Changed;
-use super::copies::{Copies, InSite};
+use super::copies::Copies;
 use super::load_tree::{LoadTree, NodeSpec};
 use super::solver::{CapKind, Solver};
-use super::sorted_services::{Layer, SEEDS};
 use crate::planner::caps::{CappedDomain, Floors};
 use crate::util::Place;
 
 /// A pass searches the table. It is worth this only if it may save one copy for this many moves.
-const MOVES_PER_SAVED_COPY: usize = 50;
+const MOVES_PER_SAVED_COPY: usize = 33;
+
+/// The number of changed bases from which the savings of a pass are estimated.
+const SAMPLE: usize = 1024;
+
+/// The sample is drawn in runs of this many bases, which are faster to scan than single bases.
+const RUN: usize = 64;
 
 /// The copies that may be needless, by the first place of each site.
 struct Needless(Vec<SiteMoves>);
@@ -60,24 +65,41 @@ impl Solver<'_> {
         if !self.saves_traffic {
             return;
         }
-        // A pass usually saves fewer copies than the one before.
-        let mut last_savings = usize::MAX;
-        loop {
-            let needless = self.find_needless();
-            let savings = needless.total().min(last_savings);
-            if savings == 0 || MOVES_PER_SAVED_COPY * savings <= self.bases.total_moves() {
-                return;
-            }
-
+        while self.is_worth_a_pass() {
+            let needless = self.find_needless(self.bases.all_changed().map(|(base, _)| base));
             let bases_before = self.bases.clone();
             let copies_before = self.count_copies();
             let is_restored = self.replan(needless);
-            last_savings = copies_before.saturating_sub(self.count_copies());
-            if !is_restored || last_savings == 0 {
+            let savings = copies_before.saturating_sub(self.count_copies());
+            if !is_restored || savings == 0 {
                 self.bases = bases_before;
                 return;
             }
+            // A pass usually saves fewer copies than the one before.
+            if MOVES_PER_SAVED_COPY * savings <= self.bases.total_moves() {
+                return;
+            }
         }
+    }
+
+    /// Whether enough copies of a sample of the changed bases may be needless.
+    fn is_worth_a_pass(&self) -> bool {
+        let changed = &self.bases.changed;
+        let length = RUN.min(changed.len());
+        let mut sample = Vec::new();
+        for run in self.random.clone().order(changed.len() / length) {
+            let first = run * length;
+            let cells = &changed[first..][..length];
+            // Unlike `any`, a fold can be vectorized.
+            if cells.iter().fold(false, |is_any, &cells| is_any | (cells != Changed::Nowhere)) {
+                sample.extend((first..first + length).filter(|&base| self.bases.is_changed(base)));
+            }
+            if sample.len() >= SAMPLE {
+                break;
+            }
+        }
+        let moves: usize = sample.iter().map(|&base| self.bases.moves(base)).sum();
+        MOVES_PER_SAVED_COPY * self.find_needless(sample.into_iter()).total() > moves
     }
 
     /// The number of copies between sites of all bases.
@@ -90,41 +112,20 @@ impl Solver<'_> {
         self.bases.all_changed().map(of_base).sum()
     }
 
-    fn find_needless(&self) -> Needless {
-        let Self { bases, caps, .. } = self;
-        let mut sites = vec![SiteMoves::default(); caps.places()];
+    fn find_needless(&self, changed: impl Iterator<Item = usize>) -> Needless {
+        let mut sites = vec![SiteMoves::default(); self.caps.places()];
         let mut copies = Copies::default();
-        // A move that the spread needs is never needless.
-        let mut add = |base, site: CappedDomain, moves: SiteMoves| {
-            let row = bases.row(base);
-            let sum = &mut sites[site.first.index()];
-            if moves.lost > 0 && !self.even_caps().is_full(row, site) {
-                sum.lost += moves.lost;
-            }
-            if moves.gained > 0 && !Floors::is_at_floor(self.floors, row, site) {
-                sum.gained += moves.gained;
-            }
-        };
-
-        for (base, changed) in bases.all_changed() {
-            // Most bases have one change, which is much faster to look at.
-            if let Changed::Cell(cell) = changed {
-                let from = bases.before.place(base, cell.into());
-                let Some(receiver) = caps.sites.around(bases.row(base)[usize::from(cell)]) else {
-                    continue;
-                };
-                let has_sender = caps.is_up(from.into());
-                if has_sender && receiver.has(from) {
-                    continue;
+        for base in changed.filter(|&base| !self.stays_in_its_sites(base)) {
+            let row = self.bases.row(base);
+            copies.count(&self.bases, base, self.caps);
+            for &in_site in copies.sites() {
+                // A move that the spread needs is never needless.
+                let sum = &mut sites[in_site.site.first.index()];
+                if in_site.lost() > 0 && !self.even_caps().is_full(row, in_site.site) {
+                    sum.lost += in_site.lost();
                 }
-                add(base, receiver, SiteMoves { lost: 0, gained: 1 });
-                if has_sender && let Some(sender) = caps.sites.around(from) {
-                    add(base, sender, SiteMoves { lost: 1, gained: 0 });
-                }
-            } else if !self.stays_in_its_sites(base) {
-                copies.count(bases, base, caps);
-                for &site in copies.sites() {
-                    add(base, site.site, SiteMoves { lost: site.lost(), gained: site.gained() });
+                if in_site.gained() > 0 && !Floors::is_at_floor(self.floors, row, in_site.site) {
+                    sum.gained += in_site.gained();
                 }
             }
         }
@@ -180,17 +181,13 @@ impl Solver<'_> {
         if copies.total() == 0 {
             return false;
         }
-        // An own service can leave too, if a new one has joined its site.
-        for cell in 0..self.bases.width {
-            let from = self.bases.row(base)[cell];
-            let Some(receiver) = self.caps.sites.around(from) else { continue };
-            if self.bases.before.is_fixed(base, cell, from) {
-                continue;
-            }
-            for &InSite { site: sender, .. } in copies.sites() {
-                let is_wanted =
-                    needless.has(sender, receiver) && copies.added_by(from, sender.first) < 0;
-                if is_wanted && self.move_for_free(base, from, sender) {
+        let sites = || copies.sites().iter().map(|in_site| in_site.site);
+        let receivers = copies.sites().iter().filter(|in_site| in_site.gained() > 0);
+        for receiver in receivers.map(|in_site| in_site.site) {
+            for sender in sites() {
+                let is_wanted = needless.has(sender, receiver)
+                    && copies.added_by(receiver.first, sender.first) < 0;
+                if is_wanted && self.return_replica(base, receiver, sender) {
                     needless.remove(sender, receiver);
                     return true;
                 }
@@ -199,23 +196,26 @@ impl Solver<'_> {
         false
     }
 
-    /// Moves a replica into a site at a reduced cost of 0, and returns whether it could.
-    fn move_for_free(&mut self, base: usize, from: Place, site: CappedDomain) -> bool {
-        self.find_full_domains(base, from, CapKind::Floors);
-        self.full_domains.confine(site);
-        let seed = self.random.below(SEEDS);
-        let Some(to) = self.next_offer(self.vacancy(base, from), Layer::NONE, seed) else {
-            return false;
-        };
-
-        self.bases.replace(base, from, to);
+    /// Moves a replica from the site `receiver` to the site `sender`, and returns whether it could.
+    /// An own service can leave too, if a new one has joined its site.
+    fn return_replica(
+        &mut self,
+        base: usize,
+        receiver: CappedDomain,
+        sender: CappedDomain,
+    ) -> bool {
         // Step 2 keeps the spread, so it couldn't undo a change that improves it.
-        if !self.keeps_spread(base, to, from) {
-            self.bases.replace(base, to, from);
+        let lacking = Floors::lacking(self.floors, self.bases.row(base));
+        if lacking.is_some_and(|domain| sender.has(domain.first)) {
             return false;
         }
-        self.tree.excess[from.index()] -= 1;
-        self.tree.excess[to.index()] += 1;
-        true
+        self.change_for_free(base, |solver, from| {
+            if !receiver.has(from) || !solver.keeps_even_caps(base, from, from) {
+                return false;
+            }
+            solver.find_full_domains(base, from, CapKind::Floors);
+            solver.full_domains.confine(sender);
+            true
+        })
     }
 }

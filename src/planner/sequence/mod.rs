@@ -52,6 +52,7 @@ mod fast_path;
 
 use super::caps::{Caps, Tier};
 use crate::mapping::{RawChange, can_restore_quorum};
+use crate::placement::crosses_sites;
 use crate::util::{Place, TaskIndex};
 
 /// Puts the changes of bases in order, one base after the other.
@@ -298,7 +299,8 @@ impl<'a> Sequencer<'a> {
     /// The effect of an exchange on the copies between sites. `old` is none for an addition.
     fn traffic(&self, Exchange { old, new }: Exchange) -> Traffic {
         let is_sender = self.caps.is_up(old);
-        if is_sender && self.site(old) == self.site(new) {
+        let leaver = is_sender.then(|| self.site(old));
+        if leaver == Some(self.site(new)) {
             return Traffic {
                 spoiled_exchanges: 0,
                 removes_last_sender: false,
@@ -315,7 +317,7 @@ impl<'a> Sequencer<'a> {
         Traffic {
             spoiled_exchanges: u8::from(needs_new) + u8::from(needs_old),
             removes_last_sender: needs_old && up_near(&self.held, old) == 1,
-            crosses_sites: is_sender || up_near(&self.held, new) == 0,
+            crosses_sites: crosses_sites(leaver, self.site(new), || up_near(&self.held, new) > 0),
         }
     }
 

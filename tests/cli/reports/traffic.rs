@@ -41,3 +41,16 @@ fn a_reduction_transfers_a_base_for_each_removal_that_leaves_several_replicas() 
         assert!(text.contains(&format!("{removals} removals each take")), "{text}");
     }
 }
+
+#[test]
+fn a_cluster_with_one_site_counts_the_copies_that_cross_racks() {
+    let services = "a=x.h1.v b=y.h2.v c=z.h3.v n=x.h4.v";
+    let (folder, files) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
+    let run = |options: &str| {
+        answer(meta0(&format!("rebalance {files} --min-dist 3 {options}")).current_dir(&folder), 0)
+    };
+    assert!(run("--drain a").contains(" 0 of 16 copies cross racks"));
+    assert!(run("--down a").contains(" 16 of 16 copies cross racks"));
+    let report: Value = serde_json::from_str(&run("--down a --format json")).unwrap();
+    assert_eq!(report.get("cross_site_copies"), None);
+}

@@ -14,6 +14,8 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::{RngSeed, TestRunner};
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
 
 use crate::judges::sites::fewest_copies;
 use crate::notation::digits;
@@ -236,4 +238,41 @@ fn hardly_any_copy_crosses_if_no_site_gains_load() {
         let copies = planned.copies_between_sites();
         assert!(100 * copies <= planned.plan.moves() as u64, "{change:?}: {copies}");
     }
+}
+
+/// The copies that cross racks in a cluster with one site. The flow judges the same mappings on a
+/// cluster in which each rack is a site.
+#[test]
+fn few_more_copies_cross_the_racks_of_one_site_than_in_the_best_flow() {
+    let cluster = |racks: &[usize], pattern: &str| {
+        let services = racks.iter().enumerate().map(|(host, rack)| {
+            let location = format!("{}.h{host}.v", pattern.replace('#', &rack.to_string()));
+            Service::new(format!("h{host}"), location.parse().unwrap())
+        });
+        Topology::new(services).unwrap()
+    };
+    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
+    let mut needless = 0;
+    let mut moves = 0;
+    for seed in 0..depth::pick(4, 200) {
+        let mut rng = StdRng::seed_from_u64(seed);
+        let count = rng.random_range(2..=8);
+        let mut racks: Vec<_> = (0..3 * count).map(|host| host % count).collect();
+        let options = BootstrapOptions::new(rules);
+        let before = PrefixMapping::bootstrap(&cluster(&racks, "r#"), digits(2), &options).unwrap();
+
+        racks.extend((0..rng.random_range(2..=8)).map(|_| rng.random_range(0..count)));
+        let drained = ["h0", "h1"].into_iter().take(rng.random_range(0..=2));
+        let one_site = domains::drained(&cluster(&racks, "r#"), drained.clone());
+        let as_sites = domains::drained(&cluster(&racks, "s#.r"), drained);
+        let plan = before.rebalance(&one_site, &RebalanceOptions::new(rules)).unwrap();
+
+        let copies = plan.crossing_copies(&before, &one_site);
+        assert_eq!(copies, plan.cross_site_copies(&before, &as_sites), "seed {seed}");
+        assert_eq!(plan.cross_site_copies(&before, &one_site), 0, "seed {seed}");
+        let fewest = fewest_copies(&before, &before.apply(&plan).unwrap(), &as_sites, rules);
+        needless += (copies as u64).saturating_sub(fewest);
+        moves += plan.moves() as u64;
+    }
+    assert!(100 * needless <= 3 * moves, "{needless} of {moves} cross needlessly");
 }

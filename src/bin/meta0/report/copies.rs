@@ -1,4 +1,4 @@
-//! The copies of a plan that cross sites, and its other transfers.
+//! The copies of a plan that cross the largest domains, and its other transfers.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,7 +12,13 @@ use crate::text::words::{agree, grouped};
 /// Prints as a sentence. Serializes as the key `cross_site_copies`, for a flattened field.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(crate) struct Copies {
-    #[serde(rename = "cross_site_copies")]
+    /// `None` if the cluster has one site.
+    #[serde(rename = "cross_site_copies", skip_serializing_if = "Option::is_none")]
+    crossing_sites: Option<usize>,
+    #[serde(skip)]
+    level: Level,
+    /// The number of copies between the domains of `level`.
+    #[serde(skip)]
     crossing: usize,
     #[serde(skip)]
     total: usize,
@@ -22,13 +28,19 @@ pub(crate) struct Copies {
 }
 
 impl Copies {
-    /// Counts the copies of a plan for this placement. `None` if the cluster has one site.
+    /// Counts the copies of a plan for this placement. `None` if the cluster has one site, and the
+    /// count can't be otherwise: it has one host, or one service in each domain.
     pub(crate) fn new(plan: &Plan, (mapping, cluster): Placement<'_>) -> Option<Self> {
-        if cluster.domains(Level::Site).len() <= 1 {
+        let level = cluster.traffic_level();
+        let has_sites = cluster.domains(Level::Site).len() > 1;
+        if !has_sites && !(2..cluster.services().len()).contains(&cluster.domains(level).len()) {
             return None;
         }
+        let crossing = plan.crossing_copies(mapping, cluster);
         Some(Self {
-            crossing: plan.cross_site_copies(mapping, cluster),
+            crossing_sites: has_sites.then_some(crossing),
+            level,
+            crossing,
             total: if plan.has_copies() { plan.moves() } else { 0 },
             checks: checked_removals(plan, (mapping, cluster)),
         })
@@ -65,16 +77,17 @@ fn checked_removals(plan: &Plan, (mapping, cluster): Placement<'_>) -> usize {
 
 impl fmt::Display for Copies {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let level = self.level;
         let mut parts = Vec::new();
         if self.total > 0 {
             let total = agree(self.total, "copy", "copies");
             let verb = if self.crossing == 1 { "crosses" } else { "cross" };
             let crossing = grouped(self.crossing);
-            parts.push(format!("{crossing} of {total} {verb} sites; each takes 2 transfers, often more from any site"));
+            parts.push(format!("{crossing} of {total} {verb} {level}s; each takes 2 transfers, often more from any {level}"));
         }
         if self.checks > 0 {
             let removals = agree(self.checks, "removal takes", "removals each take");
-            parts.push(format!("{removals} 1 transfer or more, from any site"));
+            parts.push(format!("{removals} 1 transfer or more, from any {level}"));
         }
         f.write_str(&parts.join("; "))
     }

@@ -99,7 +99,8 @@ impl<'s> Sites<'s> {
         for (&(base, lacking), senders) in short.iter().zip(senders.chunks_exact_mut(width)) {
             let base = base as usize;
             let former = bases.before.places(base);
-            let leavers = former.filter(|&old| !bases.holds(base, old) && caps.is_up(old.into()));
+            let leavers =
+                former.filter(|&old| !bases.holds(base, old) && caps.sending_site(old).is_some());
             for (sender, leaver) in senders[..lacking.into()].iter_mut().zip(leavers) {
                 *sender = leaver;
                 excess.add(leaver, 1);
@@ -108,11 +109,22 @@ impl<'s> Sites<'s> {
         Self { excess, senders, width }
     }
 
+    #[inline]
+    pub(super) fn senders(&self, gap: Gap) -> &[Place] {
+        &self.senders[gap.index * self.width..][..gap.lacking]
+    }
+
+    /// Whether the loads may need a copy from a sender of a gap to another site.
+    #[inline]
+    pub(super) fn may_send_out(&self, gap: Gap) -> bool {
+        let has_excess = |from| self.excess.excess_of(self.excess.around(from)) > 0;
+        self.senders(gap).iter().any(|&from| from.is_none() || has_excess(from))
+    }
+
     /// Whether a replica of a gap can go to a service without a needless copy between sites.
     #[inline]
     pub(super) fn allows_filling(&self, gap: Gap, to: Place) -> bool {
-        let senders = &self.senders[gap.index * self.width..][..gap.lacking];
-        senders.iter().any(|&from| self.excess.allows(from, to))
+        self.senders(gap).iter().any(|&from| self.excess.allows(from, to))
     }
 
     /// Assigns the best sender to a new replica of a gap. The gap then has to shrink by one.

@@ -50,7 +50,6 @@ mod mover;
 mod receivers;
 
 use domains::Sites;
-pub(crate) use mover::most_overloaded;
 use mover::{Mover, OptionalMoves};
 use receivers::Receivers;
 

@@ -123,9 +123,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             });
         }
         if self.sites.is_some() {
-            self.fill_each(short, |mover, gap| {
-                mover.fill(gap, |sites, to| sites.is_none_or(|sites| sites.allows_filling(gap, to)))
-            });
+            self.fill_each(short, Self::fill_economically);
         }
         self.fill_each(short, |mover, gap| mover.fill(gap, |_, _| true));
     }
@@ -141,6 +139,27 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         }
     }
 
+    /// Gives a base a replica that it lacks, without a needless copy between sites.
+    fn fill_economically(&mut self, gap: Gap) -> bool {
+        let row = &self.rows[self.cells(gap.base)];
+        let Some(sites) = &mut self.sites else { return false };
+        let Some(cell) = row.iter().position(|place| place.is_none()) else { return false };
+        let cell_for = |to| self.even.allows_replacing(row, Place::NONE, to).then_some(cell);
+        let local = sites.senders(gap).iter().find_map(|&sender| {
+            if self.even.is_full(row, self.even.sites.around(sender)?) {
+                return None;
+            }
+            self.receivers.draw_near(sender, &self.even.sites, TRIES_TO_MOVE, self.excess, cell_for)
+        });
+        if let Some(drawn) = local {
+            sites.assign_sender(gap, drawn.to);
+            self.apply(gap.base, drawn);
+            return true;
+        }
+        sites.may_send_out(gap)
+            && self.fill(gap, |sites, to| sites.is_none_or(|sites| sites.allows_filling(gap, to)))
+    }
+
     /// Gives a base a replica that it lacks, on a service that passes a test. Returns whether it
     /// could.
     #[inline]
@@ -149,7 +168,9 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         let Some(cell) = row.iter().position(|place| place.is_none()) else { return false };
         let sites = self.sites.as_ref();
         let fits = |to| is_wanted(sites, to) && self.even.allows_replacing(row, Place::NONE, to);
-        let Some(drawn) = self.receivers.draw(TRIES_TO_FILL, |to| fits(to).then_some(cell)) else {
+        let Some(drawn) =
+            self.receivers.draw(TRIES_TO_FILL, self.excess, |to| fits(to).then_some(cell))
+        else {
             return false;
         };
         if let Some(sites) = &mut self.sites {
@@ -227,10 +248,10 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         // The spread is worth a copy between sites, but another receiver may need none.
         let economical = self.sites.as_ref().and_then(|sites| {
             let is_best = |to| sites.excess.allows(from, to) && fits(to);
-            self.receivers.draw(tries, |to| is_best(to).then_some(cell))
+            self.receivers.draw(tries, self.excess, |to| is_best(to).then_some(cell))
         });
-        let drawn =
-            economical.or_else(|| self.receivers.draw(tries, |to| fits(to).then_some(cell)));
+        let drawn = economical
+            .or_else(|| self.receivers.draw(tries, self.excess, |to| fits(to).then_some(cell)));
         let Some(drawn) = drawn else { return false };
         self.apply(base, drawn);
         true
@@ -284,7 +305,9 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                 && self.levels.iter().all(|level| level.allows(from, to))
                 && Self::is_economical(self.sites.as_ref(), from, to)
         };
-        if let Some(drawn) = self.receivers.draw(TRIES_TO_SPREAD, |to| fits(to).then_some(cell)) {
+        if let Some(drawn) =
+            self.receivers.draw(TRIES_TO_SPREAD, self.excess, |to| fits(to).then_some(cell))
+        {
             self.apply(base, drawn);
         }
     }
@@ -360,7 +383,14 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             };
             most_overloaded(row, self.excess, may_leave)
         };
-        if let Some(drawn) = self.receivers.draw(TRIES_TO_MOVE, cell_for) {
+        let mut drawn = None;
+        if HAS_SITES && let Some(cell) = most_overloaded(row, self.excess, |_| true) {
+            let sites = &self.even.sites;
+            drawn = self.receivers.draw_near(row[cell], sites, 1, self.excess, cell_for);
+        }
+        if let Some(drawn) =
+            drawn.or_else(|| self.receivers.draw(TRIES_TO_MOVE, self.excess, cell_for))
+        {
             self.apply(base, drawn);
         }
     }
@@ -404,7 +434,7 @@ fn needs_another_pass(left_before: usize, left_after: usize, bases: usize) -> bo
 /// The cell whose service has the most excess, among the services that may leave. `None` if none
 /// has any excess.
 #[inline]
-pub(crate) fn most_overloaded(
+fn most_overloaded(
     row: &[Place],
     excess: &[i64],
     may_leave: impl Fn(Place) -> bool,

@@ -1,6 +1,6 @@
 //! The services that direct moves lead to.
 
-use crate::planner::caps::Caps;
+use crate::planner::caps::{Caps, Tier};
 use crate::planner::flow::random::Random;
 use crate::util::Place;
 
@@ -9,6 +9,10 @@ use crate::util::Place;
 #[derive(Debug)]
 pub(super) struct Receivers {
     places: Vec<Place>,
+    /// The same entries by the first place of their site, since few draws from all would hit one of
+    /// many sites. Empty until the first such draw. An entry of either list is void once its
+    /// service lacks nothing.
+    by_site: Vec<Vec<Place>>,
     /// Whether all receivers are in one exclusive domain. A base can then have any of them or none,
     /// so one draw is enough.
     is_one_domain: bool,
@@ -28,7 +32,7 @@ impl Receivers {
         // The places ascend and domains are intervals, so the two ends decide.
         let first_domain = places.first().and_then(|&place| even.exclusive().domain(place));
         let last_domain = places.last().and_then(|&place| even.exclusive().domain(place));
-        Self { places, is_one_domain: first_domain == last_domain, random }
+        Self { places, by_site: Vec::new(), is_one_domain: first_domain == last_domain, random }
     }
 
     #[inline]
@@ -42,17 +46,54 @@ impl Receivers {
     pub(super) fn draw(
         &mut self,
         tries: usize,
+        excess: &[i64],
         cell_for: impl Fn(Place) -> Option<usize>,
     ) -> Option<Move> {
         let tries = if self.is_one_domain { 1 } else { tries };
-        for _ in 0..tries {
-            let index = self.random.below(self.places.len());
-            let to = *self.places.get(index)?;
-            if let Some(cell) = cell_for(to) {
-                self.places.swap_remove(index);
-                return Some(Move { cell, to });
+        draw_from(&mut self.places, &mut self.random, tries, excess, cell_for)
+    }
+
+    /// Like [`Self::draw`], among the services in the site of `sender`.
+    #[inline]
+    pub(super) fn draw_near(
+        &mut self,
+        sender: Place,
+        sites: &Tier,
+        tries: usize,
+        excess: &[i64],
+        cell_for: impl Fn(Place) -> Option<usize>,
+    ) -> Option<Move> {
+        if self.by_site.is_empty() {
+            self.by_site.resize(excess.len(), Vec::new());
+            for &place in &self.places {
+                let (site, _) = sites.interval(place);
+                self.by_site[site.index()].push(place);
             }
         }
-        None
+        let near = &mut self.by_site[sites.domain(sender)?.index()];
+        draw_from(near, &mut self.random, tries, excess, cell_for)
     }
+}
+
+#[inline]
+fn draw_from(
+    places: &mut Vec<Place>,
+    random: &mut Random,
+    mut tries: usize,
+    excess: &[i64],
+    cell_for: impl Fn(Place) -> Option<usize>,
+) -> Option<Move> {
+    while tries > 0 {
+        let index = random.below(places.len());
+        let to = *places.get(index)?;
+        if excess[to.index()] >= 0 {
+            places.swap_remove(index);
+        } else if let Some(cell) = cell_for(to) {
+            places.swap_remove(index);
+            return Some(Move { cell, to });
+        } else {
+            tries -= 1;
+        }
+    }
+    None
 }
