@@ -3,9 +3,11 @@
 mod addition;
 mod caps;
 mod filling;
+mod hardware;
 mod remedy;
 mod room;
 mod share;
+mod shortage;
 mod traffic;
 
 pub use addition::Addition;

@@ -149,7 +149,7 @@ impl PrefixMapping {
     /// their warnings.
     ///
     /// The plan of each way is that of [`PrefixMapping::rebalance`], with the rules of the way and
-    /// all other options as given. New services are added with [`Topology::imagine`].
+    /// all other options as given. New services are [like those of the cluster](Addition::planned).
     ///
     /// A way without moves, and with the rules of the options, means that every base survives the
     /// loss already, and still does after the next plan. The list is empty if too many services or
@@ -212,7 +212,7 @@ impl PrefixMapping {
                 }
             }
 
-            let rank = |way: &Way| (way.cost().new_services, way.risk(), way.cost().moves);
+            let rank = |way: &Way| (Addition::domain_count(&way.additions), way.risk(), way.cost());
             if let Some(way) = placed.into_iter().min_by_key(rank)
                 && (!must_save_moves || way.cost().saves_moves(&ways))
             {

@@ -108,9 +108,8 @@ impl Topology {
         for location in locations {
             let count = counts.entry(location.clone()).or_default();
             *count += 1;
-            let suffix = if *count == 1 { String::new() } else { format!("/{count}") };
             let name = location.to_string();
-            let mut service = Service::new(format!("{PLANNED_PREFIX}{name}{suffix}"), location);
+            let mut service = Service::planned(location, *count);
             if let Some(model) = finest(&rules.weights, &name).or(usual_service) {
                 service = service.with_weight_of(model);
             }
@@ -121,6 +120,12 @@ impl Topology {
 }
 
 impl Service {
+    /// The planned service with this number at a location. The first has the number 1.
+    pub(crate) fn planned(location: Location, number: usize) -> Self {
+        let suffix = if number == 1 { String::new() } else { format!("/{number}") };
+        Self::new(format!("{PLANNED_PREFIX}{location}{suffix}"), location)
+    }
+
     /// Whether this is a planned service of [`Topology::imagine`], without a real address.
     #[must_use]
     pub fn is_imagined(&self) -> bool {

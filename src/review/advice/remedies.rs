@@ -1,6 +1,6 @@
 //! The settings that may end an error. None of them is planned yet.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::refusal::ReviewError;
 use crate::cluster::{Level, MinDist, Rules, Service, Topology};
@@ -14,7 +14,8 @@ use crate::review::findings::has_level;
 /// The maximum number of domains that advice holds.
 const MAX_HOLDS: usize = 4;
 
-/// Advice adds at most as many services as a cluster has, or this many to a smaller one.
+/// For maximum loads, advice adds at most as many services as a cluster has, or this many to a
+/// smaller one.
 const FEW_SERVICES: usize = 64;
 
 impl Case<'_> {
@@ -106,13 +107,20 @@ impl Case<'_> {
     }
 
     /// New services. Those that keep the cluster as safe as it is come first, and then those that
-    /// give each replica its own host. The fewest that the rules need come last.
+    /// give each replica its own host. Those that only satisfy the rules come last.
     fn additions(&self) -> Vec<Setting> {
-        let max_services = self.topology.services().len().max(FEW_SERVICES);
+        let size = self.topology.services().len().max(FEW_SERVICES);
         let mut alternatives = Vec::new();
         for case in self.cases_for_additions() {
             let topology = case.open_topology();
-            for additions in topology.placements(case.options.rules, self.mapping.digits()) {
+            let rules = case.options.rules;
+            // Under caps, each lacking replica can need a domain as large as the cluster.
+            let lacking = Addition::total(&topology.additions(rules));
+            if lacking > size {
+                continue;
+            }
+            let max_services = size * (1 + lacking);
+            for additions in topology.placements(rules, self.mapping.digits()) {
                 let has_fitting_size = (1..=max_services).contains(&Addition::total(&additions));
                 let setting = Setting::Add(additions);
                 if has_fitting_size && !alternatives.contains(&setting) {
@@ -193,20 +201,8 @@ impl Case<'_> {
     /// New hosts in the racks of the leaving services. A replica that kept the rules on its old
     /// host keeps them there too.
     fn successors(&self) -> Option<Setting> {
-        let topology = &*self.topology;
-        let mut hosts_by_rack = BTreeMap::<_, BTreeSet<_>>::new();
-        for service in self.select(self.wish.leaving()) {
-            let hosts = hosts_by_rack.entry(topology.domain_at(Level::Rack, service)).or_default();
-            hosts.insert(topology.domain_at(Level::Host, service));
-        }
-
-        // A base has at most this many replicas in a rack, so it can't use more new hosts.
-        let max_hosts = usize::from(self.options.rules.cap(Level::Rack));
-        let mut additions = Vec::new();
-        for (rack, hosts) in hosts_by_rack {
-            let name = topology.domains(Level::Rack)[rack].name();
-            additions.push(Addition::hosts(hosts.len().min(max_hosts), name));
-        }
+        let leaving = self.select(self.wish.leaving());
+        let additions = self.topology.successors(&leaving, self.options.rules);
         (!additions.is_empty()).then_some(Setting::Add(additions))
     }
 }

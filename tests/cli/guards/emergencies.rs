@@ -559,7 +559,7 @@ fn a_hint_for_a_new_mapping_counts_on_no_locked_service() {
         complaint(meta0(&bootstrap).current_dir(&folder), 1)
     };
     let text = refused("--min-dist 3");
-    assert!(text.contains("hint: add 2 more racks in s"), "{text}");
+    assert!(text.contains("hint: add 2 racks in s"), "{text}");
     let text = refused("--min-dist 2");
     assert!(text.contains("hint: unlock the put-locked services "), "{text}");
 }

@@ -74,7 +74,7 @@ fn even_loads_that_make_a_site_vital_are_less_safe() {
 
 #[test]
 fn the_first_remedy_for_a_dead_host_is_a_host() {
-    assert_eq!(first_remedy("a=h1.v b=h2.v c=h3.v!down", "rebalance"), "add 1 more host");
+    assert_eq!(first_remedy("a=h1.v b=h2.v c=h3.v!down", "rebalance"), "add 1 host with 1 volume");
 }
 
 #[test]

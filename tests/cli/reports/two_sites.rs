@@ -172,7 +172,7 @@ fn the_place_of_new_services_does_not_depend_on_names() {
 #[test]
 fn a_refusal_for_caps_and_loads_has_one_addition() {
     let text = Cluster::new(SITES).text("bootstrap --min-dist 2 --at-most site=1 --max-load 8");
-    assert_eq!(hints(&text)[0], "add 1 more site with 2 services in all");
+    assert_eq!(hints(&text)[0], "add 1 site with 5 hosts in 3 racks, 1 volume per host");
 }
 
 #[test]

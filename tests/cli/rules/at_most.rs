@@ -105,7 +105,8 @@ fn a_bootstrap_keeps_within_the_caps() {
     assert!(text.starts_with("error: "), "{text}");
     let (safe, looser) = text.split_once("hint: --at-most site=2 gives a plan\n").expect(&text);
     assert!(
-        safe.contains("hint: add 1 more site\n") && looser.starts_with("    less safe: "),
+        safe.contains("hint: add 1 site with 3 hosts, 1 volume per host\n")
+            && looser.starts_with("    less safe: "),
         "{text}"
     );
 }

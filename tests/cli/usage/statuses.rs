@@ -81,14 +81,14 @@ fn a_tolerated_load_is_no_fault() {
 fn rules_that_cant_be_met_are_status_1() {
     let text = complaint(meta0("bootstrap --services - --min-dist 3").write_stdin(THREE), 1);
     assert!(
-        text.contains("add 1 more rack\n")
+        text.contains("add 1 rack with 1 host of 2 volumes\n")
             && text.contains("--min-dist 1 gives a plan\n    less safe"),
         "{text}"
     );
     let bootstrap = "bootstrap --services - --degradation 1 --level rack";
     let text = complaint(meta0(bootstrap).write_stdin(THREE), 1);
     assert!(
-        text.contains("add 1 more rack\n")
+        text.contains("add 1 rack with 1 host of 2 volumes\n")
             && text.contains("--degradation 0 gives a plan\n    less safe"),
         "{text}"
     );

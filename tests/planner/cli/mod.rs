@@ -4,6 +4,7 @@
 
 mod agreement;
 mod hard_hints;
+mod hardware;
 mod hints;
 mod safer_plans;
 mod shape;

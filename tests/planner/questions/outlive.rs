@@ -146,7 +146,8 @@ fn an_odd_number_of_replicas_needs_fewer_new_sites() {
 
     ways.sort_by_key(replicas);
     assert_eq!(ways.iter().map(replicas).collect_vec(), [3, 4, 5]);
-    assert_eq!(ways.iter().map(new_services).collect_vec(), [1, 2, 1]);
+    // A new site has three services, like the others.
+    assert_eq!(ways.iter().map(new_services).collect_vec(), [3, 6, 3]);
 }
 
 /// A rack may hold two of five replicas, but only one of four.

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
 use meta0::parts::{Naming, ServiceIndex};
-use meta0::reports::Addition;
 use meta0::review::{Advice, Concern, Drawback, Setting};
 use meta0::{RebalanceOptions, Service, Topology};
 
+use crate::text::hardware::{purchase, trial};
 use crate::text::note::Hint;
 use crate::text::words::{
     agree, first_n, first_names, grouped, joined_caps, quoted, quoted_option, repeated_option,
@@ -94,24 +94,9 @@ impl Wording<'_> {
         if advice.proposal.settings.iter().any(|setting| matches!(setting, Setting::Hold(_))) {
             text += ", if these services will return";
         }
-        let remark =
-            self.planned_services(advice).map(|options| format!("to try it first: {options}"));
-        Hint { remark, ..Hint::from(text).with_prices(prices(advice)) }
-    }
-
-    /// The options for the services that advice adds. `None` if there are none, or too many.
-    fn planned_services(self, advice: &Advice) -> Option<String> {
         let services = advice.review.topology.services().iter();
         let added = services.filter(|service| self.cluster.find(service.address()).is_none());
-        let locations: Vec<_> = added.map(|service| service.location().to_string()).collect();
-        if locations.is_empty() || locations.len() > IN_COMMAND {
-            return None;
-        }
-        // `--add` would read braces as a pattern.
-        if locations.iter().any(|location| location.contains(['{', '}', ','])) {
-            return None;
-        }
-        Some(repeated_option("--add", locations))
+        Hint { remark: trial(added, self.cluster), ..Hint::from(text).with_prices(prices(advice)) }
     }
 
     fn instructions(self, advice: &Advice) -> Instructions {
@@ -168,10 +153,7 @@ impl Wording<'_> {
                 Step("unlock the put-locked services with `openio cluster unlockall`".into())
             }
             Setting::UnlockScore(names) => Step(unlocking(names)),
-            Setting::Add(additions) => {
-                let additions: Vec<_> = additions.iter().map(Addition::to_string).collect();
-                Step(format!("add {}", additions.join(" and ")))
-            }
+            Setting::Add(additions) => Step(format!("add {}", purchase(additions, self.cluster))),
             other => Step(format!("apply {other:?}")),
         }
     }

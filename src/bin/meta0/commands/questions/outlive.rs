@@ -3,6 +3,7 @@
 use clap::Args;
 use meta0::files::Setup;
 use meta0::questions::Way;
+use meta0::reports::Addition;
 use meta0::{CheckOptions, CheckReport, Level, RebalanceOptions, Rules, Topology};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -12,6 +13,7 @@ use crate::failure::Failure;
 use crate::failure::advice::risk_lines;
 use crate::output::reject_overwrites;
 use crate::report::{Medium, Report, Risk, Snapshot, Verdict, load_change};
+use crate::text::hardware::{purchase, trial};
 use crate::text::note::{Hint, Note};
 use crate::text::selection::Detail;
 use crate::text::words::{agree, caps_text, if_any, plural};
@@ -142,7 +144,10 @@ impl Outlived<'_> {
             None => format!("no change was found that {effect}: {}", self.obstacle),
             // The picture of a page has no hints, so it names a change here.
             Some(way) if matches!(medium, Medium::Page) => {
-                format!("the smallest change that {effect}: {}", changes_in_words(way, rules))
+                format!(
+                    "the smallest change that {effect}: {}",
+                    changes_in_words(way, rules, self.cluster)
+                )
             }
             Some(_) => {
                 format!("each change below {effect}; proven: no plan for it has fewer moves")
@@ -161,7 +166,8 @@ impl Outlived<'_> {
         let mut prices = risk_lines(outlook.warnings());
         prices.extend(load_change(current, outlook.report()));
         let text = format!("{changes}, with {}{removals}", plural(plan.moves(), "move"));
-        Hint::from(text).with_prices(prices)
+        let remark = trial(way.additions().iter().flat_map(Addition::planned), self.cluster);
+        Hint { remark, ..Hint::from(text).with_prices(prices) }
     }
 
     /// The report. `rules` are the current ones, and `current` is the check with them.
@@ -206,11 +212,11 @@ fn changes_as_options(way: &Way, old: Rules, cluster: &Topology) -> String {
         };
         options.push(format!("--{} {argument}", key.replace('_', "-")));
     }
-    with_additions(way, (!options.is_empty()).then(|| options.join(" ")))
+    with_additions(way, cluster, (!options.is_empty()).then(|| options.join(" ")))
 }
 
 /// Like [`changes_as_options`], for readers who don't know the options.
-fn changes_in_words(way: &Way, old: Rules) -> String {
+fn changes_in_words(way: &Way, old: Rules, cluster: &Topology) -> String {
     let new = way.outlook().rules();
     let mut changes = Vec::new();
     if new.replicas() != old.replicas() {
@@ -233,11 +239,19 @@ fn changes_in_words(way: &Way, old: Rules) -> String {
             });
         }
     }
-    with_additions(way, changes)
+    with_additions(way, cluster, changes)
 }
 
 /// The new services of a way, followed by its changes of rules.
-fn with_additions(way: &Way, rules: impl IntoIterator<Item = String>) -> String {
-    let changes: Vec<_> = way.additions().iter().map(ToString::to_string).chain(rules).collect();
+fn with_additions(
+    way: &Way,
+    cluster: &Topology,
+    rules: impl IntoIterator<Item = String>,
+) -> String {
+    let mut changes = Vec::new();
+    if !way.additions().is_empty() {
+        changes.push(format!("add {}", purchase(way.additions(), cluster)));
+    }
+    changes.extend(rules);
     if changes.is_empty() { "only a rebalance".to_owned() } else { changes.join(", ") }
 }

@@ -1,0 +1,190 @@
+//! Hints with hardware: an operator could order it, and the options of the hint plan it.
+
+use std::collections::BTreeMap;
+use std::fs;
+
+use itertools::{Itertools, iproduct};
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::follow::{first_line, split_hints};
+use super::run::{notes, report};
+use crate::depth;
+
+/// A bootstrapped cluster in the files of a folder.
+struct Cluster {
+    folder: TempDir,
+    input: String,
+}
+
+/// A hint with hardware, and the services after the plan that its options give.
+struct Followed {
+    hint: String,
+    old: Vec<Value>,
+    new: Vec<Value>,
+}
+
+impl Cluster {
+    /// `None` if the rules don't fit the hosts.
+    fn new(hosts: &[String], volumes: usize, rules: &str) -> Option<Self> {
+        let folder = tempfile::tempdir().unwrap();
+        let services = iproduct!(hosts.iter().enumerate(), 0..volumes).map(|((ip, host), disk)| {
+            json!({"address": format!("10.0.0.{ip}:600{disk}"), "location": format!("{host}.d{disk}")})
+        });
+        fs::write(folder.path().join("s.json"), json!(services.collect_vec()).to_string()).unwrap();
+        let input = format!("--services s.json --digits 2 {rules}");
+        let bootstrap = report(folder.path(), &format!("bootstrap {input} -o m.json"));
+        bootstrap["error"].is_null().then(|| Self { folder, input: input + " --mapping m.json" })
+    }
+
+    /// Follows each hint with hardware. The plan for a hint of `outlive` is that of a rebalance.
+    fn follow(&self, command: &str) -> Vec<Followed> {
+        let run = |command: &str, options: &str| {
+            report(self.folder.path(), &format!("{command} {} {options}", self.input))
+        };
+        let first = run(command, "");
+        let findings = notes(&first).iter().chain([&first["error"]]);
+        let hints = findings.filter_map(|note| note["hint"].as_str()).flat_map(split_hints);
+        let mut followed = Vec::new();
+        for hint in hints.filter(|hint| bought_services(hint) > 0) {
+            let words = hint.split(' ').map(|word| word.trim_end_matches([',', ';']));
+            let pairs = words.tuple_windows().filter(|(word, _)| word.starts_with("--"));
+            let options = pairs.map(|(option, value)| format!("{option} {value}")).join(" ");
+            let is_question = command.starts_with("outlive");
+            let plan = run(if is_question { "rebalance" } else { command }, &options);
+            assert!(plan["error"].is_null(), "{command} {}: {hint}\n{plan}", self.input);
+            if is_question {
+                let moves = format!("with {} move", plan["moves"]);
+                assert!(hint.replace(',', "").contains(&moves), "{hint}: {moves}");
+            }
+            let services = plan["after"]["services"].as_array().unwrap().iter().cloned();
+            let (new, old) = services
+                .partition(|service| service["addr"].as_str().unwrap().starts_with("imagined:"));
+            followed.push(Followed { hint, old, new });
+        }
+        followed
+    }
+}
+
+/// The number of services that the words of a hint add up to.
+fn bought_services(hint: &str) -> usize {
+    let Some(purchase) = first_line(hint).strip_prefix("add ") else { return 0 };
+    let mut services = 0;
+    let mut hosts = 0;
+    for (before, number, noun) in ["add"].into_iter().chain(purchase.split(' ')).tuple_windows() {
+        let Ok(number) = number.parse::<usize>() else { continue };
+        match (before, noun.trim_end_matches([',', 's'])) {
+            (_, "volume") => services += hosts * number,
+            ("with", "host") => hosts *= number,
+            ("add" | "and", "host" | "rack" | "site") => hosts = number,
+            _ => {}
+        }
+    }
+    services
+}
+
+fn highest_load(services: &[Value]) -> u64 {
+    services.iter().map(|service| service["load"].as_u64().unwrap()).max().unwrap()
+}
+
+/// The different kinds of hosts, each as the weights of its volumes.
+fn kinds_of_hosts(services: &[Value]) -> Vec<Vec<Option<u64>>> {
+    let mut hosts = BTreeMap::<_, Vec<_>>::new();
+    for service in services {
+        let (host, _) = service["location"].as_str().unwrap().rsplit_once('.').unwrap();
+        hosts.entry(host).or_default().push(service["weight"].as_u64());
+    }
+    hosts.into_values().map(|weights| weights.into_iter().sorted().collect()).unique().collect()
+}
+
+/// Equal hosts in sites and racks of unequal sizes.
+fn draw_hosts(rng: &mut StdRng) -> Vec<String> {
+    let mut hosts = Vec::new();
+    for site in 0..rng.random_range(1..=3) {
+        for rack in 0..rng.random_range(1..=3) {
+            hosts.extend(
+                (0..rng.random_range(1..=4)).map(|host| format!("s{site}.r{rack}.h{host}")),
+            );
+        }
+    }
+    hosts
+}
+
+const RULES: [&str; 8] = [
+    "",
+    "--min-dist 2",
+    "--min-dist 3",
+    "--min-dist 4",
+    "--at-most site=1",
+    "--at-most site=2,rack=1",
+    "--at-most s0=1,site=2",
+    "--at-most site=2 --level cluster --weight *.d0=3.64",
+];
+
+#[test]
+fn advised_hosts_are_like_the_old_hosts_and_get_a_usual_load() {
+    let mut followed = 0;
+    for seed in 0..depth::pick(4, 200) {
+        let mut rng = StdRng::seed_from_u64(seed);
+        let hosts = draw_hosts(&mut rng);
+        let volumes = rng.random_range(1..=3);
+        let rules = RULES.choose(&mut rng).unwrap();
+        let Some(cluster) = Cluster::new(&hosts, volumes, rules) else { continue };
+        let low_maximum = format!("rebalance --max-load {}", 600 / (hosts.len() * volumes));
+        for command in [
+            "outlive 1 site",
+            "outlive 2 racks",
+            "outlive 2 hosts",
+            "rebalance --replicas 5",
+            "rebalance --down s1",
+            "decommission s0.r1",
+            &low_maximum,
+        ] {
+            for Followed { hint, old, new } in cluster.follow(command) {
+                let case = format!("seed {seed}: {command} {rules}: {hint}\n{hosts:?}");
+                assert_eq!(new.len(), bought_services(&hint), "{case}");
+                assert_eq!(kinds_of_hosts(&new), kinds_of_hosts(&old), "{case}");
+                assert!(2 * highest_load(&new) <= 3 * highest_load(&old), "{case}");
+                followed += 1;
+            }
+        }
+    }
+    assert!(followed >= depth::pick(3, 200), "{followed}");
+}
+
+/// Three sites, each with two racks of two hosts of three volumes.
+fn three_sites(options: &str) -> Cluster {
+    let hosts = iproduct!(["a", "b", "c"], 1..=2, 1..=2);
+    let hosts = hosts.map(|(site, rack, host)| format!("{site}.r{rack}.h{host}")).collect_vec();
+    Cluster::new(&hosts, 3, &format!("--at-most site=1 {options}")).unwrap()
+}
+
+#[test]
+fn new_hosts_are_spread_over_the_racks() {
+    let Followed { hint, new, .. } = three_sites("").follow("rebalance --max-load 15").remove(0);
+    assert_eq!(first_line(&hint), "add 6 hosts with 3 volumes each, one in each rack");
+    let racks = new.iter().map(|service| &service["location"].as_str().unwrap()[.."a.r1".len()]);
+    assert_eq!(racks.counts().into_values().collect_vec(), [3; 6]);
+}
+
+#[test]
+fn a_lost_site_gets_a_successor_with_its_weights_and_maximum_loads() {
+    let cluster = three_sites("--level cluster --weight a=4 --max-load *.d0=10");
+    let Followed { new, .. } = cluster.follow("rebalance --down a").remove(0);
+    assert_eq!(kinds_of_hosts(&new), [[Some(4); 3]]);
+    let loads = new.iter().map(|service| service["load"].as_u64().unwrap()).sorted();
+    assert_eq!(loads.dedup_with_count().collect_vec(), [(4, 10), (8, 27)]);
+}
+
+#[test]
+fn a_successor_has_the_size_of_the_lost_site_or_of_the_smallest_other_site() {
+    let sizes = [("a", 1), ("b", 3), ("c", 6)].into_iter();
+    let hosts =
+        sizes.flat_map(|(site, size)| (0..size).map(move |host| format!("{site}.r.h{host}")));
+    let cluster = Cluster::new(&hosts.collect_vec(), 1, "--at-most site=1").unwrap();
+    let size_without = |site| cluster.follow(&format!("decommission {site}"))[0].new.len();
+    assert_eq!(["a", "b", "c"].map(size_without), [3, 3, 6]);
+}
