@@ -27,6 +27,7 @@ pub use service_list::{MissingLocation, ServiceList, ServiceListError, read_serv
 pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
+pub(crate) use pattern::names_of;
 pub(crate) use rules::{AtMost, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;
 pub(crate) use topology::{JoiningRules, service_label};

@@ -1,4 +1,4 @@
-//! Locations from a pattern with braces.
+//! Locations and names from a pattern with braces.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -47,6 +47,15 @@ impl Location {
     }
 }
 
+/// The names of services that a pattern stands for. Unlike locations, they can be addresses, and
+/// can begin with `*.`. `None` unless this is a valid pattern with braces.
+pub(crate) fn names_of(pattern: &str) -> Option<Vec<String>> {
+    let mut reader = Reader::new(pattern);
+    let names = reader.sequence(0).ok()?;
+    let is_pattern = reader.has_groups && reader.rest.is_empty() && !names.is_empty();
+    is_pattern.then_some(names)
+}
+
 /// Why a pattern is refused.
 #[derive(Debug, thiserror::Error)]
 enum Fault {
@@ -75,7 +84,7 @@ fn texts_of(pattern: &str) -> Result<Vec<String>, Fault> {
     if pattern.parse::<SocketAddr>().is_ok() || pattern.parse::<IpAddr>().is_ok() {
         return Err(Fault::Address);
     }
-    let mut reader = Reader { rest: pattern, bytes_left: MAX_BYTES, has_groups: false };
+    let mut reader = Reader::new(pattern);
     let mut texts = reader.sequence(0)?;
     if reader.rest.starts_with('}') {
         return Err(Fault::Unopened);
@@ -99,7 +108,11 @@ struct Reader<'a> {
     has_groups: bool,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    const fn new(pattern: &'a str) -> Self {
+        Self { rest: pattern, bytes_left: MAX_BYTES, has_groups: false }
+    }
+
     /// Reads letters and groups, up to a comma, a closing brace or the end.
     fn sequence(&mut self, mut depth: usize) -> Result<Vec<String>, Fault> {
         let mut texts = vec![self.letters()];

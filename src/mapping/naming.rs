@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
 use super::PrefixMapping;
-use crate::cluster::{Domain, InputError, Level, Service, ServiceIndex, Topology};
+use crate::cluster::{Domain, InputError, Level, Service, ServiceIndex, Topology, names_of};
 use crate::util::{first_few, plural};
 
 /// The maximum number of locations that are listed for an ambiguous name.
@@ -19,10 +19,15 @@ const MIN_LENGTH_FOR_TYPOS: usize = 4;
 /// The maximum number of suggested locations. If more are similar, none is suggested.
 const MAX_SUGGESTIONS: usize = 3;
 
+/// A pattern can stand for as many names as the cluster has services, and this many more. Each name
+/// costs a search of the cluster.
+const MAX_SURPLUS_NAMES: usize = 1000;
+
 /// Finds services by the names that the command line, rules files and scenario files accept.
 ///
 /// Operations take *exact* names: addresses, service IDs and whole locations. People also give an
 /// IP address, the end of one location (`r01`), the end of all (`*.d2`), or a slot (`meta1-ssd`).
+/// Braces stand for [several names](Naming::expand): `h{1..4}`.
 ///
 /// # Examples
 ///
@@ -55,14 +60,30 @@ impl<'a> Naming<'a> {
     /// [`InputError`] if a name is unknown or ambiguous.
     pub fn all(self, key: &str, names: &[String]) -> Result<Vec<String>, InputError> {
         let mut exact_names = Vec::new();
-        for name in names {
-            let found = self.find(name).map_err(|error| error.under(key))?;
+        for name in names.iter().flat_map(|name| self.expand(name)) {
+            let found = self.find_plain(&name).map_err(|error| error.under(key))?;
             if found.is_empty() {
-                return Err(self.unknown_name_error(name).under(key));
+                return Err(self.unknown_name_error(&name).under(key));
             }
             exact_names.extend(found);
         }
         Ok(exact_names)
+    }
+
+    /// The names that a pattern with braces stands for, as in
+    /// [`Location::expand`](crate::Location::expand). They need not exist.
+    ///
+    /// A name stays as it is if it matches as it is typed, if it is no valid pattern, or if it stands
+    /// for over 1,000 names more than the cluster has services.
+    #[must_use]
+    pub fn expand(self, name: &str) -> Vec<String> {
+        if let Some(names) = names_of(name)
+            && names.len() <= self.cluster.services().len() + MAX_SURPLUS_NAMES
+            && self.find_plain(name).is_ok_and(|found| found.is_empty())
+        {
+            return names;
+        }
+        vec![name.to_owned()]
     }
 
     fn unknown_name_error(self, name: &str) -> InputError {
@@ -71,7 +92,7 @@ impl<'a> Naming<'a> {
             similar.clear();
         }
         let hint = if looks_like_pattern(name) {
-            "a name has no ranges or lists: give each name by itself"
+            "write ranges or lists of existing names in braces: h{1..4} or {h1,h3}"
         } else {
             "the list of services has the addresses, IDs, locations and slots"
         };
@@ -152,7 +173,7 @@ impl<'a> Naming<'a> {
         }
         let reason = format!(
             "{name} stands for {}, which are only a part of their location: {}",
-            plural(exact_names.len() as u64, "service"),
+            plural(self.select(&exact_names).len().max(exact_names.len()) as u64, "service"),
             first_few(exact_names.iter(), MAX_LISTED_SERVICES)
         );
         Err(InputError::new(reason).with_hint("name one of them"))
@@ -169,12 +190,25 @@ impl<'a> Naming<'a> {
         self.locations().filter(has_same_services).last()
     }
 
-    /// Converts a name to exact ones. Returns none for an unknown name.
+    /// Converts a name to exact ones. Returns none for an unknown name, and for a pattern with one.
     ///
     /// # Errors
     ///
     /// [`InputError`] if it is ambiguous.
     pub fn find(self, name: &str) -> Result<Vec<String>, InputError> {
+        let mut exact_names = Vec::new();
+        for name in self.expand(name) {
+            let found = self.find_plain(&name)?;
+            if found.is_empty() {
+                return Ok(found);
+            }
+            exact_names.extend(found);
+        }
+        Ok(exact_names)
+    }
+
+    /// Like [`Self::find`], with braces as plain letters.
+    fn find_plain(self, name: &str) -> Result<Vec<String>, InputError> {
         // The first meaning that matches anything wins.
         if self.is_exact(name)? {
             return Ok(vec![name.to_owned()]);

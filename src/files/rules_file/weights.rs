@@ -50,6 +50,8 @@ impl Naming<'_> {
         list: &str,
         replaced: &[[String; 2]],
     ) -> Result<Topology, InputError> {
+        // Each name of a pattern is as specific as if it stood alone.
+        let file = &file.expanded(self);
         let weighted = self.with_weights(file, list, replaced)?;
         self.limit(file, weighted)
     }

@@ -1,5 +1,6 @@
 //! How files, names and values are read.
 
+mod braces;
 mod databases;
 mod edited_rows;
 mod encodings;

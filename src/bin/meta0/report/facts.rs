@@ -20,7 +20,7 @@ pub(super) struct Facts<'a> {
     pub(super) checks: Checks<'a>,
     pub(super) rule_args: &'a RuleArgs,
     /// The drained names that match a service.
-    pub(super) drained: &'a [&'a String],
+    pub(super) drained: &'a [String],
     pub(super) held_bases: &'a [Base],
     pub(super) copies: Option<Copies>,
 }

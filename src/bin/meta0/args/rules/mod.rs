@@ -196,7 +196,7 @@ impl RuleArgs {
         names: &[String],
     ) -> Result<Vec<String>, Failure> {
         let obsolete = self.obsolete(naming);
-        let mut names = names.to_vec();
+        let mut names: Vec<_> = names.iter().flat_map(|name| naming.expand(name)).collect();
         names.retain(|name| !obsolete.contains(name));
         Ok(naming.all(&self.origin(option), &names)?)
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::slice;
 use std::{env, fmt};
 
 use meta0::Topology;
@@ -278,17 +279,25 @@ impl RuleArgs {
         // A service can have one number by ID and one by address. The last counts, but a file has
         // no order, so both get the same key.
         let mut rules = self.clone();
-        for (name, _) in &mut rules.weight {
-            replace_by_address(name, naming.cluster);
-        }
-        for (name, _) in &mut rules.max_load {
-            replace_by_address(name, naming.cluster);
-        }
+        rules.weight = with_plain_names(&self.weight, naming);
+        rules.max_load = with_plain_names(&self.max_load, naming);
 
         let mut file = rules.to_file();
         file.remove_names(&self.obsolete(naming));
         file
     }
+}
+
+/// The numbers of an option in their order, with patterns expanded, and addresses in place of IDs.
+fn with_plain_names<T: Copy>(numbers: &[(String, T)], naming: Naming<'_>) -> Vec<(String, T)> {
+    let mut plain = Vec::new();
+    for (pattern, number) in numbers {
+        for mut name in naming.expand(pattern) {
+            replace_by_address(&mut name, naming.cluster);
+            plain.push((name, *number));
+        }
+    }
+    plain
 }
 
 /// The merge of a rules file into the options of the command line.
@@ -323,13 +332,9 @@ fn read_without(file: &Input, removed: &[String]) -> Result<RulesFile, Failure> 
 
 /// Whether a file has this name of a service, a location or a base.
 fn has_name(rules: &RulesFile, name: &String) -> bool {
-    rules.drained.contains(name)
-        || rules.held.contains(name)
-        || rules.weight.contains_key(name)
-        || rules.decimal_weight.contains_key(name)
-        || rules.at_most_in.contains_key(name)
-        || rules.max_load.contains_key(name)
-        || rules.held_bases.contains(name)
+    let mut without = rules.clone();
+    without.remove_names(slice::from_ref(name));
+    without != *rules || rules.held_bases.contains(name)
 }
 
 /// Gives a file the last weight of each name. The file keeps whole weights apart from the others.

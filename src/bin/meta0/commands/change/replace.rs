@@ -72,9 +72,10 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
         return readdress(&args, &pairs);
     }
 
-    let leavers: Vec<_> = pairs.iter().map(|pair| pair.old.clone()).collect();
     let mut context = PlanContext::new(&args.input, &args.plan)?;
     let naming = Naming { cluster: &context.setup.topology, mapping: Some(&context.setup.mapping) };
+    let pairs = expanded(&pairs, naming);
+    let leavers: Vec<_> = pairs.iter().map(|pair| pair.old.clone()).collect();
     naming.all("", &leavers)?;
     for pair in &pairs {
         reject_unknown(&pair.new, naming)?;
@@ -87,9 +88,25 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
 }
 
 /// An old name or address, and the one that replaces it.
+#[derive(Clone)]
 struct Pair {
     old: String,
     new: String,
+}
+
+/// Two patterns with equally many names stand for a pair of each old and new name.
+fn expanded(pairs: &[Pair], naming: Naming<'_>) -> Vec<Pair> {
+    let mut expanded = Vec::new();
+    for pair in pairs {
+        let old = naming.expand(&pair.old);
+        let new = naming.expand(&pair.new);
+        if old.len() == new.len() {
+            expanded.extend(old.into_iter().zip(new).map(|(old, new)| Pair { old, new }));
+        } else {
+            expanded.push(pair.clone());
+        }
+    }
+    expanded
 }
 
 /// Fails if no service or location has the name of a new service.
@@ -126,7 +143,7 @@ fn readdress(args: &ReplaceArgs, named: &[Pair]) -> Result<Verdict, Failure> {
     let topology = &cluster.topology;
 
     let mut pairs = Vec::new();
-    for pair in named {
+    for pair in expanded(named, Naming { cluster: topology, mapping: Some(&before) }) {
         pairs.extend(address_pairs(&before, &pair.old, &pair.new)?);
     }
     reject_absent(&pairs, topology)?;

@@ -372,19 +372,20 @@ impl<'a> Assessment<'a> {
         lines.into_iter().map(|text| Note::new("held", text)).collect()
     }
 
-    fn drains(&self) -> Drains<'a> {
+    fn drains(&self) -> Drains {
         let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
-        let obsolete = self.rule_args.obsolete(Naming { cluster, mapping: Some(mapping) });
-        let drained = self.rule_args.drain.iter();
+        let naming = Naming { cluster, mapping: Some(mapping) };
+        let obsolete = self.rule_args.obsolete(naming);
+        let drained = self.rule_args.drain.iter().flat_map(|name| naming.expand(name));
         let (unmatched, matched) = drained.partition(|name| obsolete.contains(name));
         Drains { matched, unmatched }
     }
 }
 
 /// The drained names, by whether they match a service.
-struct Drains<'a> {
-    matched: Vec<&'a String>,
-    unmatched: Vec<&'a String>,
+struct Drains {
+    matched: Vec<String>,
+    unmatched: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
