@@ -5,8 +5,8 @@ use std::fs;
 use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
-use crate::notation::{digits, short_json, topology};
-use crate::program::{answer, complaint, folder_with, meta0};
+use crate::notation::{digits, filled, short_json, topology};
+use crate::program::{answer, cluster_files, complaint, folder_with, meta0};
 
 const CLUSTER: &str = "--services @services-1000-some-ids.conscience.json \
                        --mapping @mapping-1000-too-close.digits3.json";
@@ -92,4 +92,15 @@ fn the_old_rules_are_those_in_force_unless_a_file_is_named() {
     assert_eq!(compare("", "--rules old.json --replicas 4"), named);
     assert_eq!(compare("new.json", "--from-rules old.json"), named);
     complaint(&mut command("--replicas 4"), 2);
+}
+
+#[test]
+fn questions_leave_out_nothing_with_all() {
+    let services = "a=r1.h1.v b=r2.h2.v c=r3.h3.v d=r1.h4.v e=r1.h5.v";
+    let (folder, files) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
+    fs::write(folder.path().join("r.json"), r#"{"digits": 1}"#).unwrap();
+    for command in ["outlive 2 hosts", "grow r1.h6.v", "compare --rules r.json --replicas 5"] {
+        let text = answer(meta0(&format!("{command} {files} --all")).current_dir(&folder), 0);
+        assert!(!text.contains("\nmore: "), "{text}");
+    }
 }

@@ -8,7 +8,7 @@ use meta0::{CheckOptions, CheckReport, Level, RebalanceOptions, Rules, Topology}
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::args::{FormatArgs, InputArgs, PageArgs, level, order, require_level, up_to};
+use crate::args::{InputArgs, PageArgs, ReportArgs, level, order, require_level, up_to};
 use crate::failure::Failure;
 use crate::failure::advice::risk_lines;
 use crate::output::reject_overwrites;
@@ -47,7 +47,7 @@ pub(crate) struct OutliveArgs {
     page: PageArgs,
 
     #[command(flatten)]
-    report: FormatArgs,
+    report: ReportArgs,
 }
 
 pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
@@ -71,7 +71,11 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     let check = mapping.check(cluster, &check_options);
     let mut report = outlived.report(rules, &check).warnings(&list.warnings).notes(list.notes);
     report.cluster = Some(Snapshot::new("now", &check, (mapping, cluster)).into());
-    report.publish(&outlived, args.report.format, &args.page)
+    report.detail(Detail::by_option(args.report.all)).publish(
+        &outlived,
+        args.report.format,
+        &args.page,
+    )
 }
 
 /// The reason to give if no change survives the loss. `target` is the cluster with its drains and
@@ -186,7 +190,7 @@ impl Outlived<'_> {
                 agree(self.risk.without_quorum, "base has", "bases have") + " stopped already";
             report.notes.push(Note::new("not_counted", text).problem());
         }
-        report.detail(Detail::SHORT)
+        report
     }
 }
 

@@ -4,7 +4,7 @@ use clap::Args;
 use meta0::parts::Naming;
 use meta0::questions::{RoundFile, RoundRebalance};
 
-use crate::args::{FormatArgs, InputArgs, Locations, PageArgs, order};
+use crate::args::{InputArgs, Locations, PageArgs, ReportArgs, order};
 use crate::commands::rounds::{Source, play, prepare};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
@@ -33,7 +33,7 @@ pub(crate) struct GrowArgs {
     page: PageArgs,
 
     #[command(flatten)]
-    report: FormatArgs,
+    report: ReportArgs,
 }
 
 pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
@@ -60,7 +60,7 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
         cluster.notes,
         &scenario,
         &args.page,
-        args.report.format,
+        args.report,
     )
 }
 

@@ -13,7 +13,7 @@ use meta0::review::Drawback;
 use meta0::{Level, PrefixMapping};
 use serde::Serialize;
 
-use crate::args::{Dead, Format, Locations, PageArgs};
+use crate::args::{Dead, Locations, PageArgs, ReportArgs};
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
 use crate::failure::advice::KEEP_OPTIONS;
@@ -194,7 +194,7 @@ impl PlayedRounds {
         list_notes: Vec<Note>,
         end: &Scenario,
         page: &PageArgs,
-        format: Format,
+        args: ReportArgs,
     ) -> Result<Verdict, Failure> {
         let warnings = self.warnings();
         let before_end = warnings.first().filter(|worst| worst.place + 1 < self.rounds.len());
@@ -205,7 +205,7 @@ impl PlayedRounds {
             .notes(self.notes(source, &warnings))
             .warnings(mistakes)
             .notes(list_notes)
-            .detail(Detail::SHORT);
+            .detail(Detail::by_option(args.all));
         if self.verdict().is_ok() && at_end.is_some() {
             report.outcome.push(self.end_line());
         }
@@ -214,7 +214,7 @@ impl PlayedRounds {
             let placement = (end.mapping(), end.topology());
             Snapshot::new("after the last round", last.outcome.report(), placement).into()
         });
-        report.publish(self, format, page)
+        report.publish(self, args.format, page)
     }
 
     /// The warnings of all rounds in their order, except that the worst comes first.

@@ -8,7 +8,7 @@ use meta0::parts::Naming;
 use meta0::questions::{FilePart, Scenario, ScenarioFile};
 
 use crate::args::{
-    ConfirmArgs, FormatArgs, Hidden, Locations, PageArgs, RuleArgs, ServicesArgs, order, reject,
+    ConfirmArgs, Hidden, Locations, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
 };
 use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
 use crate::failure::Failure;
@@ -68,7 +68,7 @@ pub(crate) struct ScenarioArgs {
     page: PageArgs,
 
     #[command(flatten)]
-    report: FormatArgs,
+    report: ReportArgs,
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
@@ -89,7 +89,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     if let Some(dir) = &args.plans {
         write_folder("--plans", dir, &plan_files(&played))?;
     }
-    played.report(Source::File, &warnings, list_notes, &scenario, &args.page, args.report.format)
+    played.report(Source::File, &warnings, list_notes, &scenario, &args.page, args.report)
 }
 
 impl ScenarioArgs {

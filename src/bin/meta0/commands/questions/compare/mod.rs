@@ -9,7 +9,7 @@ use meta0::{Level, Rules, Topology};
 use serde::Serialize;
 
 use self::table::Destroyed;
-use crate::args::{FormatArgs, InputArgs, PageArgs, RuleArgs, default_rules_file, file, order};
+use crate::args::{InputArgs, PageArgs, ReportArgs, RuleArgs, default_rules_file, file, order};
 use crate::cluster::topology::named_levels;
 use crate::failure::{Failure, Kind};
 use crate::input::{Input, Placement};
@@ -49,7 +49,7 @@ pub(crate) struct CompareArgs {
     page: PageArgs,
 
     #[command(flatten)]
-    report: FormatArgs,
+    report: ReportArgs,
 }
 
 impl CompareArgs {
@@ -127,7 +127,11 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let mut report = compared.report(from_file).warnings(&warnings).notes(cluster.notes.clone());
     let check = comparison.to().report();
     report.cluster = Some(Snapshot::new("with the new rules", check, planned).into());
-    report.publish(&compared, args.report.format, &args.page)
+    report.detail(Detail::by_option(args.report.all)).publish(
+        &compared,
+        args.report.format,
+        &args.page,
+    )
 }
 
 /// One rule of a set of rules.
@@ -313,7 +317,7 @@ impl Compared<'_> {
         facts.extend(Fact::list("risk", risks).into_iter().map(|fact| fact.only(Medium::Text)));
 
         report.sections.extend(table::sections(self.comparison, &self.destroyed, self.to.cluster));
-        report.detail(Detail::SHORT)
+        report
     }
 }
 
