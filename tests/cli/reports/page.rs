@@ -3,7 +3,8 @@
 
 use std::fs;
 
-use crate::program::{THREE, answer, complaint, folder_with, meta0, names_in};
+use crate::notation::filled;
+use crate::program::{THREE, answer, cluster_files, complaint, folder_with, meta0, names_in};
 
 const CHECK: &str = "check --services - --digits 0 --replicas 2 --mapping m.json";
 
@@ -61,4 +62,18 @@ fn what_a_dump_says_is_text() {
         let acts = |letter: char| letter.is_control() && letter != '\n' || letter == '\u{202e}';
         assert!(!drawn.contains(acts), "{drawn}");
     }
+}
+
+#[test]
+fn a_picture_names_planned_hosts_and_explains_the_colour_of_survivors() {
+    let services = "a=lyon.r1.h1.v b=lyon.r1.h2.v c=lyon.r1.h3.v";
+    let (folder, files) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
+    let picture = |command: &str| {
+        meta0(&format!("{command} {files} --svg p.svg")).current_dir(&folder).output().unwrap();
+        fs::read_to_string(folder.path().join("p.svg")).unwrap()
+    };
+    let grown = picture("rebalance --add lyon.r1.storage-10.nvme0");
+    assert!(grown.contains(">+r1.storage-10.nvme0<"), "{grown}");
+    let lost = picture("lose h1");
+    assert!(lost.contains("class=\"unjudged stops") && lost.contains("without a band"), "{lost}");
 }

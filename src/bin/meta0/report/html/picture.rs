@@ -10,10 +10,10 @@ use meta0::{CheckReport, Level};
 
 use crate::input::Placement;
 use crate::report::html::layout::{Block, Cells, Content, Position, Scale, blocks, place};
-use crate::text::words::{agree, escaped, plural};
+use crate::text::words::{agree, escaped, plural, service_label};
 
 /// The classes of the colours, and their meanings.
-pub(crate) const LEGEND: [(&str, &str); 10] = [
+pub(crate) const LEGEND: [(&str, &str); 11] = [
     ("less3", "over 33% too few"),
     ("less2", "over 10% too few"),
     ("less1", "slightly too few"),
@@ -22,6 +22,7 @@ pub(crate) const LEGEND: [(&str, &str); 10] = [
     ("more2", "over 10% too many"),
     ("more3", "over 33% too many"),
     ("empty", "should be empty, and is"),
+    ("unjudged", "up, without a band"),
     ("down", "down or unknown"),
     ("fair stops", "its loss stops bases"),
 ];
@@ -139,7 +140,7 @@ fn service_lines(load: &ServiceLoad, cells: Cells, width: u32) -> Vec<Line> {
                 format!("down, {}", load.load())
             };
             vec![
-                Line { class: "", x: MARGIN, y: 14, text: clipped(load.name(), 21) },
+                Line { class: "", x: MARGIN, y: 14, text: service_name(load.name()) },
                 Line { class: "", x: MARGIN, y: 27, text: state },
             ]
         }
@@ -148,6 +149,22 @@ fn service_lines(load: &ServiceLoad, cells: Cells, width: u32) -> Vec<Line> {
         }
         Cells::Colours => Vec::new(),
     }
+}
+
+/// The name of a service, short enough for its block. A planned service has `+` and the end of its
+/// location, since the blocks around it show the beginning.
+fn service_name(address: &str) -> String {
+    const MAX_LETTERS: usize = 21;
+    let mut label = service_label(address);
+    if label == address {
+        return clipped(address, MAX_LETTERS);
+    }
+    while label.chars().count() >= MAX_LETTERS
+        && let Some((_, finer)) = label.split_once('.')
+    {
+        label = finer;
+    }
+    clipped(&format!("+{label}"), MAX_LETTERS)
 }
 
 /// The name of a domain, and its load if the block is wide enough.
