@@ -19,17 +19,19 @@
 //! 4. If the cluster can't satisfy the cap of step 2, fewer replicas are tried too, and each
 //!    [remedy](Topology::remedies) with which bases still survive the loss. With fewer or more
 //!    replicas, fewer new services may be enough: 4 replicas need four sites to survive the loss of
-//!    one, and 3 or 5 replicas need three.
+//!    one, and 3 or 5 replicas need three. If step 1 has added replicas, the caps may grow with
+//!    them: one of 3 replicas in a site becomes two of 5, which survives the loss of a site too.
 //! 5. If the replicas of a way don't fit under the maximum loads, it gets new hosts that make room.
 //! 6. The cost of each way is that of a rebalance with its rules, on the cluster with its new
 //!    services. If these fit into several places, the safest place is taken.
 
+use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::fmt;
 
 use serde::Serialize;
 
-use crate::cluster::{Level, Rules, Topology};
+use crate::cluster::{Level, MinDist, Rules, Topology};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
@@ -37,7 +39,7 @@ use crate::placement::Addition;
 use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
-use crate::review::Concern;
+use crate::review::{Concern, Exposure};
 
 /// A change with which every base survives a loss.
 ///
@@ -65,6 +67,18 @@ impl Way {
 
     fn cost(&self) -> Cost {
         Cost { new_services: Addition::total(&self.additions), moves: self.outlook.plan().moves() }
+    }
+
+    /// Whether a domain may hold more of a base than a cap of the `old` rules allows.
+    fn raises_cap_of(&self, old: Rules) -> bool {
+        let mut capped = Level::ALL.into_iter().filter(|&level| old.cap(level) < old.replicas());
+        capped.any(|level| self.outlook.rules().cap(level) > old.cap(level))
+    }
+
+    /// Whether the result survives fewer losses. A weaker state between two waves doesn't count.
+    fn survives_less_than(&self, now: &Exposure) -> bool {
+        let report = self.outlook.report();
+        Level::ALL.into_iter().any(|level| report.tolerated(level) < now.tolerated(level))
     }
 
     /// The kind and the size of the worst warning. No warning sorts first, and then the mildest.
@@ -146,7 +160,8 @@ impl PrefixMapping {
     /// a level fail.
     ///
     /// They are sorted by the number of new services, then by the number of moves, and then by
-    /// their warnings.
+    /// their warnings. Exception: a way comes last if it raises a cap, and its result survives fewer
+    /// losses than the mapping does now.
     ///
     /// The plan of each way is that of [`PrefixMapping::rebalance`], with the rules of the way and
     /// all other options as given. New services are [like those of the cluster](Addition::planned).
@@ -219,7 +234,11 @@ impl PrefixMapping {
                 ways.push(way);
             }
         }
-        ways.sort_by_key(|way| (way.cost(), way.risk()));
+        let now = LazyCell::new(|| Exposure::new(self, topology));
+        ways.sort_by_key(|way| {
+            let is_weaker = way.raises_cap_of(options.get_rules()) && way.survives_less_than(&now);
+            (is_weaker, way.cost(), way.risk())
+        });
         Ok(ways)
     }
 
@@ -294,7 +313,7 @@ fn candidates(topology: &Topology, rules: Rules, failure: Failure) -> Vec<Candid
     if !topology.can_keep(requested) {
         let fewer_replicas: Vec<_> =
             (min_replicas..requested.replicas()).rev().filter_map(safe_rules).collect();
-        let choices = Choices { requested, fewer_replicas, more_replicas };
+        let choices = Choices { current: rules, requested, fewer_replicas, more_replicas };
         return choices.for_small_cluster(topology, failure);
     }
 
@@ -309,6 +328,8 @@ fn candidates(topology: &Topology, rules: Rules, failure: Failure) -> Vec<Candid
 
 /// Rules with which every base survives the loss, for different numbers of replicas.
 struct Choices {
+    /// The rules before the change.
+    current: Rules,
     /// The rules of steps 1 and 2.
     requested: Rules,
     /// The rules for each lower number of replicas, descending.
@@ -340,13 +361,54 @@ impl Choices {
             }
         }
 
-        for (looser, _) in topology.looser(self.requested) {
-            if looser.tolerated(failure.level) >= failure.losses {
-                candidates.push(Candidate::new(looser));
-            }
-        }
+        candidates.extend(self.looser(topology, failure).into_iter().map(Candidate::new));
         candidates.push(requested);
         candidates
+    }
+
+    /// The requested rules with higher caps, which the cluster can satisfy.
+    fn looser(&self, topology: &Topology, failure: Failure) -> Vec<Rules> {
+        let remedies = topology.looser(self.requested).into_iter();
+        let mut looser: Vec<_> = remedies.map(|(rules, _)| rules).collect();
+        looser.retain(|rules| rules.tolerated(failure.level) >= failure.losses);
+
+        let keeps_guarantees = |rules: &Rules| {
+            let keeps = |level| rules.tolerated(level) >= self.current.tolerated(level);
+            Level::ALL.into_iter().all(keeps)
+        };
+        if !looser.iter().any(keeps_guarantees)
+            && let Some(grown) = self.with_grown_caps(topology, failure)
+        {
+            return vec![grown];
+        }
+        looser
+    }
+
+    /// Lets the caps grow with the replicas, the coarsest first, until the cluster can satisfy them.
+    /// They still guarantee all that the current rules do.
+    fn with_grown_caps(&self, topology: &Topology, failure: Failure) -> Option<Rules> {
+        let current = self.current;
+        let mut rules = self.requested;
+        for level in Level::ALL.into_iter().take_while(|&level| level < failure.level) {
+            let scaled = u32::from(current.cap(level)) * u32::from(rules.replicas());
+            let cap = u16::try_from(scaled.div_ceil(current.replicas().into())).ok()?;
+            if cap <= rules.cap(level) {
+                continue;
+            }
+            // A minimum distance is a cap of 1, which has to give way to the higher cap.
+            if rules.get_min_dist().level() == level {
+                rules = rules.min_dist(MinDist::new(rules.get_min_dist().get() - 1)?);
+            }
+            rules = rules.at_most(level, cap).ok()?;
+            for level in Level::ALL {
+                rules = rules.tolerating(level, current.tolerated(level)).ok()?;
+            }
+            let safe = rules.tolerating(failure.level, failure.losses).ok()?;
+            if topology.can_keep(safe) {
+                return Some(safe);
+            }
+        }
+        None
     }
 }
 

@@ -69,7 +69,8 @@ pub use wish::Wish;
 
 use serde::{Serialize, Serializer};
 
-use self::guards::{Exposure, State};
+pub(crate) use self::guards::Exposure;
+use self::guards::State;
 use crate::cluster::{Base, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;

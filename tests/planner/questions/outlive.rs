@@ -7,7 +7,7 @@ use meta0::questions::Way;
 use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{filled, topology};
+use crate::notation::{filled, rules, topology};
 
 fn new_services(way: &Way) -> usize {
     way.additions().iter().map(|addition| addition.services).sum()
@@ -211,4 +211,27 @@ fn a_held_base_in_one_rack_prevents_all_ways_unless_it_is_dead() {
     // Base 1 works, but has to stay on one rack. So no change prevents its loss.
     let options = options.hold_bases(mapping.digits().base(1));
     assert_eq!(mapping.ways_to_outlive(&cluster, Level::Rack, 1, &options).unwrap(), []);
+}
+
+#[test]
+fn caps_that_grow_with_the_replicas_come_before_hardware() {
+    let cluster = topology("a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v d=x.r.h4.v e=y.r.h5.v f=z.r.h6.v");
+    let mapping = filled(1, &["a", "b", "c"], "");
+    let per_site = Rules::default().at_most(Level::Site, 1).unwrap();
+    for old in [per_site, per_site.at_most(Level::Rack, 1).unwrap(), rules(3, 3), rules(3, 4)] {
+        let options = RebalanceOptions::new(old);
+        let ways = mapping.ways_to_outlive(&cluster, Level::Host, 2, &options).unwrap();
+        assert_eq!(new_services(&ways[0]), 0, "{old}");
+        let after = mapping.apply(ways[0].outlook().plan()).unwrap();
+        assert!(outlives(&after, &cluster, Level::Host, 2), "{old}");
+        assert!(outlives(&after, &cluster, Level::Site, 1), "{old}");
+    }
+}
+
+#[test]
+fn a_higher_cap_that_is_less_safe_comes_after_hardware() {
+    let cluster = topology("a=r1.h1.v b=r2.h2.v c=r3.h3.v d=r1.h4.v e=r1.h5.v");
+    let options = RebalanceOptions::new(rules(3, 3));
+    let ways = filled(1, &["a", "b", "c"], "").ways_to_outlive(&cluster, Level::Host, 2, &options);
+    assert_eq!(ways.unwrap().iter().map(new_services).collect_vec(), [2, 0]);
 }

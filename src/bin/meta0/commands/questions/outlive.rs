@@ -26,8 +26,9 @@ Example: how can the cluster survive the loss of any site? Of any 2 racks?
 /// Find the smallest changes with which the cluster survives a loss.
 ///
 /// The report lists changes of rules, replicas or services, and their effect on the loads. Changes
-/// without new services come first, then changes with the fewest moves. After any listed change, no
-/// base loses its quorum, whichever domains fail. No plan is written.
+/// without new services come first, then changes with the fewest moves. Looser rules that are less
+/// safe come last. After any listed change, no base loses its quorum, whichever domains fail. No
+/// plan is written.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "INPUT html format")))]
