@@ -15,9 +15,9 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let new = &advice.review;
     let old_check = &old.safety.check_after;
     let new_check = &new.safety.check_after;
-    // A cap against the loss of a large domain gives its load to the small ones.
-    if matches!(advice.concern, Concern::DataAtRisk | Concern::WorstLoss) {
-        advice.side_effect = higher_share(old_check, new_check);
+    // A cap gives the load of large domains to small ones, whatever it does to the moves.
+    if advice.concern < Concern::Load {
+        advice.side_effect = higher_load(old, new);
     }
     // A first mapping and a check copy nothing.
     if !new.wish.has_moves() {
@@ -41,11 +41,10 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     // A cap without further moves looks free, and the reader wonders why the plan lacks it.
     let looks_free = side_effect.is_none() && new_moves == old_moves;
     if looks_free && advice.concern < Concern::Load {
-        side_effect =
-            higher_share(old_check, new_check).or_else(|| other_shares(old_check, new_check));
+        side_effect = other_shares(old_check, new_check);
     }
     advice.proposal.effect += &price;
-    advice.side_effect = side_effect.or(advice.side_effect);
+    advice.side_effect = advice.side_effect.or(side_effect);
     advice
 }
 
@@ -64,10 +63,21 @@ fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<Stri
     bases(old_check).ne(bases(new_check)).then(|| "the fair shares change".to_owned())
 }
 
+/// A sentence if the highest load for a weight rises.
+fn higher_load(old: &Review, new: &Review) -> Option<String> {
+    let old_check = &old.safety.check_after;
+    let new_check = &new.safety.check_after;
+    // With equal shares, the loads of two plans differ only by chance.
+    let by_shares = higher_share(&Share::all(old_check), &Share::all(new_check))?;
+    // A check and a limited plan reach their loads later.
+    if new.wish.is_check() || new.plan.shortfall().is_some_and(|left| left.moves() > 0) {
+        return Some(by_shares);
+    }
+    higher_share(&Share::reached(old_check), &Share::reached(new_check))
+}
+
 /// A sentence if the highest share for a weight rises.
-fn higher_share(old_check: &CheckReport, new_check: &CheckReport) -> Option<String> {
-    let old = Share::all(old_check);
-    let new = Share::all(new_check);
+fn higher_share(old: &[Share<'_>], new: &[Share<'_>]) -> Option<String> {
     let old_highest = old.iter().max_by_key(|share| share.by_weight())?;
     let new_highest = new.iter().max_by_key(|share| share.by_weight())?;
     if new_highest.by_weight() <= old_highest.by_weight() {
@@ -91,16 +101,22 @@ fn higher_share(old_check: &CheckReport, new_check: &CheckReport) -> Option<Stri
     ))
 }
 
-/// The upper end of the band of a service.
+/// The number of bases that a service gets.
 struct Share<'a> {
     service: &'a ServiceLoad,
     bases: u64,
 }
 
 impl<'a> Share<'a> {
+    /// The upper end of the band of each service.
     fn all(check: &'a CheckReport) -> Vec<Self> {
         let share = |service: &'a ServiceLoad| Some(Self { service, bases: service.band()?.ceil });
         check.loads().iter().filter_map(share).collect()
+    }
+
+    /// The load of each service.
+    fn reached(check: &'a CheckReport) -> Vec<Self> {
+        check.loads().iter().map(|service| Self { service, bases: service.load() }).collect()
     }
 
     fn by_weight(&self) -> Ratio {

@@ -48,3 +48,25 @@ fn a_hint_after_a_decommission_says_that_loads_become_uneven() {
         "{text}"
     );
 }
+
+#[test]
+fn a_drain_and_a_decommission_both_name_the_load_that_a_cap_costs() {
+    let services = "a=r1.h1.v*7 b=r1.h2.v*2 c=r2.h3.v*7 d=r2.h4.v*2 e=r3.h5.v*7 f=r3.h6.v*2";
+    let options = BootstrapOptions::new(Rules::default().cluster_level());
+    let mapping = PrefixMapping::bootstrap(&topology(services), digits(1), &options).unwrap();
+    let (folder, files) = cluster_files(services, &mapping);
+    for command in ["rebalance --drain a", "decommission a"] {
+        let run = |more: &str| {
+            let command = format!("{command} {files} --level cluster {more}");
+            answer(meta0(&command).current_dir(&folder), 0)
+        };
+        let load = |more: &str| {
+            let report: Value =
+                serde_json::from_str(&run(&format!("--format json {more}"))).unwrap();
+            report["after"]["services"][1]["load"].clone()
+        };
+        let price =
+            format!("but b gets {} bases instead of {},", load("--at-most rack=1"), load(""));
+        assert!(run("").contains(&price), "{price}\n{}", run(""));
+    }
+}
