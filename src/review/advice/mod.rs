@@ -131,6 +131,7 @@ impl<'a> Case<'a> {
             // price of even loads.
             let can_wait = self.wish.is_check()
                 && !review.is_clean()
+                && !drawback.ignores_weights()
                 && matches!(drawback.concern, Concern::Unequal | Concern::Weight);
             let has_advice = review.advice.iter().any(|advice| advice.concern == drawback.concern);
             if can_wait || has_advice {

@@ -22,6 +22,11 @@ impl Promise<'_> {
         if matches!(concern, Concern::Unequal | Concern::Weight) && new.is_clean() {
             return more_even_loads(old, new);
         }
+        // The level decides whether weights count, even if this plan doesn't reach the shares.
+        if self.drawback.ignores_weights() {
+            more_even_loads(old, new)?;
+            return Some("lets the weights set the fair shares".to_owned());
+        }
         if !self.is_kept(old, new) {
             return None;
         }

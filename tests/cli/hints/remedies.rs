@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::notation::topology;
-use crate::program::{answer, complaint, meta0};
+use crate::notation::{filled, topology};
+use crate::program::{answer, cluster_files, complaint, meta0};
 
 /// The list of services for `MACHINE:PORT=LOCATION …`.
 fn list(services: &str) -> String {
@@ -88,4 +88,20 @@ fn even_a_small_weight_without_effect_has_a_note() {
     let found = notes("weight", HOSTS, "--weight h1=1.1");
     assert!(found[0]["hint"].as_str().unwrap().starts_with("--level cluster "), "{found:?}");
     assert!(notes("weight", HOSTS, "--weight h1=1.1 --level cluster").is_empty());
+}
+
+#[test]
+fn weights_without_effect_have_their_hint_even_if_problems_remain() {
+    let services = "a=h1.v*2 b=h2.v c=h3.v d=h4.v e=h5.v f=h6.v";
+    let (folder, files) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
+    for command in ["check", "rebalance --max-moves 1", "decommission b", "replace b d --only"] {
+        let run = |more: &str| {
+            let mut command = meta0(&format!("{command} {files} --min-dist 2 {more}"));
+            String::from_utf8(command.current_dir(&folder).output().unwrap().stdout).unwrap()
+        };
+        let text = run("--all");
+        let (_, below) = text.split_once("weights have no effect").expect(&text);
+        assert!(below.lines().nth(1).unwrap().contains("--level cluster"), "{text}");
+        assert!(!run("--all --level cluster").contains("weights have no effect"), "{command}");
+    }
 }
