@@ -18,7 +18,7 @@ pub(super) const RESEND_TIME: Duration = Duration::from_secs(10);
 pub(super) const PROBE_TIME: Duration = Duration::from_secs(6);
 
 /// The highest time-out that OpenIO allows for a sharding. An older sharding has died.
-pub(super) const SHARDING_TIME: Duration = Duration::from_hours(1);
+pub(super) const SHARDING_TIME: Duration = Duration::from_secs(3600);
 
 // How long things usually take.
 
@@ -38,7 +38,7 @@ pub(super) const SLOW_FAILURE: Duration = Duration::from_secs(10);
 
 /// The default of [`RunOptions::patience`](crate::RunOptions::patience). It outlasts the restart of a
 /// service.
-pub(super) const DEFAULT_PATIENCE: Duration = Duration::from_mins(1);
+pub(super) const DEFAULT_PATIENCE: Duration = Duration::from_secs(60);
 
 /// The minimum patience. An election needs some attempts even if nothing fails.
 pub(super) const MIN_PATIENCE: Duration = Duration::from_secs(3);
@@ -72,13 +72,13 @@ pub(super) const ROW_AGE: Duration = Duration::from_secs(5);
 pub(super) const COMPARISON_AGE: Duration = Duration::from_secs(2);
 
 /// The age from which the rdir services of an index are read again, as OpenIO does.
-pub(super) const ASSIGNMENT_AGE: Duration = Duration::from_mins(1);
+pub(super) const ASSIGNMENT_AGE: Duration = Duration::from_secs(60);
 
 /// The time for which the mark of a run holds. A link can delay a renewal, and clocks differ.
-pub(super) const MARK_LIFETIME: Duration = Duration::from_mins(5);
+pub(super) const MARK_LIFETIME: Duration = Duration::from_secs(5 * 60);
 
 /// The time after which a run renews its mark. Several renewals can fail before the mark expires.
-pub(super) const MARK_RENEWAL: Duration = Duration::from_mins(1);
+pub(super) const MARK_RENEWAL: Duration = Duration::from_secs(60);
 
 // The pace.
 

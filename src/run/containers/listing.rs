@@ -141,7 +141,9 @@ impl Listing {
         let fronts = self.cursors.iter().filter_map(|cursor| cursor.entries.front());
         let Some(first) = fronts.min().cloned() else { return Ok(None) };
         for cursor in &mut self.cursors {
-            cursor.entries.pop_front_if(|entry| entry.url == first.url);
+            if cursor.entries.front().is_some_and(|entry| entry.url == first.url) {
+                cursor.entries.pop_front();
+            }
         }
         Ok(Some(Container::listed(first.url, &first.id)))
     }

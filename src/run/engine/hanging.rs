@@ -130,8 +130,8 @@ pub(super) fn note<O: Send + 'static>(handle: &Handle<O>, service: &str, answer:
         // `Info` needs no disk, so its answer doesn't end a watch.
         Answer::Info { .. } if state.is_watched(service) => {}
         Answer::Info { .. } => state.heard(service, OK, exchange.now),
-        Answer::Peers(ref peers) if let Some(peer) = peers.get(service) => {
-            state.heard(service, peer.status, exchange.now);
+        Answer::Peers(ref peers) if peers.contains_key(service) => {
+            state.heard(service, peers[service].status, exchange.now);
         }
         Answer::Error { ref message, .. } if answer.cause() == Some(Cause::DiskFails) => {
             state.heard(service, AVOIDED, exchange.now);

@@ -48,7 +48,8 @@ impl Queue {
         let mut room = self.room(handle);
         let mut waiting = Vec::new();
         while room > 0
-            && let Some(job) = self.jobs.pop_front_if(|job| job.wave == wave)
+            && self.jobs.front().is_some_and(|job| job.wave == wave)
+            && let Some(job) = self.jobs.pop_front()
         {
             if handle.with(|state| state.own.jobs.active.contains(&job.base)) {
                 waiting.push(job);
