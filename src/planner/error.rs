@@ -5,7 +5,7 @@ use std::fmt;
 use crate::cluster::{Base, Digits, ServiceIndex};
 use crate::mapping::{write_other_digits, write_too_many_replicas};
 use crate::placement::Unsatisfiable;
-use crate::util::Shown;
+use crate::util::{Shown, Written};
 
 /// The reason why there is no plan.
 ///
@@ -28,14 +28,14 @@ pub enum RebalanceError {
     #[error("{0}")]
     Unsatisfiable(Unsatisfiable),
     /// A service to drain or hold is neither in the topology nor in the mapping.
-    #[error("{}", fmt::from_fn(|f| write_unknown_name(f, service)))]
+    #[error("{}", Written(|f| write_unknown_name(f, service)))]
     UnknownService {
         /// The name, as the caller gave it.
         service: String,
     },
     /// A name has two meanings: a service, or a name that only the mapping has, and a location of
     /// other services.
-    #[error("{}", fmt::from_fn(|f| write_ambiguous(f, service, address.as_deref(), *located)))]
+    #[error("{}", Written(|f| write_ambiguous(f, service, address.as_deref(), *located)))]
     AmbiguousService {
         /// The name.
         service: String,
@@ -52,7 +52,7 @@ pub enum RebalanceError {
         service: String,
     },
     /// A held base has another number of digits than the mapping.
-    #[error("{}", fmt::from_fn(|f| write_other_digits(f, *base, *digits)))]
+    #[error("{}", Written(|f| write_other_digits(f, *base, *digits)))]
     OtherDigits {
         /// The base.
         base: Base,
@@ -60,7 +60,7 @@ pub enum RebalanceError {
         digits: Digits,
     },
     /// A mapping has no room for this many replicas of each base.
-    #[error("{}", fmt::from_fn(|f| write_too_many_replicas(f, *replicas, *digits)))]
+    #[error("{}", Written(|f| write_too_many_replicas(f, *replicas, *digits)))]
     TooManyReplicas {
         /// The number of replicas.
         replicas: usize,
@@ -68,7 +68,7 @@ pub enum RebalanceError {
         digits: Digits,
     },
     /// The mapping and the topology together have too many names.
-    #[error("{}", fmt::from_fn(|f| write_too_many_names(f, *count)))]
+    #[error("{}", Written(|f| write_too_many_names(f, *count)))]
     TooManyNames {
         /// The number of names.
         count: usize,

@@ -14,5 +14,7 @@ pub use text::WordError;
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
-pub(crate) use text::{Listed, Shown, first_few, grouped, padded, plural, read_whole, read_word};
+pub(crate) use text::{
+    Listed, Shown, Written, first_few, grouped, padded, plural, read_whole, read_word,
+};
 pub(crate) use uncompared::Uncompared;

@@ -67,7 +67,7 @@ use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
-use crate::util::Shown;
+use crate::util::{Shown, Written};
 
 /// The cost of a replica outside the band of a service. `src/planner/flow/mod.rs` proves that these
 /// weights rank the loads of services first, then those of domains, then moves.
@@ -455,7 +455,7 @@ pub enum CertificateError {
         number: i64,
     },
     /// A base has another number of digits than the mapping.
-    #[error("{}", fmt::from_fn(|f| write_other_digits(f, *base, *digits)))]
+    #[error("{}", Written(|f| write_other_digits(f, *base, *digits)))]
     OtherDigits {
         /// The base.
         base: Base,

@@ -206,7 +206,7 @@ fn a_slow_copy_is_not_repeated_while_it_can_arrive_and_the_message_names_the_set
     let mut player = with_slow_copies(0);
     let report = run(&mut player, &options()).unwrap();
     let mut copies = player.watch.copies.iter().tuple_windows();
-    assert!(copies.all(|(first, next)| *next >= *first + Duration::from_mins(1)));
+    assert!(copies.all(|(first, next)| *next >= *first + Duration::from_secs(60)));
     let [stuck] = &report.stuck[..] else { panic!("{report:?}") };
     assert!(matches!(stuck.reason, Hindrance::SlowCopy { .. }), "{report:?}");
     assert!(stuck.reason.to_string().contains("proxy.outgoing.timeout.common"));

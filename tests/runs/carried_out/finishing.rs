@@ -17,7 +17,7 @@ use crate::namespace::{
     Damage, Faults, Namespace, PROXIES, Release, Request, Set, Settings, Writes,
 };
 
-const LONG: Duration = Duration::from_hours(1);
+const LONG: Duration = Duration::from_secs(3600);
 
 /// A player whose plan moves all 16 bases from `a` to `d`.
 fn draining(release: Release) -> Player {

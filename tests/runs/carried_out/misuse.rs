@@ -44,7 +44,7 @@ fn the_answer_to_a_call_of_another_run_is_ignored() {
     // A clone stands for its call.
     let clone = own.clone();
     drop(own);
-    assert!(matches!(run.next(Duration::from_hours(1)), Next::Wait(_)));
+    assert!(matches!(run.next(Duration::from_secs(3600)), Next::Wait(_)));
     run.answer(&clone, digits("2"));
     assert_eq!(next_call(&mut run).proxy(), 1);
 }
@@ -61,7 +61,7 @@ fn play(
     let start = namespace.now();
     loop {
         let now = namespace.now().saturating_sub(start);
-        assert!(now < Duration::from_hours(1), "the run doesn't end");
+        assert!(now < Duration::from_secs(3600), "the run doesn't end");
         match run.next(now) {
             Next::Send(call) => {
                 let (path, body) = (call.path(), call.body().unwrap_or_default());

@@ -203,7 +203,7 @@ impl Player {
         for _ in 0..TURNS * self.stage.subjects.len().max(1) {
             let now = self.stage.namespace.now();
             self.longest_lull = self.longest_lull.max(now.saturating_sub(self.lull_start));
-            if self.longest_lull > Duration::from_hours(1) {
+            if self.longest_lull > Duration::from_secs(3600) {
                 break;
             }
             match attempt.run.next(now.saturating_sub(start)) {
@@ -430,7 +430,7 @@ impl Player {
     /// Clients go on during a long wait.
     fn pass_until(&mut self, end: Duration) -> Verdict<()> {
         let time = end.saturating_sub(self.stage.namespace.now());
-        if time > Duration::from_hours(1) {
+        if time > Duration::from_secs(3600) {
             return fail("the run waits for hours", format!("{time:?}"));
         }
         let parts = if time > 10 * LATENCY { 3 } else { 1 };

@@ -65,7 +65,7 @@ impl Proxy {
     fn dump(&self, trusted: &str) -> Command {
         let mut command = meta0(&format!("dump . --namespace NS --proxy https://{}", self.address));
         command.env("SSL_CERT_FILE", file(trusted)).env_remove("SSL_CERT_DIR");
-        command.current_dir(&self.folder).timeout(Duration::from_mins(1));
+        command.current_dir(&self.folder).timeout(Duration::from_secs(60));
         command
     }
 

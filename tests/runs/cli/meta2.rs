@@ -51,7 +51,7 @@ impl Lab {
         command
             .current_dir(&self.folder)
             .env("META0_RULES", "rules.json")
-            .timeout(Duration::from_mins(2));
+            .timeout(Duration::from_secs(2 * 60));
         command
     }
 

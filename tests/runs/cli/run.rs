@@ -91,7 +91,7 @@ impl Lab {
 
     fn meta0(&self, arguments: &str) -> assert_cmd::Command {
         let mut command = meta0(arguments);
-        command.current_dir(self.path()).timeout(Duration::from_mins(2));
+        command.current_dir(self.path()).timeout(Duration::from_secs(2 * 60));
         command
     }
 
@@ -124,7 +124,7 @@ impl Lab {
     /// Starts a run, and returns when it waits for a route that doesn't answer.
     fn hang_at(&self, route: &'static str) -> Hanging<'_> {
         let mut late = Reply::error(503, 503, "busy");
-        late.takes = Duration::from_mins(1);
+        late.takes = Duration::from_secs(60);
         self.server.before_request(move |_, request| {
             if request.route() == route { Fate::Answered(late.clone()) } else { Fate::Served }
         });

@@ -101,7 +101,7 @@ fn error_place(text: &str, error: &serde_json::Error) -> usize {
     if error.to_string().starts_with("control character") {
         column += 1;
     }
-    text.floor_char_boundary(line_start + column)
+    (0..=line_start + column).rfind(|&byte| text.is_char_boundary(byte)).unwrap_or(0)
 }
 
 /// Describes a text that is not JSON. `None` if it is JSON, or if the parser's error says more.

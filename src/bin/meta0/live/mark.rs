@@ -4,8 +4,9 @@
 use std::fmt::Write as _;
 use std::fs::File;
 use std::io::{self, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use fs4::FileExt;
 use gethostname::gethostname;
 use meta0::run::RunMark;
 use sha2::{Digest, Sha256};
@@ -50,13 +51,20 @@ pub(crate) fn digest(path: &Path) -> io::Result<String> {
     Ok(hex)
 }
 
+/// The path of the journal beside a plan file, or beside a link to it.
+pub(crate) fn journal_beside(plan: &Path) -> PathBuf {
+    let mut name = plan.file_name().unwrap_or_default().to_owned();
+    name.push(".journal");
+    plan.with_file_name(name)
+}
+
 /// Whether a run was on this machine, and its process is gone. A journal that can't be opened
 /// shows nothing.
 pub(crate) fn is_killed(mark: &RunMark) -> bool {
     let plan = Path::new(&mark.plan);
-    let journal = plan.with_added_extension("journal");
-    let is_unlocked =
-        journal.is_file() && File::open(journal).is_ok_and(|file| file.try_lock_shared().is_ok());
+    let journal = journal_beside(plan);
+    let is_unlocked = journal.is_file()
+        && File::open(journal).is_ok_and(|file| FileExt::try_lock_shared(&file).is_ok());
     // Another machine can have another plan at the same path.
     is_unlocked && mark.is_same_plan(&own_mark(plan, mark.time))
 }

@@ -21,7 +21,7 @@ use meta0::run::{Preview, Run, RunError, RunOptions};
 use meta0::{Digits, PrefixMapping, Service, Topology};
 
 pub(crate) use self::driver::{Driver, Event, YES, confirm};
-pub(crate) use self::mark::{digest, is_killed, own_mark};
+pub(crate) use self::mark::{digest, is_killed, journal_beside, own_mark};
 pub(crate) use self::progress::{ProgressBar, rounded};
 pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;
@@ -38,7 +38,7 @@ use crate::text::words::escaped;
 const PROBES: u16 = 32;
 
 /// The maximum of a time in an option.
-const MAX_DURATION: Duration = Duration::from_hours(24 * 28);
+const MAX_DURATION: Duration = Duration::from_secs(24 * 28 * 3600);
 
 /// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;

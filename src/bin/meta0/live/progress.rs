@@ -178,7 +178,7 @@ mod tests {
         let mut progress = RunProgress::default();
         progress.changes = 2000;
         progress.parts = 6000;
-        let minute = Some(Duration::from_mins(1));
+        let minute = Some(Duration::from_secs(60));
         assert_eq!(texts(progress, "change", minute)[0], "0 % of 2,000 changes");
         progress.done = 10;
         progress.parts_done = 80;

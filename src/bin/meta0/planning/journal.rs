@@ -8,17 +8,18 @@
 //! releases wrote it beside the link. A run takes such a journal over.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io::{self, Read, Seek, Write};
 use std::iter;
 use std::path::{Path, PathBuf};
 
+use fs4::{FileExt, TryLockError};
 use same_file::is_same_file;
 use serde::Deserialize;
 
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::live::digest;
+use crate::live::{digest, journal_beside};
 use crate::output::{Output, sync, sync_name};
 use crate::text::note::Note;
 use crate::text::words::quoted_path;
@@ -112,7 +113,7 @@ impl Journal {
 impl LockedFile {
     /// Locks a journal. Fails if another process has locked it.
     fn new(file: File, path: PathBuf) -> Result<Self, Failure> {
-        match file.try_lock() {
+        match FileExt::try_lock(&file) {
             Ok(()) => Ok(Self { file, path }),
             Err(TryLockError::Error(error)) => Err(unwritable(&path, &error)),
             Err(TryLockError::WouldBlock) => Err(Failure::new(format!(
@@ -165,7 +166,7 @@ fn cant_write(path: &Path, error: &io::Error) -> Failure {
 /// file itself.
 fn journal_paths(plan: &Path) -> Vec<PathBuf> {
     let paths = iter::successors(Some(plan.to_owned()), |link| link_target(link)).take(LINKS + 1);
-    paths.map(|path| path.with_added_extension("journal")).collect()
+    paths.map(|path| journal_beside(&path)).collect()
 }
 
 /// The path that a symbolic link points to. `None` if this is no link.

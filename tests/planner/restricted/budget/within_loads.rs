@@ -166,7 +166,7 @@ fn best_gains(instance: &Instance, held: &[&str], held_bases: &[Base]) -> Vec<Ga
     let keeps_loads = |cost: &Cost| {
         let mut loads = Vec::new();
         for (load, change) in loads_before.iter().zip(cost.load_changes) {
-            loads.push(load.strict_add_signed(change.into()));
+            loads.push(load.checked_add_signed(change.into()).unwrap());
         }
         is_harmless(instance, &loads)
     };

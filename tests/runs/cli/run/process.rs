@@ -8,6 +8,7 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::Duration;
 
+use rustix::fs::{FlockOperation, flock};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{GROWTH, Lab};
@@ -32,7 +33,7 @@ impl Paused {
             Fate::Served
         });
         let run = command.args(["--batch", "1"]).spawn().unwrap();
-        arrived.recv_timeout(Duration::from_mins(1)).unwrap();
+        arrived.recv_timeout(Duration::from_secs(60)).unwrap();
         Self { run, resume }
     }
 
@@ -128,9 +129,9 @@ fn a_journal_beside_a_link_is_noticed_and_taken_over() {
     lab.write("plan.json.journal", &lab.read("plan.json.journal").replace("clean", "begun"));
     link_plan(&lab);
     let locked = fs::File::open(lab.path().join("plan.json.journal")).unwrap();
-    locked.lock().unwrap();
+    flock(&locked, FlockOperation::LockExclusive).unwrap();
     assert!(complaint(&mut lab.run(""), 2).contains("locked plan.json.journal"));
-    locked.unlock().unwrap();
+    flock(&locked, FlockOperation::Unlock).unwrap();
     assert!(complaint(&mut lab.meta0(GROWTH), 2).contains("plan.json.journal"));
 
     // A run of one wave doesn't see all bases, so the plan stays interrupted.
