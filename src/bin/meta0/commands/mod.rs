@@ -70,7 +70,8 @@ Exit status:
 /// reports problems, plans changes and carries them out. It contacts only a namespace that you
 /// name.
 #[derive(Debug, Parser)]
-#[command(name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
+// Without `bin_name`, the help on Windows would name `meta0.exe`.
+#[command(name = "meta0", bin_name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
 // Users append the options of a hint to their command, which may have them already.
 #[command(args_override_self = true)]

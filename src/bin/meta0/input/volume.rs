@@ -201,6 +201,7 @@ fn is_skipped(entry: &DirEntry) -> bool {
 }
 
 /// An extended attribute of the folder of a volume.
+#[cfg(unix)]
 fn attribute(volume: &Path, key: &str) -> Result<String, Failure> {
     let name = volume.to_string_lossy();
     match xattr::get_deref(volume, key) {
@@ -208,6 +209,13 @@ fn attribute(volume: &Path, key: &str) -> Result<String, Failure> {
         Ok(None) => Err(not_a_volume(&name, &format!("has no attribute {key}"))),
         Err(error) => Err(unreadable(&name, &error)),
     }
+}
+
+#[cfg(not(unix))]
+fn attribute(volume: &Path, _: &str) -> Result<String, Failure> {
+    let error = io::Error::other("the attributes of a volume can be read only on Unix");
+    Err(unreadable(&volume.to_string_lossy(), &error)
+        .hint("run this command on the host of the meta2 service"))
 }
 
 /// The failure for a folder whose attributes are not those of a meta2 volume.
