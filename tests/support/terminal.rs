@@ -15,14 +15,17 @@ pub(crate) fn terminal() -> (File, File) {
     fcntl_setfd(&user, FdFlags::CLOEXEC).unwrap();
     grantpt(&user).unwrap();
     unlockpt(&user).unwrap();
-    let size = Winsize { ws_row: 24, ws_col: 80, ws_xpixel: 0, ws_ypixel: 0 };
-    tcsetwinsize(&user, size).unwrap();
     let name = ptsname(&user, Vec::new()).unwrap();
-    let program = open(name, OFlags::RDWR | OFlags::NOCTTY, Mode::empty()).unwrap();
+    let program =
+        open(name, OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC, Mode::empty()).unwrap();
+    // On macOS, a terminal has a size only while the program's side is open.
+    let size = Winsize { ws_row: 24, ws_col: 80, ws_xpixel: 0, ws_ypixel: 0 };
+    tcsetwinsize(&program, size).unwrap();
     (user.into(), program.into())
 }
 
-/// Reads until the text ends with `wanted`, or until the program has closed the terminal.
+/// Reads until the text ends with `wanted`, or until the program has closed the terminal. On macOS,
+/// closing can wait until all output is read.
 pub(crate) fn read_until(user: &mut File, wanted: &str) -> String {
     let mut seen = Vec::new();
     let mut byte = [0];

@@ -206,11 +206,16 @@ fn a_dry_run_prints_a_list_and_a_terminal_gets_a_question() {
     lab.write("list", lab.stdout("move --from a:1 --dry-run", 0));
     for (answer, status, left) in [("n\n", 2, 16), ("y\n", 0, 0)] {
         let (mut person, screen) = terminal();
-        let mut command = lab.process("move --from a:1 --list list");
-        let mut run = command.stdin(screen.try_clone().unwrap()).stderr(screen).spawn().unwrap();
+        let mut run = lab
+            .process("move --from a:1 --list list")
+            .stdin(screen.try_clone().unwrap())
+            .stderr(screen)
+            .spawn()
+            .unwrap();
         let seen = read_until(&mut person, "[y/N]");
         assert!(seen.contains("16 containers") && seen.contains("will delete"), "{seen}");
         person.write_all(answer.as_bytes()).unwrap();
+        read_until(&mut person, "\0");
         assert_eq!((run.wait().unwrap().code(), lab.count_on("a:1")), (Some(status), left));
     }
 }

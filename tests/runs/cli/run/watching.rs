@@ -334,6 +334,7 @@ fn a_repair_says_how_many_files_it_deletes_before_it_asks() {
         .unwrap();
     let seen = read_until(&mut person, "[y/N]");
     writeln!(person, "n").unwrap();
+    read_until(&mut person, "\0");
     assert_eq!(run.wait().unwrap().code(), Some(2));
     assert!(seen.contains("will delete 2 stray files"), "{seen}");
 }
