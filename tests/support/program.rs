@@ -57,20 +57,22 @@ pub(crate) const THREE: &str = r#"[
 ]"#;
 
 /// A command that inherits neither standard input nor the variables that change what `meta0` does.
+/// `meta0` reads no `sds.conf` of the machine, even if a shell starts it.
 pub(crate) fn isolated(name: &str) -> process::Command {
     let mut command = process::Command::new(name);
     for variable in ["META0_RULES", "NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLUMNS", "LINES"] {
         command.env_remove(variable);
     }
+    for variable in ["HOME", "USERPROFILE", "META0_TEST_ETC_OIO"] {
+        command.env(variable, env!("CARGO_TARGET_TMPDIR"));
+    }
     command.env("TERM", "xterm").stdin(Stdio::null());
     command
 }
 
-/// `meta0` without arguments. It doesn't see the user's `~/.oio/sds.conf`.
+/// `meta0` without arguments.
 pub(crate) fn program() -> process::Command {
-    let mut command = isolated(env!("CARGO_BIN_EXE_meta0"));
-    command.env("HOME", env!("CARGO_TARGET_TMPDIR"));
-    command
+    isolated(env!("CARGO_BIN_EXE_meta0"))
 }
 
 /// The path of a file in `fixtures/`.

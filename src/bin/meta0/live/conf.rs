@@ -17,7 +17,9 @@ const HINT: &str = "name a proxy with --proxy HOST:PORT";
 /// The proxies of a namespace in the configuration of this machine. There is at least one.
 pub(super) fn proxies(namespace: &str) -> Result<Vec<Proxy>, Failure> {
     let user = env::home_dir().map(|home| home.join(".oio/sds.conf"));
-    proxies_in(Path::new("/etc/oio"), user.as_deref(), namespace)
+    // Tests name another folder, so that they never reach the proxy of a real namespace.
+    let system = env::var_os("META0_TEST_ETC_OIO").unwrap_or_else(|| "/etc/oio".into());
+    proxies_in(Path::new(&system), user.as_deref(), namespace)
 }
 
 /// The proxies of a namespace in the folder `system`, or else in the file `user`.

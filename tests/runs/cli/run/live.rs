@@ -141,6 +141,19 @@ fn a_namespace_alone_has_the_proxy_of_its_configuration() {
 }
 
 #[test]
+fn the_configuration_of_the_system_hides_that_of_the_user() {
+    let lab = Lab::new();
+    fs::create_dir(lab.path().join(".oio")).unwrap();
+    let [of_system, of_user] = [0, 1].map(|proxy| lab.server.address(proxy));
+    lab.write("sds.conf", &format!("[NS]\nproxy={of_system}\n"));
+    lab.write(".oio/sds.conf", &format!("[NS]\nproxy={of_user}\n"));
+    let mut command = lab.meta0("rebalance --namespace NS");
+    command.env("HOME", lab.path()).env("META0_TEST_ETC_OIO", lab.path());
+    let report = answer(&mut command, 0);
+    assert!(report.contains(&format!("http://{of_system} (from sds.conf)")), "{report}");
+}
+
+#[test]
 fn the_configuration_can_name_a_fallback() {
     let lab = Lab::new();
     fs::create_dir(lab.path().join(".oio")).unwrap();
