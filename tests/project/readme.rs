@@ -44,7 +44,8 @@ fn the_example_of_the_readme_is_that_of_the_crate() {
 fn the_package_has_what_its_examples_read() {
     let chapters = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/guide")).unwrap();
     let chapters = chapters.map(|chapter| fs::read_to_string(chapter.unwrap().path()).unwrap());
-    let texts = [read("README.md"), read("src/lib.rs")].into_iter().chain(chapters).join("\n");
+    let pages = ["README.md", "src/lib.rs", "src/questions/scenario/file/mod.rs"];
+    let texts = pages.map(read).into_iter().chain(chapters).join("\n");
     let files = texts.split("fixtures/").skip(1).map(|rest| rest.split(['"', ' ']).next().unwrap());
     let files: Vec<_> = files.sorted().dedup().collect();
     assert!(files.len() > 2, "{files:?}");
@@ -57,7 +58,7 @@ fn the_package_has_what_its_examples_read() {
 #[cfg(feature = "cli")]
 #[test]
 fn the_readme_shows_what_its_commands_print() {
-    let (readme, folder) = (read("README.md"), tempfile::tempdir().unwrap());
+    let (readme, folder) = (read("README.md"), crate::program::folder_with_fixtures());
     let [command, _] = readme_commands();
     let command = command.split(" -- ").nth(1).unwrap();
     let [shown] = blocks(&readme, "text")[..] else { panic!("one output") };
@@ -68,7 +69,7 @@ fn the_readme_shows_what_its_commands_print() {
 #[cfg(feature = "cli")]
 #[test]
 fn the_picture_of_the_readme_is_what_the_program_draws() {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = crate::program::folder_with_fixtures();
     let command = "rebalance --services fixtures/services-12.conscience.json \
         --mapping fixtures/mapping-12-slices.digits2.json --digits 2 --min-dist 3 \
         --add par1.r04.h{01,02}.d{1,2} --svg growth.svg";
@@ -84,13 +85,10 @@ fn the_picture_of_the_readme_is_what_the_program_draws() {
 /// there is none.
 #[cfg(feature = "cli")]
 fn print_of(folder: &Path, arguments: &str) -> String {
-    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/");
-    let paths = |word: &str| word.replace("fixtures/", fixtures.to_str().unwrap());
     let output = crate::program::program()
         .current_dir(folder)
-        .args(arguments.split_whitespace().map(paths))
+        .args(arguments.split_whitespace())
         .output()
         .unwrap();
-    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    printed.replace(fixtures.to_str().unwrap(), "fixtures/")
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }

@@ -121,6 +121,32 @@ pub(crate) fn folder_with(name: &str, text: &str) -> (TempDir, PathBuf) {
     (folder, path)
 }
 
+/// A folder with a copy of `fixtures/`. Reports that are made in it don't depend on the path of the
+/// checkout.
+pub(crate) fn folder_with_fixtures() -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    copy_folder(&fixture(""), &folder.path().join("fixtures"));
+    folder
+}
+
+/// Copies all that a folder contains into another one.
+pub(crate) fn copy_folder(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for name in names_in(from) {
+        let source = from.join(&name);
+        if source.is_dir() {
+            copy_folder(&source, &to.join(name));
+        } else {
+            fs::copy(source, to.join(name)).unwrap();
+        }
+    }
+}
+
+/// The message of this operating system for a missing file.
+pub(crate) fn not_found() -> String {
+    fs::read(fixture("missing")).unwrap_err().to_string()
+}
+
 /// The entries of `services` in a JSON report, by address.
 pub(crate) fn services(state: &Value) -> BTreeMap<&str, &Value> {
     let services = state["services"].as_array().unwrap();

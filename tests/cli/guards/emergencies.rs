@@ -19,7 +19,7 @@ fn the_dump_is_given_as_the_output() {
     fs::create_dir(folder.path().join("d")).unwrap();
     fs::hard_link(&dump, folder.path().join("link.json")).unwrap();
     let cluster = "--services s.json --mapping dump.json --digits 0 --replicas 2";
-    let diff = format!("diff {} d/../s.json --digits 0", dump.display());
+    let diff = "diff d/../dump.json d/../s.json --digits 0";
     answer(meta0(&format!("rebalance {cluster} --plan p.json")).current_dir(&folder), 0);
     for (arguments, input) in [
         (&*format!("rebalance {cluster} -o dump.json"), "--mapping"),
@@ -36,6 +36,9 @@ fn the_dump_is_given_as_the_output() {
         let text = complaint(meta0(arguments).current_dir(&folder), 2);
         assert!(text.contains(&format!(" is the same file as {input}\n")), "{arguments}: {text}");
     }
+    let mut absolute = meta0("diff --digits 0 -o dump.json");
+    let text = complaint(absolute.arg(&dump).arg("s.json").current_dir(&folder), 2);
+    assert!(text.contains(" is the same file as OLD\n"), "{text}");
     assert_eq!(fs::read_to_string(dump).unwrap(), r#"{"0000": ["a:1", "b:1"]}"#);
     assert_eq!(fs::read_to_string(folder.path().join("s.json")).unwrap(), THREE);
 }
@@ -136,9 +139,11 @@ fn a_tolerance_is_typed_as_a_percentage() {
 #[cfg(unix)]
 #[test]
 fn a_run_is_interrupted_while_its_files_wait() {
-    use std::process::{Command, Stdio};
+    use std::process::Stdio;
 
-    for (signal, status) in [("INT", 130), ("TERM", 143)] {
+    use rustix::process::{Pid, Signal, kill_process};
+
+    for (signal, status) in [(Signal::INT, 130), (Signal::TERM, 143)] {
         let folder = tempfile::tempdir().unwrap();
         let mut run = program()
             .args("bootstrap --digits 2 --all -o new.json --services".split(' '))
@@ -152,8 +157,7 @@ fn a_run_is_interrupted_while_its_files_wait() {
         while names_in(folder.path()).is_empty() {
             assert!(run.try_wait().unwrap().is_none());
         }
-        let number = run.id().to_string();
-        assert!(Command::new("kill").args(["-s", signal, &number]).status().unwrap().success());
+        kill_process(Pid::from_child(&run), signal).unwrap();
         let output = run.wait_with_output().unwrap();
         assert_eq!(output.status.code(), Some(status));
         assert!(output.stderr.starts_with(b"error: interrupted: "));

@@ -6,7 +6,7 @@ use std::{env, fs};
 
 use itertools::Itertools;
 
-use crate::program::program;
+use crate::program::{folder_with_fixtures, not_found, program};
 
 /// Set, it writes what the commands print in place of comparing it.
 const UPDATE: &str = "UPDATE_REPORTS";
@@ -37,7 +37,7 @@ fn reports_are_as_expected() {
 /// Runs the commands of a file, one after the other in a folder, and returns them with what they
 /// print. `$ echo TEXT > FILE` writes a file.
 fn replay(session: &str) -> String {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = folder_with_fixtures();
     let mut text = String::new();
     for line in session.lines().filter(|line| line.starts_with("$ ")) {
         text.extend([line, "\n"]);
@@ -53,14 +53,8 @@ fn replay(session: &str) -> String {
 
 /// What a command prints, and its status.
 fn run(folder: &Path, arguments: &str) -> String {
-    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/");
-    let fixtures = fixtures.to_str().unwrap();
-    let output = program()
-        .current_dir(folder)
-        .args(arguments.split_whitespace().map(|word| word.replace("fixtures/", fixtures)))
-        .output()
-        .unwrap();
+    let output = program().current_dir(folder).args(arguments.split_whitespace()).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    let text = text.replace(fixtures, "fixtures/");
+    let text = text.replace(&not_found(), "No such file or directory (os error 2)");
     format!("{text}[status {}]\n\n", output.status.code().unwrap())
 }

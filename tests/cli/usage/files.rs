@@ -6,9 +6,7 @@ use std::process::Stdio;
 use serde_json::json;
 
 use crate::notation::{filled, topology};
-use crate::program::{
-    THREE, answer, complaint, fixture, folder_with, isolated, meta0, names_in, program,
-};
+use crate::program::{THREE, answer, complaint, fixture, folder_with, meta0, names_in, program};
 
 const BOOTSTRAP: &str = "bootstrap --services - --digits 1 --replicas 2 --min-dist 3";
 
@@ -65,9 +63,10 @@ fn a_run_that_fails_leaves_the_file() {
 #[test]
 fn an_output_that_cant_be_written_is_named() {
     let (folder, _) = folder_with("file", "");
+    let is_folder = fs::File::options().write(true).open(&folder).unwrap_err();
     for (path, wanted) in [
         ("nowhere/m.json", "error: can't write nowhere/m.json: there is no folder nowhere\n"),
-        (".", "error: can't write .: Is a directory (os error 21)\n"),
+        (".", &format!("error: can't write .: {is_folder}\n")),
     ] {
         let mut command = meta0(&format!("{BOOTSTRAP} -o {path}"));
         let text = complaint(command.write_stdin(THREE).current_dir(&folder), 2);
@@ -108,17 +107,17 @@ mod linux {
     use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt, chown, symlink};
     use std::path::Path;
 
-    use super::{BOOTSTRAP, THREE, answer, folder_with, meta0, names_in};
+    use super::BOOTSTRAP;
+    use crate::program::{THREE, answer, fixture, folder_with, isolated, meta0, names_in};
 
     #[test]
     fn the_mapping_may_come_by_a_pipe_that_is_a_file() {
-        let command = format!(
-            "{} check --services {} --digits 2 --mapping <(cat {})",
-            env!("CARGO_BIN_EXE_meta0"),
-            super::fixture("services-12.conscience.json").display(),
-            super::fixture("mapping-12-slices.digits2.json").display(),
-        );
-        let output = super::isolated("bash").args(["-c", &command]).output().unwrap();
+        let output = isolated("bash")
+            .args(["-c", r#""$0" check --services "$1" --digits 2 --mapping <(cat "$2")"#])
+            .arg(env!("CARGO_BIN_EXE_meta0"))
+            .args(["services-12.conscience.json", "mapping-12-slices.digits2.json"].map(fixture))
+            .output()
+            .unwrap();
         let report = String::from_utf8(output.stdout).unwrap();
         assert!(report.starts_with("OK, BUT the loss of rack par1.r01 "), "{report}");
     }
@@ -207,7 +206,7 @@ mod linux {
         let (folder, path) = folder_with("mapping.json", "old");
         let output = super::program()
             .args(["bootstrap", "--services"])
-            .arg(super::fixture("services-12.conscience.json"))
+            .arg(fixture("services-12.conscience.json"))
             .arg("-o")
             .arg(&path)
             .stdout(File::options().write(true).open("/dev/full").unwrap())

@@ -1,6 +1,6 @@
 //! The command line: what goes where, and with which exit status.
 
-use crate::program::{THREE, answer, complaint, folder_with, meta0};
+use crate::program::{THREE, answer, complaint, folder_with, meta0, not_found};
 
 #[test]
 fn the_version_is_that_of_the_package() {
@@ -157,7 +157,10 @@ fn unreadable_input_is_named() {
     assert!(complain(b"[]").starts_with(&format!("s.json has no services\n{source}")));
     std::fs::remove_file(&services).unwrap();
     let text = complaint(meta0("check --mapping x --services").arg(&services), 2);
-    assert!(text.starts_with("error: can't read ") && text.contains("s.json: No such file"));
+    assert!(
+        text.starts_with("error: can't read ")
+            && text.contains(&format!("s.json: {}", not_found()))
+    );
     assert!(text.contains(source), "{text}");
 }
 
@@ -193,7 +196,10 @@ fn a_mapping_that_is_no_text_is_named() {
     }
     std::fs::remove_file(&mapping).unwrap();
     let text = check("m.json", b"");
-    assert!(text.starts_with("error: can't read m.json: No such file") && text.ends_with(source));
+    assert!(
+        text.starts_with(&format!("error: can't read m.json: {}", not_found()))
+            && text.ends_with(source)
+    );
 }
 
 #[test]

@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use tempfile::TempDir;
-use walkdir::WalkDir;
 
 use crate::depth;
 use crate::namespace::{Namespace, Server, Settings};
 use crate::notation::filled;
-use crate::program::{COMMANDS, answer, complaint, fixture, meta0};
+use crate::program::{COMMANDS, answer, complaint, copy_folder, fixture, meta0};
 
 /// The cluster that the examples speak of.
 fn folder() -> TempDir {
@@ -66,26 +65,13 @@ fn run_with_own_proxy(folder: &Path, command: &str) {
     assert!(text.contains("ns.meta1_digits is 0"), "{command}: {text}");
 }
 
-fn copy_of(folder: &Path) -> TempDir {
-    let copy = tempfile::tempdir().unwrap();
-    for entry in WalkDir::new(folder).min_depth(1) {
-        let from = entry.unwrap().into_path();
-        let to = copy.path().join(from.strip_prefix(folder).unwrap());
-        if from.is_dir() {
-            fs::create_dir(to).unwrap();
-        } else {
-            fs::copy(from, to).unwrap();
-        }
-    }
-    copy
-}
-
 #[test]
 fn every_example_runs() {
     let (files, mut count) = (folder(), 0);
     for command in &COMMANDS[..26] {
         let help = answer(&mut meta0(&format!("{command} --help")), 0).replace("\\\n", " ");
-        let folder = copy_of(files.path());
+        let folder = tempfile::tempdir().unwrap();
+        copy_folder(files.path(), folder.path());
         for example in help.lines().filter_map(|line| line.strip_prefix("  meta0 ")) {
             if example.contains("--no-copy") {
                 let (file, new) = (folder.path().join("services.json"), "\"10.9.1.");

@@ -418,7 +418,7 @@ mod tests {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures");
         let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
         let is_list = |path: &std::path::PathBuf| {
-            path.to_string_lossy().contains("/services-")
+            path.file_name().unwrap().to_string_lossy().starts_with("services-")
                 && path.extension() == Some("json".as_ref())
         };
         let mut list_count = 0;
