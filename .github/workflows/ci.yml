@@ -4,6 +4,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * 1"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -11,9 +14,56 @@ permissions:
 jobs:
   checks:
     runs-on: ubuntu-latest
-    # The script installs its tools with apt-get, which needs root and Debian's Chromium.
-    container: rust:1
+    # The scripts install their tools with apt-get, which needs root and Debian's Chromium.
+    # The version is fixed, since each new Clippy has new warnings.
+    container: rust:1.95
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
+      - run: rustup component add clippy rustfmt
       - run: .ci/run
+
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: macos-latest, rust: stable }
+          - { os: windows-latest, rust: stable }
+          # The `rust-version` of Cargo.toml.
+          - { os: ubuntu-latest, rust: "1.88" }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    env:
+      RUSTUP_TOOLCHAIN: ${{ matrix.rust }}
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup toolchain install ${{ matrix.rust }} --profile minimal --no-self-update
+      - run: cargo test --locked --features cli --no-fail-fast
+
+  semver:
+    if: github.event_name == 'pull_request' || (github.event_name == 'push' && !github.event.created)
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+      - uses: obi1kenobi/cargo-semver-checks-action@v2
+        with:
+          baseline-rev: ${{ github.event.pull_request.base.sha || github.event.before }}
+          feature-group: default-features
+          # No release may break the API, whatever its number is.
+          release-type: minor
+
+  deep:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    container: rust:1.95
+    timeout-minutes: 360
+    env:
+      # Each run tests other clusters and schedules. The script prints the seed.
+      META0_SEED: ${{ github.run_number }}
+    steps:
+      - uses: actions/checkout@v6
+      - run: .ci/deep
