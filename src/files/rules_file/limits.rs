@@ -52,7 +52,7 @@ impl<'de> Deserialize<'de> for Caps {
             let cap = read_maximum(name, value, CAP_RANGE)?;
             // Different names can stand for one level, such as `rack` and `Racks`.
             if caps.levels.insert(level, cap).is_some() {
-                let message = format_args!("{level} stands twice: expected it once");
+                let message = format!("{level} stands twice: expected it once");
                 return Err(D::Error::custom(message));
             }
         }

@@ -134,7 +134,7 @@ impl Intact {
 
 fn bases_by_name(mapping: &PrefixMapping) -> Lists<u16> {
     let replicas = (0..=u16::MAX).zip(mapping.rows()).flat_map(|(base, row)| {
-        row.chunk_by(|a, b| a == b).map(move |repeats| (repeats[0].index(), base))
+        itertools::Itertools::dedup(row.iter()).map(move |name| (name.index(), base))
     });
     Lists::sorted(mapping.boxed_names().len(), replicas, 0)
 }
