@@ -19,7 +19,7 @@ jobs:
     container: rust:1.95
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
       - run: .ci/run
 
@@ -37,7 +37,7 @@ jobs:
     env:
       RUSTUP_TOOLCHAIN: ${{ matrix.rust }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: rustup toolchain install ${{ matrix.rust }} --profile minimal --no-self-update
       - run: cargo test --locked --features cli --no-fail-fast
 
@@ -46,15 +46,15 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: obi1kenobi/cargo-semver-checks-action@v2
-        with:
-          baseline-rev: ${{ github.event.pull_request.base.sha || github.event.before }}
-          feature-group: default-features
-          # No release may break the API, whatever its number is.
-          release-type: minor
+      - run: rustup update stable --no-self-update
+      - run: cargo install --locked cargo-semver-checks
+      # No release may break the API, whatever its number is.
+      - run: cargo semver-checks --default-features --release-type minor --baseline-rev "$BASE"
+        env:
+          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -65,5 +65,5 @@ jobs:
       # Each run tests other clusters and schedules. The script prints the seed.
       META0_SEED: ${{ github.run_number }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: .ci/deep
