@@ -186,8 +186,8 @@ pub enum AssignError {
         /// The name.
         name: String,
     },
-    /// A base is listed twice.
-    #[error("base \"{base}\" is listed twice")]
+    /// A base is listed twice, with different services.
+    #[error("base \"{base}\" is listed twice, with different services: check the number of digits")]
     RepeatedBase {
         /// The base.
         base: Base,

@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 
 use super::{AssignError, Declined, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits};
-use crate::util::{LIMIT, MappingIndex};
+use crate::util::{LIMIT, MappingIndex, distinct_sorted};
 
 /// # Build and edit
 impl PrefixMapping {
@@ -27,15 +27,16 @@ impl PrefixMapping {
 
     /// Creates a mapping from bases, each with the names of its services.
     ///
-    /// The bases can be in any order. Those that are absent or have no names are missing.
+    /// The bases can be in any order. Those that are absent or have no names are missing. A
+    /// base can be repeated with the same services, as `meta0_list` does for each of its prefixes.
     ///
     /// See also the [guide](crate::guide::in_memory).
     ///
     /// # Errors
     ///
     /// [`AssignError`] for the first invalid row: its base has another number of digits or is
-    /// repeated, a name is empty or repeated within the row, or there are too many names or
-    /// replicas.
+    /// repeated with other services, a name is empty or repeated within the row, or there are too
+    /// many names or replicas.
     pub fn from_rows<N>(
         digits: Digits,
         rows: impl IntoIterator<Item = (Base, N)>,
@@ -99,11 +100,6 @@ impl MappingBuilder {
             if base.digits() != self.digits {
                 return Err(AssignError::OtherDigits { base, digits: self.digits });
             }
-            let is_repeated = std::mem::replace(&mut self.has_row[base.index()], true);
-            if is_repeated {
-                return Err(AssignError::RepeatedBase { base });
-            }
-
             for name in names {
                 let name = name.as_ref();
                 let packed = PackedName::from_short(name);
@@ -118,8 +114,13 @@ impl MappingBuilder {
             if replicas > max_replicas {
                 return Err(AssignError::TooLarge { names: self.names.len(), replicas });
             }
-            // This fails only for a row without names. Its base is then missing, as it should be.
-            self.rows.close(base.index());
+            let is_repeated = std::mem::replace(&mut self.has_row[base.index()], true);
+            if !is_repeated {
+                // This fails only for a row without names. Its base is then missing, as it should be.
+                self.rows.close(base.index());
+            } else if !self.rows.discard_repeat(base.index()) {
+                return Err(AssignError::RepeatedBase { base });
+            }
         }
         Ok(())
     }
@@ -271,6 +272,12 @@ impl GatheredRows {
 
     pub(crate) fn clear_open_row(&mut self) {
         self.cells.truncate(self.open_start as usize);
+    }
+
+    /// Clears the open row. Returns whether it had the names of the row at an index, in any order.
+    fn discard_repeat(&mut self, index: usize) -> bool {
+        let repeat = distinct_sorted(self.cells.drain(self.open_start as usize..));
+        repeat == distinct_sorted(self.row(index).iter().copied())
     }
 
     /// The row at an index, with its names in the order in which they were added. Empty if there is

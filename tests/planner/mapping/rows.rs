@@ -44,13 +44,9 @@ fn rows() -> impl Strategy<Value = Vec<Row>> {
 
 /// The error for the first invalid row.
 fn first_error(rows: &[Row]) -> Option<AssignError> {
-    let mut seen_bases = BTreeSet::new();
+    let mut names_by_base = BTreeMap::new();
     for row in rows {
         let base = row.base;
-        if !seen_bases.insert(base) {
-            return Some(AssignError::RepeatedBase { base });
-        }
-
         let mut seen_names = BTreeSet::new();
         for name in &row.names {
             if name.is_empty() {
@@ -59,6 +55,9 @@ fn first_error(rows: &[Row]) -> Option<AssignError> {
             if !seen_names.insert(name) {
                 return Some(AssignError::Repeated { base, name: name.clone() });
             }
+        }
+        if names_by_base.insert(base, seen_names.clone()).is_some_and(|old| old != seen_names) {
+            return Some(AssignError::RepeatedBase { base });
         }
     }
     None
@@ -114,6 +113,16 @@ proptest! {
         prop_assert_eq!(built.digest(), assigned.digest());
         prop_assert!(built.names().eq(assigned.names()));
         prop_assert_eq!(built, assigned);
+    }
+
+    #[test]
+    fn rows_can_be_repeated_with_their_names_in_another_order(rows in rows()) {
+        let mut repeats = rows.clone();
+        for row in &mut repeats {
+            row.names.reverse();
+        }
+        let both = rows.iter().cloned().interleave(repeats).collect_vec();
+        prop_assert_eq!(from_rows(&both), from_rows(&rows));
     }
 
     #[test]
@@ -191,5 +200,15 @@ proptest! {
         let json = serde_json::to_string(&Stored(mapping.clone())).unwrap();
         let Stored(read) = serde_json::from_str(&json).unwrap();
         prop_assert_eq!(read, mapping);
+    }
+}
+
+#[test]
+fn a_base_that_is_repeated_with_other_services_is_rejected() {
+    let rows: [&[&str]; 4] = [&[], &["a"], &["b"], &["a", "b"]];
+    for pair in rows.into_iter().permutations(2) {
+        let listed = [(base(0), &["a"][..]), (base(1), pair[0]), (base(1), pair[1])];
+        let built = PrefixMapping::from_rows(ONE_DIGIT, listed);
+        assert_eq!(built, Err(AssignError::RepeatedBase { base: base(1) }), "{pair:?}");
     }
 }
