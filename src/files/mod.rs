@@ -1,7 +1,8 @@
-//! Reads the files of the command line as it does.
+//! Reads the JSON files of the command line: rules, lists of services, and mappings.
 //!
 //! [`RulesFile::apply`] turns rules, a list of services and a mapping into a [`Setup`], which is the
-//! input of a plan.
+//! input of a plan. Only the program reads services from CSV or from a table. For such a list,
+//! create each [`Service`](crate::Service), and write the list with serde.
 
 mod rules_file;
 mod setup;

@@ -17,6 +17,9 @@ const MAX_DOMAINS: usize = 3;
 /// The maximum number of sets of domains that are looked at, for all bases together.
 const MAX_SETS: u64 = 1 << 23;
 
+/// # What-ifs
+///
+/// The guide has [examples](crate::guide::questions).
 impl PrefixMapping {
     /// Counts the losses that hurt at least one base, among those that
     /// [`PrefixMapping::worst_losses`] compares.

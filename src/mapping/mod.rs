@@ -61,8 +61,8 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 /// you carry a plan out, get it from a [review](crate::review), which warns of this.
 ///
 /// Other methods [build and edit](#build-and-edit) a mapping,
-/// [look up](#look-up-bases-and-services) its bases, make [other plans](#apply-diff-replace), and
-/// answer [what-ifs](#guards-and-what-ifs). The guide lists their
+/// [look up](#look-up-bases-and-services) its bases, [replace](#replace-services) services,
+/// [compare](#apply-and-diff) mappings, and answer [what-ifs](#what-ifs). The guide lists their
 /// [time and memory](crate::guide::costs).
 ///
 /// A mapping names services by address or by service ID, and has no link to a topology. Two

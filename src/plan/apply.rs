@@ -15,7 +15,7 @@ use crate::cluster::{Base, Digits};
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::util::{PlanIndex, distinct_sorted, renumbered};
 
-/// # Apply, diff, replace
+/// # Apply and diff
 impl PrefixMapping {
     /// Returns the mapping after a plan.
     ///

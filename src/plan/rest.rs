@@ -41,7 +41,7 @@ impl Plan {
     /// wave. So a part that has only some of its waves has no steps for it.
     ///
     /// The first part has no goal and no proof. The second part keeps those of the whole plan, as
-    /// in [`Plan::rest_from`]. Takes as long as [`PrefixMapping::apply_waves`].
+    /// in [`Plan::rest_on`]. Takes as long as [`PrefixMapping::apply_waves`].
     ///
     /// # Errors
     ///
@@ -60,65 +60,15 @@ impl Plan {
         Ok((first_part, self.rest(if_late, middle)))
     }
 
-    /// Like [`Plan::rest_on`], but fails if somebody else has changed the mapping.
-    ///
-    /// Prefer `rest_on`: this method doesn't know the services, and keeps changes that they no
-    /// longer allow.
-    ///
-    /// A limited plan can take replicas from a service above its maximum load, and give it others.
-    /// If the rest raises that load above the maximum, [`Plan::verify`] rejects it, although the
-    /// whole plan is sound.
-    ///
-    /// Takes as long as [`Plan::progress`].
-    ///
-    /// # Errors
-    ///
-    /// [`RestError`] when the mapping has other digits than the plan, or has changes that the plan
-    /// doesn't have.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
-    ///
-    /// let cluster = |hosts: u8| {
-    ///     let service = |n| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
-    ///     Topology::new((1..=hosts).map(service))
-    /// };
-    /// let rules = Rules::new(3)?;
-    /// let digits = Digits::try_from(2)?;
-    /// let mapping = PrefixMapping::bootstrap(&cluster(9)?, digits, &BootstrapOptions::new(rules))?;
-    /// let plan = mapping.rebalance(&cluster(12)?, &RebalanceOptions::new(rules))?.max_per_service(10);
-    ///
-    /// // Two waves later, another process continues from the current mapping.
-    /// let now = mapping.apply_waves(&plan, 2)?;
-    /// let rest = plan.rest_from(&now)?;
-    /// assert!(rest.verify(&now, &cluster(12)?)?.is_minimal());
-    /// assert_eq!(now.apply(&rest)?, mapping.apply(&plan)?);
-    /// assert_eq!(now.apply(&plan.undo_from(&now)?)?, mapping);
-    ///
-    /// // The same two parts, before anything is done.
-    /// let (first, second) = plan.split_at(&mapping, 2)?;
-    /// assert_eq!((mapping.apply(&first)?, second), (now, rest));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    pub fn rest_from(&self, now: &PrefixMapping) -> Result<Self, RestError> {
+    /// The changes that are left. Fails if the mapping has changes that the plan lacks.
+    pub(crate) fn exact_rest(&self, now: &PrefixMapping) -> Result<Self, RestError> {
         let (now, position) = self.position_in(now)?;
         self.check_no_other_changes(&position)?;
         Ok(self.rest(|index| position.left(index), now.digest()))
     }
 
-    /// Like [`Plan::undo_on`], but fails if somebody else has changed the mapping.
-    ///
-    /// Prefer `undo_on`: this method doesn't know the services.
-    ///
-    /// Takes as long as [`Plan::progress`].
-    ///
-    /// # Errors
-    ///
-    /// [`RestError`] when the mapping has other digits than the plan, or has changes that the plan
-    /// doesn't have.
-    pub fn undo_from(&self, now: &PrefixMapping) -> Result<Self, RestError> {
+    /// The undo of the completed changes. Fails if the mapping has changes that the plan lacks.
+    pub(crate) fn exact_undo(&self, now: &PrefixMapping) -> Result<Self, RestError> {
         let (now, position) = self.position_in(now)?;
         self.check_no_other_changes(&position)?;
         let undo = self.undo(&position, now.digest());
@@ -129,14 +79,11 @@ impl Plan {
         Ok(undo.rebased_on(&now))
     }
 
-    /// Like [`Plan::rest_on`], but leaves out only the bases that somebody else has changed.
-    ///
-    /// Prefer `rest_on` if you know the services.
-    ///
-    /// # Errors
-    ///
-    /// [`RestError::OtherDigits`].
-    pub fn rest_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
+    /// The changes that are left, and the bases that somebody else has changed.
+    pub(crate) fn rest_without_foreign(
+        &self,
+        now: &PrefixMapping,
+    ) -> Result<(Self, Vec<Base>), RestError> {
         let (now, position) = self.position_in(now)?;
         let left = |index| position.left(index);
         let rest = match position.is_elsewhere_changed {
@@ -147,15 +94,11 @@ impl Plan {
         Ok((rest, self.bases(&position.foreign)))
     }
 
-    /// Like [`Plan::undo_on`], but leaves out only the bases that somebody else has changed, and
-    /// those that started empty.
-    ///
-    /// Prefer `undo_on` if you know the services.
-    ///
-    /// # Errors
-    ///
-    /// [`RestError::OtherDigits`].
-    pub fn undo_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
+    /// The undo of the completed changes, and the bases that are foreign or started empty.
+    pub(crate) fn undo_without_foreign(
+        &self,
+        now: &PrefixMapping,
+    ) -> Result<(Self, Vec<Base>), RestError> {
         let (now, position) = self.position_in(now)?;
         let undo = self.undo(&position, now.digest());
         if self.starting_empty.is_empty() && position.is_elsewhere_changed == Some(false) {
@@ -226,7 +169,7 @@ impl Plan {
         now: &PrefixMapping,
         topology: &Topology,
     ) -> Result<(Self, Vec<Base>), RestError> {
-        let (rest, left_out) = self.rest_around(now)?;
+        let (rest, left_out) = self.rest_without_foreign(now)?;
         let (rest, left_out) = rest.without_impossible(now, topology, left_out);
         if rest.goal().is_none() || rest.verify(now, topology).is_ok() {
             return Ok((rest, left_out));
@@ -253,7 +196,7 @@ impl Plan {
         now: &PrefixMapping,
         topology: &Topology,
     ) -> Result<(Self, Vec<Base>), RestError> {
-        let (undo, left_out) = self.undo_around(now)?;
+        let (undo, left_out) = self.undo_without_foreign(now)?;
         Ok(undo.without_impossible(now, topology, left_out))
     }
 

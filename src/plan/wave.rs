@@ -131,26 +131,16 @@ impl Plan {
         self.end_of(wave)..self.end_of(wave + 1)
     }
 
-    /// Returns the same changes in waves with at most `most` changes to and from each service.
-    ///
-    /// Prefer [`Plan::max_per_live_service`] if you know the services: this method takes them all
-    /// to be up.
-    ///
-    /// In each wave, a service receives at most `most` replicas, and gives up at most `most`. `0`
-    /// counts as 1. Each change takes the first wave with room for it, after the earlier changes of
-    /// its base.
-    ///
-    /// If each base has one change, there are at most twice as many waves as necessary, since a
-    /// change skips only waves that are full for one of its two services.
-    ///
-    /// Takes `O(changes * log(changes))`, unless `most` is much smaller than the number of changes
-    /// of one service. Then there are many full waves to skip, 64 at a time. Besides the plan,
-    /// allocates at most 64 bytes per change, 100 per service, and 4 KiB.
-    pub fn max_per_service(self, most: usize) -> Self {
+    /// Limits the waves as if the service that loses a replica always sent its copy.
+    pub(crate) fn max_per_leaving_service(self, most: usize) -> Self {
         self.in_waves(most, Senders::leaving, &[])
     }
 
-    /// Like [`Plan::max_per_service`], but for the services that really send the copies.
+    /// Returns the same changes in waves with at most `most` changes to and from each service.
+    ///
+    /// In each wave, a service receives at most `most` replicas, and sends at most `most`. `0`
+    /// counts as 1. Each change takes the first wave with room for it, after the earlier changes of
+    /// its base.
     ///
     /// - If the service that loses a replica is down, a peer [sends the copy](Plan::steps), from
     ///   the site of the receiver if one is there. The copies are divided evenly among these peers.
@@ -160,7 +150,7 @@ impl Plan {
     ///   share these waves.
     ///
     /// `mapping` is the one that the plan is for. If it has other digits, no base is placed first.
-    /// Takes as long as `max_per_service`, and a pass over the mapping.
+    /// Takes as long as [`Plan::max_per_service`], and a pass over the mapping.
     ///
     /// # Examples
     ///

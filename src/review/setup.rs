@@ -8,7 +8,6 @@ use crate::cluster::{InputError, Tolerance, Topology};
 use crate::files::{RulesFile, Setup};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::ReplaceError;
-use crate::plan::Plan;
 use crate::planner::RebalanceError;
 
 impl RulesFile {
@@ -107,17 +106,6 @@ impl Setup {
             Ok(review) => Ok(review.with_mistakes(&mistakes)),
             Err(refusal) => Err(Box::new(refusal.with_mistakes(&mistakes))),
         }
-    }
-
-    /// The plan of a [review](Setup::review) of a rebalance, whatever its verdict is.
-    ///
-    /// Prefer `review`, which also says whether the plan is safe to carry out.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`PrefixMapping::rebalance`].
-    pub fn rebalance(&self) -> Result<Plan, RebalanceError> {
-        Ok(self.rebalanced()?.plan)
     }
 
     pub(crate) fn rebalanced(&self) -> Result<Review, RebalanceError> {

@@ -99,8 +99,8 @@ mod reports {
 
 mod review {
     use meta0::review::{
-        Advice, Concern, Confined, Drawback, Mistake, Objection, Proposal, Refusal, Review,
-        ReviewError, Safety, Setting, ToleranceDrop, Verdict, Wish, WorstLoss,
+        Advice, Concern, Confined, Drawback, Mistake, Objection, Proposal, Refusal, Relevance,
+        Review, ReviewError, Safety, Setting, ToleranceDrop, Verdict, Wish, WorstLoss,
     };
 }
 

@@ -65,6 +65,7 @@ impl ReplaceOptions {
     }
 }
 
+/// # Replace services
 impl PrefixMapping {
     /// A shorthand for [`PrefixMapping::replace_pairs`] with one pair.
     ///

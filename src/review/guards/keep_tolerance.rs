@@ -8,6 +8,9 @@ use crate::cluster::{Level, Rules, RulesError, Topology};
 use crate::impact::Harm;
 use crate::mapping::PrefixMapping;
 
+/// # Guards
+///
+/// The guide has [examples](crate::guide::guards).
 impl PrefixMapping {
     /// Adds caps, so that a plan keeps the losses of a level as harmless as they are now. Returns
     /// the rules and the topology to plan with.

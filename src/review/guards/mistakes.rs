@@ -78,10 +78,6 @@ pub enum Mistake {
     },
 }
 
-/// # Guards and what-ifs
-///
-/// The guide has examples of the [guards](crate::guide::guards) and the
-/// [questions](crate::guide::questions).
 impl PrefixMapping {
     /// Lists what looks like a mistake in the input of a plan. Call this first, and ask a person
     /// unless it is empty: the operations plan for any valid input.
