@@ -2,7 +2,7 @@
 //! bases are intact, so the time of a survey depends on this code.
 
 use super::Survey;
-use crate::mapping::{PrefixMapping, by_width, map_row};
+use crate::mapping::{PrefixMapping, by_width, distinct, map_row};
 use crate::planner::caps::{Caps, Tier};
 use crate::util::{Lists, MappingIndex, Place};
 
@@ -133,9 +133,9 @@ impl Intact {
 }
 
 fn bases_by_name(mapping: &PrefixMapping) -> Lists<u16> {
-    let replicas = (0..=u16::MAX).zip(mapping.rows()).flat_map(|(base, row)| {
-        itertools::Itertools::dedup(row.iter()).map(move |name| (name.index(), base))
-    });
+    let replicas = (0..=u16::MAX)
+        .zip(mapping.rows())
+        .flat_map(|(base, row)| distinct(row).map(move |name| (name.index(), base)));
     Lists::sorted(mapping.boxed_names().len(), replicas, 0)
 }
 

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::namespace::{
-    Damage, Deletion, Fate, Namespace, RDIRS, Request, Sequel, Server, Settings, container_name,
+    Deletion, Fate, Namespace, RDIRS, Request, Sequel, Server, Settings, container_name,
 };
 use crate::notation::{digits, filled};
 use crate::program::{complaint, meta0, program};
