@@ -12,8 +12,8 @@ use crate::util::{Shown, Uncompared, padded, serialize_object};
 
 /// The load of a service and its band, in bases.
 ///
-/// This has everything that a table shows of a service. Prints as
-/// `10.0.0.1:6001: 12, expected 10..11`.
+/// This has everything that a table shows of a service. Prints as `10.0.0.1:6001: 12, expected
+/// 10..11`. The index of the service and its unscaled weight are left out.
 ///
 /// Serializes as an object with `addr`, `location`, `score`, `up`, `load`, `floor` and `ceil`. It
 /// also has `weight` if services differ in [weight](Service::with_weight), and `max_load` if the

@@ -11,7 +11,7 @@ use super::inspection::{Findings, UnknownName};
 use super::load::{DomainLoad, ServiceLoad};
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::placement::{Band, Shares, Unsatisfiable};
-use crate::util::{plural, serialize_object};
+use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 
 /// The result of [`PrefixMapping::check`](crate::PrefixMapping::check).
 ///
@@ -90,7 +90,7 @@ use crate::util::{plural, serialize_object};
 /// assert_eq!((proof.wanted, proof.capacity), (2, 1));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct CheckReport {
     breaches: Breaches,
     tolerated: [Option<u32>; 4],
@@ -100,6 +100,32 @@ pub struct CheckReport {
     domain_loads: Arc<[Vec<DomainLoad>; 4]>,
     domains_outside_band: Option<u64>,
     unsatisfiable: Option<Unsatisfiable>,
+}
+
+impl fmt::Debug for CheckReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self {
+            breaches,
+            tolerated,
+            loads,
+            outside_band,
+            domain_loads,
+            domains_outside_band,
+            unsatisfiable,
+        } = self;
+        debug_struct!(
+            f,
+            CheckReport {
+                breaches,
+                tolerated,
+                loads: Brief(loads.iter()),
+                outside_band,
+                domain_loads: each_brief(domain_loads),
+                domains_outside_band,
+                unsatisfiable
+            }
+        )
+    }
 }
 
 impl CheckReport {

@@ -5,6 +5,7 @@
 
 use std::array;
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::{Serialize, Serializer};
 
@@ -12,7 +13,7 @@ use super::shape::Path;
 use crate::cluster::{Base, Digits, Level, Rules, Topology};
 use crate::mapping::{PrefixMapping, with_rows};
 use crate::placement::Shares;
-use crate::util::{MappingIndex, Place, serialize_object};
+use crate::util::{Brief, MappingIndex, Place, debug_struct, serialize_object};
 
 /// The bases of a mapping whose replicas are closer together than those of a bootstrap.
 ///
@@ -21,7 +22,8 @@ use crate::util::{MappingIndex, Place, serialize_object};
 /// - A base is *confined* at a level if all its replicas that are up are in one domain. The loss of
 ///   this domain is more than an outage: it leaves no copy of the base.
 ///
-/// Serializes as an object with the number `crowded`, and the numbers `confined` by level.
+/// Serializes as an object with the number `crowded`, and the numbers `confined` by level. The list
+/// of the crowded bases is left out.
 ///
 /// # Examples
 ///
@@ -46,10 +48,17 @@ use crate::util::{MappingIndex, Place, serialize_object};
 /// assert_eq!(mapping.bases_more_crowded_than(&after, &sites, rules).len(), 16);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Spread {
     pub(super) crowded: Vec<Base>,
     confined: [u64; 4],
+}
+
+impl fmt::Debug for Spread {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { crowded, confined } = self;
+        debug_struct!(f, Spread { crowded: Brief(crowded), confined })
+    }
 }
 
 impl Spread {

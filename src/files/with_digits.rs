@@ -37,7 +37,8 @@ use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::util::distinct;
 
-/// Writes a mapping with its digits.
+/// Writes a mapping with its digits. Its [replaced names](PrefixMapping::replaced_names) are left
+/// out, as equality ignores them.
 ///
 /// # Errors
 ///

@@ -27,7 +27,7 @@ use std::{fmt, mem};
 
 use self::rows::{are_rows_sorted, sort_rows, without_empty_cells};
 use crate::cluster::{Base, Digits};
-use crate::util::{MappingIndex, renumbered};
+use crate::util::{Brief, MappingIndex, debug_struct, renumbered};
 
 pub use assign::AssignError;
 pub use json::{JsonError, SyntaxError};
@@ -70,7 +70,7 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 #[doc(alias = "Meta0PrefixMapping")]
 #[doc(alias = "MetaMapping")]
 #[doc(alias = "placement")]
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 #[must_use = "this is a new mapping: no other one has changed"]
 pub struct PrefixMapping {
     // Invariants:
@@ -88,6 +88,17 @@ pub struct PrefixMapping {
     digest: OnceLock<u64>,
     /// Old names that were replaced by addresses, with these addresses.
     replaced: Vec<Alias>,
+}
+
+impl fmt::Debug for PrefixMapping {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let rows = self.iter().map(|(base, services)| (base.to_string(), services));
+        // The digest tells large mappings apart.
+        debug_struct!(
+            f,
+            PrefixMapping { digits: self.digits, digest: self.digest(), bases: Brief(rows) }
+        )
+    }
 }
 
 impl PrefixMapping {

@@ -15,7 +15,7 @@ use crate::placement::{Band, Unsatisfiable};
 use crate::plan::Plan;
 use crate::planner::{Broken, Freed, RebalanceError, Replacement, Role, Solution, Survey, Task};
 use crate::proof::Goal;
-use crate::util::{MappingIndex, Shown, plural};
+use crate::util::{Brief, MappingIndex, Shown, debug_struct, plural};
 
 impl PrefixMapping {
     /// Plans to take bases off some services, and moves nothing else.
@@ -213,7 +213,7 @@ fn stuck_groups(task: &Task<'_>, survey: &Survey<'_>) -> Vec<Stuck> {
 }
 
 /// Bases with freed replicas that no service can take, all for the same reason.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stuck {
     /// The number of freed replicas of each base.
@@ -225,6 +225,13 @@ pub struct Stuck {
     pub beside: Vec<String>,
     /// The bases, in ascending order.
     pub bases: Vec<Base>,
+}
+
+impl fmt::Debug for Stuck {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { freed, room, beside, bases } = self;
+        debug_struct!(f, Stuck { freed, room, beside, bases: Brief(bases) })
+    }
 }
 
 /// The reason why there is no plan.
@@ -256,7 +263,7 @@ pub struct Stuck {
 /// assert_eq!(stuck[0].beside, ["b"]);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum DecommissionError {
     /// The remaining services can't satisfy the rules. The field has the proof.
@@ -337,6 +344,27 @@ pub enum DecommissionError {
         /// The base of the freed replica.
         base: Base,
     },
+}
+
+impl fmt::Debug for DecommissionError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unsatisfiable(proof) => f.debug_tuple("Unsatisfiable").field(proof).finish(),
+            Self::NowhereToGo { stuck } => debug_struct!(f, NowhereToGo { stuck: Brief(stuck) }),
+            Self::Declined { base, candidates } => debug_struct!(f, Declined { base, candidates }),
+            Self::UnknownService { service } => debug_struct!(f, UnknownService { service }),
+            Self::AmbiguousService { service, address, located } => {
+                debug_struct!(f, AmbiguousService { service, address, located })
+            }
+            Self::NotHeld { base } => debug_struct!(f, NotHeld { base }),
+            Self::OtherDigits { base, digits } => debug_struct!(f, OtherDigits { base, digits }),
+            Self::TooManyReplicas { replicas, digits } => {
+                debug_struct!(f, TooManyReplicas { replicas, digits })
+            }
+            Self::TooManyNames { count } => debug_struct!(f, TooManyNames { count }),
+            Self::Stranded { base } => debug_struct!(f, Stranded { base }),
+        }
+    }
 }
 
 impl DecommissionError {

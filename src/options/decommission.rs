@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Base, Rules, Tolerance, short_names};
-use crate::util::{WordError, read_word};
+use crate::util::{Brief, WordError, debug_struct, read_word};
 
 /// How a decommission chooses the new service of each freed replica, among those that the rules
 /// allow.
@@ -83,7 +83,7 @@ impl FromStr for Strategy {
 /// assert_eq!(options.get_bases().map(<[Base]>::len), Some(2));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct DecommissionOptions {
     pub(crate) rules: Rules,
@@ -94,6 +94,23 @@ pub struct DecommissionOptions {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) hold: Vec<String>,
     pub(crate) strategy: Strategy,
+}
+
+impl fmt::Debug for DecommissionOptions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { rules, tolerance, bases, drain, hold, strategy } = self;
+        debug_struct!(
+            f,
+            DecommissionOptions {
+                rules,
+                tolerance,
+                bases: bases.as_ref().map(Brief),
+                drain: Brief(drain),
+                hold: Brief(hold),
+                strategy
+            }
+        )
+    }
 }
 
 impl DecommissionOptions {

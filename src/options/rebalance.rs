@@ -1,10 +1,12 @@
 //! The options of a rebalance.
 
 use std::collections::BTreeSet;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Base, Rules, Tolerance, short_names};
+use crate::util::{Brief, debug_struct};
 
 /// Options of [`PrefixMapping::rebalance`](crate::PrefixMapping::rebalance): the rules and the
 /// restrictions.
@@ -50,7 +52,7 @@ use crate::cluster::{Base, Rules, Tolerance, short_names};
 /// ```
 ///
 /// [`Plan::shortfall`]: crate::Plan::shortfall
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RebalanceOptions {
     pub(crate) rules: Rules,
@@ -67,6 +69,34 @@ pub struct RebalanceOptions {
     /// made. A review finds such bases again, since the services can have changed.
     #[serde(with = "short_names", skip_serializing_if = "Vec::is_empty")]
     pub(crate) immovable_bases: Vec<Base>,
+}
+
+impl fmt::Debug for RebalanceOptions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self {
+            rules,
+            tolerance,
+            drain,
+            hold,
+            hold_bases,
+            max_moves,
+            max_moves_per_base,
+            immovable_bases,
+        } = self;
+        debug_struct!(
+            f,
+            RebalanceOptions {
+                rules,
+                tolerance,
+                drain: Brief(drain),
+                hold: Brief(hold),
+                hold_bases: Brief(hold_bases),
+                max_moves,
+                max_moves_per_base,
+                immovable_bases: Brief(immovable_bases)
+            }
+        )
+    }
 }
 
 impl RebalanceOptions {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::filling::fair_shares;
 use super::room::{Room, Unsatisfiable};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
-use crate::util::padded;
+use crate::util::{Brief, debug_struct, each_brief, padded};
 
 /// The cap of a domain in which a base may have any number of replicas.
 pub(super) const NO_CAP: u16 = u16::MAX;
@@ -85,7 +85,7 @@ impl fmt::Display for Band {
 /// assert_eq!([5, 6, 13].map(|load| bands[0].distance(load)), [1, 0, 3]);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Shares {
     services: Vec<Ratio>,
     /// By level and domain.
@@ -94,6 +94,22 @@ pub struct Shares {
     max_loads: Vec<u64>,
     bases: u64,
     tolerance: Tolerance,
+}
+
+impl fmt::Debug for Shares {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { services, domains, max_loads, bases, tolerance } = self;
+        debug_struct!(
+            f,
+            Shares {
+                services: Brief(services),
+                domains: each_brief(domains),
+                max_loads: Brief(max_loads),
+                bases,
+                tolerance
+            }
+        )
+    }
 }
 
 impl Shares {

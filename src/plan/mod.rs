@@ -34,12 +34,14 @@ mod position;
 mod schedule;
 mod shortfall;
 
+use std::fmt;
+
 use schedule::{Capacity, Schedule};
 
 use crate::cluster::{Base, Digits};
 use crate::mapping::{Alias, PrefixMapping, RawChange};
 use crate::proof::{Certificate, Goal};
-use crate::util::{PlanIndex, distinct_sorted};
+use crate::util::{Brief, PlanIndex, debug_struct, distinct_sorted};
 
 pub use apply::ApplyError;
 pub use course::WithoutSteps;
@@ -64,7 +66,8 @@ pub(crate) use settings::Settings;
 ///    A diff has no rules.
 /// 3. A plan applies only to the mapping that has its digest.
 ///
-/// Prints as one line. Counts are computed on each call.
+/// Prints as one line. Counts are computed on each call. Serde reads and writes a plan file, which
+/// lacks the [shortfall](Plan::shortfall).
 ///
 /// | question | methods |
 /// |---|---|
@@ -74,7 +77,7 @@ pub(crate) use settings::Settings;
 /// | How is it carried out? | [`Run`](crate::run::Run), [`partial`](Plan::partial), [`rollback`](Plan::rollback), [`steps`](Plan::steps), [`cross_site_copies`](Plan::cross_site_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_wave`](Plan::max_per_wave) |
 /// | How is it stored? | [`to_json`](Plan::to_json), [`from_json`](Plan::from_json), [`read_json`](Plan::read_json), [`write_json`](Plan::write_json) |
 /// | How much is done, and how does it continue? | [`progress`](Plan::progress), [`rest_on`](Plan::rest_on), [`undo_on`](Plan::undo_on), [`split_at`](Plan::split_at) |
-#[derive(Debug, Clone, Eq)]
+#[derive(Clone, Eq)]
 #[must_use = "a plan changes nothing until it is applied or carried out"]
 pub struct Plan {
     digits: Digits,
@@ -98,6 +101,29 @@ pub struct Plan {
     namespace: Option<Box<str>>,
     proof: Option<Box<Proof>>,
     shortfall: Option<Box<Shortfall>>,
+}
+
+impl fmt::Debug for Plan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct!(
+            f,
+            Plan {
+                digits: self.digits,
+                changes: Brief(self.changes().map(|change| change.to_string())),
+                wave_ends: Brief(&self.ends),
+                before: self.before,
+                after: self.after,
+                aliases: Brief(&self.aliases),
+                settings: self.settings,
+                origin: self.origin,
+                has_copies: self.has_copies,
+                starting_empty: Brief(&self.starting_empty),
+                namespace: self.namespace,
+                proof: self.proof,
+                shortfall: self.shortfall.as_ref().map(ToString::to_string)
+            }
+        )
+    }
 }
 
 /// The source of a plan.

@@ -8,13 +8,14 @@ use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::plan::position::{Position, Stage};
 use crate::plan::{ApplyError, Plan};
-use crate::util::{first_few, grouped, plural};
+use crate::util::{Brief, debug_struct, first_few, grouped, plural};
 
 /// How much of a plan is done. [`Plan::progress`] returns it.
 ///
-/// Prints as one line: `10 of 40 changes done: wave 3 of 5 has made 1 of 9 changes`.
-/// Serializes as an object of its numbers. Foreign bases are named by their first prefix.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+/// Prints as one line: `10 of 40 changes done: wave 3 of 5 has made 1 of 9 changes`. Serializes as
+/// an object of its numbers. Foreign bases are named by their first prefix. The error for a mapping
+/// that doesn't fit the plan is left out.
+#[derive(Clone, PartialEq, Eq, Serialize)]
 pub struct Progress {
     waves: usize,
     waves_done: usize,
@@ -29,6 +30,38 @@ pub struct Progress {
     /// is at fault for the foreign bases.
     #[serde(skip)]
     misfit: Option<ApplyError>,
+}
+
+impl fmt::Debug for Progress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self {
+            waves,
+            waves_done,
+            next_done,
+            next_open,
+            changes,
+            done,
+            open,
+            foreign,
+            elsewhere_changed,
+            misfit,
+        } = self;
+        debug_struct!(
+            f,
+            Progress {
+                waves,
+                waves_done,
+                next_done,
+                next_open,
+                changes,
+                done,
+                open,
+                foreign: Brief(foreign),
+                elsewhere_changed,
+                misfit
+            }
+        )
+    }
 }
 
 /// # Progress, rest and undo

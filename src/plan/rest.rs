@@ -23,6 +23,7 @@
 //! most the number of completed moves, and the bound that the rest claims is still true.
 
 use std::borrow::Cow;
+use std::fmt;
 
 use thiserror::Error;
 
@@ -32,7 +33,7 @@ use super::{ApplyError, Digests, Origin, Plan};
 use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::proof::Goal;
-use crate::util::{PlanIndex, distinct_sorted, plural};
+use crate::util::{Brief, PlanIndex, debug_struct, distinct_sorted, plural};
 
 impl Plan {
     /// Splits the plan after the first `waves` waves. `mapping` is the one before the plan.
@@ -300,7 +301,7 @@ impl Plan {
 }
 
 /// The reason why a plan can't be continued or undone from a mapping.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum RestError {
     /// The mapping has other digits than the plan.
@@ -320,4 +321,14 @@ pub enum RestError {
     /// Replicas that the plan doesn't change have changed.
     #[error("{CHANGED_ELSEWHERE}: make a new plan from the current mapping")]
     ChangedElsewhere,
+}
+
+impl fmt::Debug for RestError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::OtherDigits { plan, mapping } => debug_struct!(f, OtherDigits { plan, mapping }),
+            Self::Foreign { bases } => debug_struct!(f, Foreign { bases: Brief(bases) }),
+            Self::ChangedElsewhere => f.write_str("ChangedElsewhere"),
+        }
+    }
 }

@@ -3,13 +3,15 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
 
 use super::Plan;
 use crate::cluster::{Service, Topology};
+use crate::util::{Brief, debug_struct};
 
 /// The settings of the topology that a plan was made for.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Settings {
     /// The services with a weight other than 1, by address. Empty if all services have the same
     /// weight, since only proportions count.
@@ -18,6 +20,16 @@ pub(crate) struct Settings {
     pub(super) max_loads: BTreeMap<Box<str>, NonZeroU32>,
     /// By the name of the domain.
     pub(super) caps: BTreeMap<Box<str>, NonZeroU16>,
+}
+
+impl fmt::Debug for Settings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { weights, max_loads, caps } = self;
+        debug_struct!(
+            f,
+            Settings { weights: Brief(weights), max_loads: Brief(max_loads), caps: Brief(caps) }
+        )
+    }
 }
 
 impl Settings {

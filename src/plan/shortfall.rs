@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::check::CheckReport;
 use crate::cluster::Base;
 use crate::proof::Budget;
-use crate::util::{Shown, first_few, plural};
+use crate::util::{Brief, Shown, debug_struct, first_few, plural};
 
 /// The maximum number of held services that the text names.
 const MAX_NAMED_SERVICES: usize = 3;
@@ -16,13 +16,23 @@ const MAX_NAMED_SERVICES: usize = 3;
 ///
 /// Prints as one line, with the reasons. Serializes as an object with the keys `report`, `held`,
 /// `held_bases`, `moves` and `budget`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize)]
 pub struct Shortfall {
     pub(crate) report: CheckReport,
     pub(crate) held: Vec<String>,
     pub(crate) held_bases: Vec<Base>,
     pub(crate) moves: usize,
     pub(crate) budget: Option<Budget>,
+}
+
+impl fmt::Debug for Shortfall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { report, held, held_bases, moves, budget } = self;
+        debug_struct!(
+            f,
+            Shortfall { report, held: Brief(held), held_bases: Brief(held_bases), moves, budget }
+        )
+    }
 }
 
 impl Shortfall {

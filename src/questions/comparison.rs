@@ -48,7 +48,7 @@ pub struct Comparison {
 /// A cluster under some rules: the plan that leads there, and a check of the mapping after it.
 ///
 /// Prints as the plan and the rules. Serializes as an object with the keys `rules`, `moves`,
-/// `removals`, `lower_bound`, `report` and `warnings`.
+/// `removals`, `lower_bound`, `report` and `warnings`. The changes of the plan are left out.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outlook {
     rules: Rules,

@@ -14,7 +14,7 @@ use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::questions::comparison::Outlook;
 use crate::review::Review;
-use crate::util::{padded, plural, serialize_object};
+use crate::util::{Brief, debug_struct, padded, plural, serialize_object};
 
 /// The options of [`PrefixMapping::lose`].
 ///
@@ -118,7 +118,8 @@ impl fmt::Display for WeakenedBase {
 
 /// The effects of the loss of some services.
 ///
-/// Made by [`PrefixMapping::lose`]. Prints as a short text. Serializes as an object:
+/// Made by [`PrefixMapping::lose`]. Prints as a short text. Serde leaves out the plan. It writes an
+/// object:
 ///
 /// | key | value |
 /// |---|---|
@@ -152,7 +153,7 @@ impl fmt::Display for WeakenedBase {
 /// assert_eq!(loss.after().and_then(|after| after.tolerated(Level::Host)), Some(1));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Loss {
     services: Vec<String>,
     /// The number of replicas that the rules want.
@@ -161,6 +162,23 @@ pub struct Loss {
     before: CheckReport,
     meanwhile: CheckReport,
     takeover: Option<Outlook>,
+}
+
+impl fmt::Debug for Loss {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { services, wanted, bases, before, meanwhile, takeover } = self;
+        debug_struct!(
+            f,
+            Loss {
+                services: Brief(services),
+                wanted,
+                bases: Brief(bases),
+                before,
+                meanwhile,
+                takeover
+            }
+        )
+    }
 }
 
 impl Loss {

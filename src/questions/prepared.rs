@@ -1,5 +1,7 @@
 //! Many plans for one mapping, which share the survey of its bases.
 
+use std::fmt;
+
 use crate::cluster::{Rules, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
@@ -38,11 +40,16 @@ use crate::proof::Goal;
 /// assert_eq!(moves.iter().max(), Some(&(110, "s6")));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug)]
 pub struct Prepared<'a> {
     mapping: &'a PrefixMapping,
     /// `None` if the rules can't be satisfied, or if services are put-locked.
     baseline: Option<Baseline>,
+}
+
+impl fmt::Debug for Prepared<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Prepared").field("mapping", self.mapping).finish_non_exhaustive()
+    }
 }
 
 impl PrefixMapping {

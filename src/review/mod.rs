@@ -67,6 +67,8 @@ pub use guards::{Confined, Mistake, Safety, ToleranceDrop, WorstLoss};
 pub use setting::Setting;
 pub use wish::Wish;
 
+use std::fmt;
+
 use serde::{Serialize, Serializer};
 
 pub(crate) use self::guards::Exposure;
@@ -75,13 +77,14 @@ use crate::cluster::{Base, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::plan::Plan;
-use crate::util::serialize_object;
+use crate::util::{Brief, serialize_object};
 
 /// A plan, and all that a person should know before it is carried out.
 ///
 /// Serializes as an object with the keys `verdict`, `mistakes`, `drawbacks`, `advice`, `safety` and
-/// `plan`. The last one has the content of a plan file.
-#[derive(Debug, Clone)]
+/// `plan`. The last one has the content of a plan file. `after`, `wish`, `topology` and `options`
+/// are left out, and so are the reviews of the advice.
+#[derive(Clone)]
 #[non_exhaustive]
 pub struct Review {
     /// What looks like a mistake in the input. Ask a person unless this is empty.
@@ -116,6 +119,20 @@ pub struct Review {
     blocked: usize,
     /// Whether the plan takes locked services as unlocked.
     needs_unlocking: bool,
+}
+
+impl fmt::Debug for Review {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let drawbacks = self.drawbacks.iter().map(|drawback| &drawback.text);
+        let advice = self.advice.iter().map(|advice| &advice.proposal);
+        f.debug_struct("Review")
+            .field("verdict", &self.verdict)
+            .field("plan", &self.plan.to_string())
+            .field("mistakes", &self.mistakes)
+            .field("drawbacks", &Brief(drawbacks))
+            .field("advice", &Brief(advice))
+            .finish_non_exhaustive()
+    }
 }
 
 impl Review {

@@ -1,6 +1,7 @@
 //! Small tools that know nothing about clusters: typed indices, lists, and parts of messages and of
 //! JSON.
 
+mod debug;
 #[cfg(test)]
 pub(crate) mod depth;
 mod index;
@@ -11,6 +12,7 @@ mod uncompared;
 
 pub use text::WordError;
 
+pub(crate) use debug::{Brief, debug_struct, each_brief};
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};

@@ -19,6 +19,7 @@ mod rebalance;
 #[cfg(feature = "cli")]
 mod cli;
 mod cluster;
+mod debug;
 mod examples;
 mod mapping;
 mod placement;

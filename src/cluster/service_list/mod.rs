@@ -16,7 +16,7 @@ use serde_json::Value;
 use self::fields::{Field, Fields, other_type};
 use super::location::Location;
 use super::service::Service;
-use crate::util::{LIMIT, byte_offset};
+use crate::util::{Brief, LIMIT, byte_offset, debug_struct};
 
 pub use error::ServiceListError;
 
@@ -137,13 +137,23 @@ impl<'de> Visitor<'de> for ListVisitor {
 /// scores.
 ///
 /// [`Topology::new`](crate::Topology::new) takes a list as it is.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Clone, PartialEq, Eq, Default)]
 pub struct ServiceList {
     services: Vec<Service>,
     passed_over: usize,
     /// The number of skipped services of each type.
     other_types: BTreeMap<String, usize>,
     without_score: usize,
+}
+
+impl fmt::Debug for ServiceList {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { services, passed_over, other_types, without_score } = self;
+        debug_struct!(
+            f,
+            ServiceList { services: Brief(services), passed_over, other_types, without_score }
+        )
+    }
 }
 
 impl ServiceList {

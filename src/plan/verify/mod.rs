@@ -25,7 +25,7 @@ use crate::util::Shown;
 /// The verified facts about a plan. [`Plan::verify`] returns them.
 ///
 /// Prints as three lines: the plan, its result, and what is proven. Serializes as an object with
-/// the keys `moves`, `lower_bound`, `report` and `budget`.
+/// the keys `moves`, `lower_bound`, `report` and `budget`. The line about the plan is left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Verified {
     #[serde(skip)]

@@ -67,7 +67,7 @@ use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
-use crate::util::{Shown, Written};
+use crate::util::{Brief, Shown, Written, debug_struct};
 
 /// The cost of a replica outside the band of a service. `src/planner/flow/mod.rs` proves that these
 /// weights rank the loads of services first, then those of domains, then moves.
@@ -116,7 +116,7 @@ const MAX_NUMBER: i64 = 1 << 60;
 /// assert_eq!(plan.moves(), 192);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Certificate {
     #[serde(deserialize_with = "read_root")]
@@ -131,6 +131,23 @@ pub struct Certificate {
     volume: NamedNumbers,
     #[serde(deserialize_with = "read_named")]
     service: NamedNumbers,
+}
+
+impl fmt::Debug for Certificate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { root, site, rack, host, volume, service } = self;
+        debug_struct!(
+            f,
+            Certificate {
+                root,
+                site: Brief(site),
+                rack: Brief(rack),
+                host: Brief(host),
+                volume: Brief(volume),
+                service: Brief(service)
+            }
+        )
+    }
 }
 
 /// Numbers by name. Zeros are left out.

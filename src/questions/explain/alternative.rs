@@ -14,7 +14,7 @@ use crate::util::Shown;
 /// A service that a base is not on, with the reason, and the number of moves that it would take.
 ///
 /// Prints as `10.0.0.2:6001: at most 1 in host host1; 1 move, from 10.0.0.1:6001`. Serializes as an
-/// object with `addr`, `location`, `obstacle` and `cost`.
+/// object with `addr`, `location`, `obstacle` and `cost`. The index of the service is left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Alternative {
     #[serde(skip)]

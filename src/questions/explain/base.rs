@@ -11,7 +11,7 @@ use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::planner::RebalanceError;
-use crate::util::serialize_object;
+use crate::util::{Brief, debug_struct, serialize_object};
 
 /// Why a base is on its services, and not on others.
 ///
@@ -49,12 +49,22 @@ use crate::util::serialize_object;
 /// assert_eq!(base.alternatives()[0].cost(), &Cost::OneMove { instead_of: Some("a".to_owned()) });
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct ExplainedBase {
     base: Base,
     is_sound: bool,
     replicas: Vec<Replica>,
     alternatives: Vec<Alternative>,
+}
+
+impl fmt::Debug for ExplainedBase {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { base, is_sound, replicas, alternatives } = self;
+        debug_struct!(
+            f,
+            ExplainedBase { base, is_sound, replicas, alternatives: Brief(alternatives) }
+        )
+    }
 }
 
 impl ExplainedBase {

@@ -12,7 +12,7 @@ use crate::mapping::{PrefixMapping, distinct};
 use crate::options::RebalanceOptions;
 use crate::placement::Band;
 use crate::planner::{RebalanceError, Selection};
-use crate::util::{Shown, padded, plural};
+use crate::util::{Brief, Shown, debug_struct, padded, plural};
 
 /// The maximum number of partners that are printed.
 const SHOWN_PARTNERS: usize = 8;
@@ -48,7 +48,7 @@ const SHOWN_PARTNERS: usize = 8;
 /// assert!(load.partners().iter().all(|partner| partner.bases() == 12));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize)]
 pub struct ExplainedLoad {
     name: String,
     level: Option<Level>,
@@ -60,6 +60,28 @@ pub struct ExplainedLoad {
     portions: Vec<Portion>,
     bases: Vec<Base>,
     partners: Vec<Partner>,
+}
+
+impl fmt::Debug for ExplainedLoad {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { name, level, state, load, unavailable, share, band, portions, bases, partners } =
+            self;
+        debug_struct!(
+            f,
+            ExplainedLoad {
+                name,
+                level,
+                state,
+                load,
+                unavailable,
+                share,
+                band,
+                portions,
+                bases: Brief(bases),
+                partners: Brief(partners)
+            }
+        )
+    }
 }
 
 /// Another service that holds some of the same bases.

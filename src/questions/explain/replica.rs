@@ -11,7 +11,7 @@ use crate::util::Shown;
 /// A service of a base.
 ///
 /// Prints as `10.0.0.1:6001 (rack1.host1.disk1), available`. Serializes as an object with `addr`,
-/// `location`, `state` and `held`.
+/// `location`, `state` and `held`. The index of the service is left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Replica {
     #[serde(rename = "addr")]

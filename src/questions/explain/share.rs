@@ -21,8 +21,8 @@ use crate::placement::{FullDomain, Room};
 /// Domains of the rules' level get equal parts, as far as the rules allow. The services of such a
 /// domain get parts in proportion to their [weights](crate::Service::with_weight).
 ///
-/// Prints as
-/// `48 replicas for 3 racks, 12 here, with at most 1 in rack r1; up to 18 each elsewhere`.
+/// Prints as `48 replicas for 3 racks, 12 here, with at most 1 in rack r1; up to 18 each
+/// elsewhere`. The unscaled weight is left out.
 ///
 /// Serializes as an object with `replicas`, `level` (null if they are divided among services),
 /// `among`, `water`, `share` and `full`. It also has `weight` and `weights` if the services differ

@@ -9,8 +9,8 @@ use crate::util::serialize_object;
 
 /// The outcome of a round of a [`Scenario`](super::Scenario).
 ///
-/// Serializes as an object with the keys `moves`, `lower_bound` (null if there is none),
-/// `minimal`, `report`, `verdict` and `drawbacks`.
+/// Serializes as an object with the keys `moves`, `lower_bound` (null if there is none), `minimal`,
+/// `report`, `verdict` and `drawbacks`. The plans are left out.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     pub(super) plans: Vec<Plan>,

@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::cluster::{Base, Digits, Topology, generate_prefixes};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
-use crate::util::{Shown, first_few, grouped, plural};
+use crate::util::{Brief, Shown, debug_struct, first_few, grouped, plural};
 
 /// The number of bases or services that a message names.
 const SHOWN: usize = 4;
@@ -16,7 +16,7 @@ const SHOWN: usize = 4;
 /// A property of valid input that is probably not meant.
 ///
 /// Prints as a sentence. Serializes as an object with `kind` and the fields of the variant.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Mistake {
@@ -76,6 +76,26 @@ pub enum Mistake {
         /// The name of the method that has set it.
         setting: &'static str,
     },
+}
+
+impl fmt::Debug for Mistake {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::MissingBases { bases, complete_with } => {
+                debug_struct!(f, MissingBases { bases: Brief(bases), complete_with })
+            }
+            Self::FewerDigits { fits, digits } => debug_struct!(f, FewerDigits { fits, digits }),
+            Self::OtherReplicas { replicas, bases, all } => {
+                debug_struct!(f, OtherReplicas { replicas, bases, all })
+            }
+            Self::UnknownServices { services, replicas, all } => {
+                debug_struct!(f, UnknownServices { services: Brief(services), replicas, all })
+            }
+            Self::DeadBases { bases } => debug_struct!(f, DeadBases { bases: Brief(bases) }),
+            Self::HeldBase { base } => debug_struct!(f, HeldBase { base }),
+            Self::IgnoredSetting { setting } => debug_struct!(f, IgnoredSetting { setting }),
+        }
+    }
 }
 
 impl PrefixMapping {

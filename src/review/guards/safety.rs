@@ -24,6 +24,7 @@ const EXAMPLES: usize = 3;
 /// The ways in which a plan makes a cluster less safe. [`Plan::safety`] finds them.
 ///
 /// Prints as a line for each, or as `as safe as before`. Serializes as an object with its fields.
+/// The checks before and after the plan are left out.
 ///
 /// # Examples
 ///

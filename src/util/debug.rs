@@ -1,0 +1,43 @@
+//! `Debug` for values that grow with the cluster, so that `unwrap`, `dbg!` and logs stay readable.
+
+use std::fmt::{self, Debug};
+
+/// The length of the longest list that is printed in full: the replicas of a mapping with one digit.
+const MAX_FULL: usize = 48;
+
+/// The number of printed items of a longer list.
+const SHOWN: usize = 3;
+
+/// Prints a short list in full, and a long one as `[1, 2, 3, … 997 more]`.
+pub(crate) struct Brief<I>(pub(crate) I);
+
+impl<I: IntoIterator<Item: Debug> + Clone> Debug for Brief<I> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let length = self.0.clone().into_iter().count();
+        let shown = if length <= MAX_FULL { length } else { SHOWN };
+        let mut list = f.debug_list();
+        list.entries(self.0.clone().into_iter().take(shown));
+        if shown < length {
+            list.entry(&format_args!("… {} more", length - shown));
+        }
+        list.finish()
+    }
+}
+
+/// Applies [`Brief`] to each of several lists.
+pub(crate) fn each_brief<T, const N: usize>(lists: &[Vec<T>; N]) -> [Brief<&Vec<T>>; N] {
+    lists.each_ref().map(Brief)
+}
+
+/// Prints a struct or a variant as `derive(Debug)` does. A field is a variable, or has a value:
+/// `debug_struct!(f, Stuck { room, bases: Brief(bases) })`.
+macro_rules! debug_struct {
+    ($f:expr, $name:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => {
+        $f.debug_struct(stringify!($name))
+            $(.field(stringify!($field), &debug_struct!(@value $field $($value)?)))*
+            .finish()
+    };
+    (@value $field:ident) => { $field };
+    (@value $field:ident $value:expr) => { $value };
+}
+pub(crate) use debug_struct;
