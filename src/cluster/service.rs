@@ -25,6 +25,10 @@ use crate::util::{Shown, Uncompared, padded};
 /// Only `address` and `location` are required. Absent keys have the defaults of [`Service::new`],
 /// and keys with default values are not written, except `score`. An empty address is an error.
 ///
+/// Drains and rules files can add three keys, which equality ignores: `listed_score` (the score
+/// before a drain), `unscaled_weight`, and `own_weight` (false if a replacement may change the
+/// weight). The slots of the conscience are left out, since only the hint for a wrong name uses them.
+///
 /// To read the lists of the conscience or of OpenIO's command line, use
 /// [`read_services`](crate::read_services).
 ///
@@ -69,28 +73,18 @@ pub struct Service {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     max_load: Option<NonZeroU32>,
     /// The score before the service was drained. A drained service equals one with score 0.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "Uncompared::is_none")]
     listed_score: Uncompared<Option<NonZeroU32>>,
     /// The slots in the list of services, separated by commas.
     #[serde(skip)]
     slots: Uncompared<Option<Arc<str>>>,
-    #[serde(skip)]
-    weight_source: Uncompared<WeightSource>,
-    /// The number that `weight` was scaled from.
-    #[serde(skip)]
+    /// Whether the list or the rules state the weight. `None` if the weight shows it: in a list, 1
+    /// means that the service has no weight.
+    #[serde(default, skip_serializing_if = "Uncompared::is_none")]
+    own_weight: Uncompared<Option<bool>>,
+    /// The number that `weight` was scaled from, if they differ.
+    #[serde(default, skip_serializing_if = "Uncompared::is_none")]
     unscaled_weight: Uncompared<Option<DecimalWeight>>,
-}
-
-/// Where the weight of a service comes from.
-#[derive(Debug, Clone, Copy, Default)]
-enum WeightSource {
-    /// The list of services, in which 1 means that the service has no weight.
-    #[default]
-    List,
-    /// The rules file, in which 1 is a weight like any other.
-    Rules,
-    /// Neither the list nor the rules have a weight for the service.
-    Default,
 }
 
 const fn default_score() -> i64 {
@@ -167,7 +161,7 @@ impl Service {
             max_load: None,
             listed_score: Uncompared(None),
             slots: Uncompared(None),
-            weight_source: Uncompared::default(),
+            own_weight: Uncompared(None),
             unscaled_weight: Uncompared(None),
         }
     }
@@ -237,24 +231,31 @@ impl Service {
     #[must_use]
     pub const fn with_weight(mut self, weight: NonZeroU16) -> Self {
         self.weight = weight;
-        self.weight_source = Uncompared(WeightSource::List);
+        self.own_weight = Uncompared(None);
         self.unscaled_weight = Uncompared(None);
         self
     }
 
     /// Sets a weight that the rules name, even if it is 1.
     pub(crate) fn with_stated_weight(self, weight: NonZeroU16) -> Self {
-        Self { weight_source: Uncompared(WeightSource::Rules), ..self.with_weight(weight) }
+        Self {
+            own_weight: Uncompared((weight.get() == 1).then_some(true)),
+            ..self.with_weight(weight)
+        }
     }
 
     /// Sets the weight of a service that has none in the list or in the rules.
     pub(crate) fn with_default_weight(self, weight: NonZeroU16) -> Self {
-        Self { weight_source: Uncompared(WeightSource::Default), ..self.with_weight(weight) }
+        Self {
+            own_weight: Uncompared((weight.get() > 1).then_some(false)),
+            ..self.with_weight(weight)
+        }
     }
 
     /// Records the number that the weight was scaled from.
     pub(crate) fn with_unscaled_weight(self, number: DecimalWeight) -> Self {
-        Self { unscaled_weight: Uncompared(Some(number)), ..self }
+        let is_scaled = number.whole() != Some(self.weight.into());
+        Self { unscaled_weight: Uncompared(is_scaled.then_some(number)), ..self }
     }
 
     /// Sets the weight of another service as the default weight of this one.
@@ -265,10 +266,9 @@ impl Service {
     /// Whether the list or the rules state the weight. If not, the service inherits the weight of a
     /// service that it replaces.
     pub(crate) const fn has_own_weight(&self) -> bool {
-        match self.weight_source.0 {
-            WeightSource::List => self.weight.get() > 1,
-            WeightSource::Rules => true,
-            WeightSource::Default => false,
+        match self.own_weight.0 {
+            Some(is_own) => is_own,
+            None => self.weight.get() > 1,
         }
     }
 

@@ -24,7 +24,7 @@ impl Topology {
     /// each. They replace those that it had.
     ///
     /// The names are those of [`Domain::name`]. If [`Rules`] have a cap for the same domain, the
-    /// smaller one counts. Edits of the topology keep the caps, but serde writes only the services.
+    /// smaller one counts. Edits of the topology keep the caps, and so does serde.
     ///
     /// # Errors
     ///

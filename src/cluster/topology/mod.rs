@@ -6,13 +6,12 @@ mod error;
 mod hosts;
 mod limits;
 mod planned;
+mod stored;
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
-
-use serde::{Serialize, Serializer};
 
 use self::limits::NamedCaps;
 use super::location::{Level, Location};
@@ -29,8 +28,10 @@ pub(crate) use planned::{JoiningRules, service_label};
 /// A topology is a value: each edit returns a new one. A clone takes `O(services)`, and shares all
 /// strings and domains.
 ///
-/// With serde, it is written as the list of its services, which
-/// [`read_services`](crate::read_services) reads.
+/// With serde, a topology is the list of its services. If it has [caps](Topology::with_at_most), or
+/// values of a rules file for [planned services](Topology::imagine), the list ends with the entry
+/// `{"type": "rules", "at_most": …, "joining": …}`. [`read_services`](crate::read_services) reads
+/// the list too, but skips this entry. Equality compares the services and these rules.
 ///
 /// # Examples
 ///
@@ -52,7 +53,7 @@ pub(crate) use planned::{JoiningRules, service_label};
 /// assert_eq!(error.to_string(), "no service or location is named \"paris.rack7\"");
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, Eq)]
 pub struct Topology {
     // Invariants:
     // 1. `services` are ascending by address. No two have the same address or ID, and no ID is the
@@ -135,12 +136,6 @@ impl Places {
 
         self.domains[level.index()] = domains;
         self.domain_of[level.index()] = domain_of;
-    }
-}
-
-impl Serialize for Topology {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.services().serialize(serializer)
     }
 }
 

@@ -6,4 +6,5 @@ mod pattern;
 mod rules;
 mod rules_file;
 mod services;
+mod stored;
 mod topology;

@@ -354,5 +354,6 @@ fn a_written_topology_is_read_back_unchanged() {
         let Instance { topology, .. } = instance.with_put_locked();
         let json = serde_json::to_string(&topology).unwrap();
         assert_eq!(with_services(&topology, read(&json)), topology);
+        assert_eq!(serde_json::from_str::<meta0::Topology>(&json).unwrap(), topology);
     });
 }

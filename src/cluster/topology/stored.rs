@@ -1,0 +1,133 @@
+//! The content of a topology: what serde stores, equality compares, and `Debug` prints.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::num::{NonZeroU16, NonZeroU32};
+
+use serde::de::Error;
+use serde::ser::SerializeSeq;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::Value;
+
+use super::{JoiningRules, Topology};
+use crate::cluster::decimal_weight::DecimalWeight;
+use crate::cluster::location::Location;
+use crate::cluster::service::Service;
+use crate::util::Brief;
+
+/// What a topology has besides its services. Readers of services skip an entry of another type.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, tag = "type", rename = "rules")]
+struct RulesEntry {
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    at_most: BTreeMap<Box<str>, NonZeroU16>,
+    /// `None` if a planned service gets the values of most services.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    joining: Option<Joining>,
+}
+
+/// The values of [`JoiningRules`] that a planned service gets.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct Joining {
+    max_load: Option<NonZeroU32>,
+    max_loads: BTreeMap<String, NonZeroU32>,
+    weights: Vec<DomainWeight>,
+}
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+struct DomainWeight {
+    domain: String,
+    weight: NonZeroU16,
+    unscaled_weight: DecimalWeight,
+}
+
+impl RulesEntry {
+    fn of(topology: &Topology) -> Self {
+        Self { at_most: topology.named_caps().clone(), joining: Joining::of(topology) }
+    }
+
+    fn apply(self, topology: Topology) -> Topology {
+        let capped = topology.with_named_caps(self.at_most);
+        match self.joining {
+            Some(joining) => capped.with_joining_rules(joining.into_rules()),
+            None => capped,
+        }
+    }
+}
+
+impl Joining {
+    fn of(topology: &Topology) -> Option<Self> {
+        let JoiningRules { max_load, max_loads, weights } = topology.joining.0.as_deref()?;
+        if max_loads.is_empty() && weights.is_empty() && *max_load == topology.usual_max_load() {
+            return None;
+        }
+        let weights = weights.iter().map(|(domain, model)| DomainWeight {
+            domain: domain.clone(),
+            weight: model.weight(),
+            unscaled_weight: model.unscaled_weight(),
+        });
+        Some(Self { max_load: *max_load, max_loads: max_loads.clone(), weights: weights.collect() })
+    }
+
+    fn into_rules(self) -> JoiningRules {
+        let mut weights = BTreeMap::new();
+        for DomainWeight { domain, weight, unscaled_weight } in self.weights {
+            // Only the weight of a model counts.
+            let model = Service::new("model", Location::of_host("model"));
+            weights.insert(domain, model.with_weight(weight).with_unscaled_weight(unscaled_weight));
+        }
+        JoiningRules { max_load: self.max_load, max_loads: self.max_loads, weights }
+    }
+}
+
+impl Serialize for Topology {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let rules = RulesEntry::of(self);
+        if rules == RulesEntry::default() {
+            return self.services().serialize(serializer);
+        }
+        let mut list = serializer.serialize_seq(Some(self.services.len() + 1))?;
+        for service in self.services() {
+            list.serialize_element(service)?;
+        }
+        list.serialize_element(&rules)?;
+        list.end()
+    }
+}
+
+impl<'de> Deserialize<'de> for Topology {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let invalid =
+            |place, error| D::Error::custom(format_args!("entry {place} of the topology: {error}"));
+        let mut entries = Vec::<Value>::deserialize(deserializer)?;
+        let rules =
+            match entries.pop_if(|entry| entry.get("type").is_some_and(|kind| kind == "rules")) {
+                Some(entry) => {
+                    RulesEntry::deserialize(entry).map_err(|error| invalid(entries.len(), error))?
+                }
+                None => RulesEntry::default(),
+            };
+        let mut services = Vec::with_capacity(entries.len());
+        for (place, entry) in entries.into_iter().enumerate() {
+            services.push(Service::deserialize(entry).map_err(|error| invalid(place, error))?);
+        }
+        Ok(rules.apply(Self::new(services).map_err(D::Error::custom)?))
+    }
+}
+
+impl PartialEq for Topology {
+    fn eq(&self, other: &Self) -> bool {
+        self.services == other.services && RulesEntry::of(self) == RulesEntry::of(other)
+    }
+}
+
+impl fmt::Debug for Topology {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Topology")
+            .field("services", &Brief(self.services()))
+            .field("at_most", &Brief(self.named_caps()))
+            .field("joining", &Joining::of(self))
+            .finish()
+    }
+}

@@ -1,0 +1,58 @@
+//! A topology that goes through serde keeps what a rules file has given to it.
+
+use itertools::Itertools;
+use meta0::files::RulesFile;
+use meta0::{MissingLocation, Topology, read_services};
+use serde_json::json;
+
+use crate::notation::topology;
+
+fn with_rules(rules: &str) -> Topology {
+    let file: RulesFile = serde_json::from_str(rules).unwrap();
+    let services = json!(topology("a=r1.h1.d b=r2.h2.d c=r2.h3.d d=r2.h4.d")).to_string();
+    file.apply(&services, "{}").unwrap().topology
+}
+
+#[test]
+fn a_stored_topology_grows_like_its_original() {
+    let keys = [
+        r#""at_most": {"r1": 1}"#,
+        r#""max_load": {"r1": 9}"#,
+        r#""weight": {"r1": 1.5, "r2": 4.5}"#,
+    ];
+    for keys in keys.into_iter().powerset() {
+        let original = with_rules(&format!("{{{}}}", keys.join(","))).drained_named(["d"]).unwrap();
+        let json = json!(original).to_string();
+        let stored: Topology = serde_json::from_str(&json).unwrap();
+        assert_eq!(stored, original);
+        let list = read_services(&json, MissingLocation::Refuse).unwrap();
+        assert_eq!(list.services(), original.services());
+
+        // `Debug` also has the fields that equality ignores.
+        let grown =
+            |topology: &Topology| format!("{:?}", topology.imagine(["r1.h9.d".parse().unwrap()]));
+        assert_eq!(grown(&stored), grown(&original));
+    }
+}
+
+#[test]
+fn topologies_that_grow_differently_are_not_equal() {
+    for key in ["weight", "max_load"] {
+        let by_address = with_rules(&json!({key: {"a": 2}}).to_string());
+        let by_rack = with_rules(&json!({key: {"r1": 2}}).to_string());
+        assert_eq!(by_address.services(), by_rack.services());
+        assert_ne!(by_address, by_rack);
+        assert_eq!(json!(by_address), json!(by_address.services()));
+    }
+}
+
+#[test]
+fn an_invalid_entry_is_named() {
+    let service = json!({"address": "a", "location": "h.d"});
+    for entry in [json!(7), json!({"address": "b"}), json!({"type": "rules", "at_most": {"h": 0}})]
+    {
+        let error = serde_json::from_value::<Topology>(json!([service, entry])).unwrap_err();
+        assert!(error.to_string().starts_with("entry 1 "), "{error}");
+    }
+    assert!(serde_json::from_value::<Topology>(json!([service, service])).is_err());
+}
