@@ -11,7 +11,7 @@ use super::inspection::{Findings, UnknownName};
 use super::load::{DomainLoad, ServiceLoad};
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::placement::{Band, Shares, Unsatisfiable};
-use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
+use crate::util::{Brief, debug_struct, each_brief, map_of, plural, serialize_object};
 
 /// The result of [`PrefixMapping::check`](crate::PrefixMapping::check).
 ///
@@ -284,10 +284,10 @@ impl CheckReport {
     pub fn summary(&self) -> CheckSummary {
         CheckSummary {
             clean: self.is_clean(),
-            breaches: BreachKind::ALL.map(|kind| (kind, self.count(kind))).into(),
+            breaches: map_of(BreachKind::ALL.map(|kind| (kind, self.count(kind)))),
             outside_band: self.outside_band(),
             domains_outside_band: self.domains_outside_band(),
-            tolerated: Level::ALL.map(|level| (level, self.tolerated(level))).into(),
+            tolerated: map_of(Level::ALL.map(|level| (level, self.tolerated(level)))),
         }
     }
 
@@ -376,7 +376,7 @@ fn load_domains(
 impl Serialize for CheckReport {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let summary = self.summary();
-        let mut examples = BTreeMap::from(BreachKind::ALL.map(|kind| (kind, self.examples(kind))));
+        let mut examples = map_of(BreachKind::ALL.map(|kind| (kind, self.examples(kind))));
         examples.retain(|_, breaches| !breaches.is_empty());
         let domains = Level::ALL.map(|level| (level, self.domain_loads(level)));
         serialize_object!(serializer, {
@@ -387,7 +387,7 @@ impl Serialize for CheckReport {
             domains_outside_band: summary.domains_outside_band,
             tolerated: summary.tolerated,
             services: self.loads(),
-            domains: BTreeMap::from(domains),
+            domains: map_of(domains),
         })
     }
 }

@@ -73,7 +73,8 @@ impl Tolerated {
 /// `None` if it has no quorum already.
 pub(crate) fn withstands(sizes: &mut [usize], quorum: usize) -> Option<u32> {
     let mut spare = sizes.iter().sum::<usize>().checked_sub(quorum)?;
-    sizes.sort_unstable_by(|a, b| b.cmp(a));
+    sizes.sort_unstable();
+    sizes.reverse();
     let mut losses = 0;
     for &mut size in sizes {
         if size > spare {

@@ -18,7 +18,6 @@
 //! a base is on three of the units, or the heaviest pairs have units outside of `T`.
 
 use std::borrow::Cow;
-use std::cmp::Reverse;
 
 use super::exposure::{Exposure, SharedBase};
 use crate::util::Unit;
@@ -110,7 +109,8 @@ impl<'a> Pairs<'a> {
     /// For each `n` below `count`, half the total weight of the `n` heaviest pairs of a unit.
     pub(super) fn peaks(&self, unit: Unit, count: usize) -> Vec<u64> {
         let mut heaviest = self.halves(unit).into_owned();
-        heaviest.sort_unstable_by_key(|&half| Reverse(half));
+        heaviest.sort_unstable();
+        heaviest.reverse();
         heaviest.resize(count.saturating_sub(1), 0);
 
         let mut peaks = Vec::with_capacity(count);
@@ -136,7 +136,8 @@ fn half_in_larger_sets(exposure: &Exposure, base: usize, replicas: &mut Vec<usiz
     }
 
     // The smallest set that hurts the base has the units with the most replicas.
-    replicas.sort_unstable_by_key(|&in_unit| Reverse(in_unit));
+    replicas.sort_unstable();
+    replicas.reverse();
     let mut lost = 0;
     let mut smallest_set: u64 = 0;
     for &in_unit in replicas.iter() {

@@ -8,6 +8,7 @@ use std::ops::Range;
 
 use super::share::{NO_CAP, Shares};
 use crate::cluster::{CapRule, Level, Rules, Topology};
+use crate::util::sort_by_key;
 
 /// The caps that one rule sets at one level.
 #[derive(Debug, Clone)]
@@ -94,7 +95,7 @@ impl DomainCaps {
                 exclusive.extend(domains.filter(|tile| tile.most == 1));
             }
         }
-        exclusive.sort_by_key(|tile| tile.places.start);
+        sort_by_key(&mut exclusive, |tile| tile.places.start);
         exclusive
     }
 }

@@ -225,7 +225,7 @@ impl Plan {
     ) -> Self {
         let mut changes = std::mem::take(&mut self.changes);
         // The changes are in wave order, so a stable sort keeps the order within a base.
-        changes.sort_by_key(|change| change.base);
+        sort_by_base(&mut changes);
         // Senders matter only for a limit. They are chosen while the changes still ascend by base.
         let mut senders = (limit != usize::MAX).then(|| choose_senders(&self, &changes));
 
@@ -251,7 +251,7 @@ impl Plan {
         if !urgent_bases.is_empty() {
             for wave in 0..self.ends.len() {
                 let range = self.wave_range(wave);
-                self.changes[range].sort_unstable_by_key(|change| change.base);
+                sort_by_base(&mut self.changes[range]);
             }
         }
         self
@@ -275,4 +275,9 @@ fn marked_first<T: Copy>(items: &[T], marks: &[bool]) -> Vec<T> {
     let marked = items.iter().zip(marks).filter(|(_, is_marked)| **is_marked);
     let others = items.iter().zip(marks).filter(|(_, is_marked)| !**is_marked);
     marked.chain(others).map(|(item, _)| *item).collect()
+}
+
+/// A stable sort. In a generic function, it would be compiled for each caller.
+fn sort_by_base(changes: &mut [RawChange<PlanIndex>]) {
+    changes.sort_by_key(|change| change.base);
 }

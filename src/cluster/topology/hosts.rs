@@ -1,6 +1,6 @@
 //! The locations of old installations, which are bare host names.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{HashMap, HashSet};
 
 use super::Topology;
 use crate::cluster::location::{Level, Location};
@@ -59,7 +59,7 @@ impl Topology {
         locations: impl IntoIterator<Item = &'a Location>,
     ) -> Vec<Location> {
         let listed = self.services().iter().filter(|service| !service.is_imagined());
-        let volumes: Option<BTreeSet<_>> = listed.map(host_and_port).collect();
+        let volumes: Option<HashSet<_>> = listed.map(host_and_port).collect();
         let Some(mut taken) = volumes else { return locations.into_iter().cloned().collect() };
         let first_port = taken.iter().map(|&(_, port)| port).min().unwrap_or_default();
 
@@ -75,8 +75,8 @@ impl Topology {
 /// The services, each at `NAME.PORT` in place of its bare name. `None` unless all locations are
 /// bare names of hosts.
 fn with_ports_as_volumes(services: &[&Service]) -> Option<Vec<Service>> {
-    let mut machine_by_name = BTreeMap::new();
-    let mut name_by_machine = BTreeMap::new();
+    let mut machine_by_name = HashMap::new();
+    let mut name_by_machine = HashMap::new();
     let mut relocated = Vec::new();
     for &service in services {
         let name = bare_name(service.location())?;
@@ -100,7 +100,7 @@ fn with_ports_as_volumes(services: &[&Service]) -> Option<Vec<Service>> {
 fn take_free_port<'a>(
     location: &'a Location,
     first_port: u16,
-    taken: &mut BTreeSet<(&'a str, u16)>,
+    taken: &mut HashSet<(&'a str, u16)>,
 ) -> Option<Location> {
     let host = bare_name(location)?;
     let port = (first_port..=u16::MAX).find(|&port| !taken.contains(&(host, port)))?;

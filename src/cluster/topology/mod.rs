@@ -16,7 +16,7 @@ use std::sync::Arc;
 use self::limits::NamedCaps;
 use super::location::{Level, Location};
 use super::service::{Service, ServiceIndex};
-use crate::util::{Place, Uncompared, distinct_sorted};
+use crate::util::{Place, Uncompared, distinct_sorted, sort_by_key};
 
 pub use domain::Domain;
 pub use error::TopologyError;
@@ -91,7 +91,7 @@ impl Places {
 
         let mut by_id = by_location.clone();
         by_id.retain(|index| services[index.index()].id().is_some());
-        by_id.sort_by_key(|index| services[index.index()].id());
+        sort_by_key(&mut by_id, |index| services[index.index()].id());
 
         let mut place_of = vec![Place::NONE; services.len()];
         for (place, service) in Place::all(services.len()).zip(&by_location) {

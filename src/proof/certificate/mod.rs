@@ -57,7 +57,7 @@ pub use budget::Budget;
 pub(crate) use result::WrongResult;
 pub(crate) use terms::{Counts, Role, Terms};
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 
 use serde::de::{Error, MapAccess, Visitor};
@@ -67,7 +67,7 @@ use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
-use crate::util::{Brief, Shown, Written, debug_struct};
+use crate::util::{Brief, Shown, Written, debug_struct, map_of};
 
 /// The cost of a replica outside the band of a service. `src/planner/flow/mod.rs` proves that these
 /// weights rank the loads of services first, then those of domains, then moves.
@@ -285,7 +285,7 @@ impl Certificate {
             return Ok(());
         }
         let names = topology.domains(level).iter().map(|domain| padded_name(topology, domain));
-        let index_by_name: BTreeMap<Box<str>, usize> = names.zip(0..).collect();
+        let index_by_name: HashMap<Box<str>, usize> = names.zip(0..).collect();
         for (name, number) in self.domains(level) {
             let Some(&index) = index_by_name.get(name) else {
                 return Err(CertificateError::UnknownDomain { level, name: name.to_owned() });
@@ -384,7 +384,7 @@ impl Numbers {
         let domains = |level: Level| {
             let numbered = topology.domains(level).iter().zip(&self.domains[level.index()]);
             let nonzero = numbered.filter(|(_, number)| **number != 0);
-            nonzero.map(|(domain, number)| (padded_name(topology, domain), *number)).collect()
+            map_of(nonzero.map(|(domain, number)| (padded_name(topology, domain), *number)))
         };
         let numbered = topology.by_place().zip(&self.services);
         let nonzero = numbered.filter(|(_, number)| **number != 0);
@@ -395,7 +395,7 @@ impl Numbers {
             rack: domains(Level::Rack),
             host: domains(Level::Host),
             volume: domains(Level::Volume),
-            service: services.collect(),
+            service: map_of(services),
         }
     }
 }
@@ -443,7 +443,7 @@ impl<'de> Visitor<'de> for NamedVisitor {
                 return Err(A::Error::custom(format_args!("{name:?} has two numbers")));
             }
         }
-        Ok(numbers.into_iter().filter(|(_, number)| *number != 0).collect())
+        Ok(map_of(numbers.into_iter().filter(|(_, number)| *number != 0)))
     }
 }
 

@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
 use serde::Serialize;
@@ -13,7 +13,7 @@ use super::exposure::{DomainExposure, Exposure, LevelExposure};
 use crate::cluster::{Level, Topology};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::mapping::PrefixMapping;
-use crate::util::{Shown, grouped, plural};
+use crate::util::{Shown, grouped, plural, sort_by_key};
 
 /// The maximum number of steps of a search for the worst loss. A loss that stops bases is found
 /// early, and further steps only find a worse one.
@@ -180,7 +180,7 @@ impl<'a> Pair<'a> {
         }
         let harmless_before: BTreeSet<_> = self.before.harmless(harm).collect();
         vital.retain(|domain| harmless_before.contains(&*domain.name));
-        vital.sort_by_key(|domain| Reverse(domain.intact.by(harm)));
+        sort_by_key(&mut vital, |domain| Reverse(domain.intact.by(harm)));
         vital
     }
 
@@ -222,7 +222,7 @@ impl<'a> Pair<'a> {
 
     /// The named domain whose harm has grown the most. `None` if no harm has grown.
     fn most_grown(self, harm: Harm) -> Option<&'a DomainExposure> {
-        let harmed_before: BTreeMap<_, _> =
+        let harmed_before: HashMap<_, _> =
             self.before.domains.iter().map(|domain| (&domain.name, domain.all(harm))).collect();
         let growth = |domain: &DomainExposure| {
             let before = harmed_before.get(&domain.name).copied().unwrap_or(0);
