@@ -111,6 +111,6 @@ pub enum AnyError {
     Verify(#[from] VerifyError),
     /// A [`WordError`].
     Word(#[from] WordError),
-    /// `serde_json` failed to read or write a value, such as a [`RulesFile`](crate::files::RulesFile).
+    /// `serde_json` failed to read or write a value, such as a rules file.
     Serde(#[from] serde_json::Error),
 }

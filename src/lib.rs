@@ -75,7 +75,7 @@
 //! the same bytes on any machine.
 //!
 //! Each operation has its own error type, whose fields hold the names and numbers of the message.
-//! [`AnyError`] can hold all of them. `Debug` shortens the long lists of mappings, plans and checks.
+//! [`AnyError`] can hold all of them. `Debug` shortens long lists, as in mappings and plans.
 //!
 //! # Features
 //!

@@ -104,27 +104,10 @@ pub struct CheckReport {
 
 impl fmt::Debug for CheckReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self {
-            breaches,
-            tolerated,
-            loads,
-            outside_band,
-            domain_loads,
-            domains_outside_band,
-            unsatisfiable,
-        } = self;
-        debug_struct!(
-            f,
-            CheckReport {
-                breaches,
-                tolerated,
-                loads: Brief(loads.iter()),
-                outside_band,
-                domain_loads: each_brief(domain_loads),
-                domains_outside_band,
-                unsatisfiable
-            }
-        )
+        debug_struct! { f, self => CheckReport {
+            breaches, tolerated, loads: Brief(loads.iter()), outside_band,
+            domain_loads: each_brief(domain_loads), domains_outside_band, unsatisfiable,
+        }}
     }
 }
 

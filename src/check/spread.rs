@@ -56,8 +56,7 @@ pub struct Spread {
 
 impl fmt::Debug for Spread {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { crowded, confined } = self;
-        debug_struct!(f, Spread { crowded: Brief(crowded), confined })
+        debug_struct! { f, self => Spread { crowded: Brief(crowded), confined } }
     }
 }
 

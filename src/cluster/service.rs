@@ -27,7 +27,7 @@ use crate::util::{Shown, Uncompared, padded};
 ///
 /// Drains and rules files can add three keys, which equality ignores: `listed_score` (the score
 /// before a drain), `unscaled_weight`, and `own_weight` (false if a replacement may change the
-/// weight). The slots of the conscience are left out, since only the hint for a wrong name uses them.
+/// weight). The slots of the conscience are left out, since only a hint uses them.
 ///
 /// To read the lists of the conscience or of OpenIO's command line, use
 /// [`read_services`](crate::read_services).

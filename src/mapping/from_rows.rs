@@ -116,7 +116,7 @@ impl MappingBuilder {
             }
             let is_repeated = std::mem::replace(&mut self.has_row[base.index()], true);
             if !is_repeated {
-                // This fails only for a row without names. Its base is then missing, as it should be.
+                // This fails only for a row without names. Its base is then rightly missing.
                 self.rows.close(base.index());
             } else if !self.rows.discard_repeat(base.index()) {
                 return Err(AssignError::RepeatedBase { base });

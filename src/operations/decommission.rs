@@ -229,8 +229,7 @@ pub struct Stuck {
 
 impl fmt::Debug for Stuck {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { freed, room, beside, bases } = self;
-        debug_struct!(f, Stuck { freed, room, beside, bases: Brief(bases) })
+        debug_struct! { f, self => Stuck { freed, room, beside, bases: Brief(bases) } }
     }
 }
 

@@ -98,18 +98,10 @@ pub struct DecommissionOptions {
 
 impl fmt::Debug for DecommissionOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { rules, tolerance, bases, drain, hold, strategy } = self;
-        debug_struct!(
-            f,
-            DecommissionOptions {
-                rules,
-                tolerance,
-                bases: bases.as_ref().map(Brief),
-                drain: Brief(drain),
-                hold: Brief(hold),
-                strategy
-            }
-        )
+        debug_struct! { f, self => DecommissionOptions {
+            rules, tolerance, bases: bases.as_ref().map(Brief), drain: Brief(drain),
+            hold: Brief(hold), strategy,
+        }}
     }
 }
 

@@ -73,29 +73,10 @@ pub struct RebalanceOptions {
 
 impl fmt::Debug for RebalanceOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self {
-            rules,
-            tolerance,
-            drain,
-            hold,
-            hold_bases,
-            max_moves,
-            max_moves_per_base,
-            immovable_bases,
-        } = self;
-        debug_struct!(
-            f,
-            RebalanceOptions {
-                rules,
-                tolerance,
-                drain: Brief(drain),
-                hold: Brief(hold),
-                hold_bases: Brief(hold_bases),
-                max_moves,
-                max_moves_per_base,
-                immovable_bases: Brief(immovable_bases)
-            }
-        )
+        debug_struct! { f, self => RebalanceOptions {
+            rules, tolerance, drain: Brief(drain), hold: Brief(hold), hold_bases: Brief(hold_bases),
+            max_moves, max_moves_per_base, immovable_bases: Brief(immovable_bases),
+        }}
     }
 }
 

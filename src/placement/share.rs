@@ -98,17 +98,10 @@ pub struct Shares {
 
 impl fmt::Debug for Shares {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { services, domains, max_loads, bases, tolerance } = self;
-        debug_struct!(
-            f,
-            Shares {
-                services: Brief(services),
-                domains: each_brief(domains),
-                max_loads: Brief(max_loads),
-                bases,
-                tolerance
-            }
-        )
+        debug_struct! { f, self => Shares {
+            services: Brief(services), domains: each_brief(domains), max_loads: Brief(max_loads),
+            bases, tolerance,
+        }}
     }
 }
 

@@ -34,33 +34,10 @@ pub struct Progress {
 
 impl fmt::Debug for Progress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self {
-            waves,
-            waves_done,
-            next_done,
-            next_open,
-            changes,
-            done,
-            open,
-            foreign,
-            elsewhere_changed,
-            misfit,
-        } = self;
-        debug_struct!(
-            f,
-            Progress {
-                waves,
-                waves_done,
-                next_done,
-                next_open,
-                changes,
-                done,
-                open,
-                foreign: Brief(foreign),
-                elsewhere_changed,
-                misfit
-            }
-        )
+        debug_struct! { f, self => Progress {
+            waves, waves_done, next_done, next_open, changes, done, open, foreign: Brief(foreign),
+            elsewhere_changed, misfit,
+        }}
     }
 }
 

@@ -24,11 +24,9 @@ pub(crate) struct Settings {
 
 impl fmt::Debug for Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { weights, max_loads, caps } = self;
-        debug_struct!(
-            f,
-            Settings { weights: Brief(weights), max_loads: Brief(max_loads), caps: Brief(caps) }
-        )
+        debug_struct! { f, self => Settings {
+            weights: Brief(weights), max_loads: Brief(max_loads), caps: Brief(caps),
+        }}
     }
 }
 

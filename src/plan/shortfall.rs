@@ -27,11 +27,9 @@ pub struct Shortfall {
 
 impl fmt::Debug for Shortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { report, held, held_bases, moves, budget } = self;
-        debug_struct!(
-            f,
-            Shortfall { report, held: Brief(held), held_bases: Brief(held_bases), moves, budget }
-        )
+        debug_struct! { f, self => Shortfall {
+            report, held: Brief(held), held_bases: Brief(held_bases), moves, budget,
+        }}
     }
 }
 

@@ -166,18 +166,9 @@ pub struct Loss {
 
 impl fmt::Debug for Loss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { services, wanted, bases, before, meanwhile, takeover } = self;
-        debug_struct!(
-            f,
-            Loss {
-                services: Brief(services),
-                wanted,
-                bases: Brief(bases),
-                before,
-                meanwhile,
-                takeover
-            }
-        )
+        debug_struct! { f, self => Loss {
+            services: Brief(services), wanted, bases: Brief(bases), before, meanwhile, takeover,
+        }}
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Debug};
 
-/// The length of the longest list that is printed in full: the replicas of a mapping with one digit.
+/// The maximum length of a list that is printed in full: 3 replicas of 16 bases.
 const MAX_FULL: usize = 48;
 
 /// The number of printed items of a longer list.
@@ -30,8 +30,13 @@ pub(crate) fn each_brief<T, const N: usize>(lists: &[Vec<T>; N]) -> [Brief<&Vec<
 }
 
 /// Prints a struct or a variant as `derive(Debug)` does. A field is a variable, or has a value:
-/// `debug_struct!(f, Stuck { room, bases: Brief(bases) })`.
+/// `debug_struct!(f, Stuck { room, bases: Brief(bases) })`. With `self =>` before the name, the
+/// variables are the fields of `self`, and a forgotten field fails the build.
 macro_rules! debug_struct {
+    ($f:expr, $self:ident => $name:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => {{
+        let $name { $($field),* } = $self;
+        debug_struct!($f, $name { $($field $(: $value)?),* })
+    }};
     ($f:expr, $name:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => {
         $f.debug_struct(stringify!($name))
             $(.field(stringify!($field), &debug_struct!(@value $field $($value)?)))*

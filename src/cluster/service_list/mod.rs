@@ -148,11 +148,9 @@ pub struct ServiceList {
 
 impl fmt::Debug for ServiceList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { services, passed_over, other_types, without_score } = self;
-        debug_struct!(
-            f,
-            ServiceList { services: Brief(services), passed_over, other_types, without_score }
-        )
+        debug_struct! { f, self => ServiceList {
+            services: Brief(services), passed_over, other_types, without_score,
+        }}
     }
 }
 

@@ -135,18 +135,10 @@ pub struct Certificate {
 
 impl fmt::Debug for Certificate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { root, site, rack, host, volume, service } = self;
-        debug_struct!(
-            f,
-            Certificate {
-                root,
-                site: Brief(site),
-                rack: Brief(rack),
-                host: Brief(host),
-                volume: Brief(volume),
-                service: Brief(service)
-            }
-        )
+        debug_struct! { f, self => Certificate {
+            root, site: Brief(site), rack: Brief(rack), host: Brief(host), volume: Brief(volume),
+            service: Brief(service),
+        }}
     }
 }
 

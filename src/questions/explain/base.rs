@@ -59,11 +59,9 @@ pub struct ExplainedBase {
 
 impl fmt::Debug for ExplainedBase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { base, is_sound, replicas, alternatives } = self;
-        debug_struct!(
-            f,
-            ExplainedBase { base, is_sound, replicas, alternatives: Brief(alternatives) }
-        )
+        debug_struct! { f, self => ExplainedBase {
+            base, is_sound, replicas, alternatives: Brief(alternatives),
+        }}
     }
 }
 

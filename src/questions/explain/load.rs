@@ -64,23 +64,10 @@ pub struct ExplainedLoad {
 
 impl fmt::Debug for ExplainedLoad {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { name, level, state, load, unavailable, share, band, portions, bases, partners } =
-            self;
-        debug_struct!(
-            f,
-            ExplainedLoad {
-                name,
-                level,
-                state,
-                load,
-                unavailable,
-                share,
-                band,
-                portions,
-                bases: Brief(bases),
-                partners: Brief(partners)
-            }
-        )
+        debug_struct! { f, self => ExplainedLoad {
+            name, level, state, load, unavailable, share, band, portions, bases: Brief(bases),
+            partners: Brief(partners),
+        }}
     }
 }
 

@@ -71,7 +71,8 @@ Exit status:
 /// name.
 #[derive(Debug, Parser)]
 // Without `bin_name`, the help on Windows would name `meta0.exe`.
-#[command(name = "meta0", bin_name = "meta0", version, after_long_help = MAIN_HELP, styles = STYLES)]
+#[command(name = "meta0", bin_name = "meta0")]
+#[command(version, after_long_help = MAIN_HELP, styles = STYLES)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
 // Users append the options of a hint to their command, which may have them already.
 #[command(args_override_self = true)]
