@@ -108,7 +108,10 @@ fn the_error_for_an_invalid_row_names_its_base_and_its_fault() {
     assert_eq!(error(&[(too_long, &["a"])]), "base \"00AF\" has 4 digits, and the mapping has 1");
 
     let base = base(0xA);
-    assert_eq!(error(&[(base, &[]), (base, &["a"])]), "base \"A\" is listed twice");
+    assert_eq!(
+        error(&[(base, &[]), (base, &["a"])]),
+        "base \"A\" is listed twice, with different services: check the number of digits"
+    );
     assert_eq!(error(&[(base, &[""])]), "base \"A\" has a service without a name");
     assert_eq!(error(&[(base, &["a", "b", "a"])]), "base \"A\" has service a twice");
 }
