@@ -90,6 +90,7 @@ pub struct PrefixMapping {
     replaced: Vec<Alias>,
 }
 
+#[expect(clippy::missing_fields_in_debug, reason = "the bases stand for the names and the table")]
 impl fmt::Debug for PrefixMapping {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let rows = self.iter().map(|(base, services)| (base.to_string(), services));

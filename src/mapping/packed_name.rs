@@ -225,8 +225,8 @@ mod tests {
 
     #[test]
     fn padding_is_no_nul() {
-        assert!(PackedName::of(b"a") != PackedName::of(b"a\0"));
-        assert!(PackedName::of(&[b'a'; 16]) != PackedName::of(b"aaaaaaaaaaaaaaaa\0\0"));
+        assert_ne!(PackedName::of(b"a"), PackedName::of(b"a\0"));
+        assert_ne!(PackedName::of(&[b'a'; 16]), PackedName::of(b"aaaaaaaaaaaaaaaa\0\0"));
     }
 
     #[test]

@@ -103,6 +103,7 @@ pub struct Plan {
     shortfall: Option<Box<Shortfall>>,
 }
 
+#[expect(clippy::missing_fields_in_debug, reason = "the changes have the names")]
 impl fmt::Debug for Plan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct!(

@@ -6,10 +6,9 @@ use meta0::{BootstrapOptions, MinDist, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
 use crate::notation::{digits, filled, topology};
-use crate::program::{
-    THREE, answer, cluster_files, complaint, fixture, folder_with, meta0, names_in, program,
-    services,
-};
+use crate::program::{THREE, answer, cluster_files, complaint, folder_with, meta0, services};
+#[cfg(unix)]
+use crate::program::{fixture, names_in, program};
 
 /// An output named like an input, in a hurry or by another of its names.
 #[test]

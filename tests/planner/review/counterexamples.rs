@@ -81,7 +81,7 @@ fn followed_advice_for_a_replacement_keeps_the_inherited_weight() {
     let advice = review.advice.iter().find(|advice| advice.concern == Concern::Unfinished).unwrap();
     let next = followed(&scene, advice).unwrap().review().unwrap();
     assert_eq!(next.plan.moves(), advice.review.plan.moves(), "{:?}", advice.proposal);
-    assert!(next.after == advice.review.after);
+    assert_eq!(next.after, advice.review.after);
 }
 
 #[test]

@@ -51,7 +51,7 @@ fn no_change_waits_for_a_dead_peer_if_another_order_avoids_this() {
     for_all_outcomes(|scene, outcome| {
         for review in reviews_of(outcome) {
             let diff = scene.mapping.diff_on(&review.after, &review.topology).unwrap();
-            assert!(scene.mapping.apply(&diff).unwrap() == review.after);
+            assert_eq!(scene.mapping.apply(&diff).unwrap(), review.after);
             for plan in [&review.plan, &diff] {
                 if assert_no_needless_wait(scene, plan, &review.topology) > 0 {
                     seen.add(scene.operation);
@@ -70,7 +70,7 @@ fn a_stored_plan_verifies_with_the_topology_of_its_setup() {
         let setup = scene.setup();
         let plan = Plan::from_json(review.plan.to_json()).unwrap();
         plan.verify(&setup.mapping, &setup.topology).unwrap();
-        assert!(setup.mapping.apply(&plan).unwrap() == review.after);
+        assert_eq!(setup.mapping.apply(&plan).unwrap(), review.after);
         if setup.topology.has_weights() {
             with_weights.add(scene.operation);
         } else {
