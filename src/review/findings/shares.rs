@@ -2,8 +2,10 @@
 
 use std::num::NonZeroU16;
 
+use itertools::Itertools;
+
 use crate::check::{CheckReport, ServiceLoad};
-use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Topology, service_label};
+use crate::cluster::{Digits, Level, Ratio, Rules, Service, ServiceIndex, Topology, service_label};
 use crate::placement::Shares;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, plural};
@@ -25,7 +27,7 @@ struct Imbalance {
     low: ServiceIndex,
     /// The ratio of their loads for their weight.
     percent: u128,
-    /// Whether there are weights, and the shares would be the same without them.
+    /// Whether available services differ in weight, and equal weights would give the same shares.
     ignores_weights: bool,
 }
 
@@ -62,8 +64,9 @@ impl Imbalance {
         let lowest = loads.iter().min_by_key(|load| load.value)?;
         // The relative loads are rounded down, so the ratio is rounded to the nearest percent.
         let percent = (200 * highest.value / lowest.value.max(1)).div_ceil(2);
-        let ignores_weights =
-            cluster.has_weights() && !weights_have_effect(cluster, digits, rules, &shares);
+        let available = cluster.services().iter().filter(|service| service.is_available());
+        let has_weights = !available.map(Service::weight).all_equal();
+        let ignores_weights = has_weights && !weights_have_effect(cluster, digits, rules, &shares);
         Some(Self { shares, high: highest.service, low: lowest.service, percent, ignores_weights })
     }
 
