@@ -133,7 +133,8 @@ impl Rank {
         let is_common = |risk: &&Drawback| {
             matches!(risk.concern, Concern::EmptyStart | Concern::NewBases | Concern::LastCopies)
         };
-        let worst = risks.iter().find(|risk| !is_common(risk));
+        // A weaker moment between two waves is no reason to buy hardware.
+        let worst = risks.iter().find(|risk| !is_common(risk) && risk.concern != Concern::Waves);
         Self {
             worst_risk: worst.map(|risk| Reverse(risk.concern)),
             bases_at_risk: worst.map_or(0, |risk| risk.bases),
@@ -240,7 +241,7 @@ impl Case<'_> {
             tries += 1;
             match case.assess() {
                 Ok(review) if case.is_way_out(&settings, &review) => {
-                    let risks = risks::of_remedy(self.options.rules, &review);
+                    let risks = risks::of_remedy(self.options.rules, self.mapping.width(), &review);
                     let proposal = Proposal::new(settings, "gives a plan");
                     found.0.push(Trial { case, proposal, review, risks });
                 }

@@ -62,8 +62,8 @@ fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
 }
 
 /// The risks of a way out of a refusal, the worst first: its own warnings, and the safety that the
-/// `refused` rules would have guaranteed.
-pub(super) fn of_remedy(refused: Rules, new: &Review) -> Vec<Drawback> {
+/// `refused` rules would have guaranteed. Before the plan, bases have up to `old_replicas` replicas.
+pub(super) fn of_remedy(refused: Rules, old_replicas: usize, new: &Review) -> Vec<Drawback> {
     let mut risks = Vec::new();
     for drawback in &new.drawbacks {
         if drawback.is_warning || drawback.concern.is_loss() {
@@ -73,8 +73,9 @@ pub(super) fn of_remedy(refused: Rules, new: &Review) -> Vec<Drawback> {
     let mut risks = without_implied(risks, &new.exposure);
     let warns_of_loss = new.warnings().any(|warning| warning.concern.is_loss());
     if !warns_of_loss
-        && let Some(risk) =
-            Level::ALL.into_iter().find_map(|level| broken_guarantee(refused, new, level))
+        && let Some(risk) = Level::ALL
+            .into_iter()
+            .find_map(|level| broken_guarantee(refused, old_replicas, new, level))
     {
         risks.push(risk);
     }
@@ -91,9 +92,19 @@ pub(super) fn of_remedy(refused: Rules, new: &Review) -> Vec<Drawback> {
 
 /// A loss at one level that harms bases of the `new` result, and that the `refused` rules would
 /// have made harmless.
-fn broken_guarantee(refused: Rules, new: &Review, level: Level) -> Option<Drawback> {
-    let guaranteed = u32::from(refused.tolerated(level));
-    if new.exposure.tolerated(level)? < guaranteed {
+fn broken_guarantee(
+    refused: Rules,
+    old_replicas: usize,
+    new: &Review,
+    level: Level,
+) -> Option<Drawback> {
+    let mut guaranteed = usize::from(refused.tolerated(level));
+    // Caps were chosen for the old replicas. With one of 3 in each site, nobody has asked to survive
+    // two sites with 5. A degradation does state a number of losses.
+    if old_replicas >= 3 && refused.get_degradation() == 0 {
+        guaranteed = guaranteed.min((old_replicas - 1) / 2);
+    }
+    if (new.exposure.tolerated(level)? as usize) < guaranteed {
         let text =
             format!("the cluster would survive the loss of fewer {level}s than the rules ask");
         return Some(Drawback::warning(Concern::QuorumLoss, text));

@@ -131,3 +131,11 @@ fn a_check_names_the_rules_that_were_forgotten() {
     let hint = report["notes"][0]["hint"].as_str().unwrap();
     assert!(hint.contains("--min-dist 2") && hint.contains("`meta0 rules`"), "{hint}");
 }
+
+#[test]
+fn more_replicas_get_a_higher_cap_first_unless_the_rules_ask_for_more_losses() {
+    let services = "a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v d=x.q.h4.v e=y.q.h5.v f=z.q.h6.v";
+    let first = |rules| first_remedy(services, &format!("rebalance --replicas 5 {rules}"));
+    assert_eq!(first("--at-most site=1"), "--at-most site=2 gives a plan");
+    assert!(first("--level site --degradation 2").starts_with("add 2 sites"));
+}
