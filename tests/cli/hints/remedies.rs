@@ -105,3 +105,12 @@ fn weights_without_effect_have_their_hint_even_if_problems_remain() {
         assert!(!run("--all --level cluster").contains("weights have no effect"), "{command}");
     }
 }
+
+#[test]
+fn a_lost_site_has_a_hint_to_buy_and_a_hint_to_repair_at_once() {
+    let services = "a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v d=x.q.h4.v e=y.q.h5.v";
+    let (folder, files) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
+    let mut lose = meta0(&format!("lose z {files} --at-most site=1"));
+    let text = String::from_utf8(lose.current_dir(&folder).output().unwrap().stdout).unwrap();
+    assert!(text.contains("hint: add 1 site") && text.contains("hint: --at-most site=2"), "{text}");
+}

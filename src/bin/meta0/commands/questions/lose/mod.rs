@@ -222,7 +222,9 @@ impl LoseArgs {
                 let names = fitting_names(&self.what, loss.services().len());
                 let note = Note::new("repair", format!("without {names}, no repair is possible"))
                     .because(refusal.to_string());
-                report.notes.push(note.hints(hints).with_best_hints(1).problem());
+                // If all bases still work, the repair is the only decision, and needs its choices.
+                let shown = if loss.hurt(Harm::WithoutQuorum) == 0 { 2 } else { 1 };
+                report.notes.push(note.hints(hints).with_best_hints(shown).problem());
                 let json = Json { loss: Some(loss), ..Json::default() };
                 report.publish(&json, self.report.format, &self.page)
             }
