@@ -1,8 +1,8 @@
 //! New hardware that is like the hardware of a cluster.
 //!
-//! A new host is a copy of the most common host around it. A new rack or site consists of such
-//! hosts, and is as large as its neighbours. Domains of equal size get equal shares, so the new
-//! services carry a usual load.
+//! A new host is a copy of the most common host around it. A new rack or site is as large as its
+//! neighbours, and consists of the kind of host that has most of their weight. Domains of equal size
+//! get equal shares, so the new services carry a usual load.
 
 use std::collections::BTreeMap;
 use std::num::{NonZeroU16, NonZeroU32};
@@ -52,7 +52,7 @@ impl<'a> Models<'a> {
         let max_load = joining.max_load_in(parent.map_or("", Domain::name));
         let around = parent.map_or(topology.by_location(), |parent| topology.members(parent));
         let like = |services: &[ServiceIndex]| {
-            let volumes = usual_volumes(topology, services, level.max(Level::Host), max_load);
+            let volumes = usual_volumes(topology, services, level, max_load);
             Design { level, racks: 1, hosts: 1, replicas: volumes.len() as u64, volumes }
         };
         if level >= Level::Host {
@@ -197,8 +197,8 @@ struct Capacity {
     max_load: NonZeroU32,
 }
 
-/// The volumes of the most common host among some services. Of equally common hosts, the largest
-/// counts. `level` is that of volumes if the services have no hosts.
+/// The volumes of the usual host among some services, for a new domain of `level`. Of equally
+/// usual hosts, the largest counts.
 fn usual_volumes(
     topology: &Topology,
     services: &[ServiceIndex],
@@ -210,15 +210,19 @@ fn usual_volumes(
         max_load: topology.at(*service).max_load().unwrap_or(NonZeroU32::MAX),
     };
     let mut hosts_by_kind = BTreeMap::<Vec<_>, Vec<_>>::new();
-    for members in domains_of(topology, services, level) {
+    for members in domains_of(topology, services, level.max(Level::Host)) {
         let mut host = if level == Level::Volume { vec![members[0]] } else { members.to_vec() };
         host.sort_by_key(capacity);
         hosts_by_kind.entry(host.iter().map(capacity).collect()).or_default().push(host);
     }
 
-    let kinds = hosts_by_kind.into_values();
-    let Some(hosts) = kinds.max_by_key(|hosts| (hosts.len(), weight_of(topology, &hosts[0])))
-    else {
+    let rank = |hosts: &Vec<Vec<ServiceIndex>>| {
+        let weight = weight_of(topology, &hosts[0]);
+        let count = hosts.len() as u64;
+        // To match the weight of a site would take dozens of its smallest hosts.
+        (if level < Level::Host { count * weight } else { count }, weight)
+    };
+    let Some(hosts) = hosts_by_kind.into_values().max_by_key(rank) else {
         return vec![Volume { model: None, max_load: default_max_load }];
     };
     let copy = |&model: &ServiceIndex| Volume {

@@ -188,3 +188,11 @@ fn a_successor_has_the_size_of_the_lost_site_or_of_the_smallest_other_site() {
     let size_without = |site| cluster.follow(&format!("decommission {site}"))[0].new.len();
     assert_eq!(["a", "b", "c"].map(size_without), [3, 3, 6]);
 }
+
+#[test]
+fn a_successor_of_mixed_hosts_has_those_with_most_of_the_weight() {
+    let cluster = three_sites("--level cluster --weight a.r1.h1=8");
+    let Followed { new, .. } = cluster.follow("rebalance --down a").remove(0);
+    assert_eq!(kinds_of_hosts(&new), [[Some(8); 3]]);
+    assert_eq!(new.len(), 12);
+}
