@@ -146,6 +146,7 @@ fn a_rejection_names_its_cause() {
         ("host,address\na,a:6110\nb,b:61", "line 3 looks truncated"),
         ("host,address\na,a:1\nb,a:1", r#"line 3 repeats the address "a:1" of line 2"#),
         ("Name,Location,Rack,address\na,,r,a:1", r#"rename it to host: "Name""#),
+        ("address,tcp,host\n10.0.0.1,1,a\n10.0.0.1,2,a", "in a column named port"),
         ("host,port,mgmt\na,1,10.0.0.1", r#"rename the column "mgmt" to address"#),
         ("host,Type,address\na,X200,a:1", "such as a model, rename it"),
         ("host,address,up\na,a:1,maybe", "line 2: "),

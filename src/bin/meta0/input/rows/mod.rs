@@ -167,10 +167,12 @@ impl List {
         let address = columns.address(row)?;
         if let Some(earlier) = self.lines.insert(address.clone(), row.line.number) {
             let what = format!("repeats the address {address:?} of line {}", grouped(earlier));
-            return Err(row
-                .line
-                .error(what)
-                .hint("remove one of the lines, or correct its address"));
+            let hint = if address::split(&address).1.is_some() {
+                "remove one of the lines, or correct its address"
+            } else {
+                "if these are two services of one host, give their ports in a column named port"
+            };
+            return Err(row.line.error(what).hint(hint));
         }
         let location = location::of_row(columns, row, &address)?;
         findings.add_service(columns, row, location.as_deref());
