@@ -172,7 +172,7 @@ impl<'a> Naming<'a> {
             return Ok(location.to_owned());
         }
         let reason = format!(
-            "{name} stands for {}, which are only a part of their location: {}",
+            "{name} stands for {}, which are not one whole location: {}",
             plural(self.select(&exact_names).len().max(exact_names.len()) as u64, "service"),
             first_few(exact_names.iter(), MAX_LISTED_SERVICES)
         );

@@ -71,3 +71,13 @@ fn a_stored_pattern_keeps_working_after_one_of_its_hosts_has_left() {
     let rules: Value = serde_json::from_str(&run("rules --rules r.json --remove h0")).unwrap();
     assert_eq!(rules["drained"].to_string(), r#"["h1"]"#);
 }
+
+#[test]
+fn a_replacement_by_fewer_services_has_the_hint_to_drain() {
+    let (folder, files) = cluster_files(HOSTS, &filled(1, &["a", "c", "e"], ""));
+    for old in ["h{1,3}", "r1"] {
+        let text = complaint(meta0(&format!("replace {old} h6 {files}")).current_dir(&folder), 2);
+        let command = text.split('`').nth(1).unwrap().strip_prefix("meta0 ").unwrap();
+        assert_eq!(report(HOSTS, command)["after"]["services"][0]["load"], 0, "{text}");
+    }
+}

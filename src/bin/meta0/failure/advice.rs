@@ -19,6 +19,12 @@ const IN_COMMAND: usize = 4;
 /// The end of a hint that names another command without its input.
 pub(crate) const KEEP_OPTIONS: &str = " (keep your other options)";
 
+/// The hint for old services that can't be paired with new ones.
+pub(crate) fn drain_instead(leavers: &[String]) -> String {
+    let drains = repeated_option("--drain", leavers);
+    format!("`meta0 rebalance {drains}` works with any number of new services{KEEP_OPTIONS}")
+}
+
 /// The same for a command that lacks some options of this one.
 pub(crate) const SAME_INPUT: &str = " (keep your input and rules)";
 

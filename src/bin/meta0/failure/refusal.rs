@@ -8,7 +8,7 @@ use meta0::review::{Refusal, ReviewError};
 use meta0::{DecommissionError, Level, RebalanceError, Topology};
 
 use super::Failure;
-use super::advice::{MaxLoads, Wording, too_low};
+use super::advice::{MaxLoads, Wording, drain_instead, too_low};
 use crate::cluster::locations::{level_remedy, location_as_cause};
 use crate::cluster::planned::short_location_as_cause;
 use crate::cluster::topology::with_own_domains;
@@ -43,6 +43,9 @@ impl Failure {
                 let cause = location_as_cause(cluster, setup.options.get_rules());
                 let note = Note::new("", "no plan").because(error.to_string()).hints(cause);
                 Self::of_impossible(with_remedies(note, remedies))
+            }
+            ReviewError::Operation(error @ ReplaceError::Unpaired { .. }) => {
+                Self::because("no plan", error).hint(drain_instead(leavers))
             }
             ReviewError::Input(error) if error.key == "keep_tolerance" => {
                 Self::new(&error.reason).prefixed("--keep-tolerance").hints(remedies)

@@ -10,6 +10,7 @@ use meta0::{PrefixMapping, Topology};
 
 use crate::args::{InputArgs, PlanArgs, name, order};
 use crate::cluster::topology::{find_service, is_up};
+use crate::failure::advice::drain_instead;
 use crate::failure::{Failure, RejectedName};
 use crate::notes::plan::weight_note;
 use crate::planning::{Difference, PlanContext, PlanFiles};
@@ -79,6 +80,9 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
     naming.all("", &leavers)?;
     for pair in &pairs {
         reject_unknown(&pair.new, naming)?;
+        naming
+            .one(&pair.old)
+            .map_err(|error| Failure::from(error).hint(drain_instead(&leavers)))?;
     }
 
     let pairs = pairs.into_iter().map(|pair| [pair.old, pair.new]);
