@@ -90,7 +90,7 @@ impl Solver<'_> {
         for run in self.random.clone().order(changed.len() / length) {
             let first = run * length;
             let cells = &changed[first..][..length];
-            // Unlike `any`, a fold can be vectorized.
+            #[expect(clippy::needless_bitwise_bool, reason = "unlike `any`, this is vectorized")]
             if cells.iter().fold(false, |is_any, &cells| is_any | (cells != Changed::Nowhere)) {
                 sample.extend((first..first + length).filter(|&base| self.bases.is_changed(base)));
             }

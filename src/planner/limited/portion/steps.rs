@@ -209,9 +209,12 @@ impl Pairing<'_> {
 }
 
 /// A row of the complete flow, in which some swaps are undone.
-fn without<'s>(row: &[Place], swaps: impl Iterator<Item = &'s Swap> + Clone) -> Vec<Place> {
-    let earlier = |&place: &Place| {
-        swaps.clone().find(|swap| swap.to == place).map_or(place, |swap| swap.from)
-    };
-    row.iter().map(earlier).collect()
+fn without<'s>(row: &[Place], swaps: impl Iterator<Item = &'s Swap>) -> Vec<Place> {
+    let mut row = row.to_vec();
+    for swap in swaps {
+        if let Some(cell) = row.iter_mut().find(|cell| **cell == swap.to) {
+            *cell = swap.from;
+        }
+    }
+    row
 }
