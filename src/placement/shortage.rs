@@ -12,6 +12,7 @@ use super::addition::{Addition, Crowd, SpareRoom};
 use super::hardware::{Models, Purchase};
 use super::room::{Room, UNNAMED};
 use crate::cluster::{Digits, Domain, Level, Rules, ServiceIndex, Topology};
+use crate::util::sort_by_key;
 
 /// The maximum number of placements. Each costs a plan.
 const MAX_PLACEMENTS: usize = 4;
@@ -147,7 +148,7 @@ impl<'a> Shortage<'a> {
             *turn += 1;
             ranked.push(((distance, *turn), domain));
         }
-        ranked.sort_by_key(|&(rank, _)| rank);
+        sort_by_key(&mut ranked, |&(rank, _)| rank);
         ranked.into_iter().map(|(_, domain)| Some(domain)).collect()
     }
 }

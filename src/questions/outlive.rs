@@ -40,6 +40,7 @@ use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
 use crate::review::{Concern, Exposure};
+use crate::util::sort_by_key;
 
 /// A change with which every base survives a loss.
 ///
@@ -235,7 +236,7 @@ impl PrefixMapping {
             }
         }
         let now = LazyCell::new(|| Exposure::new(self, topology));
-        ways.sort_by_key(|way| {
+        sort_by_key(&mut ways, |way| {
             let is_weaker = way.raises_cap_of(options.get_rules()) && way.survives_less_than(&now);
             (is_weaker, way.cost(), way.risk())
         });

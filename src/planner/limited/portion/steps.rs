@@ -13,7 +13,7 @@ use crate::planner::limited::draft::{Draft, Repair};
 use crate::planner::limited::invalid::{are_valid_together, narrow};
 use crate::planner::task::Task;
 use crate::proof::Role;
-use crate::util::Place;
+use crate::util::{Place, sort_by_key};
 
 /// A base gets one service in place of another. There can be a swap and a step for each replica of
 /// the mapping, so both are small.
@@ -196,7 +196,7 @@ impl Pairing<'_> {
     /// replacement of its lacking replicas doesn't make the base valid, it needs all its swaps.
     fn sort_repair_first(&self, swaps: &mut [Swap], repair: Repair) -> usize {
         let is_optional = |swap: &Swap| swap.from.is_some() && swap.to.is_some();
-        swaps.sort_by_key(is_optional);
+        sort_by_key(swaps, is_optional);
         let (forced, optional) = swaps.split_at(swaps.partition_point(|swap| !is_optional(swap)));
         let moves = forced.iter().filter(|swap| swap.to.is_some()).count();
         if optional.is_empty() || moves != usize::from(repair.moves) {
