@@ -130,7 +130,7 @@ impl Topology {
             let max_load = service.max_load().map(|max_load| max_load.max(least));
             service.with_max_load(max_load)
         });
-        match &self.joining.0 {
+        match &self.joining {
             Some(_) => raised.with_joining_rules(self.joining_rules().with_max_loads_raised(least)),
             None => raised,
         }

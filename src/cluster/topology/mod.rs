@@ -16,7 +16,7 @@ use std::sync::Arc;
 use self::limits::NamedCaps;
 use super::location::{Level, Location};
 use super::service::{Service, ServiceIndex};
-use crate::util::{Place, Uncompared, distinct_sorted, sort_by_key};
+use crate::util::{Place, distinct_sorted, sort_by_key};
 
 pub use domain::Domain;
 pub use error::TopologyError;
@@ -53,7 +53,7 @@ pub(crate) use planned::{JoiningRules, service_label};
 /// assert_eq!(error.to_string(), "no service or location is named \"paris.rack7\"");
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-#[derive(Clone, Eq)]
+#[derive(Clone)]
 pub struct Topology {
     // Invariants:
     // 1. `services` are ascending by address. No two have the same address or ID, and no ID is the
@@ -66,7 +66,7 @@ pub struct Topology {
     places: Arc<Places>,
     caps: Arc<NamedCaps>,
     /// `None` unless a rules file has made the topology.
-    joining: Uncompared<Option<Arc<JoiningRules>>>,
+    joining: Option<Arc<JoiningRules>>,
 }
 
 /// The order of the services by location, and their domains.
@@ -173,7 +173,7 @@ impl Topology {
             services: Arc::new(services),
             places: Arc::new(places),
             caps: Arc::default(),
-            joining: Uncompared(None),
+            joining: None,
         }
     }
 

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use super::{Topology, TopologyError};
 use crate::cluster::location::Location;
 use crate::cluster::service::Service;
-use crate::util::Uncompared;
 
 /// The prefix of the address of a planned service.
 const PLANNED_PREFIX: &str = "imagined:";
@@ -46,12 +45,12 @@ fn finest<'a, T>(by_domain: &'a BTreeMap<String, T>, name: &str) -> Option<&'a T
 
 impl Topology {
     pub(crate) fn with_joining_rules(self, rules: JoiningRules) -> Self {
-        Self { joining: Uncompared(Some(Arc::new(rules))), ..self }
+        Self { joining: Some(Arc::new(rules)), ..self }
     }
 
     /// Without rules, a service that joins gets the maximum load of most services.
     pub(crate) fn joining_rules(&self) -> JoiningRules {
-        match &self.joining.0 {
+        match &self.joining {
             Some(rules) => JoiningRules::clone(rules),
             None => JoiningRules { max_load: self.usual_max_load(), ..JoiningRules::default() },
         }

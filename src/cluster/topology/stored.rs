@@ -58,7 +58,7 @@ impl RulesEntry {
 
 impl Joining {
     fn of(topology: &Topology) -> Option<Self> {
-        let JoiningRules { max_load, max_loads, weights } = topology.joining.0.as_deref()?;
+        let JoiningRules { max_load, max_loads, weights } = topology.joining.as_deref()?;
         if max_loads.is_empty() && weights.is_empty() && *max_load == topology.usual_max_load() {
             return None;
         }
@@ -121,6 +121,8 @@ impl PartialEq for Topology {
         self.services == other.services && RulesEntry::of(self) == RulesEntry::of(other)
     }
 }
+
+impl Eq for Topology {}
 
 impl fmt::Debug for Topology {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
