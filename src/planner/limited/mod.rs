@@ -261,9 +261,13 @@ impl<'a> Problem<'a> {
 
     /// False if the hard part is the choice among the repairs, which only a search makes well.
     fn suits_a_portion(&self, limits: MoveLimits) -> bool {
-        // Beside a hold, the repairs of the complete plan can take loads beyond their bounds.
-        let may_lack_room = self.task.may_miss_bands || !self.affords_all_repairs(limits);
-        let has_to_choose = self.start.has_broken_bases() && may_lack_room;
+        let is_broken = self.start.has_broken_bases();
+        let has_to_choose = if self.task.may_miss_bands {
+            // Beside a hold, the repairs of the complete plan can take loads beyond their bounds.
+            is_broken || self.start.lacking().any(|lacking| lacking > 0)
+        } else {
+            is_broken && !self.affords_all_repairs(limits)
+        };
         !has_to_choose && !self.start.has_waivers()
     }
 
