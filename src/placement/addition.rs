@@ -16,11 +16,12 @@ use serde::Serialize;
 
 use super::room::{Room, UNNAMED};
 use crate::cluster::{Domain, Level, Rules, Service, Topology};
+use crate::util::{Brief, debug_struct};
 
 /// New volumes, hosts, racks or sites in a domain.
 ///
 /// Prints as `2 more hosts in paris.rack1`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Addition {
     /// The number of new domains.
@@ -37,12 +38,20 @@ pub struct Addition {
     pub(super) planned: Vec<Service>,
 }
 
+impl fmt::Debug for Addition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct! { f, self => Addition {
+            count, level, services, domain, planned: Brief(planned.iter().map(Service::address)),
+        }}
+    }
+}
+
 impl Addition {
     /// The services with which advice was planned, with their locations, weights and maximum loads.
     ///
     /// All new hosts of an addition are copies of a usual host around them. Its racks or
     /// sites have equal sizes, and are large enough for a usual load. The list is empty in a
-    /// [`Remedy`](crate::reports::Remedy), which only counts the fewest services.
+    /// [`Remedy`](crate::reports::Remedy), which only counts the fewest services. Serde leaves it out.
     #[must_use]
     pub fn planned(&self) -> &[Service] {
         &self.planned
