@@ -54,8 +54,9 @@ use crate::util::{grouped, plural};
 /// The results of a plan with a maximum number of moves, and the best results that any plan with as
 /// many moves can have.
 ///
-/// The other plans are those that make no base worse, and take no load further from its band than
-/// it is before or after this plan. Each minimum is a proven lower bound. It is not always reached.
+/// The other plans are those that make no base worse, and keep each load between its band and its
+/// values before and after this plan. So no load crosses from one side of its band to the other.
+/// Each minimum is a proven lower bound. It is not always reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
 pub struct Budget {
     moves: usize,

@@ -16,7 +16,7 @@ use crate::domains;
 use crate::exhaustive::Repairs;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
-use crate::notation::{rules, topology};
+use crate::notation::{mapping, rules, topology};
 use crate::restricted::{lettered, unrestricted};
 
 /// The maximum number of moves that the search tries.
@@ -217,6 +217,19 @@ fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it
     });
     assert_if_deep!(exact.cases > 2_000 && exact.hits * 100 >= exact.cases * 99, "{exact}");
     assert_if_deep!(raised_by_loads > 10, "{raised_by_loads}");
+}
+
+/// The site has 17 replicas, and its band is 16. Two removals leave it as far from the band, but on
+/// the other side. Plans and their bound count this as a worse load, and the search doesn't.
+#[test]
+fn known_gap_the_bound_ignores_plans_in_which_a_load_crosses_its_band() {
+    let topology = topology("a=r0.h0.v1 b=r2.h0.v0 c=r0.h0.v0");
+    let rows = "1: a | 3: a c | 4: b | 5: b | 6: a c | 7: a | 9: c | A: b c | B: b | D: b c | \
+                E: b c | F: b";
+    let instance = Instance::new(topology, mapping(1, rows), rules(1, 1));
+    let budget = verified_budget(&instance, &unrestricted(&instance).max_moves(0)).unwrap();
+    assert_eq!(budget.to_mend_before() - budget.least_to_mend(), 1);
+    assert_eq!(best_gains(&instance, &[], &[])[0].repairs, 2);
 }
 
 /// Four bases have two replicas on one host. The loads are in their bands, so each repair takes a
