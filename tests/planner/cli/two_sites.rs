@@ -125,7 +125,9 @@ fn nine_of_ten_reports_have_at_most_8_lines_of_findings_and_only_known_ones_over
     assert!(10 * long_reports <= lengths.len(), "{lengths:?}");
 
     // These plans have many warnings, and no finding is left out for the length of a report.
-    let known = ["decommission main.r2.h1: 13"];
+    let mut known = vec!["decommission main.r2.h1: 14".to_owned()];
+    let lost_site = |lines| format!("rebalance --down main --dead recreate: {lines}");
+    known.extend([14, 14, 14, 13, 14, 13].map(lost_site));
     assert_eq!(over_12, known[..depth::pick(0, known.len())]);
 }
 

@@ -159,3 +159,19 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
         assert!(count_invalid(&current, topology, *rules) <= fewest_invalid);
     });
 }
+
+/// Each dead base needs 5 moves, and the room for it needs moves of another base. The limit doesn't
+/// allow this group, so a series ends here, and its report says so.
+#[test]
+fn known_gap_a_repair_can_need_two_more_moves_than_a_base_has_replicas() {
+    let topology = topology("a=v0 b=v0 c=v0 w=r0.h0.v0 x=s0.r0.h0.v0 y=s1.r0.h0.v0 z=h0.v0");
+    let on =
+        |name, bases: &str| bases.chars().map(|base| format!("{base}: {name} w x y z")).join("|");
+    let rows =
+        format!("0: gone | 5: gone | 1: a b c x y | {} | {}", on("b", "3689"), on("c", "47BF"));
+    let mapping = filled(1, &["a", "w", "x", "y", "z"], &rows);
+    let options = RebalanceOptions::new(rules(5, 1));
+    let plan = |limit| mapping.rebalance(&topology, &options.clone().max_moves(limit)).unwrap();
+    assert!(plan(6).is_empty());
+    assert!(plan(12).shortfall().is_none());
+}
