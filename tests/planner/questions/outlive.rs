@@ -32,6 +32,35 @@ fn cost(way: &Way) -> Cost {
     Cost { new_services: new_services(way), moves: moves(way) }
 }
 
+/// Whether a way raises a cap, and then survives fewer losses than the bases that have only known
+/// services do now.
+fn is_weaker(way: &Way, instance: &Instance) -> bool {
+    let Instance { topology, mapping, rules, .. } = instance;
+    let new_rules = way.outlook().rules();
+    let is_raised = |level| rules.cap(level) < rules.replicas().min(new_rules.cap(level));
+    let mapping = mapping.resolve(topology);
+    let survives_less = |level| {
+        let of_bases = mapping.iter().filter_map(|(_, row)| {
+            let domains = row.unique().map(|name| topology.domain_of(level, topology.find(name)?));
+            tolerated_by(&domains.collect::<Option<Vec<_>>>()?)
+        });
+        way.outlook().report().tolerated(level) < of_bases.min()
+    };
+    Level::ALL.into_iter().any(is_raised) && Level::ALL.into_iter().any(survives_less)
+}
+
+/// The number of domains that a base with replicas in these can lose.
+fn tolerated_by(domains: &[usize]) -> Option<u32> {
+    let mut left = domains.len();
+    for (losses, size) in (0..).zip(domains.iter().counts().into_values().sorted().rev()) {
+        left -= size;
+        if left <= domains.len() / 2 {
+            return Some(losses);
+        }
+    }
+    None
+}
+
 #[test]
 fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
     let mut found = 0;
@@ -46,7 +75,7 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
         // New services are always a way, unless more domains fail than services are available.
         let is_impossible = topology.available() < usize::from(losses);
         assert_eq!(ways.is_empty(), is_impossible);
-        assert!(ways.is_sorted_by_key(cost));
+        assert!(ways.is_sorted_by_key(|way| (is_weaker(way, &instance), cost(way))));
         for way in &ways {
             assert_way_outlives(way, &instance, level, losses);
             found += 1;

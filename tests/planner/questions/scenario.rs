@@ -70,9 +70,16 @@ fn assert_keeps_guarantees(scenario: &Scenario, outcome: &Outcome) {
     let dead = mapping.dead_bases(scenario.topology());
     assert_eq!(outcome.report().dead(), dead.len() as u64);
 
-    // A base without a quorum has no master, so it can't lose its extra replicas.
+    // A base without a quorum has no master, so it can't lose its extra replicas. Nor can it be
+    // restored if one more replica makes no quorum.
     let mut excused = mapping.bases_without_quorum(scenario.topology());
-    excused.retain(|&base| mapping.services_of(base).len() > scenario.rules().replicas().into());
+    excused.retain(|&base| {
+        let row = mapping.services_of(base);
+        let replicas = row.len();
+        let known = row.filter_map(|name| domains::find(scenario.topology(), name));
+        let up = known.filter(|service| service.is_up()).count();
+        replicas > scenario.rules().replicas().into() || up < replicas / 2
+    });
     // A dead base keeps its services.
     excused.extend(dead);
 

@@ -82,7 +82,7 @@ fn has_moves_to_spare(plan: &Plan, max_moves: usize, complete: &Plan) -> bool {
 #[test]
 fn a_plan_with_moves_to_spare_leaves_no_harmless_move() {
     let mut judged = 0;
-    for_all(2_000, satisfiable(Size::SMALL), |mut instance, seed| {
+    for_all(2_800, satisfiable(Size::SMALL), |mut instance, seed| {
         let held = if seed % 4 == 0 { Vec::new() } else { instance.some_services() };
         let held_bases = if seed % 3 == 0 { instance.some_bases() } else { Vec::new() };
         let unlimited = unrestricted(&instance).hold(held).hold_bases(held_bases);

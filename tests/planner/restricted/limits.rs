@@ -280,7 +280,10 @@ fn has_load_worse_than_both(
     topology: &Topology,
     rules: Rules,
 ) -> bool {
-    let bands = Bands::new(topology, before.digits(), rules, Tolerance::default()).unwrap();
+    // If only held services give the replicas room, no load has a band.
+    let Some(bands) = Bands::new(topology, before.digits(), rules, Tolerance::default()) else {
+        return false;
+    };
     let new = distances(after, topology, &bands);
     let old = distances(before, topology, &bands);
     let complete = distances(after_complete, topology, &bands);
