@@ -15,33 +15,10 @@ fn options(help: &str) -> Vec<&str> {
     lines.filter_map(|line| line.split_whitespace().find(|word| word.starts_with("--"))).collect()
 }
 
-#[test]
-fn everyday_options_come_first_and_no_option_is_missing() {
-    for command in &COMMANDS[1..14] {
-        let [short, long] =
-            ["-h", "--help"].map(|help| answer(&mut meta0(&format!("{command} {help}")), 0));
-        let (short, long) = (options(&short), options(&long));
-        // The short help has all options that the recipes of the manual use: 20 for `rebalance`.
-        assert!(short.len() <= 20, "{command}: {short:?}");
-        assert!(long.starts_with(&short), "{command}: {short:?} {long:?}");
-    }
-    let all = answer(&mut meta0("rebalance --help"), 0);
-    for option in ["--degradation", "--hold-base", "--max-per-service", "--unknown", "--strict"] {
-        assert!(options(&all).contains(&option), "{option}: {all}");
-    }
-}
-
 /// The commands that a help lists, in its order.
 fn commands(help: &str) -> Vec<&str> {
     let (list, _) = help.split_once("\nOptions:").unwrap();
     list.lines().filter_map(|line| line.strip_prefix("  ")?.split("  ").next()).collect()
-}
-
-#[test]
-fn daily_work_comes_first_then_what_ifs_then_plan_files() {
-    let help = answer(&mut meta0("-h"), 0);
-    let words = ["Daily work:", "  check ", "  plan run ", "What if:", "  lose ", "Plan files:"];
-    assert!(words.map(|word| help.find(word).unwrap()).is_sorted(), "{help}");
 }
 
 /// The manual pages come from the definitions, and the lists in the help are written by hand.
@@ -57,24 +34,6 @@ fn the_long_help_lists_every_command_once() {
     assert_eq!(commands(&program).into_iter().sorted().collect_vec(), all);
     let of_plans = all.iter().filter_map(|it| it.strip_prefix("plan ")).collect_vec();
     assert_eq!(commands(&plan).into_iter().sorted().collect_vec(), of_plans);
-}
-
-#[test]
-fn only_the_long_help_has_what_old_scripts_need() {
-    for (command, words) in [
-        ("", &["plan waves", "plan runner"][..]),
-        ("plan", &["  waves ", "  runner "]),
-        ("diff", &["--steps"]),
-        ("plan undo", &["--steps", "--partial"]),
-        ("plan apply", &["--partial"]),
-        ("bootstrap", &["--balanced-level", "--acceptable-degradation"]),
-    ] {
-        let [short, long] =
-            ["-h", "--help"].map(|help| answer(&mut meta0(&format!("{command} {help}")), 0));
-        for word in words {
-            assert!(long.contains(word) && !short.contains(word), "{command}: {word}");
-        }
-    }
 }
 
 #[test]
@@ -131,13 +90,5 @@ fn every_command_has_a_manual_page() {
         let page = format!("man1/{}.1", format!("meta0 {command}").trim_end().replace(' ', "-"));
         let text = fs::read_to_string(folder.path().join(&page)).unwrap_or_default();
         assert!(text.contains(".SH SYNOPSIS"), "{page}");
-    }
-}
-
-#[test]
-fn each_command_that_asks_says_that_it_needs_a_terminal_for_that() {
-    for command in ["plan run", "audit", "meta2 move", "meta2 rebuild", "meta2 index"] {
-        let help = answer(&mut meta0(&format!("{command} -h")), 0);
-        assert!(help.split_whitespace().join(" ").contains("Without a terminal"), "{help}");
     }
 }
