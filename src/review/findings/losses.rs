@@ -138,7 +138,7 @@ impl Case<'_> {
                 result => result.map_err(|error| too_few_replicas(error, level))?,
             }
         }
-        let effect = format!("keeps the loss of {} harmless", loss.lost());
+        let effect = format!("lets every base survive the loss of {}", loss.lost());
         Ok(Proposal::new([case.caps()], effect).at(loss.level))
     }
 
@@ -171,7 +171,7 @@ impl Case<'_> {
             return None;
         }
         let effect = match harm {
-            Harm::WithoutQuorum => format!("makes the loss of one {level} harmless"),
+            Harm::WithoutQuorum => format!("lets every base survive the loss of one {level}"),
             Harm::Dead => format!("keeps the loss of one {level} from destroying data"),
         };
         Some(Proposal::new([Setting::caps(capped, &self.topology)], effect).at(level))

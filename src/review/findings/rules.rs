@@ -198,7 +198,7 @@ fn degradation(review: &Review) -> Option<Drawback> {
     };
     let text =
         format!("the loss of {domains} would stop {at_least}{}", plural(bases.into(), "base"));
-    let effect = format!("makes the loss of {domains} harmless");
+    let effect = format!("lets every base survive the loss of {domains}");
     let proposal = Proposal::new([Setting::Degradation(losses)], effect).at(level);
     let loss = LossKind { level, domains: losses.into(), harm: Harm::WithoutQuorum };
     let note = Drawback::note(Concern::Degradation, text);

@@ -124,7 +124,7 @@ fn site_note(site: &DomainsLost, caps: Setting) -> Option<Drawback> {
     let name = site.domains().next()?;
     let stopped = plural(site.hurt().into(), "base");
     let text = format!("the loss of site {} would stop {stopped}", Shown(name));
-    let effect = format!("makes the loss of site {} harmless", Shown(name));
+    let effect = format!("lets every base survive the loss of site {}", Shown(name));
     let note = Drawback::note(Concern::VitalSite, text)
         .with_loss(LossKind::single(Level::Site, Harm::WithoutQuorum))
         .with_bases(site.hurt())

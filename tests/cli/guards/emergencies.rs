@@ -271,7 +271,7 @@ fn a_site_goes_for_good() {
     let hints: Vec<_> =
         report.lines().map(str::trim).filter(|line| line.starts_with("hint: ")).collect();
     assert_eq!(hints.len(), 1, "{report}");
-    assert!(hints[0].starts_with("hint: --at-most host=1 keeps the loss of one host "), "{report}");
+    assert!(hints[0].starts_with("hint: --at-most host=1 lets every base survive "), "{report}");
     let all = answer(meta0(&format!("{drain} --all")).current_dir(&folder), 0);
     assert!(all.contains("\nwarning: the loss of one site would stop 8 bases "), "{all}");
 

@@ -171,7 +171,7 @@ fn dead_bases_count_in_forecasts_until_they_start_empty() {
         String::from_utf8(output.stdout).unwrap()
     };
     let text = run("compare --from-rules old.json --replicas 3 --dead leave");
-    assert!(text.contains("survives  nothing: some bases have no quorum"), "{text}");
+    assert!(text.contains("survives  no further failure: some bases have no quorum"), "{text}");
     let dead = |answer| run(&format!("grow h9.d --replicas 2 --dead {answer}")).contains(" dead ");
     assert_eq!((dead("leave"), dead("recreate")), (true, false));
 }

@@ -38,7 +38,7 @@ fn a_damaged_mapping_is_made_whole() {
         "mapping written to new.json",
         "plan written to plan.json",
         "missing: 4 bases before, 0 after",
-        "  before  nothing: 2 bases have no quorum",
+        "  before  no further failure: 2 bases have no quorum",
     ] {
         assert!(report.lines().any(|other| other == line), "{line}: {report}");
     }

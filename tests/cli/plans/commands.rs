@@ -297,7 +297,7 @@ fn what_is_left_of_a_plan_is_a_plan() {
 
     let undo = "undo plan.json --mapping now.json --plan undo.json -o start.json";
     let text = answer(&mut plan(&folder, undo), 0);
-    assert!(text.starts_with("way back: 1 move of 1 base in 1 wave\n"), "{text}");
+    assert!(text.starts_with("rollback: 1 move of 1 base in 1 wave\n"), "{text}");
     assert_eq!(read(&folder, "start.json"), read(&folder, "mapping.json"));
     let text = answer(&mut plan(&folder, "status undo.json --mapping mapping.json"), 0);
     assert_eq!(text, "DONE: 1 of 1 change done\n");
@@ -326,7 +326,7 @@ fn without_a_file_nothing_is_written() {
     let folder = folder_with_diff();
     let files = names_in(folder.path());
     for (way, wanted) in
-        [("rest", "remaining: 3 moves of 3 bases in 2 waves\n"), ("undo", "way back: no changes\n")]
+        [("rest", "remaining: 3 moves of 3 bases in 2 waves\n"), ("undo", "rollback: no changes\n")]
     {
         let text = answer(&mut plan(&folder, &format!("{way} plan.json --mapping old.json")), 0);
         assert!(text.starts_with(wanted), "{text}");
@@ -472,7 +472,7 @@ fn a_plan_comes_and_goes_by_pipes() {
     let way = Plan::from_json(&output.stdout).unwrap();
     assert_eq!((way.moves(), output.status.code()), (3, Some(0)));
     let report = String::from_utf8(output.stderr).unwrap();
-    assert!(report.starts_with("way back: 3 moves of 3 bases in 2 waves\n"), "{report}");
+    assert!(report.starts_with("rollback: 3 moves of 3 bases in 2 waves\n"), "{report}");
 }
 
 /// The plan removes the fourth replica of a base. Somebody else has removed another one since, and

@@ -106,7 +106,7 @@ fn an_undo_names_only_the_bases_that_break_a_rule() {
     let undo = run(&folder, "plan undo p.json --mapping now.json --services s.json");
     assert_eq!(undo["moves"], 16);
     assert!(
-        notes(&undo).contains("1 base keeps a rule now, but breaks it after the way back (0000)")
+        notes(&undo).contains("1 base keeps a rule now, but breaks it after the rollback (0000)")
     );
 }
 

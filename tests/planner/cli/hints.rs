@@ -259,7 +259,7 @@ fn effects(first: &Value, second: &Value) -> Vec<Effect> {
     let is_balanced = new_check["outside_band"] == 0;
     let has_fewer_problems = Problems::of(new_check) < Problems::of(old_check);
     vec![
-        Effect { words: "harmless", has_occurred: is_drawback_gone },
+        Effect { words: "lets every base survive", has_occurred: is_drawback_gone },
         Effect { words: "from destroying data", has_occurred: is_drawback_gone },
         Effect { words: "prevents the crowding", has_occurred: is_uncrowded },
         Effect { words: "restores", has_occurred: has_more_quorums },

@@ -76,8 +76,8 @@ pub(crate) struct PlanArgs {
     #[arg(long, requires = "output", help_heading = "Output")]
     pub(crate) partial: bool,
 
-    /// Add rules so that a loss that stops no base today stops none after the plan.
-    /// The same holds for destroying a base
+    /// Add rules so that the cluster still survives each failure that it survives today: no base
+    /// becomes unavailable, or loses its data. Unrelated to --tolerance
     #[arg(long, help_heading = "Rules")]
     pub(crate) keep_tolerance: bool,
 

@@ -41,8 +41,8 @@ Terms:
   base     one meta1 database: all containers whose IDs begin with the same hex digits
   replica  one copy of a base on one service
   level    site, rack, host or volume
-  domain   one site, one rack, one host or one volume
-  band     range of fair loads of a service or domain
+  domain   failure domain: one site, rack, host or volume
+  band     target range of the load of a service or domain
   move     copy of a replica to a service that did not hold the base
   wave     changes that can run at the same time
 
@@ -53,10 +53,12 @@ Names of services:
   r01            the same, if only one location has this suffix
   *.d2           all locations with this suffix
   meta1-ssd      all services in this slot
+  'h{1..4}'      each name that the braces stand for
 
 A later option replaces an earlier one, unless its help says that it can be repeated.
 
-Input files are JSON in UTF-8 or UTF-16. Maximum sizes:
+A list of services is JSON, CSV or a table; other files are JSON. Text is UTF-8 or UTF-16.
+Maximum sizes:
   services 100 MB, mapping 200 MB, rules 10 MB, scenario 300 MB, plan 1000 MB
 
 Exit status:

@@ -14,7 +14,7 @@ use crate::system::terminal::wrap;
 use crate::text::note::{Note, to_text};
 
 const EVERYDAY: &str = "rules namespace proxy digits replicas min-dist level degradation at-most \
-                        max-load spread tolerance drain hold hold-base remove output";
+                        weight weight-from max-load spread tolerance drain hold hold-base remove output";
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:

@@ -7,11 +7,11 @@ use crate::text::words::{agree, first_names};
 
 /// Deregistering a meta0 service doesn't take it out of the peers of the others.
 pub(super) const GONE_META0: &str = "if it is gone for good, start an empty meta0 on its \
-    address, or store other peers as in \"A meta0 is gone\" of docs/rare-jobs.md";
+    address, or store other peers as in \"A meta0 is gone\" of docs/recovery.md";
 
 /// The peers of each meta0 service keep the old addresses, so its elections fail.
 const MOVED_META0: &str =
-    "if meta0 has new addresses, store them as in \"A meta0 is gone\" of docs/rare-jobs.md";
+    "if meta0 has new addresses, store them as in \"A meta0 is gone\" of docs/recovery.md";
 
 /// A note if meta0 services are out of date.
 pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {

@@ -51,7 +51,7 @@ const MAY_BE_DAMAGED: &[&str] = &[
      command with --repaired",
     "otherwise stop these services, save the files again, and run `sqlite3 COPY '.clone NEW'`. If \
      FILE is missing or empty, take FILE.corrupted",
-    "a whole file of a service that is down can serve as NEW, without the writes that it has missed",
+    "an intact file of a service that is down can serve as NEW, without the writes that it has missed",
     COUNT_ROWS,
     "only if NEW lacks no row that you need, copy it to FILE on each service that you stopped. \
      Otherwise keep the files",
@@ -61,10 +61,10 @@ const MAY_BE_DAMAGED: &[&str] = &[
 /// The first hint for a database that has no file, or only an empty one.
 pub(crate) const FIND_RENAMED: &str = "first search the volumes for these files with the suffix \
     .corrupted: OpenIO renames a damaged file, and most of its data can be saved as \"Damaged \
-    files\" of docs/carrying-out.md shows";
+    files\" of docs/recovery.md shows";
 
 /// The help of the option `--repaired`.
-pub(crate) const REPAIRED: &str = "Confirm that each database that is stuck as damaged has a whole \
+pub(crate) const REPAIRED: &str = "Confirm that each database that is stuck as damaged has an intact \
     file on a service that has stayed up. The file of a service that is down doesn't count: OpenIO would \
     rename the others, and leave the database empty. That file becomes a kept copy";
 

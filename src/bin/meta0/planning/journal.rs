@@ -196,7 +196,7 @@ fn journal_note(plan: &Path, hint_start: &str) -> Option<Note> {
             format!("{}: this plan {state}, and some bases may be half changed", plan.display());
         let settle = format!("`meta0 plan run {} --settle`", quoted_path(plan));
         let hints = [
-            format!("{hint_start}finish them with {settle}, or add --back to take them back"),
+            format!("{hint_start}finish them with {settle}, or add --back to roll them back"),
             format!("if the bases are all right, remove {}", quoted_path(journal)),
         ];
         return Some(Note::new("interrupted", text).hints(hints));

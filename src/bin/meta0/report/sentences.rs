@@ -150,7 +150,12 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
     let mut fatal = Vec::new();
     for level in divided_levels(topology) {
         match state.tolerated(level) {
-            None => return format!("{BAD}nothing{BAD:#}: {}", why_nothing_is_survived(state)),
+            None => {
+                return format!(
+                    "{BAD}no further failure{BAD:#}: {}",
+                    why_nothing_is_survived(state)
+                );
+            }
             Some(0) => fatal.push(level.to_string()),
             Some(lost) => survived.push(plural(lost, level)),
         }
@@ -158,7 +163,7 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
 
     match (&survived[..], &fatal[..]) {
         ([], [.., finest]) => {
-            format!("{BAD}nothing{BAD:#}: the loss of even one {finest} can stop bases")
+            format!("{BAD}not even{BAD:#} the loss of one {finest}")
         }
         (survived, []) => format!("loss of any {}", either(survived)),
         (survived, fatal) => {

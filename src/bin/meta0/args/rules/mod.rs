@@ -74,7 +74,7 @@ pub(crate) struct RuleArgs {
     #[arg(allow_negative_numbers = true)]
     pub(crate) degradation: Option<Degradation>,
 
-    /// Maximum number of replicas of a base in a domain: site=2,host=1, or 2.2.1.1 from site to
+    /// Maximum number of replicas of a base in a failure domain: site=2,host=1, or 2.2.1.1 from site to
     /// volume, or main=2,backup=1 for named domains. A later --at-most replaces all earlier caps
     #[arg(long, value_name = "CAPS", value_parser = at_most, allow_hyphen_values = true)]
     pub(crate) at_most: Option<Caps>,
@@ -100,7 +100,7 @@ pub(crate) struct RuleArgs {
     #[arg(long, alias = "drained", value_name = "SERVICE", value_parser = name())]
     pub(crate) drain: Vec<String>,
 
-    /// Let this service keep its replicas and get no new ones. Can be repeated
+    /// Cordon this service: it keeps its replicas and gets no new ones. Can be repeated
     #[arg(long, value_name = "SERVICE", value_parser = name())]
     pub(crate) hold: Vec<String>,
 

@@ -14,7 +14,7 @@ use crate::system::terminal::STRONG;
 use crate::text::words::{agree, if_any, plural};
 
 const EVERYDAY: &str =
-    "INPUT level at-most weight add down drain max-moves max-per-service plan html format";
+    "INPUT level at-most weight add down drain max-moves max-per-service plan output html format";
 
 const HELP: &str = "\
 Examples: first look at the result of draining a host, then write the plan:

@@ -207,7 +207,7 @@ impl VolumeJson<'_> {
         if let Some(text) = self.sentence(renamed, "damaged file", "damaged files") {
             let hints = [
                 "their containers count while the directory names this service",
-                "`meta0 meta2 rebuild` fetches whole files. Save the damaged files of containers \
+                "`meta0 meta2 rebuild` fetches intact files. Save the damaged files of containers \
                  that it calls lost",
             ];
             notes.push(Note::new("renamed", text).hints(hints));

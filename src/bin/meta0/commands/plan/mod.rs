@@ -51,7 +51,7 @@ enum PlanCommand {
     /// Bases that somebody else changed stay as they are. The report names them.
     #[command(after_long_help = rest_undo::REST_HELP)]
     Rest(rest_undo::RestUndoArgs),
-    /// Plan the way back to the mapping before a plan.
+    /// Plan the rollback to the mapping before a plan.
     ///
     /// Replicas return to the services that had them. With --services, the report names the
     /// services that are down.
@@ -222,7 +222,7 @@ pub(super) struct Json<'a> {
 }
 
 /// Reports a plan that is derived from another one, and commits its files. `title` describes the
-/// plan, as in `way back`. `foreign` are the bases that somebody else changed.
+/// plan, as in `rollback`. `foreign` are the bases that somebody else changed.
 pub(super) fn finish(
     command: &'static str,
     title: &str,

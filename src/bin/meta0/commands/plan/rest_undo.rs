@@ -1,4 +1,4 @@
-//! `meta0 plan rest` and `meta0 plan undo`: the remaining changes of a plan, or the way back.
+//! `meta0 plan rest` and `meta0 plan undo`: the remaining changes of a plan, or the rollback.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -69,7 +69,7 @@ pub(crate) struct RestUndoArgs {
 pub(super) enum Direction {
     /// The changes that are left.
     Rest,
-    /// The way back.
+    /// The rollback.
     Undo,
 }
 
@@ -120,7 +120,7 @@ pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdic
     staged.notes.extend(situation.receivers_note(direction, &plan));
     let (command, title) = match direction {
         Direction::Rest => ("plan rest", "remaining"),
-        Direction::Undo => ("plan undo", "way back"),
+        Direction::Undo => ("plan undo", "rollback"),
     };
     finish(command, title, &plan, progress.foreign(), staged, args.report.format)
 }
@@ -157,7 +157,7 @@ impl Situation {
         let Some(goal) = self.old.goal() else { return Vec::new() };
         let topology = match direction {
             Direction::Rest => &self.old.target(topology),
-            // On the way back, drained services get their replicas again.
+            // In a rollback, drained services get their replicas again.
             Direction::Undo => topology,
         };
         let old_breaches = breaches((&self.mapping, topology), goal.rules());
@@ -189,8 +189,8 @@ fn breaches((mapping, topology): Placement<'_>, rules: Rules) -> BTreeSet<(Base,
 /// A note about bases that break a rule after an undo. Either they broke it before the plan, or
 /// somebody else changed them.
 fn harmed_note(bases: &[Base]) -> Option<Note> {
-    let one = "base keeps a rule now, but breaks it after the way back";
-    let several = "bases keep a rule now, but break it after the way back";
+    let one = "base keeps a rule now, but breaks it after the rollback";
+    let several = "bases keep a rule now, but break it after the rollback";
     Some(Note::new(PLAN, some_bases(bases, one, several)?))
 }
 
@@ -258,7 +258,7 @@ impl RestUndoArgs {
 
         // The other bases that are left out have started empty.
         left_out.retain(|base| foreign.binary_search(base).is_err());
-        let reason = "the way back would overwrite old copies that have data";
+        let reason = "the rollback would overwrite old copies that have data";
         notes.extend(left_out_note(&left_out, reason));
         Ok(notes)
     }

@@ -17,7 +17,7 @@ Example: replace a carry-out.py of an earlier release, which can lose writes:
 /// Print a Python script that starts `meta0 plan run`.
 ///
 /// The script is for programs that call carry-out.py. It never asks for confirmation, and its
-/// --back takes back only the changes that are half done.
+/// --back rolls back only the changes that are half done.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 pub(crate) struct RunnerArgs {}

@@ -76,11 +76,11 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "N", value_parser = at_least(1), help_heading = "Parts")]
     wave: Option<usize>,
 
-    /// Take back the changes that the plan has made
+    /// Roll back the changes that the plan has made
     #[arg(long, help_heading = "Parts")]
     back: bool,
 
-    /// Begin no change: only finish half-done ones, or take them back with --back
+    /// Begin no change: only finish half-done ones, or roll them back with --back
     #[arg(long, help_heading = "Parts")]
     settle: bool,
 
@@ -95,7 +95,7 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Safety")]
     allow_changed: bool,
 
-    /// Confirm that all clients are stopped. Required to take back a base that started empty, and
+    /// Confirm that all clients are stopped. Required to roll back a base that started empty, and
     /// to move a single replica on OpenIO 4
     #[arg(long, help_heading = "Safety")]
     clients_stopped: bool,

@@ -29,7 +29,7 @@ const CHANGING: [StepKind; 5] =
 /// The hints for a mapping that doesn't fit the plan any more.
 const NEW_PLAN_HINTS: [&str; 2] = [
     "if the run of this plan was interrupted, run it with --settle",
-    "then `meta0 plan rest` plans what is left, and `meta0 plan undo` the way back",
+    "then `meta0 plan rest` plans what is left, and `meta0 plan undo` the rollback",
 ];
 
 /// What all messages about one run need to know.
@@ -115,7 +115,7 @@ impl Reporter<'_> {
             Some(wave) => format!(" of wave {} of {}", grouped(wave), grouped(self.waves)),
             None => String::new(),
         };
-        let verb = if self.args.back { "take back" } else { "make" };
+        let verb = if self.args.back { "roll back" } else { "make" };
         let name = escaped(&self.namespace.name);
         let proxies = agree(self.namespace.proxies.len(), "proxy", "proxies");
         let made_before = if self.args.back || preview.done_before == 0 {

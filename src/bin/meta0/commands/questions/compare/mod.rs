@@ -384,7 +384,7 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
         let current = comparison.now().tolerated(level);
         let Some(planned) = comparison.to().report().tolerated(level) else {
             // A base without a quorum lacks it at every level, so one entry is enough.
-            let text = "nothing: some bases have no quorum".to_owned();
+            let text = "no further failure: some bases have no quorum".to_owned();
             changes.push(Survival { text, subject: BY_MAPPING, is_worse: current.is_some() });
             break;
         };

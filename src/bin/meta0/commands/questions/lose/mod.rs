@@ -34,14 +34,14 @@ Example: what happens if a rack fails? Which 2 hosts would be the worst loss?
   meta0 lose par1.r01 --services services.json --mapping mapping.json --min-dist 2
   meta0 lose --any 2 --services services.json --mapping mapping.json
 
-Example: in which order can the hosts of a site restart, so that no base stops?
+Example: plan a rolling restart of a site, during which every base stays available:
   meta0 lose par1 --temporary --services services.json --mapping mapping.json
 
 Services that are already down are counted as if they failed now.
 
 The exit status is 1 if a base can lose its quorum.";
 
-/// Show which bases stop if services fail, and what repairs the mapping.
+/// Show which bases become unavailable if services fail, and the repair.
 ///
 /// No file is written, except by --html and --svg.
 #[derive(Debug, Args)]
@@ -54,7 +54,8 @@ pub(crate) struct LoseArgs {
     #[arg(value_parser = name())]
     what: Vec<String>,
 
-    /// Find the N hosts whose loss stops most bases. --level chooses racks, sites or volumes
+    /// Find the N hosts whose loss makes most bases unavailable. --level chooses racks, sites or
+    /// volumes
     /// instead
     #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
     #[arg(conflicts_with_all = ["what", "temporary", "all"])]
