@@ -3,6 +3,7 @@
 
 mod architecture;
 mod fixtures;
+mod links;
 mod openio_names;
 mod public_api;
 mod readme;

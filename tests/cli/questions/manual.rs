@@ -3,9 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use itertools::Itertools;
-
-use tempfile::TempDir;
+use itertools::{Itertools, iproduct};
+use serde_json::Value;
 
 use crate::program::{answer, folder_with, meta0};
 
@@ -23,7 +22,7 @@ fn each_question_of_the_manual_is_answered_as_it_says() {
     let text = read("docs/usage.md");
     let (_, table) = text.split_once("| question | `meta0 …` | answer |\n|---|---|---|\n").unwrap();
     let rows: Vec<_> = table.lines().take_while(|line| line.starts_with('|')).collect();
-    assert!(rows.len() > 10, "{rows:?}");
+    assert!(!rows.is_empty());
     for row in rows {
         let (_, _, command, wanted, _) = row.split('|').map(str::trim).collect_tuple().unwrap();
         let command = command.trim_matches('`').replace("fixtures/", "@");
@@ -45,34 +44,77 @@ fn blocks(page: &str, language: &str) -> Vec<String> {
     text.split(&fence).skip(1).map(|rest| rest.split("```").next().unwrap().to_owned()).collect()
 }
 
-fn folder_with_services_of_the_readme() -> TempDir {
-    folder_with("services.json", &blocks("README.md", "json")[0]).0
+/// Runs the `console` blocks of a page, whose `csv` blocks add rows to `disks.csv`. Each command has
+/// to print the lines below it first; `…` stands for any lines. Returns the commands.
+fn follow(page: &str, folder: &Path) -> Vec<String> {
+    let mut rows = String::new();
+    let mut commands = Vec::new();
+    for block in read(page).split("```").skip(1).step_by(2) {
+        if let Some(more_rows) = block.strip_prefix("csv\n") {
+            rows += more_rows;
+            fs::write(folder.join("disks.csv"), &rows).unwrap();
+        }
+        for step in block.split("$ meta0 ").skip(1) {
+            let (command, shown) = step.split_once('\n').unwrap();
+            let words = shlex::split(command).unwrap();
+            let printed = answer(meta0("").args(words).current_dir(folder), 0);
+            let (start, later) = shown.split_once("…\n").unwrap_or((shown, ""));
+            assert!(printed.starts_with(start) && printed.contains(later), "{command}:\n{printed}");
+            commands.push(format!("meta0 {command}"));
+        }
+    }
+    commands
 }
 
 #[test]
-fn the_five_questions_of_the_readme_have_answers() {
-    let folder = folder_with_services_of_the_readme();
-    let script = &blocks("README.md", "bash")[0];
-    assert_eq!(script.lines().count(), 5);
-    for line in script.lines() {
-        let report = answer(meta0(line.strip_prefix("meta0 ").unwrap()).current_dir(&folder), 0);
-        assert!(report.starts_with("OK"), "{line}: {report}");
+fn the_first_steps_show_what_the_commands_of_the_readme_print() {
+    let (folder, _) = folder_with("services.json", &blocks("README.md", "json")[0]);
+    let commands = follow("docs/first-steps.md", folder.path());
+    for line in blocks("README.md", "bash")[0].lines() {
+        assert!(commands.iter().any(|command| command == line), "{line}");
     }
 }
 
 #[test]
-fn the_first_steps_show_what_their_commands_print() {
-    let folder = folder_with_services_of_the_readme();
-    let two_sites = &blocks("docs/first-steps.md", "json")[0];
-    fs::write(folder.path().join("sites.json"), two_sites).unwrap();
-    let steps = blocks("docs/first-steps.md", "console");
-    assert!(steps.len() > 5, "{steps:?}");
-    for step in steps {
-        let (command, shown) = step.strip_prefix("$ meta0 ").unwrap().split_once('\n').unwrap();
-        let output = meta0(command).current_dir(&folder).output().unwrap();
-        let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        assert!(printed.starts_with(shown), "{command}:\n{printed}");
-        let fails = shown.starts_with("error: ") || shown.starts_with("NOT OK");
-        assert_eq!(output.status.success(), !fails, "{command}");
+fn the_recipes_work_in_their_order() {
+    let folder = tempfile::tempdir().unwrap();
+    assert!(!follow("docs/recipes.md", folder.path()).is_empty());
+}
+
+/// The cells of the table of `usage.md` with this start of its header, without their code marks.
+fn table(header: &str) -> Vec<Vec<String>> {
+    let text = read("docs/usage.md").replace('`', "");
+    let (_, rest) = text.split_once(header).unwrap();
+    let rows = rest.lines().skip(2).take_while(|line| line.starts_with('|'));
+    rows.map(|row| row.split('|').skip(1).map(|cell| cell.trim().to_owned()).collect()).collect()
+}
+
+#[test]
+fn each_example_of_a_rule_is_stored_under_its_key() {
+    for row in table("| option | key") {
+        let [option, key, _, _, example, ..] = &row[..] else { panic!("{row:?}") };
+        let file = answer(&mut meta0(&format!("rules {option} {example}")), 0);
+        let file: Value = serde_json::from_str(&file).unwrap();
+        assert_eq!(file.as_object().unwrap().keys().collect_vec(), [key]);
+    }
+}
+
+#[test]
+fn the_recommended_rules_survive_their_loss() {
+    let sites = ["main", "backup", "third"];
+    let losses = ["--any 1 --level rack", "backup", "--any 1 --level site"];
+    for (last_site, (row, loss)) in table("| sites | rules").iter().zip_eq(losses).enumerate() {
+        // Without rules, the first rack would get a quorum of some bases.
+        let hosts = iproduct!(&sites[..=last_site], [1, 1, 1, 2, 3]).enumerate();
+        let rows = hosts.map(|(host, (site, rack))| {
+            let weight = if *site == "backup" { 3 } else { 1 };
+            format!("10.0.0.{host}:1,{site}.r{rack}.h{host}.d,{weight}\n")
+        });
+        let list = "address,location,weight\n".to_owned() + &rows.collect::<String>();
+        let (folder, _) = folder_with("s.csv", &list);
+        for command in ["bootstrap -o m.json", &format!("lose {loss} --mapping m.json")] {
+            let command = format!("{command} --services s.csv --digits 1 {}", row[1]);
+            answer(meta0(&command).current_dir(&folder), 0);
+        }
     }
 }

@@ -109,7 +109,7 @@ case "$*" in *"$FAILING"*) exit 1 ;; esac
 fn a_list_of_all_containers_exists_only_if_it_is_complete() {
     let lab = Lab::new();
     lab.write("openio", OPENIO);
-    let page = page() + &read("docs/rare-jobs.md");
+    let page = page() + &read("docs/recovery.md");
     let recipes = blocks(&page, "bash").into_iter().filter(|block| block.contains("account list"));
     let recipes: Vec<_> = recipes.map(|block| block.split("meta0 meta2").next().unwrap()).collect();
     assert_eq!(recipes.len(), 2);
