@@ -106,7 +106,7 @@ mod review {
 
 mod run {
     use meta0::run::{
-        Audit, Call, Hindrance, Next, OldCopies, Preview, Retention, Run, RunError, RunMark,
-        RunOptions, RunProgress, RunReport, StuckBase,
+        Audit, Call, Hindrance, NewerTable, Next, OldCopies, Preview, Retention, Run, RunError,
+        RunMark, RunOptions, RunProgress, RunReport, StuckBase,
     };
 }
