@@ -7,7 +7,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::files::Setup;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
-use meta0::review::{self, Concern, Review, Wish};
+use meta0::review::{self, Concern, Review, Setting, Wish};
 use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
@@ -209,22 +209,27 @@ impl LoseArgs {
         if confirm.dead != Dead::Leave {
             setup = setup.recreate_dead_bases();
         }
-        let repair = setup.review(&Wish::rebalance());
+        let mut repair = setup.review(&Wish::rebalance());
         let mut report =
             self.loss_report(&outage, current).warnings(&list.warnings).notes(list.notes.clone());
-        match &repair {
+        match &mut repair {
             Ok(review) => self.publish_with_repair(report, &outage, review),
             // If the remaining services can satisfy the rules, the refusal is an error.
             Err(refusal) if loss.meanwhile().unsatisfiable().is_none() => {
                 Err(Failure::impossible("no repair is possible", refusal))
             }
             Err(refusal) => {
+                // If all bases still work, the repair is the only decision. A hold is no repair.
+                let do_all_work = loss.hurt(Harm::WithoutQuorum) == 0;
+                if do_all_work {
+                    let is_hold = |setting: &Setting| matches!(setting, Setting::Hold(_));
+                    refusal.advice.retain(|advice| !advice.proposal.settings.iter().any(is_hold));
+                }
                 let hints = Failure::refused(refusal, &setup, &[], &rules.max_load).into_hints();
                 let names = fitting_names(&self.what, loss.services().len());
                 let note = Note::new("repair", format!("without {names}, no repair is possible"))
                     .because(refusal.to_string());
-                // If all bases still work, the repair is the only decision, and needs its choices.
-                let shown = if loss.hurt(Harm::WithoutQuorum) == 0 { 2 } else { 1 };
+                let shown = if do_all_work { 2 } else { 1 };
                 report.notes.push(note.hints(hints).with_best_hints(shown).problem());
                 let json = Json { loss: Some(loss), ..Json::default() };
                 report.publish(&json, self.report.format, &self.page)
