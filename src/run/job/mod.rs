@@ -230,7 +230,7 @@ impl<D: Directory> Job<D> {
         self.handle().show_wait(WaitFor::Success, Duration::MAX);
         self.aim = if has_given_up { Aim::Stay } else { Aim::Retreat };
         let is_settled = may_settle && self.reach(patience.min(GRACE)).await.is_ok();
-        // The way back can have shown a loss.
+        // The rollback can have shown a loss.
         if let Some(damage) = self.memory.damage.clone().and_then(Damage::hindrance) {
             return Some(damage);
         }
@@ -250,7 +250,7 @@ impl<D: Directory> Job<D> {
         let Some(hindrance) = self.outcome.hindrance.take() else { return };
         let is_back = self.handle().with(|state| state.options.back);
         let rows = if is_back && hindrance == Hindrance::NoMaster {
-            // On the way back, a later receiver is a former peer, and can have left an orphan node.
+            // In a rollback, a later receiver is a former peer, and can have left an orphan node.
             self.course.rows.len()
         } else if has_arrived {
             done + 1

@@ -219,7 +219,7 @@ impl fmt::Display for Hindrance {
             }
             Self::NoFile => f.write_str("no service that is up has a file"),
             Self::ClientsRunning => {
-                f.write_str("a client can make the old services lose their data on the way back")
+                f.write_str("a client can make the old services lose their data in a rollback")
             }
         }
     }

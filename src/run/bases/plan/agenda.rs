@@ -216,7 +216,7 @@ impl Agenda {
     }
 
     /// The jobs that only check the replicas of a base, with the latest wave first. In a wave, the
-    /// bases descend, or ascend on the way back.
+    /// bases descend, or ascend in a rollback.
     fn checks(&self, mapping: &PrefixMapping) -> Vec<PendingJob> {
         let mut changes: Vec<Change> = self
             .standings(mapping)

@@ -68,7 +68,7 @@ fn check_old_file(
         facts.content(sender).is_some_and(|content| !facts.kept(content).contains(receiver))
     };
     let is_superseded = match facts.lead() {
-        // On the way back, the old copy may be all that is left of a single replica.
+        // In a rollback, the old copy may be all that is left of a single replica.
         Some(lead) => !(goal.original.contains(receiver) && is_kept(facts, goal, &lead, receiver)),
         // A master writes to a dropped peer until the next election, and a survivor can be behind.
         None => facts.strays.get(receiver) == Some(&Stray::Superseded),
