@@ -18,15 +18,13 @@ use crate::planner::flow::{CapKind, Swap};
 /// in this many of the remaining paths.
 const HARMLESS_YIELD: usize = 1024;
 
-/// Moves misplaced replicas as long as there are moves. Returns the potentials of the last paths.
-pub(super) fn balance(draft: &mut Draft<'_>) -> Vec<i64> {
+/// Moves misplaced replicas as long as there are moves.
+pub(super) fn balance(draft: &mut Draft<'_>) {
     let mut balancer = Balancer { draft, tentative: Tentative::default() };
     balancer.take_cheapest_paths();
-    let potentials = balancer.draft.solver.tree.potential.clone();
     if !balancer.draft.loads.are_within_bounds() {
         balancer.undo_tentative();
     }
-    potentials
 }
 
 #[derive(Debug)]

@@ -84,22 +84,27 @@ impl Task<'_> {
             let (bases, _) = problem.solve(Mixing::None);
             problem.reachable = widened(&problem.load_nodes.nodes, &self.final_loads(&bases));
         }
-        let loads = problem.loads(LoadBound::Unbounded);
-        let Problem { start, load_nodes, reachable, .. } = problem;
-        let mut draft = Draft::new(self, start.solver(&reachable), loads, MoveLimits::NONE);
-        draft.solver.ignore_spread();
 
         let mut milestones = Vec::new();
-        let mut record = |milestone: Milestone, potentials: &[i64]| {
+        problem.follow_curve(|milestone, potentials| {
             let is_proven = !self.may_miss_bands && milestone.short == 0;
             let certificate = is_proven.then(|| {
-                load_nodes.numbers(&self.topology, &self.caps, potentials).by_name(&self.topology)
+                let numbers = problem.load_nodes.numbers(&self.topology, &self.caps, potentials);
+                numbers.by_name(&self.topology)
             });
             milestones.push((milestone, certificate));
-        };
+        });
+        milestones
+    }
+}
+
+impl Problem<'_> {
+    /// Passes each milestone to `record`, with the potentials that prove the part after it.
+    pub(super) fn follow_curve(&self, mut record: impl FnMut(Milestone, &[i64])) {
+        let mut draft = self.draft(MoveLimits::NONE, self.loads(LoadBound::Unbounded));
+        draft.solver.ignore_spread();
         let repaired = repair_all(&mut draft, &mut record);
         balance_all(&mut draft.solver, repaired, &mut record);
-        milestones
     }
 }
 

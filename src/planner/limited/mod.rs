@@ -151,11 +151,8 @@ impl Task<'_> {
             return harmful_solution.expect("without a complete plan, each attempt counts");
         };
 
-        // If loads may miss their bands, an attempt aims at wider bands than the proof is about.
-        let potentials = match attempt.potentials {
-            Some(potentials) if !self.may_miss_bands => potentials,
-            _ => optimum.potentials,
-        };
+        let potentials = problem.sharpest_potentials(limits, &attempt, &optimum);
+        let potentials = potentials.unwrap_or(optimum.potentials);
         let numbers = problem.load_nodes.numbers(&self.topology, &self.caps, &potentials);
         let complete = CompletePlan { moves: optimum.moves, loads, numbers };
         Solution { changes: self.changes(&attempt.bases), complete: Some(complete) }
@@ -200,8 +197,6 @@ struct Attempt<'a> {
     bases: Bases<'a>,
     /// The number of moves that were spent. The plan can have slightly fewer.
     moves: usize,
-    /// The potentials that prove how many moves are left, if there are any.
-    potentials: Option<Vec<i64>>,
     /// The number of replicas that services lack until all loads are in their reachable bands.
     misplaced: usize,
     /// Whether each base that stays invalid has the wanted number of replicas up.
@@ -217,7 +212,6 @@ impl<'a> Attempt<'a> {
     fn new(draft: Draft<'a>) -> Self {
         Self {
             moves: draft.max_moves - draft.moves_left,
-            potentials: None,
             misplaced: draft.loads.tree_to_bands().total_deficit(),
             can_wait: draft.can_repairs_wait(),
             is_best: false,
@@ -323,11 +317,32 @@ impl<'a> Problem<'a> {
             return Some(portion);
         }
         let searched = search()?;
-        if self.is_better(&searched, &portion) {
-            return Some(searched);
+        Some(if self.is_better(&searched, &portion) { searched } else { portion })
+    }
+
+    /// The potentials of the [`curve`] at the limit, if they may prove a better bound on the loads
+    /// than those of the complete plan.
+    fn sharpest_potentials(
+        &self,
+        limits: MoveLimits,
+        attempt: &Attempt<'_>,
+        optimum: &Optimum<'_>,
+    ) -> Option<Vec<i64>> {
+        // The curve knows no limit for each base, and beside a hold it aims at wider bands.
+        let is_on_curve = !self.task.may_miss_bands
+            && limits.per_base >= self.task.replicas.into()
+            && attempt.unrepaired.incomplete == 0;
+        let has_long_paths = optimum.potentials.iter().any(|&potential| potential > 1);
+        if attempt.is_best || !is_on_curve || !has_long_paths {
+            return None;
         }
-        // The bound that these potentials prove holds for any plan with as many moves.
-        Some(Attempt { potentials: searched.potentials, ..portion })
+        let mut at_limit = None;
+        self.follow_curve(|milestone, potentials| {
+            if milestone.short == 0 && milestone.moves <= limits.all {
+                at_limit = Some(potentials.to_vec());
+            }
+        });
+        at_limit
     }
 
     /// A portion of a complete plan that has moves.

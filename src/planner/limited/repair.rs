@@ -372,7 +372,6 @@ fn take_tight_paths(draft: &mut Draft<'_>, price: usize) -> Result<(), NoRoom> {
                 break;
             }
             draft.moves_left -= paths * price;
-            draft.has_moved_others |= price > 0;
         }
     }
     Ok(())

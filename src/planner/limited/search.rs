@@ -105,7 +105,7 @@ impl<'a> Problem<'a> {
 
     /// Spends the moves that are left after the repairs.
     fn finish(&self, mut draft: Draft<'a>) -> Attempt<'a> {
-        let potentials = balance::balance(&mut draft);
+        balance::balance(&mut draft);
         harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
 
         let is_repaired = draft.unrepaired().incomplete == 0;
@@ -113,11 +113,6 @@ impl<'a> Problem<'a> {
             draft.solver.spread_second_moves();
             draft.solver.separate_pairs();
         }
-
-        // The potentials prove nothing if some bases may not move. Nor do they if bases moved to
-        // make room, since undoing such a move has a negative cost.
-        let may_all_move = draft.solver.max_moves_per_base >= draft.solver.bases.width;
-        let is_proven = is_repaired && may_all_move && !draft.has_moved_others;
-        Attempt { potentials: is_proven.then_some(potentials), ..Attempt::new(draft) }
+        Attempt::new(draft)
     }
 }

@@ -33,8 +33,6 @@ pub(super) struct Draft<'a> {
     kept: Vec<Place>,
     /// The rules that bases waive even in the complete plan.
     pub(super) waivers: BTreeMap<usize, Waiver>,
-    /// Whether bases have moved only to make room.
-    pub(super) has_moved_others: bool,
     candidates: Candidates,
 }
 
@@ -70,7 +68,6 @@ pub(super) struct Snapshot {
     /// [`InvalidBase::moves`] of each invalid base.
     moves: Vec<Option<u16>>,
     moves_left: usize,
-    has_moved_others: bool,
 }
 
 /// The state of one invalid base. The default is its state before the plan.
@@ -113,7 +110,6 @@ impl<'a> Draft<'a> {
             moves_left: max_moves,
             invalid,
             kept,
-            has_moved_others: false,
             candidates: Candidates::default(),
         }
     }
@@ -248,7 +244,6 @@ impl<'a> Draft<'a> {
             loads: self.loads.clone(),
             moves: self.invalid.iter().map(|base| base.moves).collect(),
             moves_left: self.moves_left,
-            has_moved_others: self.has_moved_others,
         }
     }
 
@@ -257,7 +252,6 @@ impl<'a> Draft<'a> {
         self.solver.bases.waivers = snapshot.waivers;
         self.loads = snapshot.loads;
         self.moves_left = snapshot.moves_left;
-        self.has_moved_others = snapshot.has_moved_others;
         for (base, moves) in self.invalid.iter_mut().zip(snapshot.moves) {
             base.moves = moves;
         }
