@@ -47,7 +47,7 @@
 //!
 //! As for the solver, and one search for each number of lacking replicas, up to [`MAX_GROUPS`].
 
-use super::draft::Draft;
+use super::draft::{Draft, ExtraMoves, Target};
 use super::{LoadBound, MoveLimits, Problem, widened};
 use crate::planner::flow::{CapKind, Mixing, Solver};
 use crate::planner::task::Task;
@@ -120,7 +120,7 @@ fn repair_all(draft: &mut Draft<'_>, record: &mut impl FnMut(Milestone, &[i64]))
         draft.repair_many(&group);
         let repaired = needs.partition_point(|&needed| needed <= max_needed);
         needs.drain(..repaired);
-        take_free_paths(draft);
+        draft.take_cheapest_paths(Target::Bands, ExtraMoves::Forbidden);
 
         let milestone = Milestone {
             moves: draft.solver.bases.total_moves(),
@@ -133,16 +133,6 @@ fn repair_all(draft: &mut Draft<'_>, record: &mut impl FnMut(Milestone, &[i64]))
 
         let groups_left = needs.chunk_by(|a, b| a == b).count();
         max_needed = if groups_left > MAX_GROUPS { largest_need } else { needs[0] };
-    }
-}
-
-/// Takes the paths of cost 0, which exchange one new replica for another.
-fn take_free_paths(draft: &mut Draft<'_>) {
-    draft.aim_at_bands();
-    while draft.solver.has_source() && draft.solver.find_layers() {
-        if draft.take_paths(usize::MAX) == 0 {
-            return;
-        }
     }
 }
 

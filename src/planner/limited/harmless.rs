@@ -2,7 +2,7 @@
 //!
 //! A move is *harmless* if it takes no service or domain further from its band. It *helps* if it
 //! makes a base valid, or brings a load nearer to its band. The earlier steps can miss such moves.
-//! For example, the paths of [`balance`](super::balance) aim at the loads of the complete plan.
+//! For example, their paths aim at the loads of the complete plan.
 //! Beside a hold, these loads can be beyond the bounds, and a series of plans would stall.
 //!
 //! A move changes only the loads below the finest domain that has both services. So the search

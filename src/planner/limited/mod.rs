@@ -16,7 +16,7 @@
 //! 3. Choose a set of repairs, and let a flow make room for it ([`repair`]). The set has all
 //!    repairs or the cheapest ones, if they fit. Otherwise, prices for loads and moves [`select`]
 //!    it.
-//! 4. Spend the remaining moves on the loads, the cheapest paths first ([`balance`]).
+//! 4. Spend the remaining moves on the loads ([`Draft::take_cheapest_paths`]).
 //! 5. If moves are still left, make the single moves that are [`harmless`] and help.
 //! 6. If something is held and bases stay invalid, repeat steps 3 to 5 with wider bounds for the
 //!    loads ([`Problem::repair_most`]). [`held`] bases that need no move don't count as a hold.
@@ -24,7 +24,6 @@
 //! [`draft`] has the plan under construction. [`curve`] uses the same repairs to find the best
 //! result for each number of moves.
 
-mod balance;
 mod curve;
 mod draft;
 mod harmless;

@@ -8,7 +8,7 @@
 //! full, and the repairs that fill them are undone. After each batch, all loads are within their
 //! bounds.
 
-use super::draft::{Draft, Repair, Snapshot, cap_kinds};
+use super::draft::{Draft, End, ExtraMoves, Repair, Snapshot, Target};
 use super::invalid::InvalidBase;
 use super::select::{Selection, select};
 use crate::planner::flow::CapKind;
@@ -29,14 +29,6 @@ const PARTIAL_PRECISION: usize = 16;
 pub(super) enum PartialRepairs {
     Allowed,
     OnlyForQuorum,
-}
-
-/// Whether a flow may spend moves to make room for repairs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum ExtraMoves {
-    Allowed,
-    /// The flow can only exchange one new replica for another, which takes no move.
-    Forbidden,
 }
 
 /// The purpose of a kind of repairs.
@@ -336,58 +328,14 @@ impl NoRoom {
 
 /// Brings the loads within their bounds along shortest paths.
 fn make_room(draft: &mut Draft<'_>, extra_moves: ExtraMoves) -> Result<(), NoRoom> {
-    draft.solver.set_tree(draft.loads.tree_to_bounds());
-    // The number of moves of each tight path.
-    let mut price = 0;
-    loop {
-        take_tight_paths(draft, price)?;
-        if draft.loads.are_within_bounds() {
-            return Ok(());
-        }
-        if extra_moves == ExtraMoves::Forbidden {
-            break;
-        }
-        let Some(higher_price) = raise_price(draft, price) else { break };
-        price = higher_price;
-    }
-
-    // The nodes that the last search reached are full. They get 0, and all others get 1.
-    draft.solver.tree.potential.fill(0);
-    draft.solver.raise_by(1);
-    Err(NoRoom::of(draft))
-}
-
-/// Takes tight paths of `price` moves each, until the loads are within their bounds or no such path
-/// is left. Fails if the limits on moves forbid the paths that are left.
-fn take_tight_paths(draft: &mut Draft<'_>, price: usize) -> Result<(), NoRoom> {
-    for &kind in cap_kinds(&draft.solver) {
-        draft.solver.cap_kind = kind;
-        while !draft.loads.are_within_bounds() && draft.solver.find_layers() {
-            let max_paths = draft.moves_left.checked_div(price).unwrap_or(usize::MAX);
-            let paths = draft.take_paths(max_paths);
-            if paths == 0 {
-                if kind == CapKind::Rules {
-                    return Err(NoRoom::of(draft));
-                }
-                break;
-            }
-            draft.moves_left -= paths * price;
+    match draft.take_cheapest_paths(Target::Bounds, extra_moves) {
+        End::AtTarget => Ok(()),
+        End::Blocked => Err(NoRoom::of(draft)),
+        End::NoPath => {
+            // The nodes that the last search reached are full. They get 0, and all others get 1.
+            draft.solver.tree.potential.fill(0);
+            draft.solver.raise_by(1);
+            Err(NoRoom::of(draft))
         }
     }
-    Ok(())
-}
-
-/// Raises the potentials until a further arc is tight, and returns the new price of a path. `None`
-/// if there is no further arc, or if such a path takes more moves than are left.
-fn raise_price(draft: &mut Draft<'_>, price: usize) -> Option<usize> {
-    if price >= draft.moves_left {
-        return None;
-    }
-    let raise = draft.solver.lowest_raise()?;
-    let step = usize::try_from(raise).ok()?;
-    if step > draft.moves_left - price {
-        return None;
-    }
-    draft.solver.raise_by(raise);
-    Some(price + step)
 }

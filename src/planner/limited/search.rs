@@ -2,9 +2,9 @@
 
 use std::iter;
 
-use super::draft::Draft;
+use super::draft::{Draft, ExtraMoves, Target};
 use super::repair::{self, PartialRepairs};
-use super::{Attempt, Fallback, LoadBound, MoveLimits, Problem, balance, harmless};
+use super::{Attempt, Fallback, LoadBound, MoveLimits, Problem, harmless};
 
 impl<'a> Problem<'a> {
     /// Like [`Self::best_attempt`]. The complete plan has `complete_moves` moves.
@@ -105,7 +105,7 @@ impl<'a> Problem<'a> {
 
     /// Spends the moves that are left after the repairs.
     fn finish(&self, mut draft: Draft<'a>) -> Attempt<'a> {
-        balance::balance(&mut draft);
+        draft.take_cheapest_paths(Target::Bands, ExtraMoves::Allowed);
         harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
 
         let is_repaired = draft.unrepaired().incomplete == 0;

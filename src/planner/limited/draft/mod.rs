@@ -3,10 +3,14 @@
 //! Until its repair starts, an invalid base has an empty row. So no path passes through it.
 //!
 //! This file has the state of a draft, and the ways back to an earlier state. [`repairs`] gives
-//! invalid bases their new services, which it takes from the [`candidates`].
+//! invalid bases their new services, which it takes from the [`candidates`]. [`paths`] then
+//! correct the loads.
 
 mod candidates;
+mod paths;
 mod repairs;
+
+pub(super) use self::paths::{End, ExtraMoves, Target};
 
 use std::collections::BTreeMap;
 
@@ -80,7 +84,7 @@ pub(super) struct BaseState {
 }
 
 /// The caps that repairs and their paths try in turn.
-pub(super) const fn cap_kinds(solver: &Solver<'_>) -> &'static [CapKind] {
+const fn cap_kinds(solver: &Solver<'_>) -> &'static [CapKind] {
     if solver.even.is_some() { &[CapKind::Even, CapKind::Rules] } else { &[CapKind::Rules] }
 }
 
@@ -155,17 +159,8 @@ impl<'a> Draft<'a> {
     }
 
     /// Makes the solver look for paths that bring the loads into their bands.
-    pub(super) fn aim_at_bands(&mut self) {
+    fn aim_at_bands(&mut self) {
         self.solver.set_tree(self.loads.tree_to_bands());
-    }
-
-    /// Takes at most `max_paths` paths along the layers, whatever they do to the loads. Returns
-    /// their number.
-    pub(super) fn take_paths(&mut self, max_paths: usize) -> usize {
-        self.solver.take_paths(max_paths, |path| {
-            path.swaps().for_each(|swap| self.loads.shift(swap.from, swap.to));
-            true
-        })
     }
 
     /// Moves a replica of a valid base from an own service to a new one.

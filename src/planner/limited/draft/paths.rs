@@ -1,0 +1,115 @@
+//! Corrects the loads of a draft along the cheapest paths.
+//!
+//! A path starts at a service with too many replicas, ends at one with too few, and leaves the
+//! loads of all other services as they are. Its *price* is its number of moves. A path of price 0
+//! exchanges new replicas for other new ones.
+
+use super::{Draft, cap_kinds};
+use crate::planner::flow::CapKind;
+
+/// A search is not repeated if the bounds have allowed at most one in this many of the wanted paths.
+const MIN_YIELD: usize = 1024;
+
+/// Where paths should bring the loads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Target {
+    /// Back within their bounds, after repairs.
+    Bounds,
+    /// Into their bands. A path is rejected if it takes a domain beyond its bounds.
+    Bands,
+}
+
+/// Whether paths may spend moves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ExtraMoves {
+    Allowed,
+    Forbidden,
+}
+
+/// Why no further path is taken.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum End {
+    AtTarget,
+    /// No path has an acceptable price. The layers show what the last search has reached.
+    NoPath,
+    /// The limits on moves or the bounds forbid the cheapest paths.
+    Blocked,
+}
+
+impl Draft<'_> {
+    /// Takes paths at ascending prices, as far as there are moves.
+    pub(crate) fn take_cheapest_paths(&mut self, target: Target, extra_moves: ExtraMoves) -> End {
+        self.solver.set_tree(match target {
+            Target::Bounds => self.loads.tree_to_bounds(),
+            Target::Bands => self.loads.tree_to_bands(),
+        });
+        let mut price = 0;
+        loop {
+            let end = self.take_tight_paths(target, price);
+            if end != End::NoPath || extra_moves == ExtraMoves::Forbidden {
+                return end;
+            }
+            let Some(higher_price) = self.raise_price(price) else { return end };
+            price = higher_price;
+        }
+    }
+
+    /// Takes the paths of one price, those that crowd no base first.
+    fn take_tight_paths(&mut self, target: Target, price: usize) -> End {
+        for &kind in cap_kinds(&self.solver) {
+            self.solver.cap_kind = kind;
+            while !self.is_at(target) && self.solver.find_layers() {
+                if self.take_found_paths(target, price) {
+                    continue;
+                }
+                if kind == CapKind::Rules {
+                    return End::Blocked;
+                }
+                break;
+            }
+        }
+        if self.is_at(target) { End::AtTarget } else { End::NoPath }
+    }
+
+    fn is_at(&self, target: Target) -> bool {
+        match target {
+            Target::Bounds => self.loads.are_within_bounds(),
+            Target::Bands => !self.solver.has_source(),
+        }
+    }
+
+    /// Takes paths along the layers of the last search. Returns whether another search is useful.
+    fn take_found_paths(&mut self, target: Target, price: usize) -> bool {
+        let Self { solver, loads, moves_left, .. } = self;
+        let max_paths = moves_left.checked_div(price).unwrap_or(usize::MAX);
+        let mut has_rejected = false;
+        let paths = solver.take_paths(max_paths, |path| {
+            path.swaps().for_each(|swap| loads.shift(swap.from, swap.to));
+            let is_harmful = target == Target::Bands && !loads.are_within_bounds();
+            if is_harmful {
+                path.swaps().for_each(|swap| loads.shift(swap.to, swap.from));
+                has_rejected = true;
+            }
+            !is_harmful
+        });
+        *moves_left -= paths * price;
+
+        let wanted = if has_rejected { solver.tree.total_excess().min(max_paths) } else { 0 };
+        paths > wanted / MIN_YIELD
+    }
+
+    /// Raises the potentials until a further arc is tight, and returns the new price of a path.
+    /// `None` if there is no further arc, or if such a path takes more moves than are left.
+    fn raise_price(&mut self, price: usize) -> Option<usize> {
+        if price >= self.moves_left {
+            return None;
+        }
+        let raise = self.solver.lowest_raise()?;
+        let step = usize::try_from(raise).ok()?;
+        if step > self.moves_left - price {
+            return None;
+        }
+        self.solver.raise_by(raise);
+        Some(price + step)
+    }
+}
