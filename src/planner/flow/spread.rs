@@ -33,11 +33,25 @@
 //!
 //! By the same argument, no base is crowded at the end if some flow of minimum cost has none.
 
+use super::bases::Bases;
 use super::marks;
 use super::solver::{CapKind, Crowding, Mixing, Solver};
 use super::sorted_services::{Layer, SEEDS};
 use crate::planner::caps::{Caps, Floors};
 use crate::util::Place;
+
+impl Bases<'_> {
+    /// For each base, whether it gets a new replica in a domain where it is then crowded.
+    pub(crate) fn crowding(&self, even: &Caps) -> Vec<bool> {
+        let mut marks = marks::crowded(self, even);
+        for (base, mark) in marks.iter_mut().enumerate().filter(|(_, mark)| **mark) {
+            let crowds =
+                |place| self.cost(base, place) == 1 && even.is_crowded(self.row(base), place);
+            *mark = self.movable(base).any(crowds);
+        }
+        marks
+    }
+}
 
 impl<'a> Solver<'a> {
     /// The even caps, which may be those of the rules.

@@ -375,14 +375,13 @@ impl<'a> Problem<'a> {
         searched.misplaced < portion.misplaced && (searched.is_complete() || !is_on_its_way)
     }
 
-    /// The number of bases that get a new replica in a domain where they are then crowded.
     fn count_crowding(&self, attempt: &Attempt<'_>) -> usize {
-        let bases = &attempt.bases;
-        let is_crowding = |base, place| {
-            self.task.even().is_crowded(bases.row(base), place) && bases.cost(base, place) == 1
-        };
-        let changed = bases.all_changed().map(|(base, _)| base);
-        changed.filter(|&base| bases.movable(base).any(|place| is_crowding(base, place))).count()
+        attempt
+            .bases
+            .crowding(self.task.even())
+            .into_iter()
+            .filter(|&is_crowding| is_crowding)
+            .count()
     }
 
     /// Whether the limits allow a move for each replica that bases lack.

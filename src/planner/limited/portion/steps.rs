@@ -4,6 +4,10 @@
 //! of one base never both enter and leave a domain. Whichever of them are made, the base has a
 //! number of replicas in each domain that lies between the numbers before and after the complete
 //! plan. So it keeps each cap, and survives each loss, that it does at both ends.
+//!
+//! If the complete plan has to crowd bases, these come first among equally urgent ones. A later
+//! plan would choose anew, and could crowd bases in other domains too. And the operator gets the
+//! warning at the start of a series, not at its end.
 
 use std::ops::Range;
 
@@ -32,7 +36,7 @@ pub(super) struct Step {
     swaps: Range<u32>,
     moves: u16,
     pub(super) repair: Option<Repair>,
-    /// The rank of the invalid base, or else the [`Turn`]. Steps of one rank are equally urgent.
+    /// From the rank of the invalid base, or else the [`Turn`]. Equal ranks are equally urgent.
     pub(super) rank: u32,
 }
 
@@ -63,6 +67,7 @@ pub(super) struct Steps {
 /// When a step that only balances the loads is taken. Within a turn, the order is random.
 #[derive(Clone, Copy)]
 enum Turn {
+    Crowding,
     Uncrowding,
     /// One swap of each base, since a second swap needs a second wave.
     First,
@@ -73,16 +78,22 @@ impl Steps {
     /// The steps from a new draft to the `complete` flow.
     pub(super) fn new(task: &Task<'_>, draft: &mut Draft<'_>, complete: &Bases<'_>) -> Self {
         let mut steps = Self::default();
-        let mut turns = [const { Vec::new() }; 3];
+        let mut turns = [const { Vec::new() }; 4];
         let mut pairing = Pairing { task, complete, lost: Vec::new(), gained: Vec::new() };
 
-        for repair in draft.pending(|base| Some(base.needed)) {
-            let invalid = draft.base_of(repair);
-            let base = usize::from(invalid.base);
+        let is_crowding = complete.crowding(task.even());
+        let rank = |repair: &Repair| {
+            let invalid = draft.base_of(*repair);
+            2 * invalid.rank() + usize::from(!is_crowding[usize::from(invalid.base)])
+        };
+        let mut repairs = draft.pending(|base| Some(base.needed));
+        repairs.sort_by_key(rank);
+        for repair in repairs {
+            let base = usize::from(draft.base_of(repair).base);
             let start = steps.swaps.len();
             pairing.add_swaps(base, &mut steps.swaps);
             let end = start + pairing.sort_repair_first(&mut steps.swaps[start..], repair);
-            steps.push(base, start..end, Some(repair), invalid.rank());
+            steps.push(base, start..end, Some(repair), rank(&repair));
             turns[Turn::Further as usize].extend(end..steps.swaps.len());
         }
 
@@ -98,7 +109,9 @@ impl Steps {
             let first = start + solver.random.below(steps.swaps.len() - start);
             for (index, &Swap { from, to, .. }) in steps.swaps.iter().enumerate().skip(start) {
                 let is_crowded = solver.even.is_some_and(|even| even.is_crowded(row, from));
-                let turn = if is_crowded && solver.keeps_even_caps(base, from, to) {
+                let turn = if is_crowding[base] {
+                    Turn::Crowding
+                } else if is_crowded && solver.keeps_even_caps(base, from, to) {
                     Turn::Uncrowding
                 } else if index == first {
                     Turn::First
