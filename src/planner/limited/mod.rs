@@ -354,6 +354,7 @@ impl<'a> Problem<'a> {
         let is_spent = draft.max_moves - draft.moves_left == limits.total(complete.changed.len());
         let is_best = wastes_nothing && is_spent && unrepaired.without_quorum == 0;
         if !is_spent && unrepaired.incomplete > 0 {
+            repair::repair_partly_towards(&mut draft, complete);
             repair::repair(&mut draft, PartialRepairs::Allowed);
         }
         harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);

@@ -11,7 +11,7 @@
 use super::draft::{Draft, End, ExtraMoves, Repair, Snapshot, Target};
 use super::invalid::InvalidBase;
 use super::select::{Selection, select};
-use crate::planner::flow::CapKind;
+use crate::planner::flow::{Bases, CapKind};
 use crate::util::Place;
 
 /// The maximum number of batches for a list of repairs, and of flows for a batch. The limit keeps
@@ -164,6 +164,22 @@ fn repair_partly(draft: &mut Draft<'_>, moves: u16) {
         let drops = draft.pending(|base| (base.needed == 0).then_some(0));
         batch.extend(drops);
         repair_batch(draft, &batch, ExtraMoves::Allowed);
+    }
+}
+
+/// Gives the bases that need more moves than the limits allow some of their services of the
+/// `complete` flow.
+pub(super) fn repair_partly_towards(draft: &mut Draft<'_>, complete: &Bases<'_>) {
+    let moves = draft.moves_left.min(draft.solver.max_moves_per_base);
+    let Ok(moves @ 1..) = u16::try_from(moves) else { return };
+    draft.find_candidates();
+    for repair in (Aim::Partial { moves }).pending(draft) {
+        let receivers = complete.row(draft.base_of(repair).base.into());
+        if let Some(former) = draft.repair_among(repair, Some(receivers))
+            && !draft.loads.are_within_bounds()
+        {
+            draft.swap_state(repair, former);
+        }
     }
 }
 

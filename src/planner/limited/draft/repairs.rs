@@ -8,7 +8,7 @@
 use super::candidates::Candidates;
 use super::{BaseState, Draft, Repair, cap_kinds};
 use crate::cluster::RuleSet;
-use crate::planner::flow::Changed;
+use crate::planner::flow::{CapKind, Changed};
 use crate::planner::room::Waiver;
 use crate::planner::task::Task;
 use crate::proof::Role;
@@ -98,6 +98,15 @@ impl Draft<'_> {
     /// A partly repaired base keeps some leaving replicas. If the first choice of these leaves no
     /// room for the new replicas, other choices are tried.
     pub(crate) fn repair(&mut self, repair: Repair) -> Option<BaseState> {
+        self.repair_among(repair, None)
+    }
+
+    /// Like [`Draft::repair`]. If `receivers` are given, the base gets no other services.
+    pub(crate) fn repair_among(
+        &mut self,
+        repair: Repair,
+        receivers: Option<&[Place]>,
+    ) -> Option<BaseState> {
         if !self.can_afford(repair) {
             return None;
         }
@@ -107,7 +116,7 @@ impl Draft<'_> {
         let last_choice = usize::from(invalid.needed - repair.moves);
         for choice in 0..=last_choice {
             let former = self.take_state(repair);
-            self.apply(repair, choice);
+            self.apply(repair, choice, receivers);
 
             let moves = self.solver.bases.moves(invalid.base.into());
             let has_all_moves = moves == usize::from(repair.moves);
@@ -138,7 +147,7 @@ impl Draft<'_> {
     /// Gives a base the new services of a repair, as far as it has room. The base must be in its
     /// state before the plan. `choice` selects the leaving replicas that it keeps if the repair is
     /// partial.
-    fn apply(&mut self, repair: Repair, choice: usize) {
+    fn apply(&mut self, repair: Repair, choice: usize, receivers: Option<&[Place]>) {
         let invalid = self.base_of(repair);
         let base = usize::from(invalid.base);
         let missing = usize::from(invalid.needed - repair.moves);
@@ -159,9 +168,12 @@ impl Draft<'_> {
             self.keep_invalid_replicas(base, repair.moves.into(), missing, choice);
         }
 
-        let is_last_choice = choice == missing;
+        let is_last_choice = choice == missing && receivers.is_none();
         for _ in 0..repair.moves {
-            let mut place = self.find_service(base);
+            let mut place = match receivers {
+                Some(receivers) => self.find_service_among(base, receivers),
+                None => self.find_service(base),
+            };
             if place.is_none() && keeps_invalid && is_last_choice {
                 place = self.find_service_in_former_domains(base);
             }
@@ -196,6 +208,14 @@ impl Draft<'_> {
 
     fn find_service(&mut self, base: usize) -> Option<Place> {
         self.candidates.find(&mut self.solver, &self.loads, base)
+    }
+
+    /// One of these services that has room, and doesn't crowd the base.
+    fn find_service_among(&mut self, base: usize, receivers: &[Place]) -> Option<Place> {
+        self.solver.find_full_domains(base, Place::NONE, CapKind::Even);
+        receivers.iter().copied().find(|&place| {
+            place.is_some() && self.solver.full_domains.allows(place) && self.loads.has_room(place)
+        })
     }
 
     /// The last resort for a partly repaired base. Each domain may have as many of its replicas as
