@@ -118,7 +118,7 @@ impl Solver<'_> {
             Mixing::Free => passes_to_mix(max_moves, self.bases.width, self.bases.changed.len()),
             Mixing::FewMovesPerBase | Mixing::None => 1,
         };
-        OptionalMoves { max_moves, crowded, below_floors, mixing, passes }
+        OptionalMoves { max_moves, badly_spread: [crowded, below_floors].concat(), mixing, passes }
     }
 
     /// Gives the receivers the replicas that bases lack, and those of the optional moves.
@@ -157,8 +157,7 @@ impl Solver<'_> {
 
         // Bases with the least choice come first, while most receivers are left.
         mover.fill_all(&mut self.short);
-        mover.move_all_crowded(optional.crowded, optional.mixing);
-        mover.move_all_to_floors(optional.below_floors, optional.mixing);
+        mover.spread_all(optional.badly_spread, optional.mixing);
         mover.leave_sites_to_floors();
         if optional.max_moves > 0 {
             mover.relieve_domains(&mut self.random);

@@ -26,23 +26,16 @@ const TRIES_TO_MOVE: usize = 4;
 pub(super) struct OptionalMoves {
     /// The maximum number of moves: the total excess of the services.
     pub(super) max_moves: usize,
-    /// The crowded bases, which move first.
-    pub(super) crowded: Vec<u32>,
-    /// The bases below a floor, which move next.
-    pub(super) below_floors: Vec<u32>,
+    /// The bases that move first: the crowded ones, and then those below a floor.
+    pub(super) badly_spread: Vec<u32>,
     pub(super) mixing: Mixing,
     /// The number of passes among which the remaining moves are divided.
     pub(super) passes: usize,
 }
 
 impl OptionalMoves {
-    pub(super) const NONE: Self = Self {
-        max_moves: 0,
-        crowded: Vec::new(),
-        below_floors: Vec::new(),
-        mixing: Mixing::Free,
-        passes: 0,
-    };
+    pub(super) const NONE: Self =
+        Self { max_moves: 0, badly_spread: Vec::new(), mixing: Mixing::Free, passes: 0 };
 }
 
 /// Makes direct moves. `WIDTH` is the width of the rows, or 0 if it is known only at run time.
@@ -180,14 +173,15 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         true
     }
 
-    /// Moves replicas out of crowded domains. The bases take turns.
-    pub(super) fn move_all_crowded(&mut self, mut crowded: Vec<u32>, mixing: Mixing) {
-        let may_move_again = mixing == Mixing::Free;
-        // A base stays listed as long as it improves and may have another move.
-        while !crowded.is_empty() {
-            crowded.retain(|&base| {
-                let has_moved = self.moves_left > 0 && self.move_crowded(base as usize);
-                has_moved && may_move_again
+    /// Moves replicas out of crowded domains, and up to the floors. The bases take turns.
+    pub(super) fn spread_all(&mut self, mut badly_spread: Vec<u32>, mixing: Mixing) {
+        // A base stays listed as long as it improves.
+        while !badly_spread.is_empty() {
+            badly_spread.retain(|&base| {
+                let base = base as usize;
+                let may_move =
+                    self.moves_left > 0 && (mixing == Mixing::Free || !self.is_changed(base));
+                may_move && (self.move_crowded(base) || self.move_to_floor(base))
             });
         }
     }
@@ -204,20 +198,6 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             return true;
         }
         self.move_into(base, cell, CappedDomain::ALL)
-    }
-
-    /// Moves replicas into the domains in which bases are below the floor. The bases take turns.
-    pub(super) fn move_all_to_floors(&mut self, mut below_floors: Vec<u32>, mixing: Mixing) {
-        let may_move_again = mixing == Mixing::Free;
-        if !may_move_again {
-            below_floors.retain(|&base| !self.is_changed(base as usize));
-        }
-        while !below_floors.is_empty() {
-            below_floors.retain(|&base| {
-                let has_moved = self.moves_left > 0 && self.move_to_floor(base as usize);
-                has_moved && may_move_again
-            });
-        }
     }
 
     /// Moves a replica into a domain where the base is below the floor. Returns whether it could.
