@@ -39,7 +39,6 @@ pub(crate) use curve::Milestone;
 
 use draft::{Draft, Unrepaired};
 use loads::{Loads, is_any_worse, widened};
-use repair::PartialRepairs;
 
 use super::flow::{Bases, Mixing, NodeSpec};
 use super::load_nodes::LoadNodes;
@@ -355,7 +354,6 @@ impl<'a> Problem<'a> {
         let is_best = wastes_nothing && is_spent && unrepaired.without_quorum == 0;
         if !is_spent && unrepaired.incomplete > 0 {
             repair::repair_partly_towards(&mut draft, complete);
-            repair::repair(&mut draft, PartialRepairs::Allowed);
         }
         harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
         Attempt { is_best, ..Attempt::new(draft) }
