@@ -11,7 +11,7 @@ use meta0::{
 
 use super::{
     assert_bases_and_max_loads_kept, assert_no_worse, distances, lettered, moves_by_base,
-    rebalanced, services_to_drain, unrestricted,
+    rebalanced, reported_budget, services_to_drain, unrestricted,
 };
 use crate::bands::Bands;
 use crate::domains;
@@ -129,10 +129,21 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
     assert_if_deep!(compared_with_linear_program == 1 || env::var_os("META0_SEED").is_some());
 }
 
-/// In these clusters, an early path takes a domain out of its band, and no later path corrects
-/// this. So the planner undoes that path, and all paths after it.
+/// The quorums need room. Repairs of one move can make it, and so can repairs of two.
 #[test]
-fn moves_of_undone_paths_are_spent_again() {
+fn room_for_quorums_wastes_few_moves() {
+    let instance = Instance::satisfiable(30_064_771_120, Size::LARGE);
+    let plan = instance.rebalance(&unrestricted(&instance).max_moves(2_051)).unwrap();
+    let budget = reported_budget(&plan);
+    assert_eq!((budget.to_revive_before(), budget.to_revive()), (588, 0));
+    let missed = budget.to_mend() - budget.least_to_mend();
+    assert!(missed * 100 <= budget.to_mend_before(), "{budget:?}");
+}
+
+/// In these clusters, an early path takes a domain out of its band, and no later path corrects
+/// this.
+#[test]
+fn a_harmful_path_costs_no_moves() {
     assert_all_allowed_moves_are_made(&Instance::satisfiable(9_245, Size::MIDDLE));
     assert_all_allowed_moves_are_made(&Instance::satisfiable(10_325, Size::MIDDLE));
 }

@@ -12,8 +12,9 @@ use crate::util::{Node, Place};
 /// The value of a wanted repair, in the unit of prices.
 pub(super) const REPAIR_VALUE: i64 = 1 << 20;
 
-/// A value that only breaks ties. Each move costs at least this much.
-pub(super) const TIE_VALUE: i64 = REPAIR_VALUE >> 7;
+/// A value that only breaks ties. Each move costs at least this much. With far less, the prices of
+/// the loads would hide it, and room for quorums would waste moves that later repairs need.
+pub(super) const TIE_VALUE: i64 = REPAIR_VALUE >> 5;
 
 /// The largest absolute price, so that no sum overflows.
 const MAX_PRICE: i64 = REPAIR_VALUE << 8;
