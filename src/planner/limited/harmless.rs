@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 use super::draft::{Draft, Repair};
 use super::loads::Loads;
-use crate::planner::flow::{CapKind, NodeSpec};
+use crate::planner::flow::{CapKind, NodeSpec, Solver};
 use crate::planner::room::FullDomains;
 use crate::util::{Node, Place};
 
@@ -41,7 +41,10 @@ pub(super) fn make_harmless_moves(draft: &mut Draft<'_>, bands: &[NodeSpec]) {
 
 /// Tries each base that one move makes valid. Returns whether a base moved.
 fn repair_bases(draft: &mut Draft<'_>, room: &mut Room<'_>) -> bool {
-    let repairs = draft.pending(|base| (base.can_be_valid && base.needed == 1).then_some(1));
+    let repairs = draft.pending(|base| {
+        let lacks_one_move = base.needed - base.moves.unwrap_or(0) == 1;
+        (base.can_be_valid && lacks_one_move).then_some(base.needed)
+    });
     let mut has_moved = false;
     for repair in repairs {
         if draft.can_afford(repair) {
@@ -54,7 +57,11 @@ fn repair_bases(draft: &mut Draft<'_>, room: &mut Room<'_>) -> bool {
 /// Makes a base valid by one harmless move, if there is one.
 fn repair_base(draft: &mut Draft<'_>, room: &mut Room<'_>, repair: Repair) -> bool {
     let base = usize::from(draft.base_of(repair).base);
-    let departures = departures(draft, base);
+    if !draft.solver.may_move(base, Place::NONE) {
+        return false;
+    }
+    let Some(row) = current_row(draft, repair) else { return false };
+    let departures = departures(draft, base, row);
     let caps = match draft.solver.cap_kind {
         CapKind::Rules => draft.solver.caps,
         _ => draft.solver.even_caps(),
@@ -83,25 +90,43 @@ struct Departure {
     row: Vec<Place>,
 }
 
-/// The ways in which a base that needs one move can make room for it.
-fn departures(draft: &Draft<'_>, base: usize) -> Vec<Departure> {
+/// The services of a base that needs one more move, without those whose load doesn't count. `None`
+/// if the base also has to drop a replica, since the search follows only one falling load.
+fn current_row(draft: &Draft<'_>, repair: Repair) -> Option<Vec<Place>> {
+    let invalid = draft.base_of(repair);
+    let base = usize::from(invalid.base);
+    let bases = &draft.solver.bases;
+    if invalid.moves.is_some() {
+        return Some(bases.row(base).to_vec());
+    }
     let kept = draft.kept(base);
-    let own: Vec<_> = draft.solver.bases.distinct_own(base).collect();
-    let not_kept: Vec<_> = own.iter().copied().filter(|place| !kept.contains(place)).collect();
-    let surplus = match not_kept[..] {
-        // The base lacks a replica, or has one on a service whose load doesn't count.
-        [] => return vec![Departure { from: Place::NONE, row: kept.to_vec() }],
-        [surplus] => surplus,
-        // The search follows only one falling load.
-        _ => return Vec::new(),
-    };
+    let mut not_kept = bases.distinct_own(base).filter(|place| !kept.contains(place));
+    let mut row = kept.to_vec();
+    if let Some(surplus) = not_kept.next() {
+        *row.iter_mut().find(|cell| cell.is_none())? = surplus;
+    }
+    not_kept.next().is_none().then_some(row)
+}
 
-    // Any replica may leave if the surplus replica fits in its place.
+/// The ways in which a base with this [row](current_row) can make room for its last move.
+fn departures(draft: &Draft<'_>, base: usize, row: Vec<Place>) -> Vec<Departure> {
+    let Solver { bases, caps, .. } = &draft.solver;
+    let fits =
+        |row: &[Place], place: Place| place.is_none() || caps.allows_replacing(row, place, place);
+    let keeps_caps = |row: &[Place]| row.iter().all(|&place| fits(row, place));
     let mut departures = Vec::new();
-    for from in own {
-        if from == surplus || draft.solver.caps.allows_replacing(kept, from, surplus) {
-            let row = kept.iter().map(|&place| if place == from { surplus } else { place });
-            departures.push(Departure { from, row: row.collect() });
+    if row.contains(&Place::NONE) {
+        // The base lacks a replica, so it can't spare another one.
+        departures.extend(keeps_caps(&row).then_some(Departure { from: Place::NONE, row }));
+        return departures;
+    }
+
+    let may_leave = |from| bases.own(base).chain(bases.movable(base)).any(|place| place == from);
+    for &from in row.iter().filter(|&&from| !fits(&row, from) && may_leave(from)) {
+        let rest: Vec<_> =
+            row.iter().map(|&place| if place == from { Place::NONE } else { place }).collect();
+        if keeps_caps(&rest) {
+            departures.push(Departure { from, row: rest });
         }
     }
     departures

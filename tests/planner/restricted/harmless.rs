@@ -7,7 +7,7 @@ use meta0::{Base, BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Servi
 
 use super::{is_any_further, moves_by_base, rebalanced, unrestricted};
 use crate::bands::Bands;
-use crate::instance::{Size, for_all, satisfiable};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps};
 use crate::notation::{digits, rules, topology};
 
@@ -79,35 +79,48 @@ fn has_moves_to_spare(plan: &Plan, max_moves: usize, complete: &Plan) -> bool {
     plan.moves() < max_moves && plan.moves() + 1 < complete.moves()
 }
 
+/// Judges the first plans of a series, and returns how many of them had moves to spare.
+fn judge_series(mut instance: Instance, seed: u64) -> usize {
+    let held = if seed.is_multiple_of(4) { Vec::new() } else { instance.some_services() };
+    let held_bases = if seed.is_multiple_of(3) { instance.some_bases() } else { Vec::new() };
+    let unlimited = unrestricted(&instance).hold(held).hold_bases(held_bases);
+    let max_moves = 1 + instance.picks.max_moves;
+    let per_base = if seed.is_multiple_of(5) { 1 } else { usize::MAX };
+    let limited = unlimited.clone().max_moves(max_moves).max_moves_per_base(per_base);
+
+    let mut judged = 0;
+    // Plans stall late in a series.
+    for _ in 0..4 {
+        let Some(complete) = instance.rebalance(&unlimited) else { break };
+        let plan = instance.rebalance(&limited).unwrap();
+        instance.mapping = instance.mapping.apply(&plan).unwrap();
+        if !has_moves_to_spare(&plan, max_moves, &complete) {
+            continue;
+        }
+
+        let moves = moves_by_base(&plan);
+        let may_move = |base: &Base| moves.get(base).is_none_or(|&moves| moves < per_base);
+        let bases = instance.mapping.digits().bases().filter(may_move);
+        let judge = Judge::new(&instance.mapping, &instance.topology, &unlimited);
+        assert_eq!(judge.harmless_move(bases), None);
+        judged += 1;
+    }
+    judged
+}
+
 #[test]
 fn a_plan_with_moves_to_spare_leaves_no_harmless_move() {
     let mut judged = 0;
-    for_all(2_800, satisfiable(Size::SMALL), |mut instance, seed| {
-        let held = if seed % 4 == 0 { Vec::new() } else { instance.some_services() };
-        let held_bases = if seed % 3 == 0 { instance.some_bases() } else { Vec::new() };
-        let unlimited = unrestricted(&instance).hold(held).hold_bases(held_bases);
-        let max_moves = 1 + instance.picks.max_moves;
-        let per_base = if seed % 5 == 0 { 1 } else { usize::MAX };
-        let limited = unlimited.clone().max_moves(max_moves).max_moves_per_base(per_base);
-
-        // Plans stall late in a series.
-        for _ in 0..4 {
-            let Some(complete) = instance.rebalance(&unlimited) else { return };
-            let plan = instance.rebalance(&limited).unwrap();
-            instance.mapping = instance.mapping.apply(&plan).unwrap();
-            if !has_moves_to_spare(&plan, max_moves, &complete) {
-                continue;
-            }
-
-            let moves = moves_by_base(&plan);
-            let may_move = |base: &Base| moves.get(base).is_none_or(|&moves| moves < per_base);
-            let bases = instance.mapping.digits().bases().filter(may_move);
-            let judge = Judge::new(&instance.mapping, &instance.topology, &unlimited);
-            assert_eq!(judge.harmless_move(bases), None);
-            judged += 1;
-        }
+    for_all(2_800, satisfiable(Size::SMALL), |instance, seed| {
+        judged += judge_series(instance, seed);
     });
     assert_if_deep!(judged > 300, "{judged}");
+}
+
+#[test]
+fn a_partly_repaired_base_gets_its_last_move() {
+    let seed = 12_884_902_804;
+    judge_series(Instance::satisfiable(seed, Size::SMALL), seed);
 }
 
 /// The complete plan takes `h` far above its band, to make up for the held `g` in its rack.
