@@ -80,11 +80,24 @@ fn measured(excuse: Excuse) -> u32 {
 
 /// Bounds the excuses where services only restart.
 fn with_restarts(tally: &Tally) {
-    tally.assert_near(|excuse| match excuse {
+    tally.assert_near(rate_with_restarts);
+}
+
+fn rate_with_restarts(excuse: Excuse) -> u32 {
+    match excuse {
         // A base with few replicas can lack its quorum when a run begins.
         Excuse::Fork(ForkKind::Restored) => 700,
         Excuse::Fork(ForkKind::StartedEmpty | ForkKind::WayBack) => 0,
         Excuse::Flaw(_) => measured(excuse),
+    }
+}
+
+/// Bounds the excuses where services have new addresses.
+fn with_new_addresses(tally: &Tally) {
+    tally.assert_near(|excuse| match excuse {
+        // Measured on these schedules alone: 19 of 12,000.
+        Excuse::Flaw(Flaw::RolledBack) => 1_583,
+        _ => rate_with_restarts(excuse),
     });
 }
 
@@ -181,7 +194,7 @@ fn bases_with_dead_services_lose_only_what_their_old_copies_keep() {
 
 #[test]
 fn bases_with_new_addresses_lose_nothing() {
-    holds(400, with_restarts, renumbered());
+    holds(400, with_new_addresses, renumbered());
 }
 
 #[test]
