@@ -7,6 +7,7 @@
 //! Tests get their instances from [`for_all`]. A failure prints its [`Instance`] as code, which can
 //! be pasted into a new test.
 
+pub(crate) mod chance;
 mod draw;
 mod picks;
 mod random;

@@ -2,14 +2,14 @@
 //! holds, and to lower limits.
 
 use std::cell::{Cell, RefCell};
-use std::{env, fmt};
+use std::fmt;
 
 use proptest::prelude::*;
 use proptest::strategy::{NewTree, ValueTree};
 use proptest::test_runner::{TestError, TestRunner};
 
 use super::draw::{Draw, Fit};
-use super::{Instance, Size};
+use super::{Instance, Size, chance};
 use crate::depth;
 
 /// Runs a test on instances, and panics with the smallest one that fails.
@@ -38,13 +38,12 @@ pub(super) fn run(
 
 /// Instances whose rules can be satisfied.
 pub(crate) fn satisfiable(size: Size) -> Instances {
-    let first = env::var("META0_SEED").map_or(0, |seed| seed.parse::<u64>().unwrap() << 32);
     Instances {
         size,
         other_size: None,
         fit: Fit::Satisfiable,
         has_max_loads: false,
-        next_seed: Cell::new(first),
+        next_seed: Cell::new(chance::first_seed()),
     }
 }
 

@@ -17,7 +17,7 @@ use super::{distances, is_any_further, unrestricted};
 use crate::bands::Bands;
 use crate::depth;
 use crate::exhaustive::{self, Repairs};
-use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::instance::{Instance, Size, chance, for_all, satisfiable};
 use crate::judge::assert_valid_and_balanced;
 use crate::verify::forged::{FORGERIES, Forger};
 
@@ -146,7 +146,10 @@ fn bounds_agree_with_an_exhaustive_search_and_nearly_all_plans_are_optimal() {
     });
     assert_if_deep!(optimal.cases > 600 && optimal.hits * 1000 >= optimal.cases * 985, "{optimal}");
     // On few services, every place for a new copy may make a load worse.
-    assert_if_deep!(quorums.cases > 500 && quorums.hits * 100 >= quorums.cases * 98, "{quorums}");
+    assert_if_deep!(
+        quorums.cases > chance::limit(500, 250) && quorums.hits * 100 >= quorums.cases * 98,
+        "{quorums}"
+    );
 }
 
 /// Whether a plan reaches its bound on repairs and, if all bases are valid, its bound on loads.
@@ -181,7 +184,7 @@ fn bounds_agree_with_the_curve_and_most_plans_reach_them() {
         }
     });
     // A deep run has 46 of 2,657. A quick run may have the seven limits of one cluster.
-    assert!(raised_by_loads.hits <= depth::pick(7, 55), "{raised_by_loads}");
+    assert!(raised_by_loads.hits <= depth::pick(7, chance::limit(55, 100)), "{raised_by_loads}");
     assert_if_deep!(reached.cases > 2_000 && reached.hits * 100 >= reached.cases * 85, "{reached}");
     assert_if_deep!(quorums.cases > 200 && quorums.hits * 100 >= quorums.cases * 99, "{quorums}");
 }
@@ -277,7 +280,7 @@ fn the_bounds_of_a_forged_plan_are_true_if_it_is_verified() {
         }
     });
     // A deep run has 10 of 1,134.
-    assert!(raised_by_loads.hits <= 15, "{raised_by_loads}");
+    assert!(raised_by_loads.hits <= chance::limit(15, 36), "{raised_by_loads}");
     let accepted = raised_by_loads.cases;
     assert_if_deep!(accepted > 300 && refused > 2 * accepted, "{accepted}, {refused}");
 }

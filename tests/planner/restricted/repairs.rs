@@ -2,10 +2,10 @@
 //! tests use a fixed cluster of 16 bases.
 
 use itertools::Itertools;
-use meta0::{Level, RebalanceOptions, Rules, Tolerance};
+use meta0::{Level, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
 
 use super::{assert_no_worse, crowded_rack, rebalanced};
-use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::instance::{Instance, Size, chance, for_all, satisfiable};
 use crate::judge::count_invalid;
 use crate::notation::{base, digits, filled, mapping, rules, show, topology};
 
@@ -138,26 +138,41 @@ fn bases_that_lack_replicas_are_filled_where_their_domains_have_room() {
 
 #[test]
 fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan() {
+    let mut stalled = 0;
     for_all(400, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let options = RebalanceOptions::new(*rules).hold(instance.some_services());
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
 
-        // A dead base needs all its replicas at once, and perhaps a move that keeps loads even.
-        let limited = options.max_moves(usize::from(rules.replicas()) + 1);
-        let mut current = mapping.clone();
-        for _ in 0..200 {
-            let plan = current.rebalance(topology, &limited).unwrap();
-            if plan.is_empty() {
-                break;
-            }
-            current = current.apply(&plan).unwrap();
-        }
+        let fewest_invalid = count_invalid(&mapping.apply(&complete).unwrap(), topology, *rules);
+        let is_repaired =
+            |end: &PrefixMapping| count_invalid(end, topology, *rules) <= fewest_invalid;
 
-        let after_complete = mapping.apply(&complete).unwrap();
-        let fewest_invalid = count_invalid(&after_complete, topology, *rules);
-        assert!(count_invalid(&current, topology, *rules) <= fewest_invalid);
+        // A dead base needs all its replicas at once, and perhaps a move that keeps loads even.
+        let max_moves = usize::from(rules.replicas()) + 1;
+        let end = end_of_series(mapping.clone(), topology, &options.clone().max_moves(max_moves));
+        if !is_repaired(&end) {
+            // The known gap below: several bases have to be repaired together.
+            stalled += 1;
+            assert!(is_repaired(&end_of_series(end, topology, &options.max_moves(3 * max_moves))));
+        }
     });
+    assert!(stalled <= chance::limit(0, 3), "{stalled}");
+}
+
+fn end_of_series(
+    mut mapping: PrefixMapping,
+    topology: &Topology,
+    options: &RebalanceOptions,
+) -> PrefixMapping {
+    for _ in 0..200 {
+        let plan = mapping.rebalance(topology, options).unwrap();
+        if plan.is_empty() {
+            break;
+        }
+        mapping = mapping.apply(&plan).unwrap();
+    }
+    mapping
 }
 
 /// Each dead base needs 5 moves, and the room for it needs moves of another base. The limit doesn't

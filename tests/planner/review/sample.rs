@@ -1,7 +1,6 @@
 //! The scenes that all properties share, so that each scene is reviewed only once.
 
 use std::collections::BTreeMap;
-use std::env;
 use std::fmt::Debug;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::{LazyLock, OnceLock};
@@ -11,6 +10,7 @@ use meta0::review::{Advice, Review};
 use super::draw;
 use super::scene::{Outcome, Scene};
 use crate::depth;
+use crate::instance::chance;
 
 /// A scene, and its outcome as soon as a test has needed it.
 struct Entry {
@@ -19,7 +19,7 @@ struct Entry {
 }
 
 static SAMPLE: LazyLock<Vec<Entry>> = LazyLock::new(|| {
-    let first = env::var("META0_SEED").map_or(0, |seed| seed.parse::<u64>().unwrap() << 32);
+    let first = chance::first_seed();
     let seeds = first..first + depth::pick(200, 6000);
     seeds.map(|seed| Entry { scene: draw::scene(seed), outcome: OnceLock::new() }).collect()
 });

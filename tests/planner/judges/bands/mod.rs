@@ -100,23 +100,37 @@ impl Bands {
         [self.service_distances(loads), self.domain_distances(loads)].concat()
     }
 
+    /// Whether a load is above its band with one of these lists, and below it with the other.
+    pub(crate) fn is_any_crossed(&self, before: &[u64], after: &[u64]) -> bool {
+        let all = |loads| [self.service_loads(loads), self.domain_loads(loads)].concat();
+        let mut pairs = all(before).into_iter().zip(all(after));
+        pairs.any(|((old, band), (new, _))| old.min(new) < band.floor && old.max(new) > band.ceil)
+    }
+
     fn service_distances(&self, loads: &[u64]) -> Vec<u64> {
+        self.service_loads(loads).into_iter().map(|(load, band)| distance(load, band)).collect()
+    }
+
+    fn domain_distances(&self, loads: &[u64]) -> Vec<u64> {
+        self.domain_loads(loads).into_iter().map(|(load, band)| distance(load, band)).collect()
+    }
+
+    fn service_loads(&self, loads: &[u64]) -> Vec<(u64, Band)> {
         let available = (0..self.services.len()).filter(|&index| self.is_available(index));
-        available.map(|index| distance(loads[index], self.services[index])).collect()
+        available.map(|index| (loads[index], self.services[index])).collect()
     }
 
     /// Replicas on unavailable services don't count towards the load of a domain.
-    fn domain_distances(&self, loads: &[u64]) -> Vec<u64> {
-        let mut distances = Vec::new();
+    fn domain_loads(&self, loads: &[u64]) -> Vec<(u64, Band)> {
+        let mut domain_loads = Vec::new();
         for level in Level::ALL {
             for (domain, band) in self.topology.domains(level).iter().zip(self.domains(level)) {
                 let members = self.topology.members(domain).iter().map(|member| member.index());
                 let available = members.filter(|&index| self.is_available(index));
-                let load = available.map(|index| loads[index]).sum();
-                distances.push(distance(load, *band));
+                domain_loads.push((available.map(|index| loads[index]).sum(), *band));
             }
         }
-        distances
+        domain_loads
     }
 
     fn is_available(&self, service: usize) -> bool {

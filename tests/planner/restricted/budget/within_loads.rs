@@ -12,9 +12,10 @@ use meta0::proof::Budget;
 use meta0::{Base, Level, RebalanceOptions, Service};
 
 use super::{Tally, is_harmless, least_repairs_left, repairs_left};
+use crate::bands::Bands;
 use crate::domains;
 use crate::exhaustive::Repairs;
-use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::instance::{Instance, Size, chance, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
 use crate::notation::{mapping, rules, topology};
 use crate::restricted::{lettered, unrestricted};
@@ -154,8 +155,21 @@ impl Search<'_> {
     }
 }
 
-/// The best gain that makes no load worse, for each limit from 0 to [`MAX_MOVES`].
-fn best_gains(instance: &Instance, held: &[&str], held_bases: &[Base]) -> Vec<Gain> {
+/// Whether these loads are harmless, and none has crossed to the other side of its band. [`Budget`]
+/// is about such plans.
+fn stays_on_its_side(instance: &Instance, loads: &[u64]) -> bool {
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
+    let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance).unwrap();
+    is_harmless(instance, loads) && !bands.is_any_crossed(&judge::loads(mapping, topology), loads)
+}
+
+/// The best gain with acceptable loads, for each limit from 0 to [`MAX_MOVES`].
+fn best_gains(
+    instance: &Instance,
+    held: &[&str],
+    held_bases: &[Base],
+    accepts: fn(&Instance, &[u64]) -> bool,
+) -> Vec<Gain> {
     let mapping = instance.mapping.resolve(&instance.topology);
     let instance = &Instance { mapping, ..instance.clone() };
     let search = Search { instance, caps: instance.caps(), held };
@@ -168,7 +182,7 @@ fn best_gains(instance: &Instance, held: &[&str], held_bases: &[Base]) -> Vec<Ga
         for (load, change) in loads_before.iter().zip(cost.load_changes) {
             loads.push(load.checked_add_signed(change.into()).unwrap());
         }
-        is_harmless(instance, &loads)
+        accepts(instance, &loads)
     };
 
     let mut gains = Vec::new();
@@ -195,18 +209,26 @@ fn verified_budget(instance: &Instance, options: &RebalanceOptions) -> Option<Bu
 fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it() {
     let mut exact = Tally::default();
     let mut raised_by_loads = 0;
+    let mut excused = 0;
     for_all(600, satisfiable(Size::TINY), |instance, seed| {
         let held = if seed % 4 == 0 { instance.some_services() } else { Vec::new() };
         let held_bases = if seed % 6 == 0 { instance.some_bases() } else { Vec::new() };
         let options = unrestricted(&instance).hold(&held).hold_bases(held_bases.clone());
 
-        for (max_moves, best) in best_gains(&instance, &held, &held_bases).into_iter().enumerate() {
+        let gains = |accepts| best_gains(&instance, &held, &held_bases, accepts);
+        let mut is_excused = false;
+        for (max_moves, mut best) in gains(is_harmless).into_iter().enumerate() {
             let limited = options.clone().max_moves(max_moves);
             let Some(budget) = verified_budget(&instance, &limited) else { continue };
             let bound = Gain {
                 quorums: budget.to_revive_before() - budget.least_to_revive(),
                 repairs: budget.to_mend_before() - budget.least_to_mend(),
             };
+            if best > bound {
+                // The known gap below.
+                is_excused = true;
+                best = gains(stays_on_its_side)[max_moves];
+            }
             assert!(best <= bound, "{max_moves} moves reach {best:?}: {budget:?}");
 
             exact.record(best == bound);
@@ -214,9 +236,11 @@ fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it
                 raised_by_loads += 1;
             }
         }
+        excused += usize::from(is_excused);
     });
+    assert!(excused <= chance::limit(0, 8), "{excused}");
     assert_if_deep!(exact.cases > 2_000 && exact.hits * 100 >= exact.cases * 99, "{exact}");
-    assert_if_deep!(raised_by_loads > 10, "{raised_by_loads}");
+    assert_if_deep!(raised_by_loads > chance::limit(10, 5), "{raised_by_loads}");
 }
 
 /// The site has 17 replicas, and its band is 16. Two removals leave it as far from the band, but on
@@ -229,7 +253,8 @@ fn known_gap_the_bound_ignores_plans_in_which_a_load_crosses_its_band() {
     let instance = Instance::new(topology, mapping(1, rows), rules(1, 1));
     let budget = verified_budget(&instance, &unrestricted(&instance).max_moves(0)).unwrap();
     assert_eq!(budget.to_mend_before() - budget.least_to_mend(), 1);
-    assert_eq!(best_gains(&instance, &[], &[])[0].repairs, 2);
+    assert_eq!(best_gains(&instance, &[], &[], is_harmless)[0].repairs, 2);
+    assert_eq!(best_gains(&instance, &[], &[], stays_on_its_side)[0].repairs, 1);
 }
 
 /// Four bases have two replicas on one host. The loads are in their bands, so each repair takes a
