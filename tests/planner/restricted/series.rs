@@ -11,6 +11,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 use crate::depth;
+use crate::instance::chance;
 use crate::notation::digits;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -128,31 +129,29 @@ struct Series {
 
 #[test]
 fn no_night_has_a_fatal_loss_that_both_ends_of_a_spread_plan_lack() {
+    let mut excused = 0;
     for change in [Change::Growth, Change::Drain, Change::Weights] {
-        for seed in 0..depth::pick(12, 500) {
+        for seed in (chance::first_seed()..).take(depth::pick(12, 500)) {
             let series = Case::draw(change, seed).play();
-            let is_known = change == Change::Drain && HASTY_DRAINS.contains(&seed);
-            assert!(series.is_as_safe || series.has_to_crowd || is_known, "{change:?} {seed}");
-            if change == Change::Growth && seed != GROWTH_WITH_A_SPARE_MOVE {
+            assert!(series.is_as_safe || series.has_to_crowd, "{change:?} {seed}");
+            excused += usize::from(!series.is_as_safe);
+            if change == Change::Growth {
                 assert_eq!(series.extra_moves, 0, "seed {seed}");
             }
         }
     }
+    assert!(excused <= chance::limit(5, 12), "{excused}");
 }
 
-const HASTY_DRAINS: [u64; 3] = [93, 181, 267];
-
-const GROWTH_WITH_A_SPARE_MOVE: u64 = 211;
-
-/// A night has one move left, and the last path of the complete plan needs two. A limited plan may
-/// not end while a single move helps, so the night makes a move that the complete plan lacks.
 #[test]
-fn known_gap_a_spare_move_can_make_a_growth_one_move_longer() {
-    assert_eq!(Case::draw(Change::Growth, GROWTH_WITH_A_SPARE_MOVE).play().extra_moves, 1);
+fn the_spare_moves_of_a_night_do_not_spoil_a_drain() {
+    for seed in [93, 181, 267] {
+        assert!(Case::draw(Change::Drain, seed).play().is_as_safe, "seed {seed}");
+    }
 }
 
-/// If every minimal plan crowds some bases, each night chooses anew in which domains. A later night
-/// doesn't know the choice of the first complete plan.
+/// If every minimal plan crowds some bases, the first night makes these moves. But they can be too
+/// many, or less urgent than other repairs. A later night then chooses their domains anew.
 #[test]
 fn known_gap_a_series_can_crowd_other_domains_than_the_complete_plan() {
     let mut all = (0..500).map(|seed| Case::draw(Change::Drain, seed).play());
@@ -160,13 +159,10 @@ fn known_gap_a_series_can_crowd_other_domains_than_the_complete_plan() {
 }
 
 /// Valid bases come before loads. So a night leaves the complete plan if it can then drain more
-/// bases without crowding one, and can use up the moves that a later night needs. This is most
-/// likely if hosts join too.
+/// bases without crowding one, and can use up the moves that a later night needs. This happens
+/// if hosts join too.
 #[test]
-fn known_gap_a_drain_can_end_less_safe() {
-    for seed in HASTY_DRAINS {
-        assert!(!Case::draw(Change::Drain, seed).play().is_as_safe, "seed {seed}");
-    }
+fn known_gap_a_drain_during_a_growth_can_end_less_safe() {
     let mut all = (0..500).map(|seed| Case::draw(Change::Renewal, seed).play());
     assert!(all.any(|series| !series.has_to_crowd && !series.is_as_safe));
 }
