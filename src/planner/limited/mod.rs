@@ -193,7 +193,6 @@ struct CompleteSolution {
 #[derive(Debug)]
 struct Attempt<'a> {
     bases: Bases<'a>,
-    /// The number of moves that were spent. The plan can have slightly fewer.
     moves: usize,
     /// The number of replicas that services lack until all loads are in their reachable bands.
     misplaced: usize,

@@ -106,13 +106,14 @@ impl<'a> Problem<'a> {
     /// Spends the moves that are left after the repairs.
     fn finish(&self, mut draft: Draft<'a>) -> Attempt<'a> {
         draft.take_cheapest_paths(Target::Bands, ExtraMoves::Allowed);
-        harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
-
-        let is_repaired = draft.unrepaired().incomplete == 0;
-        if is_repaired {
+        if draft.unrepaired().incomplete == 0 {
             draft.solver.spread_second_moves();
             draft.solver.separate_pairs();
         }
+
+        // A path or a transfer can undo a move that has made room.
+        draft.moves_left = draft.max_moves - draft.solver.bases.total_moves();
+        harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
         Attempt::new(draft)
     }
 }

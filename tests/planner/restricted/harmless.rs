@@ -123,6 +123,12 @@ fn a_partly_repaired_base_gets_its_last_move() {
     judge_series(Instance::satisfiable(seed, Size::SMALL), seed);
 }
 
+#[test]
+fn a_move_that_a_path_has_saved_is_spent_again() {
+    let seed = 4_294_968_294;
+    judge_series(Instance::satisfiable(seed, Size::SMALL), seed);
+}
+
 /// The complete plan takes `h` far above its band, to make up for the held `g` in its rack.
 #[test]
 fn a_series_with_a_held_service_ends_without_harmless_moves() {
