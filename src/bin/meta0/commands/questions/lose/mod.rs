@@ -1,5 +1,6 @@
 //! `meta0 lose`: the effects of losing services, the worst losses, and rolling restarts.
 
+mod repair;
 mod restart;
 
 use clap::Args;
@@ -7,23 +8,23 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::files::Setup;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
-use meta0::review::{self, Concern, Review, Setting, Wish};
+use meta0::review::{self, Concern, Setting, Wish};
 use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level};
 use crate::cluster::topology::{domain_level, with_changed};
 use crate::failure::Failure;
-use crate::failure::advice::{KEEP_OPTIONS, Wording};
+use crate::failure::advice::Wording;
 use crate::input::{Cluster, Placement};
 use crate::output::reject_overwrites;
 use crate::report::{
-    Assessment, ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section,
-    Snapshot, Tables, Verdict, Worst, advice_against, outlive_hint, survived_losses,
+    ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section, Snapshot, Verdict,
+    Worst, advice_against, outlive_hint, survived_losses,
 };
-use crate::text::note::{Hint, Note, Severity};
+use crate::text::note::{Hint, Note};
 use crate::text::selection::Detail;
-use crate::text::words::{agree, first_names, fitting, if_any, plural, repeated_option};
+use crate::text::words::{agree, first_names, fitting, if_any, plural};
 
 /// The help of `--level`. In this command, the option also chooses the domains that fail.
 const LEVEL: &str =
@@ -55,8 +56,7 @@ pub(crate) struct LoseArgs {
     what: Vec<String>,
 
     /// Find the N hosts whose loss makes most bases unavailable. --level chooses racks, sites or
-    /// volumes
-    /// instead
+    /// volumes instead
     #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
     #[arg(conflicts_with_all = ["what", "temporary", "all"])]
     any: Option<usize>,
@@ -237,63 +237,19 @@ impl LoseArgs {
         }
     }
 
-    /// Adds the repair to the report of a loss, and publishes the report.
-    fn publish_with_repair<'a>(
-        &'a self,
-        mut report: Report<'a>,
-        outage: &Outage<'a>,
-        repair: &'a Review,
-    ) -> Result<Verdict, Failure> {
-        let Outage { loss, mapping, before: topology, .. } = *outage;
-        let repaired = &repair.safety.check_after;
-        let survived = survived_losses(repaired, topology);
-        let mut repair_facts = vec![Fact::new("", format!("after the repair: {survived}"))];
-        let assessment = Assessment {
-            before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
-            subject: Snapshot::new("after the repair", repaired, (&repair.after, topology)),
-            ..Assessment::of_plan("lose", repair, mapping, &self.input.rules)
-        };
-        repair_facts.extend(Fact::list("traffic", assessment.copies.filter(Copies::are_any)));
-        for fact in repair_facts {
-            report.facts.push(if self.report.all { fact } else { fact.only(Medium::Page) });
-        }
-        let command = self.repair_hint(loss);
-        add_repair(&mut report, &assessment, command, self.report.all);
-
-        let repaired_loss = loss.clone().repaired_by(repair);
-        let json = Json {
-            loss: Some(&repaired_loss),
-            plan: Some(PlanCounts::new(&repair.plan)),
-            copies: assessment.copies,
-            repair: Some(repair.verdict),
-            review: Some(ReviewKeys::new(repair)),
-            restart: None,
-        };
-        report.publish(&json, self.report.format, &self.page)
-    }
-
-    /// The command that plans the repair of a loss.
-    fn repair_hint(&self, loss: &Loss) -> String {
-        let down = repeated_option("--down", &self.what);
-        // A rebalance rejects dead bases unless it is told what to do with them.
-        let needs_answer = self.input.confirm.dead == Dead::Refuse && loss.meanwhile().dead() > 0;
-        let dead = if needs_answer { " --dead recreate" } else { "" };
-        format!("`meta0 rebalance {down}{dead}` shows the whole repair{KEEP_OPTIONS}")
-    }
-
     /// The level of the one domain that fails: the level that the user has named, or else the
     /// finest that has all lost services. `None` if the cluster has no other such domain.
     fn lost_level(&self, topology: &Topology, loss: &Loss) -> Option<Level> {
         let names = Naming { cluster: topology, mapping: None }.all("", &self.what).ok()?;
-        let service = match names.as_slice() {
+        let typed = match names.as_slice() {
             [name] => domain_level(topology, name),
             _ => None,
         };
-        let level = service.or_else(|| common_level(topology, loss))?;
+        let level = typed.or_else(|| common_level(topology, loss))?;
         (topology.domains(level).len() > 1).then_some(level)
     }
 
-    /// Reports the rounds in which the service services, or all, can restart.
+    /// Reports the rounds in which the named services, or all, can restart.
     fn restart(
         &self,
         (mapping, topology): Placement<'_>,
@@ -414,51 +370,6 @@ fn cap_hint(current: &Setup, level: Level) -> Option<Hint> {
     let wording = Wording { cluster: &review.topology, options: &review.options, max_loads: &[] };
     // The cap of a site also limits its racks.
     (advice.proposal.level <= level).then(|| wording.hint(advice))
-}
-
-/// Adds the repair to the report of its loss. Without `all`, the text has only its size, its
-/// findings, and the `command` that shows the rest.
-fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: String, all: bool) {
-    if let Some(line) = repair.plan_line() {
-        report.head = format!("{}repair: {line}\n", report.head);
-    }
-
-    let mut repair_report = repair.report(all);
-    let mut command = Some(command);
-    for note in repair_report.notes {
-        let mut note = Note { text: format!("with the repair, {}", note.text), ..note };
-        let is_serious = note.severity != Severity::Note;
-        if let Some(command) = command.take_if(|_| is_serious) {
-            note.hints.insert(0, command.into());
-            report.notes.push(note.with_best_hints(1));
-        } else if note.about == Concern::Absent.name() {
-            // The line about the repair implies that the lost domain is emptied.
-            report.notes.push(note.minor());
-        } else {
-            report.notes.push(note.with_best_hints(0));
-        }
-    }
-    if let Some(command) = command
-        && !repair.review.plan.is_empty()
-    {
-        report.outcome.push(format!("next: {command}"));
-    }
-
-    if all {
-        // The loss has its own lines about what the cluster survives, and about the traffic.
-        repair_report
-            .facts
-            .retain(|fact| !["survives", "  before", "traffic"].contains(&fact.title()));
-        report.facts.extend(repair_report.facts.into_iter().map(|fact| fact.only(Medium::Text)));
-    }
-    if let (Some(lost), Some(repaired)) = (&mut report.cluster, repair_report.cluster) {
-        lost.earlier.push(lost.latest);
-        lost.latest = repaired.latest;
-        lost.details = repaired.details;
-        if !all && let Some(details) = &mut lost.details {
-            details.tables = Tables::None;
-        }
-    }
 }
 
 /// The names of the lost services, or their number if the names are too long for the first line.

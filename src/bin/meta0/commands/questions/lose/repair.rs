@@ -1,0 +1,106 @@
+//! The part of the report of a loss that is about its repair.
+
+use meta0::questions::Loss;
+use meta0::review::{Concern, Review};
+
+use super::{Json, LoseArgs, Outage};
+use crate::args::Dead;
+use crate::failure::Failure;
+use crate::failure::advice::KEEP_OPTIONS;
+use crate::report::{
+    Assessment, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Snapshot, Tables, Verdict,
+    survived_losses,
+};
+use crate::text::note::{Note, Severity};
+use crate::text::words::repeated_option;
+
+impl LoseArgs {
+    /// Adds the repair to the report of a loss, and publishes the report.
+    pub(super) fn publish_with_repair<'a>(
+        &'a self,
+        mut report: Report<'a>,
+        outage: &Outage<'a>,
+        repair: &'a Review,
+    ) -> Result<Verdict, Failure> {
+        let Outage { loss, mapping, before: topology, .. } = *outage;
+        let repaired = &repair.safety.check_after;
+        let survived = survived_losses(repaired, topology);
+        let mut repair_facts = vec![Fact::new("", format!("after the repair: {survived}"))];
+        let assessment = Assessment {
+            before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
+            subject: Snapshot::new("after the repair", repaired, (&repair.after, topology)),
+            ..Assessment::of_plan("lose", repair, mapping, &self.input.rules)
+        };
+        repair_facts.extend(Fact::list("traffic", assessment.copies.filter(Copies::are_any)));
+        for fact in repair_facts {
+            report.facts.push(if self.report.all { fact } else { fact.only(Medium::Page) });
+        }
+        let command = self.repair_hint(loss);
+        add_repair(&mut report, &assessment, command, self.report.all);
+
+        let repaired_loss = loss.clone().repaired_by(repair);
+        let json = Json {
+            loss: Some(&repaired_loss),
+            plan: Some(PlanCounts::new(&repair.plan)),
+            copies: assessment.copies,
+            repair: Some(repair.verdict),
+            review: Some(ReviewKeys::new(repair)),
+            restart: None,
+        };
+        report.publish(&json, self.report.format, &self.page)
+    }
+
+    /// The command that plans the repair of a loss.
+    fn repair_hint(&self, loss: &Loss) -> String {
+        let down = repeated_option("--down", &self.what);
+        // A rebalance rejects dead bases unless it is told what to do with them.
+        let needs_answer = self.input.confirm.dead == Dead::Refuse && loss.meanwhile().dead() > 0;
+        let dead = if needs_answer { " --dead recreate" } else { "" };
+        format!("`meta0 rebalance {down}{dead}` shows the whole repair{KEEP_OPTIONS}")
+    }
+}
+
+/// Adds the repair to the report of its loss. Without `all`, the text has only its size, its
+/// findings, and the `command` that shows the rest.
+fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: String, all: bool) {
+    if let Some(line) = repair.plan_line() {
+        report.head = format!("{}repair: {line}\n", report.head);
+    }
+
+    let mut repair_report = repair.report(all);
+    let mut command = Some(command);
+    for note in repair_report.notes {
+        let mut note = Note { text: format!("with the repair, {}", note.text), ..note };
+        let is_serious = note.severity != Severity::Note;
+        if let Some(command) = command.take_if(|_| is_serious) {
+            note.hints.insert(0, command.into());
+            report.notes.push(note.with_best_hints(1));
+        } else if note.about == Concern::Absent.name() {
+            // The line about the repair implies that the lost domain is emptied.
+            report.notes.push(note.minor());
+        } else {
+            report.notes.push(note.with_best_hints(0));
+        }
+    }
+    if let Some(command) = command
+        && !repair.review.plan.is_empty()
+    {
+        report.outcome.push(format!("next: {command}"));
+    }
+
+    if all {
+        // The loss has its own lines about what the cluster survives, and about the traffic.
+        repair_report
+            .facts
+            .retain(|fact| !["survives", "  before", "traffic"].contains(&fact.title()));
+        report.facts.extend(repair_report.facts.into_iter().map(|fact| fact.only(Medium::Text)));
+    }
+    if let (Some(lost), Some(repaired)) = (&mut report.cluster, repair_report.cluster) {
+        lost.earlier.push(lost.latest);
+        lost.latest = repaired.latest;
+        lost.details = repaired.details;
+        if !all && let Some(details) = &mut lost.details {
+            details.tables = Tables::None;
+        }
+    }
+}
