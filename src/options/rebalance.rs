@@ -159,9 +159,9 @@ impl RebalanceOptions {
     /// tells what its moves achieve, and has a proven limit for all plans with as many moves. Most
     /// plans reach this limit. A larger maximum can occasionally give a worse plan.
     ///
-    /// A limited plan is not a part of the unlimited plan. So several limited plans, one after
-    /// another, may have more moves in total. A very low limit may never complete changes that need
-    /// several moves together.
+    /// A limited plan is usually a part of the unlimited plan. Otherwise, several limited plans, one
+    /// after another, may have more moves in total. A very low limit may never complete changes
+    /// that need several moves together.
     #[must_use]
     pub const fn max_moves(mut self, most: usize) -> Self {
         self.max_moves = Some(most);

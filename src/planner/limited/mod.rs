@@ -22,7 +22,7 @@
 //!    loads ([`Problem::repair_most`]). [`held`] bases that need no move don't count as a hold.
 //!
 //! [`draft`] has the plan under construction. [`curve`] uses the same repairs to find the best
-//! result for each number of moves.
+//! result for each number of moves, which also gives the bound on the loads.
 
 mod curve;
 mod draft;

@@ -19,7 +19,7 @@
 //! ```
 //!
 //! With the potentials of the flow at the price where the moves end, both sides are equal for the
-//! mapping of the plan.
+//! mapping of that flow.
 //!
 //! If some bases stay invalid, another limit holds: a move reduces the number of misplaced replicas
 //! by at most 1. Both limits also hold for plans that make loads worse, so other plans may miss
