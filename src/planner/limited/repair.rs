@@ -92,8 +92,7 @@ pub(super) fn repair(draft: &mut Draft<'_>, partial_repairs: PartialRepairs) -> 
     }
 
     if partial_repairs == PartialRepairs::Allowed {
-        let max_needed = draft.invalid.last().map_or(0, |base| base.needed);
-        for moves in (1..max_needed).rev() {
+        for moves in partial_moves(draft) {
             repair_partly(draft, moves);
         }
     }
@@ -167,20 +166,25 @@ fn repair_partly(draft: &mut Draft<'_>, moves: u16) {
     }
 }
 
-/// Gives the bases that need more moves than the limits allow some of their services of the
-/// `complete` flow.
+/// Gives the bases that are still invalid some of their services of the `complete` flow.
 pub(super) fn repair_partly_towards(draft: &mut Draft<'_>, complete: &Bases<'_>) {
-    let moves = draft.moves_left.min(draft.solver.max_moves_per_base);
-    let Ok(moves @ 1..) = u16::try_from(moves) else { return };
     draft.find_candidates();
-    for repair in (Aim::Partial { moves }).pending(draft) {
-        let receivers = complete.row(draft.base_of(repair).base.into());
-        if let Some(former) = draft.repair_among(repair, Some(receivers))
-            && !draft.loads.are_within_bounds()
-        {
-            draft.swap_state(repair, former);
+    for moves in partial_moves(draft) {
+        for repair in (Aim::Partial { moves }).pending(draft) {
+            let goal = complete.row(draft.base_of(repair).base.into());
+            if let Some(former) = draft.repair_towards(repair, Some(goal))
+                && !draft.loads.are_within_bounds()
+            {
+                draft.swap_state(repair, former);
+            }
         }
     }
+}
+
+/// The numbers of moves that a partial repair can have, descending.
+fn partial_moves(draft: &Draft<'_>) -> impl Iterator<Item = u16> + use<> {
+    let max_needed = draft.invalid.last().map_or(0, |base| base.needed);
+    (1..max_needed).rev()
 }
 
 /// Makes repairs in batches. `expected` of them should have room.

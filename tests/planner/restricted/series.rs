@@ -10,6 +10,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
+use super::rebalanced;
 use crate::depth;
 use crate::instance::chance;
 use crate::notation::digits;
@@ -148,6 +149,28 @@ fn the_spare_moves_of_a_night_do_not_spoil_a_drain() {
     for seed in [93, 181, 267] {
         assert!(Case::draw(Change::Drain, seed).play().is_as_safe, "seed {seed}");
     }
+}
+
+/// Each base leaves one service in each site. At the end, few bases have their majority in `a`.
+#[test]
+fn a_partial_repair_replaces_the_service_of_the_same_site() {
+    let hosts = ["a.r.h1", "a.r.h2", "a.r.h3", "b.r.h1", "b.r.h2", "b.r.h3", "b.r.h4"];
+    let topology = Topology::new(hosts.map(|host| service(host, 1))).unwrap();
+    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST).cluster_level();
+    let options = RebalanceOptions::new(rules).drain(["a.r.h1", "b.r.h1"]);
+    let rows = ["h2", "h3", "h4"]
+        .map(|host| ["a.r.h1.v".to_owned(), "b.r.h1.v".to_owned(), format!("b.r.{host}.v")]);
+    let mapping =
+        PrefixMapping::from_rows(digits(2), digits(2).bases().zip(rows.iter().cycle())).unwrap();
+
+    let depending_on_a = |options: &RebalanceOptions| {
+        let after = rebalanced(&mapping, &topology, options);
+        let in_a = after.iter().map(|(_, row)| row.filter(|name| name.starts_with('a')).count());
+        in_a.filter(|&replicas| replicas > 1).count()
+    };
+    let at_the_end = depending_on_a(&options);
+    let halfway = depending_on_a(&options.max_moves_per_base(1));
+    assert!(halfway <= at_the_end, "{halfway}, {at_the_end}");
 }
 
 /// If every minimal plan crowds some bases, the first night makes these moves. But they can be too

@@ -7,7 +7,7 @@
 
 use super::candidates::Candidates;
 use super::{BaseState, Draft, Repair, cap_kinds};
-use crate::cluster::RuleSet;
+use crate::cluster::{Level, RuleSet};
 use crate::planner::flow::{CapKind, Changed};
 use crate::planner::room::Waiver;
 use crate::planner::task::Task;
@@ -98,14 +98,14 @@ impl Draft<'_> {
     /// A partly repaired base keeps some leaving replicas. If the first choice of these leaves no
     /// room for the new replicas, other choices are tried.
     pub(crate) fn repair(&mut self, repair: Repair) -> Option<BaseState> {
-        self.repair_among(repair, None)
+        self.repair_towards(repair, None)
     }
 
-    /// Like [`Draft::repair`]. If `receivers` are given, the base gets no other services.
-    pub(crate) fn repair_among(
+    /// Like [`Draft::repair`]. With a `goal`, the base gets only services of this row.
+    pub(crate) fn repair_towards(
         &mut self,
         repair: Repair,
-        receivers: Option<&[Place]>,
+        goal: Option<&[Place]>,
     ) -> Option<BaseState> {
         if !self.can_afford(repair) {
             return None;
@@ -116,7 +116,7 @@ impl Draft<'_> {
         let last_choice = usize::from(invalid.needed - repair.moves);
         for choice in 0..=last_choice {
             let former = self.take_state(repair);
-            self.apply(repair, choice, receivers);
+            self.apply(repair, choice, goal);
 
             let moves = self.solver.bases.moves(invalid.base.into());
             let has_all_moves = moves == usize::from(repair.moves);
@@ -147,7 +147,7 @@ impl Draft<'_> {
     /// Gives a base the new services of a repair, as far as it has room. The base must be in its
     /// state before the plan. `choice` selects the leaving replicas that it keeps if the repair is
     /// partial.
-    fn apply(&mut self, repair: Repair, choice: usize, receivers: Option<&[Place]>) {
+    fn apply(&mut self, repair: Repair, choice: usize, goal: Option<&[Place]>) {
         let invalid = self.base_of(repair);
         let base = usize::from(invalid.base);
         let missing = usize::from(invalid.needed - repair.moves);
@@ -168,10 +168,10 @@ impl Draft<'_> {
             self.keep_invalid_replicas(base, repair.moves.into(), missing, choice);
         }
 
-        let is_last_choice = choice == missing && receivers.is_none();
+        let is_last_choice = choice == missing && goal.is_none();
         for _ in 0..repair.moves {
-            let mut place = match receivers {
-                Some(receivers) => self.find_service_among(base, receivers),
+            let mut place = match goal {
+                Some(goal) => self.find_service_towards(base, goal),
                 None => self.find_service(base),
             };
             if place.is_none() && keeps_invalid && is_last_choice {
@@ -210,11 +210,24 @@ impl Draft<'_> {
         self.candidates.find(&mut self.solver, &self.loads, base)
     }
 
-    /// One of these services that has room, and doesn't crowd the base.
-    fn find_service_among(&mut self, base: usize, receivers: &[Place]) -> Option<Place> {
-        self.solver.find_full_domains(base, Place::NONE, CapKind::Even);
-        receivers.iter().copied().find(|&place| {
-            place.is_some() && self.solver.full_domains.allows(place) && self.loads.has_room(place)
+    /// A service of the `goal` that has room. No domain gets more replicas of the base than it has
+    /// both before the plan and in the goal, so no loss becomes fatal on the way.
+    fn find_service_towards(&mut self, base: usize, goal: &[Place]) -> Option<Place> {
+        let Self { task, solver, loads, .. } = self;
+        solver.find_full_domains(base, Place::NONE, CapKind::Rules);
+        let before = known_places(task, task.ids_of(base));
+        let current = [solver.bases.row(base), solver.bases.stays(base)].concat();
+        let may_grow = |level: Level, around: Place| {
+            let domain = |place| task.topology.domain_of(level, task.topology.index_at(place)?);
+            let count = |row: &[Place]| {
+                row.iter().filter(|&&place| domain(place) == domain(around)).count()
+            };
+            count(&current) < count(&before).max(count(goal))
+        };
+        goal.iter().copied().filter(|place| place.is_some()).find(|&place| {
+            solver.full_domains.allows(place)
+                && loads.has_room(place)
+                && Level::ALL.into_iter().all(|level| may_grow(level, place))
         })
     }
 
