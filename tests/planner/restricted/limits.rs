@@ -149,8 +149,7 @@ fn known_gap_a_plan_can_miss_its_bound_by_more_than_one_per_cent() {
     assert_eq!(budget.to_mend() - budget.least_to_mend(), 34);
 }
 
-/// In these clusters, an early path takes a domain out of its band, and no later path corrects
-/// this.
+/// In these clusters, one of the cheapest paths would take a domain out of its band.
 #[test]
 fn a_harmful_path_costs_no_moves() {
     assert_all_allowed_moves_are_made(&Instance::satisfiable(9_245, Size::MIDDLE));

@@ -54,9 +54,11 @@ impl Draft<'_> {
         }
     }
 
-    /// Takes the paths of one price, those that crowd no base first.
+    /// Takes the paths of one price, those that keep the bases spread first.
     fn take_tight_paths(&mut self, target: Target, price: usize) -> End {
-        for &kind in cap_kinds(&self.solver) {
+        let keeps_floors = target == Target::Bands && self.solver.differs(CapKind::Floors);
+        let floors = keeps_floors.then_some(&CapKind::Floors);
+        for &kind in floors.into_iter().chain(cap_kinds(&self.solver)) {
             self.solver.cap_kind = kind;
             while !self.is_at(target) && self.solver.find_layers() {
                 if self.take_found_paths(target, price) {
