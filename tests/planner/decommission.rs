@@ -136,7 +136,7 @@ fn the_loads_are_as_close_to_their_bands_as_the_oracles() {
             planned += u32::from(plan.is_ok_and(|plan| !plan.is_empty()));
         });
     }
-    assert_if_deep!(planned > 1_000, "{planned}");
+    assert_coverage!(planned > 1_000, "{planned}");
 }
 
 #[test]
@@ -180,7 +180,7 @@ fn a_second_drain_never_refills_the_first() {
         assert_eq!(after.managed_bases(second).count(), 0);
         planned += u32::from(!plan.is_empty());
     });
-    assert_if_deep!(planned > 200, "{planned}");
+    assert_coverage!(planned > 200, "{planned}");
 }
 
 #[test]

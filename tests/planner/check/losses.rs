@@ -68,7 +68,7 @@ fn a_bootstrap_survives_the_losses_that_its_rules_tolerate() {
             bootstrapped += 1;
         }
     });
-    assert_if_deep!(bootstrapped > 200, "{bootstrapped}");
+    assert_coverage!(bootstrapped > 200, "{bootstrapped}");
 }
 
 /// With one more replica in a rack, the loss of this rack would stop the base.

@@ -78,7 +78,7 @@ fn follow_all_hints(weights: &[f64]) {
     for_all(300, instances(Size::SMALL), &mut test);
     for_all(700, satisfiable(Size::SMALL), &mut test);
     for_all(400, satisfiable(Size::TINY), |_, seed| test(grown(seed), seed));
-    assert_if_deep!(followed > 500, "{followed}");
+    assert_coverage!(followed > 500, "{followed}");
 }
 
 /// The names that the rules and the command of a case mention.

@@ -153,7 +153,7 @@ fn a_short_report_marks_each_hint_that_is_less_safe() {
             }
         }
     });
-    assert_if_deep!(seen > 0);
+    assert_coverage!(seen > 0);
 }
 
 /// Asserts that a column of `compare` has the plan and the result of a rebalance.

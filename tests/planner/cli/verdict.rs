@@ -27,7 +27,7 @@ fn text_and_json_and_status_agree() {
             }
         }
     });
-    assert_if_deep!(verdicts.len() > 5, "{verdicts:?}");
+    assert_coverage!(verdicts.len() > 5, "{verdicts:?}");
 }
 
 /// The commands to run, in this order: later ones read `new.json` and `plan.json` of earlier ones.

@@ -37,7 +37,7 @@ fn a_strategy_chooses_the_same_services_as_a_scan_of_all_candidates() {
             planned += usize::from(plan.is_ok_and(|plan| !plan.is_empty()));
         }
     });
-    assert_if_deep!(planned > 1_000, "{planned}");
+    assert_coverage!(planned > 1_000, "{planned}");
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn a_callers_choice_sees_the_current_row_and_is_obeyed() {
             assert!(names.iter().all(|name| after.services_of(base).contains(&**name)), "{base}");
         }
     });
-    assert_if_deep!(asked > 500, "{asked}");
+    assert_coverage!(asked > 500, "{asked}");
 }
 
 /// Panics unless the caller sees the old row of the base, with the services `chosen` for it so far.

@@ -34,7 +34,7 @@ fn every_kind_of_breach_occurs() {
         "unavailable",
         "unknown",
     ];
-    assert_if_deep!(found.iter().eq(&kinds), "{found:?}");
+    assert_coverage!(found.iter().eq(&kinds), "{found:?}");
 }
 
 fn capped_levels(rules: Rules) -> Vec<Level> {
@@ -92,9 +92,9 @@ fn spread_named_caps_and_maximum_loads_occur_and_bind() {
             notation::with_services(topology, topology.services().iter().map(unlimited));
         max_loads_bind += usize::from(shares(topology) != shares(&without_max_loads));
     });
-    assert_if_deep!(spread_binds >= 3, "{spread_binds}");
-    assert_if_deep!(named_caps_bind >= 3, "{named_caps_bind}");
-    assert_if_deep!(max_loads_bind >= 3, "{max_loads_bind}");
+    assert_coverage!(spread_binds >= 3, "{spread_binds}");
+    assert_coverage!(named_caps_bind >= 3, "{named_caps_bind}");
+    assert_coverage!(max_loads_bind >= 3, "{max_loads_bind}");
 }
 
 #[test]

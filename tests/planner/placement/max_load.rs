@@ -55,7 +55,7 @@ fn shares_that_do_not_fit_name_the_smallest_maximum() {
             refused += 1;
         }
     });
-    assert_if_deep!(refused > 20, "{refused}");
+    assert_coverage!(refused > 20, "{refused}");
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
         });
         refused += 1;
     });
-    assert_if_deep!(refused > 30, "{refused}");
+    assert_coverage!(refused > 30, "{refused}");
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
             }
         }
     });
-    assert_if_deep!(planned > 100 && refused > 30, "{planned} planned, {refused} refused");
+    assert_coverage!(planned > 100 && refused > 30, "{planned} planned, {refused} refused");
 }
 
 #[test]
@@ -148,7 +148,7 @@ fn a_limited_plan_keeps_the_maximum_loads_with_and_without_holds() {
             }
         }
     });
-    assert_if_deep!(planned > 1_000, "{planned}");
+    assert_coverage!(planned > 1_000, "{planned}");
 }
 
 /// Without `a`, the shares fit under 6. But `b` is held and empty, so `c` and `d` need 8.

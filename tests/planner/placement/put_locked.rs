@@ -36,7 +36,7 @@ fn a_rebalance_holds_locked_services_unless_they_are_drained_by_name() {
         plan.verify(mapping, topology).unwrap();
         with_holds += u32::from(!held.is_empty());
     });
-    assert_if_deep!(with_holds > 500, "{with_holds}");
+    assert_coverage!(with_holds > 500, "{with_holds}");
 }
 
 #[test]
@@ -70,7 +70,7 @@ fn a_decommission_gives_locked_services_nothing() {
             planned += 1;
         }
     });
-    assert_if_deep!(planned > 500, "{planned}");
+    assert_coverage!(planned > 500, "{planned}");
 }
 
 #[test]

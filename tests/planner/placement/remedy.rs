@@ -94,7 +94,7 @@ fn each_remedy_works_and_no_smaller_one_of_its_kind_does() {
             judged += 1;
         }
     });
-    assert_if_deep!(judged > 1_000, "{judged}");
+    assert_coverage!(judged > 1_000, "{judged}");
 }
 
 #[test]

@@ -85,7 +85,7 @@ fn a_written_plan_is_read_back_unchanged() {
             compared += 1;
         }
     });
-    assert_if_deep!(compared > 10_000, "{compared}");
+    assert_coverage!(compared > 10_000, "{compared}");
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn keys_are_written_in_a_fixed_order() {
             seen_keys.extend(keys);
         }
     });
-    assert_if_deep!(seen_keys.len() == all_keys.len(), "{seen_keys:?}");
+    assert_coverage!(seen_keys.len() == all_keys.len(), "{seen_keys:?}");
 }
 
 /// The file of a rebalance with a service ID, a tolerance, holds and a limit on moves.

@@ -61,7 +61,7 @@ pub(super) fn for_all_half_done(instances: u32, mut test: impl FnMut(&HalfDone<'
             }
         }
     });
-    assert_if_deep!(cases > instances.into(), "{cases}");
+    assert_coverage!(cases > instances.into(), "{cases}");
 }
 
 /// Whether some base names a service twice.

@@ -43,7 +43,7 @@ fn a_prepared_mapping_gives_the_same_plans_as_a_rebalance() {
             }
         }
     });
-    assert_if_deep!(plans_with_changes > 10_000, "{plans_with_changes}");
+    assert_coverage!(plans_with_changes > 10_000, "{plans_with_changes}");
 }
 
 /// A prepared mapping looks only at the bases of the services that have changed.

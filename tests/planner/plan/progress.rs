@@ -72,7 +72,7 @@ fn a_change_outside_the_plan_is_reported_and_prevents_the_rest_and_the_undo() {
             }
         }
     });
-    assert_if_deep!(foreign_bases > 500, "{foreign_bases}");
+    assert_coverage!(foreign_bases > 500, "{foreign_bases}");
 }
 
 fn assert_only_foreign_base(base: Base, progress: &Progress, case: &HalfDone<'_>) {
@@ -106,7 +106,7 @@ fn each_completed_wave_is_found_although_a_base_names_a_service_twice() {
             }
         }
     });
-    assert_if_deep!(states > 1_000, "{states}");
+    assert_coverage!(states > 1_000, "{states}");
 }
 
 fn assert_resumes_after(waves: usize, plan: &Plan, start: &PrefixMapping) {

@@ -87,7 +87,7 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
         minimal += u32::from(verified_plan.is_minimal());
         with_bound += u32::from(verified_plan.lower_bound().is_some());
     });
-    assert_if_deep!(minimal > 5_000, "{minimal}");
+    assert_coverage!(minimal > 5_000, "{minimal}");
     assert_if_deep!(with_bound > minimal, "{with_bound} have a bound, {minimal} are minimal");
     assert!(refills <= 1, "{refills}");
 }
@@ -204,8 +204,8 @@ fn a_rest_verifies_after_services_have_failed_or_returned() {
             (None, _) => {}
         }
     });
-    assert_if_deep!(kept_goals > 20, "{kept_goals}");
-    assert_if_deep!(dropped_goals > 20, "{dropped_goals}");
+    assert_coverage!(kept_goals > 20, "{kept_goals}");
+    assert_coverage!(dropped_goals > 20, "{dropped_goals}");
 }
 
 /// Only the services that went down have the data, so no other one may start empty.

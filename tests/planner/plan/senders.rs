@@ -133,8 +133,8 @@ fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiv
         }
         assert_eq!(plan.cross_site_copies(&before, cluster), cross_site_copies);
     });
-    assert_if_deep!(local_copies > 100, "{local_copies}");
-    assert_if_deep!(remote_copies > 100, "{remote_copies}");
+    assert_coverage!(local_copies > 100, "{local_copies}");
+    assert_coverage!(remote_copies > 100, "{remote_copies}");
 }
 
 /// Only the first copy of a base into a new site may lack a peer in this site.

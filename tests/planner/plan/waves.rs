@@ -125,7 +125,7 @@ fn bases_without_a_quorum_start_before_all_others() {
             }
         }
     });
-    assert_if_deep!(missed_waves > 100, "{missed_waves}");
+    assert_coverage!(missed_waves > 100, "{missed_waves}");
 }
 
 /// The waves of a plan, reduced to the first change of each of these bases.

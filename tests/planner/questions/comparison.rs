@@ -43,7 +43,7 @@ fn a_comparison_has_the_plans_of_both_rules() {
         }
         compared += 1;
     });
-    assert_if_deep!(compared > 500 && refused > 100, "{compared} compared, {refused} refused");
+    assert_coverage!(compared > 500 && refused > 100, "{compared} compared, {refused} refused");
 }
 
 /// A comparison has the plan for the old rules, unless the cluster can't satisfy them.

@@ -53,7 +53,7 @@ fn a_curve_is_proven_and_ends_with_the_complete_plan() {
             }
         }
     });
-    assert_if_deep!(proven > 4_000, "{proven}");
+    assert_coverage!(proven > 4_000, "{proven}");
 }
 
 /// The last point has this number of moves, and leaves no work.
@@ -118,7 +118,7 @@ fn a_curve_has_the_best_result_for_each_number_of_moves() {
         }
         tried += 1;
     });
-    assert_if_deep!(tried > 300, "{tried}");
+    assert_coverage!(tried > 300, "{tried}");
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn a_curve_starts_with_the_misplaced_replicas_of_the_current_loads() {
         tried += 1;
         with_invalid_bases += usize::from(start.to_mend() > 0);
     });
-    assert_if_deep!(tried > 200 && with_invalid_bases > 80, "{tried}, {with_invalid_bases}");
+    assert_coverage!(tried > 200 && with_invalid_bases > 80, "{tried}, {with_invalid_bases}");
 }
 
 #[test]

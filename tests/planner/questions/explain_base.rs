@@ -81,7 +81,7 @@ fn in_a_balanced_mapping_each_cost_is_that_of_forcing_the_base_onto_the_service(
             }
         }
     });
-    assert_if_deep!(one_move > 500 && more_moves > 500, "{one_move} and {more_moves}");
+    assert_coverage!(one_move > 500 && more_moves > 500, "{one_move} and {more_moves}");
 }
 
 #[test]

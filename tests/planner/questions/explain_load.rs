@@ -105,5 +105,5 @@ fn the_load_of_a_domain_is_that_of_a_check() {
             unavailable += load.unavailable();
         }
     });
-    assert_if_deep!(unavailable > 50, "{unavailable}");
+    assert_coverage!(unavailable > 50, "{unavailable}");
 }

@@ -82,7 +82,7 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
             grown += usize::from(!way.additions().is_empty());
         }
     });
-    assert_if_deep!(found > 1_000 && grown > 200, "{found} ways, {grown} with more services");
+    assert_coverage!(found > 1_000 && grown > 200, "{found} ways, {grown} with more services");
 }
 
 /// The plan of a way applies, and its rules guarantee that every base survives the loss. If the way
@@ -217,7 +217,7 @@ fn no_number_of_replicas_is_cheaper_than_the_first_way() {
             tried += 1;
         }
     });
-    assert_if_deep!(tried > 500 && with_odd_replicas > 100, "{tried}, {with_odd_replicas}");
+    assert_coverage!(tried > 500 && with_odd_replicas > 100, "{tried}, {with_odd_replicas}");
 }
 
 #[test]

@@ -38,7 +38,7 @@ fn hundreds_of_random_rounds_keep_every_guarantee() {
             }
         }
     });
-    assert_if_deep!(played > 300 && refused > 0, "{played} played, {refused} refused");
+    assert_coverage!(played > 300 && refused > 0, "{played} played, {refused} refused");
 }
 
 /// A round in which a few services fail, are drained or return, and one may join. It ends with a

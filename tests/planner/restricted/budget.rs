@@ -146,7 +146,7 @@ fn bounds_agree_with_an_exhaustive_search_and_nearly_all_plans_are_optimal() {
     });
     assert_if_deep!(optimal.cases > 600 && optimal.hits * 1000 >= optimal.cases * 985, "{optimal}");
     // On few services, every place for a new copy may make a load worse.
-    assert_if_deep!(
+    assert_coverage!(
         quorums.cases > chance::limit(500, 250) && quorums.hits * 100 >= quorums.cases * 98,
         "{quorums}"
     );

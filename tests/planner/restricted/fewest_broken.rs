@@ -119,8 +119,8 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
         drained.retain(|name| !held.contains(name));
         assert_plan_is_optimal(&instance, &held, &drained, &mut coverage);
     });
-    assert_if_deep!(coverage.breaches > 10_000, "{coverage:?}");
-    assert_if_deep!(coverage.bases_without_room > 200, "{coverage:?}");
+    assert_coverage!(coverage.breaches > 10_000, "{coverage:?}");
+    assert_coverage!(coverage.bases_without_room > 200, "{coverage:?}");
 }
 
 fn assert_plan_is_optimal(

@@ -100,7 +100,7 @@ fn a_plan_with_held_and_drained_services_matches_the_oracle() {
         let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
         compared += u32::from(compare_with_oracle(&instance, restrictions));
     });
-    assert_if_deep!(compared > 1_500, "{compared}");
+    assert_coverage!(compared > 1_500, "{compared}");
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn a_plan_with_held_bases_matches_the_oracle() {
         let restrictions = Restrictions { held, drained, held_bases: &held_bases };
         compared += u32::from(compare_with_oracle(&instance, restrictions));
     });
-    assert_if_deep!(compared > 1_500, "{compared}");
+    assert_coverage!(compared > 1_500, "{compared}");
 }
 
 /// The test only takes clusters whose other services have no room for all replicas.
@@ -139,7 +139,7 @@ fn a_plan_with_held_services_that_are_down_matches_the_oracle() {
             }
         }
     });
-    assert_if_deep!(compared > 50, "{compared}");
+    assert_coverage!(compared > 50, "{compared}");
 }
 
 #[test]

@@ -72,7 +72,7 @@ fn a_plan_that_its_limit_cuts_short_is_not_minimal_and_counts_the_moves_that_are
         assert_eq!(plan.shortfall().unwrap().moves(), needed - plan.moves());
         judged += 1;
     });
-    assert_if_deep!(judged > 500, "{judged}");
+    assert_coverage!(judged > 500, "{judged}");
 }
 
 #[test]
@@ -124,8 +124,8 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             }
         }
     });
-    assert_if_deep!(judged > chance::limit(24, 12), "{judged}");
-    assert_if_deep!(compared_with_linear_program == 1 || chance::first_seed() != 0);
+    assert_coverage!(judged > 24, "{judged}");
+    assert_coverage!(compared_with_linear_program == 1);
 }
 
 /// The quorums need room. Repairs of one move can make it, and so can repairs of two.

@@ -68,7 +68,7 @@ fn a_remedy_for_a_bootstrap_has_a_risk_if_one_host_can_stop_bases() {
             }
         }
     });
-    assert_if_deep!(seen > 0);
+    assert_coverage!(seen > 0);
 }
 
 #[test]
@@ -194,5 +194,5 @@ fn a_plan_that_needs_a_change_of_the_cluster_is_not_approved() {
             seen += 1;
         }
     });
-    assert_if_deep!(seen > 0);
+    assert_coverage!(seen > 0);
 }

@@ -76,7 +76,7 @@ fn an_edited_setup_has_the_review_of_a_fresh_one() {
         assert_eq!(to_json(&edited.review(&scene.wish)), expected, "after new options");
         with_dead_bases += usize::from(!scene.mapping.dead_bases(&cluster).is_empty());
     });
-    assert_if_deep!(with_dead_bases > 0);
+    assert_coverage!(with_dead_bases > 0);
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn the_reviews_of_advice_have_the_mistakes_of_the_input() {
             seen += 1;
         }
     });
-    assert_if_deep!(seen > 0);
+    assert_coverage!(seen > 0);
 }
 
 #[test]

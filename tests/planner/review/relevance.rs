@@ -68,7 +68,7 @@ fn a_plan_shows_a_warning_if_a_loss_destroys_more_bases() {
             seen += 1;
         }
     });
-    assert_if_deep!(seen > 0);
+    assert_coverage!(seen > 0);
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn the_main_drawback_counts_the_worst_site_unless_a_harmless_one_has_become_vita
             seen += 1;
         }
     });
-    assert_if_deep!(seen > 0);
+    assert_coverage!(seen > 0);
 }
 
 /// Whether the options of a review drain or hold a service, by its address or by one of its

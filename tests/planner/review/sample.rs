@@ -89,7 +89,7 @@ impl<K: Ord + Debug> Tally<K> {
     #[track_caller]
     pub(super) fn assert_has(&self, kinds: impl IntoIterator<Item = K>) {
         for kind in kinds {
-            assert_if_deep!(self.counts.contains_key(&kind), "{kind:?} is not in {self:?}");
+            assert_coverage!(self.counts.contains_key(&kind), "{kind:?} is not in {self:?}");
         }
     }
 }

@@ -124,7 +124,7 @@ fn both_verifiers_accept_plans_while_many_services_are_down() {
         }
     });
     let accepted = cases.assert_verifiers_agree();
-    assert_if_deep!(accepted > 30, "{accepted}");
+    assert_coverage!(accepted > 30, "{accepted}");
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn both_verifiers_accept_honest_plans() {
     assert!(refused.is_empty(), "{refused:?}");
 
     let accepted = cases.assert_verifiers_agree();
-    assert_if_deep!(accepted > 1_000, "{accepted}");
+    assert_coverage!(accepted > 1_000, "{accepted}");
 }
 
 /// The number of forgeries at the start of the list that need a plan with a certificate.
@@ -187,7 +187,7 @@ fn both_verifiers_refuse_the_same_forged_plans() {
     }
 
     let accepted = cases.assert_verifiers_agree();
-    assert_if_deep!(accepted > 50, "{accepted}");
+    assert_coverage!(accepted > 50, "{accepted}");
     assert_if_deep!(accepted < cases.all.len() / 2, "{accepted} of {}", cases.all.len());
 }
 

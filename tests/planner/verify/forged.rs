@@ -35,7 +35,7 @@ fn no_false_claim_is_verified() {
 #[test]
 fn changes_in_another_order_are_sometimes_accepted_and_sometimes_refused() {
     let Tally { forged, accepted } = forge_and_verify(reorder_changes);
-    assert_if_deep!(accepted > 0, "none of {forged} plans is accepted");
+    assert_coverage!(accepted > 0, "none of {forged} plans is accepted");
     assert_if_deep!(accepted < forged, "all {forged} plans are accepted");
 }
 
@@ -64,7 +64,7 @@ fn forge_and_verify(edit: fn(&mut Forger)) -> Tally {
             tally.accepted += 1;
         }
     });
-    assert_if_deep!(tally.forged > 500, "{}", tally.forged);
+    assert_coverage!(tally.forged > 500, "{}", tally.forged);
     tally
 }
 
@@ -158,8 +158,8 @@ fn a_plan_with_two_unnecessary_moves_is_refused() {
         assert!(forger.verify().is_none());
         refused += 1;
     });
-    assert_if_deep!(refused > 2_000, "{refused}");
-    assert_if_deep!(with_clean_end > 300, "{with_clean_end} of {refused}");
+    assert_coverage!(refused > 2_000, "{refused}");
+    assert_coverage!(with_clean_end > 300, "{with_clean_end} of {refused}");
 }
 
 /// The plan is made for a topology in which an unknown name of the mapping is a service ID.
@@ -188,5 +188,5 @@ fn a_plan_that_takes_an_unknown_name_for_a_service_id_is_refused() {
         assert!(plan.verify(mapping, topology).is_err());
         refused += 1;
     });
-    assert_if_deep!(refused > 500, "{refused}");
+    assert_coverage!(refused > 500, "{refused}");
 }

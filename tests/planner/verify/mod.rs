@@ -56,7 +56,7 @@ fn a_rebalance_with_holds_drains_or_limits_verifies() {
         let plan = mapping.rebalance(topology, &limited).unwrap();
         assert_verifies(&instance, &plan);
     });
-    assert_if_deep!(planned > 3_000, "{planned}");
+    assert_coverage!(planned > 3_000, "{planned}");
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn a_decommission_verifies_as_minimal_with_every_strategy() {
             planned += 1;
         }
     });
-    assert_if_deep!(planned > 3_000, "{planned}");
+    assert_coverage!(planned > 3_000, "{planned}");
 }
 
 /// Every base has two replicas in one rack. A planner that took a cap of 2 for a cap of 1 would

@@ -105,7 +105,7 @@ fn the_oracle_finds_the_fewest_moves() {
         assert_eq!(oracle::least_moves(&mapping, &topology, rules, tolerance), best.moves);
         tried += 1;
     });
-    assert_if_deep!(tried > 500, "{tried}");
+    assert_coverage!(tried > 500, "{tried}");
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn the_oracle_finds_the_best_rebalance_under_restrictions() {
         }
         tried += 1;
     });
-    assert_if_deep!(tried > 300, "{tried}");
+    assert_coverage!(tried > 300, "{tried}");
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn the_oracle_finds_the_best_decommission() {
         assert_eq!(least, best);
         tried += 1;
     });
-    assert_if_deep!(tried > 500, "{tried}");
+    assert_coverage!(tried > 500, "{tried}");
 }
 
 #[test]
@@ -169,5 +169,5 @@ fn a_base_has_room_exactly_if_some_row_is_valid() {
         assert_eq!(has_valid_row, bands::has_room(topology, *rules, 1));
         unsatisfiable += u32::from(!instance.is_satisfiable());
     });
-    assert_if_deep!(unsatisfiable > 300, "{unsatisfiable}");
+    assert_coverage!(unsatisfiable > 300, "{unsatisfiable}");
 }

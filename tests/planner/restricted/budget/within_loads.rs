@@ -240,7 +240,7 @@ fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it
     });
     assert!(excused <= chance::limit(0, 8), "{excused}");
     assert_if_deep!(exact.cases > 2_000 && exact.hits * 100 >= exact.cases * 99, "{exact}");
-    assert_if_deep!(raised_by_loads > chance::limit(10, 5), "{raised_by_loads}");
+    assert_coverage!(raised_by_loads > 10, "{raised_by_loads}");
 }
 
 /// The site has 17 replicas, and its band is 16. Two removals leave it as far from the band, but on
@@ -342,5 +342,5 @@ fn holding_a_base_that_needs_no_move_changes_no_count() {
         verified_budget(&instance, &holding);
         compared += 1;
     });
-    assert_if_deep!(compared > 200, "{compared}");
+    assert_coverage!(compared > 200, "{compared}");
 }
