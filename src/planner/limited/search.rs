@@ -71,7 +71,7 @@ impl<'a> Problem<'a> {
                 break;
             }
 
-            // Any progress is better than an empty plan, which the next run would only repeat.
+            // Any move of a repair beats an empty plan, which the next run would only repeat.
             let is_empty = best.moves == 0 && self.task.changes(&best.bases).is_empty();
             let partial_repairs = if bound == LoadBound::UpToMaximum && !is_empty {
                 PartialRepairs::OnlyForQuorum
@@ -79,7 +79,7 @@ impl<'a> Problem<'a> {
                 PartialRepairs::Allowed
             };
             let wider = self.repair_within(limits, bound, partial_repairs);
-            let helps = if is_empty {
+            let helps = if is_empty && wider.moves > 0 {
                 wider.unrepaired < best.unrepaired
             } else {
                 bound.reasons(wider.unrepaired) < bound.reasons(best.unrepaired)

@@ -352,6 +352,15 @@ fn a_plan_with_holds_keeps_both_limits_and_rarely_makes_a_load_worse() {
     assert!(worse_with_further_rules <= chance::limit(9, 24), "{worse_with_further_rules}");
 }
 
+/// The first base has a replica too many, and stays invalid without it, since `b` and `c` are held.
+#[test]
+fn a_removal_that_makes_no_base_valid_is_not_worth_a_worse_load() {
+    let topology = topology("a=s1.r.h.v b=s0.r.h.v c=s0.r.h.v");
+    let mapping = lettered("abc a a a bc bc bc bc bc bc b b b b b -");
+    let options = RebalanceOptions::new(rules(2, 1)).hold(["b", "c"]).max_moves(0);
+    assert!(mapping.rebalance(&topology, &options).unwrap().is_empty());
+}
+
 /// The cluster may stay in this state for weeks, and each service has to write its new replicas.
 #[test]
 fn a_limited_plan_spreads_its_moves_evenly_over_the_services() {
