@@ -92,13 +92,15 @@ fn rate_with_restarts(excuse: Excuse) -> u32 {
     }
 }
 
-/// Bounds the excuses where services have new addresses.
-fn with_new_addresses(tally: &Tally) {
-    tally.assert_near(|excuse| match excuse {
-        // Measured on these schedules alone: 19 of 12,000.
-        Excuse::Flaw(Flaw::RolledBack) => 1_583,
-        _ => rate_with_restarts(excuse),
-    });
+/// Like [`with_restarts`], for a kind of schedules with more rolled-back writes than the mean of
+/// the million. `measured` of `played` such schedules had one.
+fn with_rolled_back(measured: u32, played: u32) -> impl Fn(&Tally) {
+    move |tally| {
+        tally.assert_near(|excuse| match excuse {
+            Excuse::Flaw(Flaw::RolledBack) => measured * 1_000_000 / played,
+            _ => rate_with_restarts(excuse),
+        });
+    }
 }
 
 /// Bounds the excuses where services are dead. These schedules are a fifth of the million, and have
@@ -125,7 +127,7 @@ fn runner(cases: u32, part: usize) -> TestRunner {
 /// The guarantees hold for random schedules, and few of these need excuses. A deep run plays
 /// `cases` schedules.
 #[track_caller]
-fn holds(cases: u32, assert_bounds: fn(&Tally), schedules: impl Strategy<Value = Schedule>) {
+fn holds(cases: u32, assert_bounds: impl Fn(&Tally), schedules: impl Strategy<Value = Schedule>) {
     let tally = RefCell::new(Tally::default());
     let test = |schedule| {
         if rare::is_exempt(&schedule) {
@@ -174,7 +176,7 @@ fn bases_with_three_replicas_lose_nothing() {
 
 #[test]
 fn bases_with_five_replicas_lose_nothing() {
-    holds(400, with_restarts, healthy(&[5]));
+    holds(400, with_rolled_back(12, 6_000), healthy(&[5]));
 }
 
 #[test]
@@ -194,7 +196,7 @@ fn bases_with_dead_services_lose_only_what_their_old_copies_keep() {
 
 #[test]
 fn bases_with_new_addresses_lose_nothing() {
-    holds(400, with_new_addresses, renumbered());
+    holds(400, with_rolled_back(19, 12_000), renumbered());
 }
 
 #[test]
