@@ -2,9 +2,11 @@
 //!
 //! The address of each service is its location, so a mapping alone shows what a loss does.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
+use meta0::files::Setup;
+use meta0::review::{Concern, Review, Wish};
 use meta0::{BootstrapOptions, MinDist, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -32,20 +34,30 @@ struct FatalLoss {
 }
 
 fn fatal_losses(mapping: &PrefixMapping) -> BTreeSet<FatalLoss> {
-    let mut losses = BTreeSet::new();
+    harmed_bases(mapping).into_keys().collect()
+}
+
+/// The number of bases that each fatal loss harms.
+fn harmed_bases(mapping: &PrefixMapping) -> BTreeMap<FatalLoss, usize> {
+    let mut losses = BTreeMap::new();
     for (_, row) in mapping {
         let replicas = row.len();
         let domains = row.flat_map(|name| name.match_indices('.').map(|(end, _)| &name[..end]));
         for (lost, domain) in domains.sorted().dedup_with_count() {
+            let loss = |destroys| FatalLoss { domain: domain.to_owned(), destroys };
             if replicas - lost <= replicas / 2 {
-                losses.insert(FatalLoss { domain: domain.to_owned(), destroys: false });
+                *losses.entry(loss(false)).or_default() += 1;
             }
             if lost == replicas {
-                losses.insert(FatalLoss { domain: domain.to_owned(), destroys: true });
+                *losses.entry(loss(true)).or_default() += 1;
             }
         }
     }
     losses
+}
+
+fn worst_loss(mapping: &PrefixMapping) -> usize {
+    harmed_bases(mapping).into_values().max().unwrap_or(0)
 }
 
 fn service(host: &str, weight: u16) -> Service {
@@ -59,6 +71,8 @@ struct Case {
     topology: Topology,
     options: RebalanceOptions,
     nights: usize,
+    /// For the message of a failure.
+    name: String,
 }
 
 impl Case {
@@ -89,12 +103,14 @@ impl Case {
         let max_weight = if change == Change::Weights { 4 } else { 2 };
         let services = hosts.iter().map(|host| service(host, rng.random_range(2..=max_weight)));
         let topology = Topology::new(services).unwrap();
-        Self { mapping: mapping.unwrap(), topology, options, nights: rng.random_range(2..=8) }
+        let nights = rng.random_range(2..=8);
+        let name = format!("{change:?} {seed}");
+        Self { mapping: mapping.unwrap(), topology, options, nights, name }
     }
 
     /// Plans the change at once, and in a series.
     fn play(self) -> Series {
-        let Self { mut mapping, topology, options, nights } = self;
+        let Self { mut mapping, topology, options, nights, name } = self;
         let complete = mapping.rebalance(&topology, &options).unwrap();
         let end = mapping.apply(&complete).unwrap();
         let mut accepted = fatal_losses(&mapping);
@@ -114,7 +130,40 @@ impl Case {
                 return Series { is_as_safe, extra_moves: moves - complete.moves(), has_to_crowd };
             }
         }
-        panic!("the series doesn't end");
+        panic!("{name}: the series doesn't end");
+    }
+
+    fn review(&self, mapping: &PrefixMapping, options: &RebalanceOptions) -> Review {
+        let setup = Setup::new(self.topology.clone(), mapping.clone(), options.clone());
+        setup.review(&Wish::rebalance()).unwrap()
+    }
+
+    /// Does what the guide tells a program to do. Panics if the program would have to ask a person
+    /// after the first night, or if the series ends with a larger loss than the approved plan.
+    /// Returns the mappings before the nights that warn of a larger loss.
+    fn follow_the_guide(&self) -> Vec<PrefixMapping> {
+        let name = &self.name;
+        let complete = self.review(&self.mapping, &self.options);
+        let Ok(approved) = complete.approved_plan() else { return Vec::new() };
+        let nightly = self.options.clone().max_moves((approved.moves() / self.nights).max(3));
+
+        let mut mapping = self.mapping.clone();
+        let mut warned = Vec::new();
+        for _ in 0..4 * self.nights {
+            let review = self.review(&mapping, &nightly);
+            assert!(review.mistakes.is_empty(), "{name}: {review:?}");
+            for warning in review.drawbacks.iter().filter(|drawback| drawback.is_warning) {
+                assert_eq!(warning.concern, Concern::LargerLoss, "{name}: {review:?}");
+                warned.push(mapping.clone());
+            }
+            if review.plan.shortfall().is_none() {
+                // The share of a domain can be rounded up or down.
+                assert!(worst_loss(&review.after) <= worst_loss(&complete.after) + 1, "{name}");
+                return warned;
+            }
+            mapping = review.after.clone();
+        }
+        panic!("{name}: the series doesn't end");
     }
 }
 
@@ -142,6 +191,26 @@ fn no_night_has_a_fatal_loss_that_both_ends_of_a_spread_plan_lack() {
         }
     }
     assert!(excused <= chance::limit(5, 12), "{excused}");
+}
+
+#[test]
+fn a_program_that_follows_the_guide_finishes_each_approved_change() {
+    let mut warnings = 0;
+    for change in [Change::Growth, Change::Drain, Change::Weights] {
+        for seed in (chance::first_seed()..).take(depth::pick(4, 300)) {
+            warnings += Case::draw(change, seed).follow_the_guide().len();
+        }
+    }
+    assert_coverage!(warnings > 10, "{warnings}");
+}
+
+/// This is why the guide asks for a review of the whole change before the first night.
+#[test]
+fn the_rest_of_an_approved_change_can_warn_of_a_larger_loss() {
+    let case = Case::draw(Change::Weights, 10);
+    let warned = case.follow_the_guide();
+    let rest = case.review(&warned[0], &case.options);
+    assert!(rest.find(Concern::LargerLoss).is_some_and(|drawback| drawback.is_warning));
 }
 
 #[test]
