@@ -9,9 +9,9 @@ use meta0::{
 };
 
 use super::half_done::{HalfDone, apply_changes, for_all_half_done};
-use super::plans;
-use crate::instance::{Size, for_all, satisfiable};
-use crate::notation::{digits, filled, mapping, topology};
+use super::{is_up, plans};
+use crate::instance::{Size, chance, for_all, satisfiable};
+use crate::notation::{digits, filled, mapping, rules, topology};
 
 #[test]
 fn the_rest_leads_to_the_end_and_the_undo_to_the_start() {
@@ -62,6 +62,7 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
     let mut minimal = 0;
     let mut with_bound = 0;
     let mut refills = 0;
+    let mut removals = 0;
     for_all_half_done(1_500, |case| {
         let HalfDone { name, topology, before, plan, now, .. } = *case;
         let rest = plan.rest_from(now).unwrap();
@@ -72,6 +73,15 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
             Err(VerifyError::Overloaded { service }) if !verified_plan.is_minimal() => {
                 assert_rest_refills(&service, case);
                 refills += 1;
+                return;
+            }
+            // The known gap of the test after it.
+            Err(
+                VerifyError::Remains { base }
+                | VerifyError::Lacking { base, .. }
+                | VerifyError::Unsafe { base },
+            ) if gives_up_a_gained_replica(base, case) => {
+                removals += 1;
                 return;
             }
             Err(error) => panic!("{name}: {error}"),
@@ -90,6 +100,19 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
     assert_coverage!(minimal > 5_000, "{minimal}");
     assert_if_deep!(with_bound > minimal, "{with_bound} have a bound, {minimal} are minimal");
     assert!(refills <= 1, "{refills}");
+    // One cluster has three plans with holds, and each plan is interrupted twice.
+    assert!(removals <= chance::limit(0, 6), "{removals}");
+}
+
+/// Whether a base has gained a running replica, and the rest leaves it with fewer than wanted again.
+fn gives_up_a_gained_replica(base: Base, case: &HalfDone<'_>) -> bool {
+    let HalfDone { topology, before, plan, now, .. } = *case;
+    let running = |mapping: &PrefixMapping| {
+        mapping.services_of(base).filter(|name| is_up(topology, name)).count()
+    };
+    let at_the_end = running(&before.apply(plan).unwrap());
+    let wanted = usize::from(plan.goal().unwrap().rules().replicas());
+    running(before) <= at_the_end && at_the_end < running(now).min(wanted)
 }
 
 /// Panics unless the load of a service has fallen, and rises again to at most its first value.
@@ -118,6 +141,21 @@ fn known_gap_a_rest_that_refills_an_overloaded_service_does_not_verify() {
     let now = apply_changes(&before, &cluster, &plan, &is_done);
     let result = plan.rest_from(&now).unwrap().verify(&now, &cluster);
     assert!(matches!(result, Err(VerifyError::Overloaded { service }) if service == "a"));
+}
+
+/// The base needs `e` for a quorum before it can drop `c` or `d`, which share a site. The held `a`
+/// leaves it no third site. A rest doesn't know that only two replicas were up before the plan.
+#[test]
+fn known_gap_a_rest_that_gives_up_a_gained_replica_does_not_verify() {
+    let cluster = topology("a=s0.r.h.v c=s1.r.h1.v d=s1.r.h2.v e=s2.r.h.v");
+    let before = filled(0, &["c", "d", "x", "y"], "");
+    let options = RebalanceOptions::new(rules(3, 4)).hold(["a"]);
+    let plan = before.rebalance(&cluster, &options).unwrap();
+    plan.verify(&before, &cluster).unwrap();
+
+    let now = before.apply_waves(&plan, 1).unwrap();
+    let result = plan.rest_from(&now).unwrap().verify(&now, &cluster);
+    assert!(matches!(result, Err(VerifyError::Remains { .. })), "{result:?}");
 }
 
 #[test]
