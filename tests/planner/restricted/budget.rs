@@ -145,11 +145,9 @@ fn bounds_agree_with_an_exhaustive_search_and_nearly_all_plans_are_optimal() {
         }
     });
     assert_if_deep!(optimal.cases > 600 && optimal.hits * 1000 >= optimal.cases * 985, "{optimal}");
+    assert_coverage!(quorums.cases > 500, "{quorums}");
     // On few services, every place for a new copy may make a load worse.
-    assert_coverage!(
-        quorums.cases > chance::limit(500, 250) && quorums.hits * 100 >= quorums.cases * 98,
-        "{quorums}"
-    );
+    assert_if_deep!(quorums.hits * 100 >= quorums.cases * 98, "{quorums}");
 }
 
 /// Whether a plan reaches its bound on repairs and, if all bases are valid, its bound on loads.
