@@ -1,9 +1,13 @@
 //! Ages clusters by series of rebalances, and counts what a loss does to them beside a bootstrap
 //! of the same services: `cargo bench --bench aged`. Nothing here depends on the machine.
+//!
+//! With `-- COUNT`, each figure is the mean of so many bootstraps with different seeds.
 #![expect(clippy::unwrap_used, reason = "a bench that can't go on fails")]
 #![expect(clippy::print_stdout, reason = "the table is what it is asked for")]
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
+use std::{array, env};
 
 use itertools::Itertools;
 use meta0::{
@@ -161,9 +165,21 @@ impl Series {
         }
         [destroyed, stopped, pairs.into_values().max().unwrap()]
     }
+
+    /// The mean of each count over some mappings, with at most one decimal.
+    fn means(&self, mappings: &[PrefixMapping]) -> [f64; 3] {
+        let counts = mappings.iter().map(|mapping| self.count(mapping)).collect_vec();
+        array::from_fn(|column| {
+            let sum: usize = counts.iter().map(|counts| counts[column]).sum();
+            let tenths = (10 * sum + counts.len() / 2) / counts.len();
+            f64::from(u32::try_from(tenths).unwrap()) / 10.0
+        })
+    }
 }
 
 fn main() {
+    let count = env::args().skip(1).find(|argument| !argument.starts_with('-'));
+    let seeds = 0..count.map_or(1, |count| count.parse::<NonZeroU64>().unwrap().get());
     println!(
         "| cluster | bases | all in one site or rack | stopped by its loss | stopped by the worst two hosts |"
     );
@@ -171,15 +187,19 @@ fn main() {
     let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST).cluster_level();
     for series in SERIES {
         let digits = Digits::try_from(series.digits).unwrap();
-        let bootstrap = |hosts| {
-            let options = BootstrapOptions::new(rules);
+        let bootstrap = |hosts, seed| {
+            let options = BootstrapOptions::new(rules).seed(seed);
             PrefixMapping::bootstrap(&series.topology(hosts), digits, &options).unwrap()
         };
-        let aged = series.hosts[1..].iter().fold(bootstrap(series.hosts[0]), |mapping, &hosts| {
-            series.balance(mapping, hosts, rules)
-        });
-        let fresh = series.count(&bootstrap(*series.hosts.last().unwrap()));
-        let counts = series.count(&aged).into_iter().zip(fresh);
+        let age = |seed| {
+            let first = bootstrap(series.hosts[0], seed);
+            let later = series.hosts[1..].iter();
+            later.fold(first, |mapping, &hosts| series.balance(mapping, hosts, rules))
+        };
+        let last = *series.hosts.last().unwrap();
+        let aged = series.means(&seeds.clone().map(age).collect_vec());
+        let fresh = series.means(&seeds.clone().map(|seed| bootstrap(last, seed)).collect_vec());
+        let counts = aged.into_iter().zip(fresh);
         let counts = counts.map(|(aged, fresh)| format!("{aged} ({fresh})")).join(" | ");
         println!("| {} | {} | {counts} |", series.name, digits.count());
     }
