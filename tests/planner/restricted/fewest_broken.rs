@@ -1,8 +1,9 @@
 //! If held services leave a base no room, a plan breaks the fewest rules. The test tries every row.
 //!
 //! A held service keeps its replicas and gets no others. Any other replica may leave a base, and
-//! any available service may join it, within two limits:
+//! any available service may join it, within three limits:
 //!
+//! - The base keeps its quorum.
 //! - The numbers of its replicas and of its running replicas don't fall, except down to the number
 //!   that the rules want.
 //! - No domain gets more replicas than its cap and than before.
@@ -19,6 +20,7 @@ use meta0::{Base, PrefixMapping, Service};
 use super::unrestricted;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Rule, Standing, crowded_by};
+use crate::notation::{filled, rules, topology};
 use crate::oracle::{self, Restrictions, takes_too_much};
 use crate::{bands, domains};
 
@@ -76,9 +78,13 @@ impl<'a> Search<'a> {
         ratings.into_iter().min().expect("the old row is allowed")
     }
 
-    /// Whether a change of a base keeps the two limits of this file's description.
+    /// Whether a change of a base keeps the limits of this file's description.
     fn is_allowed(&self, old: &Row<'_>, new: &Row<'_>) -> bool {
-        !takes_too_much(&self.standing(old), &self.standing(new), self.caps.rules)
+        let before = self.standing(old);
+        let after = self.standing(new);
+        let loses_quorum = before.has_quorum() && !after.has_quorum();
+        !loses_quorum
+            && !takes_too_much(&before, &after, self.caps.rules)
             && self.crowded_by(old, new).is_empty()
     }
 
@@ -121,6 +127,14 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
     });
     assert_coverage!(coverage.breaches > 10_000, "{coverage:?}");
     assert_coverage!(coverage.bases_without_room > 200, "{coverage:?}");
+}
+
+/// Without the drained `c`, the base would break one rule fewer, and have one of two replicas up.
+#[test]
+fn a_base_keeps_a_drained_replica_for_its_quorum() {
+    let topology = topology("a=h1.v!down b=h2.v c=h3.v");
+    let instance = Instance::new(topology, filled(0, &["a", "b", "c"], ""), rules(1, 1));
+    assert_plan_is_optimal(&instance, &["a"], &["c"], &mut Coverage::default());
 }
 
 fn assert_plan_is_optimal(
