@@ -402,7 +402,7 @@ pub(crate) enum Changed {
 impl Changed {
     /// Adds a cell.
     #[inline]
-    pub(super) fn add(&mut self, cell: usize) {
+    pub(crate) fn add(&mut self, cell: usize) {
         self.merge(u8::try_from(cell).map_or(Self::Anywhere, Self::Cell));
     }
 

@@ -140,7 +140,13 @@ impl Draft<'_> {
     pub(crate) fn repair_as(&mut self, repair: Repair, row: Vec<Place>) {
         // The row may keep other services than the start of the flow did.
         let base = usize::from(self.base_of(repair).base);
-        self.solver.bases.change(base, Changed::Anywhere);
+        let mut cells = Changed::Nowhere;
+        for (cell, (kept, place)) in self.kept(base).iter().zip(&row).enumerate() {
+            if kept != place {
+                cells.add(cell);
+            }
+        }
+        self.solver.bases.change(base, cells);
         self.swap_state(repair, BaseState { moves: Some(repair.moves), row, waiver: None });
     }
 
