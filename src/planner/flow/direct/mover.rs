@@ -310,9 +310,9 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                     continue;
                 }
                 if self.sites.is_some() {
-                    self.move_any::<true>(base);
+                    self.move_any::<true>(base, random);
                 } else {
-                    self.move_any::<false>(base);
+                    self.move_any::<false>(base, random);
                 }
             }
 
@@ -328,10 +328,10 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
     }
 
     /// Draws a new service for a base, and moves a replica there. If several replicas can make
-    /// room, the one on the service with the most excess moves. Without `HAS_SITES`, the code has
-    /// no test of sites.
+    /// room, the one on the service with the most excess moves. With `HAS_SITES`, the first draw is
+    /// in the site of one of the replicas. Without it, the code has no test of sites.
     #[inline]
-    fn move_any<const HAS_SITES: bool>(&mut self, base: usize) {
+    fn move_any<const HAS_SITES: bool>(&mut self, base: usize, random: &mut Random) {
         let row = &self.rows[self.cells(base)];
         let has_excess =
             |place: &Place| self.excess.get(place.index()).is_some_and(|&excess| excess > 0);
@@ -364,9 +364,9 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             most_overloaded(row, self.excess, may_leave)
         };
         let mut drawn = None;
-        if HAS_SITES && let Some(cell) = most_overloaded(row, self.excess, |_| true) {
+        if HAS_SITES && let Some(sender) = draw_overloaded(row, self.excess, random) {
             let sites = &self.even.sites;
-            drawn = self.receivers.draw_near(row[cell], sites, 1, self.excess, cell_for);
+            drawn = self.receivers.draw_near(sender, sites, 1, self.excess, cell_for);
         }
         if let Some(drawn) =
             drawn.or_else(|| self.receivers.draw(TRIES_TO_MOVE, self.excess, cell_for))
@@ -409,6 +409,23 @@ fn needs_another_pass(left_before: usize, left_after: usize, bases: usize) -> bo
     let moved = left_before - left_after;
     let most_bases = bases - bases / 8;
     moved >= most_bases || left_after >= most_bases
+}
+
+/// Draws a service of a row, in proportion to its excess. `None` if none has any excess.
+///
+/// [`most_overloaded`] would mix badly: of two services, the same one would mostly leave their
+/// common bases. So its successors would share too many bases with the other.
+#[inline]
+fn draw_overloaded(row: &[Place], excess: &[i64], random: &mut Random) -> Option<Place> {
+    let excess_of = |place: &Place| {
+        excess.get(place.index()).map_or(0, |&excess| usize::try_from(excess).unwrap_or(0))
+    };
+    let drawn = random.below(row.iter().map(excess_of).sum());
+    let mut sum = 0;
+    row.iter().copied().find(|place| {
+        sum += excess_of(place);
+        sum > drawn
+    })
 }
 
 /// The cell whose service has the most excess, among the services that may leave. `None` if none

@@ -87,6 +87,23 @@ fn an_aged_mapping_is_spread_and_mixed_like_a_fresh_one() {
     }
 }
 
+/// The copies stay in their racks. In a random placement, the variance of the numbers of shared
+/// bases is about their mean.
+#[test]
+fn new_hosts_share_their_bases_evenly_with_the_old_hosts_of_other_racks() {
+    let options = BootstrapOptions::new(rules());
+    let before = PrefixMapping::bootstrap(&hosts(0..20, 5), digits(4), &options).unwrap();
+    let after = before.apply(&complete_plan(&before, &hosts(0..30, 5))).unwrap();
+
+    let is_old = |host: &str| host.parse::<usize>().unwrap() < 20;
+    let pairs = after.iter().flat_map(|(_, services)| services.sorted().array_combinations());
+    let shared = pairs.filter(|[a, b]| is_old(a) != is_old(b)).counts();
+    let mean = shared.values().sum::<usize>() / shared.len();
+    let squares = shared.values().map(|bases| bases.abs_diff(mean).pow(2));
+    let variance = squares.sum::<usize>() / shared.len();
+    assert!(2 * variance <= 3 * mean, "variance {variance}, mean {mean}");
+}
+
 /// Two of three racks have slightly more than a third of the hosts. So they need two replicas of
 /// some bases.
 #[test]
