@@ -26,7 +26,7 @@ pub(super) struct InvalidBase {
     pub(super) up: u16,
     /// The number of moves that restore its quorum; `None` if it has one, or has no replica up.
     pub(super) for_quorum: Option<u16>,
-    /// The current number of its moves; `None` until its repair starts.
+    /// The number of moves that its repair has made; `None` until that starts.
     pub(super) moves: Option<u16>,
 }
 

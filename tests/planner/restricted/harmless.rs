@@ -129,6 +129,12 @@ fn a_move_that_a_path_has_saved_is_spent_again() {
     judge_series(Instance::satisfiable(seed, Size::SMALL), seed);
 }
 
+#[test]
+fn a_repair_pays_again_for_a_move_that_a_path_has_saved() {
+    let seed = 68_719_479_003;
+    judge_series(Instance::satisfiable(seed, Size::SMALL), seed);
+}
+
 /// The complete plan takes `h` far above its band, to make up for the held `g` in its rack.
 #[test]
 fn a_series_with_a_held_service_ends_without_harmless_moves() {

@@ -182,8 +182,10 @@ impl<'a> Draft<'a> {
 
     /// The number of additional moves that a repair takes.
     pub(super) fn price(&self, repair: Repair) -> usize {
-        let spent = self.base_of(repair).moves.unwrap_or(0);
-        repair.moves.saturating_sub(spent).into()
+        let InvalidBase { base, moves, .. } = self.base_of(repair);
+        // A path can give a partly repaired base an own service back, which frees a move.
+        let still_spent = |moves: u16| self.solver.bases.moves(base.into()).min(moves.into());
+        usize::from(repair.moves).saturating_sub(moves.map_or(0, still_spent))
     }
 
     pub(super) fn can_afford(&self, repair: Repair) -> bool {
