@@ -139,12 +139,12 @@ impl Case {
     }
 
     /// Does what the guide tells a program to do. Panics if the program would have to ask a person
-    /// after the first night, or if the series ends with a larger loss than the approved plan.
-    /// Returns the mappings before the nights that warn of a larger loss.
-    fn follow_the_guide(&self) -> Vec<PrefixMapping> {
+    /// after the first night, or if the series ends with a larger loss than both the approved and
+    /// the plain plan. `None` if the change is not approved.
+    fn follow_the_guide(&self) -> Option<GuidedSeries> {
         let name = &self.name;
         let complete = self.review(&self.mapping, &self.options);
-        let Ok(approved) = complete.approved_plan() else { return Vec::new() };
+        let approved = complete.approved_plan().ok()?;
         let nightly = self.options.clone().max_moves((approved.moves() / self.nights).max(3));
 
         let mut mapping = self.mapping.clone();
@@ -158,13 +158,24 @@ impl Case {
             }
             if review.plan.shortfall().is_none() {
                 // The share of a domain can be rounded up or down.
-                assert!(worst_loss(&review.after) <= worst_loss(&complete.after) + 1, "{name}");
-                return warned;
+                let ends_like = |end| worst_loss(&review.after) <= worst_loss(end) + 1;
+                let plain = rebalanced(&self.mapping, &self.topology, &self.options);
+                let ends_as_safe = ends_like(&complete.after);
+                assert!(ends_as_safe || ends_like(&plain), "{name}");
+                return Some(GuidedSeries { warned, ends_as_safe });
             }
             mapping = review.after.clone();
         }
         panic!("{name}: the series doesn't end");
     }
+}
+
+/// A series whose complete plan is approved.
+struct GuidedSeries {
+    /// The mappings before the nights that warn of a larger loss.
+    warned: Vec<PrefixMapping>,
+    /// Whether its worst loss ends as low as that of the approved plan.
+    ends_as_safe: bool,
 }
 
 /// A series, compared with the complete plan.
@@ -196,11 +207,15 @@ fn no_night_has_a_fatal_loss_that_both_ends_of_a_spread_plan_lack() {
 #[test]
 fn a_program_that_follows_the_guide_finishes_each_approved_change() {
     let mut warnings = 0;
+    let mut less_safe = Vec::new();
     for change in [Change::Growth, Change::Drain, Change::Weights] {
         for seed in (chance::first_seed()..).take(depth::pick(4, 300)) {
-            warnings += Case::draw(change, seed).follow_the_guide().len();
+            let Some(series) = Case::draw(change, seed).follow_the_guide() else { continue };
+            warnings += series.warned.len();
+            less_safe.extend((!series.ends_as_safe).then_some((change, seed)));
         }
     }
+    assert!(less_safe.len() <= chance::limit(0, 2), "{less_safe:?}");
     assert_coverage!(warnings > 10, "{warnings}");
 }
 
@@ -208,7 +223,7 @@ fn a_program_that_follows_the_guide_finishes_each_approved_change() {
 #[test]
 fn the_rest_of_an_approved_change_can_warn_of_a_larger_loss() {
     let case = Case::draw(Change::Weights, 10);
-    let warned = case.follow_the_guide();
+    let warned = case.follow_the_guide().unwrap().warned;
     let rest = case.review(&warned[0], &case.options);
     assert!(rest.find(Concern::LargerLoss).is_some_and(|drawback| drawback.is_warning));
 }
@@ -248,6 +263,15 @@ fn a_partial_repair_replaces_the_service_of_the_same_site() {
 fn known_gap_a_series_can_crowd_other_domains_than_the_complete_plan() {
     let mut all = (0..500).map(|seed| Case::draw(Change::Drain, seed).play());
     assert!(all.any(|series| series.has_to_crowd && !series.is_as_safe));
+}
+
+/// A review of the whole change finds a cap for sites that costs no move. A night can't make the
+/// site harmless, so its review doesn't try this cap, and it is a portion of the plain plan.
+#[test]
+fn known_gap_a_series_misses_the_safer_plan_that_a_review_finds() {
+    let case = Case::draw(Change::Weights, 68_719_476_818);
+    assert_eq!(worst_loss(&case.review(&case.mapping, &case.options).after), 0);
+    assert!(!case.follow_the_guide().unwrap().ends_as_safe);
 }
 
 /// Valid bases come before loads. So a night leaves the complete plan if it can then drain more
