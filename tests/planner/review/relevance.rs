@@ -6,6 +6,7 @@ use meta0::review::{Concern, Drawback, Relevance, Review};
 use meta0::{Level, Service};
 
 use super::claim::Claim;
+use super::draw;
 use super::recount::{LEVELS, Loss, Replicas, depth_of, load};
 use super::sample::{Tally, for_all_reviews};
 use super::scene::{Operation, Scene};
@@ -124,13 +125,26 @@ fn the_main_drawback_counts_the_worst_site_unless_a_harmless_one_has_become_vita
         let Some(site) = claim.drawback.names.first() else { return };
 
         let before = Replicas::new(&scene.mapping, &scene.topology);
-        let is_new = claim.drawback.is_warning && before.harmed_by(claim.loss.harm, site) == 0;
+        let worst = Replicas::after(review).worst(claim.loss);
+        // A site that was empty gets only a note. That is news unless the worst loss has grown too.
+        let is_news = claim.drawback.is_warning || worst <= before.worst(claim.loss);
+        let is_new = is_news && before.harmed_by(claim.loss.harm, site) == 0;
         if !is_new {
-            assert_eq!(claim.drawback.bases, Replicas::after(review).worst(claim.loss));
+            assert_eq!(claim.drawback.bases, worst);
             seen += 1;
         }
     });
     assert_coverage!(seen > 0);
+}
+
+/// The site `dc1` is empty before the plan.
+#[test]
+fn a_new_vital_site_comes_before_a_worse_one_that_the_plan_does_not_change() {
+    let review = draw::scene(64_424_509_697).review().unwrap();
+    let new = review.find(Concern::VitalSite).unwrap();
+    let old = review.find(Concern::WorstLoss).unwrap();
+    assert!(new.bases < old.bases);
+    assert_eq!((new.relevance, old.relevance), (Relevance::Main, Relevance::Minor));
 }
 
 /// Whether the options of a review drain or hold a service, by its address or by one of its
