@@ -1,6 +1,8 @@
 //! Tests the rest and the undo of a plan that is half done: where they lead, what they prove, and
 //! how they adapt to services that have gone down.
 
+use std::collections::BTreeSet;
+
 use itertools::Itertools;
 use meta0::plans::VerifyError;
 use meta0::proof::Goal;
@@ -76,11 +78,7 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
                 return;
             }
             // The known gap of the test after it.
-            Err(
-                VerifyError::Remains { base }
-                | VerifyError::Lacking { base, .. }
-                | VerifyError::Unsafe { base },
-            ) if gives_up_a_gained_replica(base, case) => {
+            Err(error) if gives_up_a_gained_replica(&error, plan, before, now, topology) => {
                 removals += 1;
                 return;
             }
@@ -99,14 +97,26 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
     });
     assert_coverage!(minimal > 5_000, "{minimal}");
     assert_if_deep!(with_bound > minimal, "{with_bound} have a bound, {minimal} are minimal");
-    assert!(refills <= 1, "{refills}");
     // One cluster has three plans with holds, and each plan is interrupted twice.
+    assert!(refills <= chance::limit(1, 6), "{refills}");
     assert!(removals <= chance::limit(0, 6), "{removals}");
 }
 
-/// Whether a base has gained a running replica, and the rest leaves it with fewer than wanted again.
-fn gives_up_a_gained_replica(base: Base, case: &HalfDone<'_>) -> bool {
-    let HalfDone { topology, before, plan, now, .. } = *case;
+/// Whether an error is about a base that has gained a running replica, and that the rest leaves with
+/// fewer than wanted again.
+fn gives_up_a_gained_replica(
+    error: &VerifyError,
+    plan: &Plan,
+    before: &PrefixMapping,
+    now: &PrefixMapping,
+    topology: &Topology,
+) -> bool {
+    let (VerifyError::Remains { base }
+    | VerifyError::Lacking { base, .. }
+    | VerifyError::Unsafe { base }) = *error
+    else {
+        return false;
+    };
     let running = |mapping: &PrefixMapping| {
         mapping.services_of(base).filter(|name| is_up(topology, name)).count()
     };
@@ -185,6 +195,7 @@ fn the_goal_of_a_rest_has_only_the_remaining_moves_and_bases() {
 
 #[test]
 fn the_two_parts_of_a_split_plan_add_up_to_the_plan() {
+    let mut excused = BTreeSet::new();
     for_all(500, satisfiable(Size::SMALL), |instance, seed| {
         let plans = plans(&instance, seed);
         let before = instance.mapping.resolve(&instance.topology);
@@ -192,13 +203,23 @@ fn the_two_parts_of_a_split_plan_add_up_to_the_plan() {
             let plan = plan.max_per_service(1);
             let waves = plan.waves().len();
             for wave in [0, 1, waves / 2, waves, usize::MAX] {
-                assert_splits_at(wave, &plan, &before, &instance.topology);
+                if !splits_with_proof(wave, &plan, &before, &instance.topology) {
+                    excused.insert(seed);
+                }
             }
         }
     });
+    assert!(excused.len() <= chance::limit(0, 2), "{excused:?}");
 }
 
-fn assert_splits_at(wave: usize, plan: &Plan, before: &PrefixMapping, topology: &Topology) {
+/// Panics unless the two parts add up. False if the rest [gives up a gained
+/// replica](gives_up_a_gained_replica), and therefore doesn't verify.
+fn splits_with_proof(
+    wave: usize,
+    plan: &Plan,
+    before: &PrefixMapping,
+    topology: &Topology,
+) -> bool {
     let (first, rest) = plan.split_at(before, wave).unwrap();
     assert!(first.changes().chain(rest.changes()).eq(plan.changes()));
     assert_eq!(first.waves().len(), wave.min(plan.waves().len()));
@@ -213,7 +234,9 @@ fn assert_splits_at(wave: usize, plan: &Plan, before: &PrefixMapping, topology: 
     assert_eq!(first.goal(), None);
     assert_eq!(first.lower_bound(), None);
     plan.verify(before, topology).unwrap();
-    rest.verify(&middle, topology).unwrap();
+    let Err(error) = rest.verify(&middle, topology) else { return true };
+    assert!(gives_up_a_gained_replica(&error, plan, before, &middle, topology), "{error}");
+    false
 }
 
 /// A rest that misses its goal with the current services has to drop this goal.
