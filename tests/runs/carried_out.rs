@@ -172,7 +172,7 @@ fn halfway() -> impl Strategy<Value = Schedule> {
 
 #[test]
 fn bases_with_three_replicas_lose_nothing() {
-    holds(1500, with_rolled_back(21, 20_000), healthy(&[3]));
+    holds(1500, with_restarts, healthy(&[3]));
 }
 
 #[test]
