@@ -347,6 +347,19 @@ fn a_receiver_that_was_down_when_a_killed_run_took_its_move_back_is_emptied_by_n
     ]);
 }
 
+/// A client writes while one peer is frozen, so the other two wait behind its orphan node.
+#[test]
+fn a_container_moves_after_the_thaw_of_a_peer_with_an_orphan_node() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written", "surplus": -1}, {"past": "Written"}], "batch": 1,
+            "digits": 1, "drain": {"has_receiver": true, "other": 3}, "faults": {"late_links": 25,
+            "orphans": 40, "writes_between_peers": 40}, "jobs": 1, "legs": [{"incidents":
+            [["settings", {"Down": 7}]], "is_back": true, "scope": "Whole"}, {"incidents":
+            [["settings", {"Down": 0}], ["settings", {"Freeze": [1, 7]}]], "scope": "Whole"}],
+            "release": "V7", "replicas": 3, "seed": 964074, "state": "Healthy"}"#,
+    ]);
+}
+
 #[test]
 fn a_former_peer_with_an_orphan_node_is_named_on_the_way_back() {
     assert_all_hold(&[
@@ -559,21 +572,6 @@ pub(super) fn is_exempt(schedule: &Schedule) -> bool {
     static TEXTS: LazyLock<[String; EXEMPT.len()]> =
         LazyLock::new(|| EXEMPT.map(|(_, json)| parse(json).to_json()));
     TEXTS.contains(&schedule.to_json())
-}
-
-/// A client writes while one peer is frozen, and the other two begin an election. In the model, it has
-/// no master even after the thaw. A run changes nothing, reports the container, and never moves it.
-#[test]
-fn known_gap_a_container_stays_stuck_in_an_election_that_a_frozen_peer_has_missed() {
-    let schedule = parse(
-        r#"{"bases": [{"past": "Written", "surplus": -1}, {"past": "Written"}], "batch": 1,
-            "digits": 1, "drain": {"has_receiver": true, "other": 3}, "faults": {"late_links": 25,
-            "orphans": 40, "writes_between_peers": 40}, "jobs": 1, "legs": [{"incidents":
-            [["settings", {"Down": 7}]], "is_back": true, "scope": "Whole"}, {"incidents":
-            [["settings", {"Down": 0}], ["settings", {"Freeze": [1, 7]}]], "scope": "Whole"}],
-            "release": "V7", "replicas": 3, "seed": 964074, "state": "Healthy"}"#,
-    );
-    assert_eq!(play(&schedule).broken_rule, Some("a container is stuck in an undisturbed run"));
 }
 
 /// These schedules count requests. If other requests make one of them pass, remove its exemption.

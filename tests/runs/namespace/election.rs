@@ -43,6 +43,7 @@ impl Namespace {
         }
         let deadline = self.now + self.settings.election_timeout;
         self.databases[base].member(service).awaited_until = deadline;
+        self.invite_blocking_peer(base, service);
         self.settle(base);
         let database = &mut self.databases[base];
         let role = match database.queue.first().copied() {
@@ -54,6 +55,19 @@ impl Namespace {
         };
         database.member(service).awaited_until = Duration::ZERO;
         role
+    }
+
+    /// An election fails behind an orphan node, and the next request starts it again. If the service
+    /// of that node is a peer and has returned, it is invited then, and deletes its node.
+    fn invite_blocking_peer(&mut self, base: usize, service: Id) {
+        let database = &self.databases[base];
+        let peers = database.cached_peers(service);
+        if let Some(orphan) = database.orphan
+            && orphan.ahead.is_empty()
+            && (peers & self.up).has(orphan.service)
+        {
+            self.join(base, orphan.service, Some(peers));
+        }
     }
 
     /// Makes a service join the queue and invite its peers, unless it is alone. Returns its peers,
