@@ -3,6 +3,9 @@
 
 use itertools::Itertools;
 use meta0::{Level, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
 
 use super::{assert_no_worse, crowded_rack, rebalanced};
 use crate::instance::{Instance, Size, chance, for_all, satisfiable};
@@ -21,6 +24,25 @@ fn a_base_without_a_service_is_repaired_before_the_loads() {
     assert_eq!(plan(8).moves(), 8);
     assert_eq!(plan(7).moves(), 7);
     assert_eq!(plan(1).changed_bases().collect_vec(), [base(digits(1), "F")]);
+}
+
+/// A base on the drained `g` and a dead service keeps `g` for its quorum. So its new replica has to
+/// go to the full host `h0`, where other repairs have to make room first.
+#[test]
+fn other_repairs_make_room_for_a_quorum_beside_a_drained_replica() {
+    let topology = topology("a=h0.1 b=h0.2 c=h0.3 d=h0.4 e=h0.5 f=h1.1 g=h1.2");
+    let names = ["a", "b", "c", "d", "e", "f", "g", "x", "y", "z"];
+    let options = RebalanceOptions::new(rules(2, 2)).drain(["g"]).max_moves(180);
+    for seed in 0..4 {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let rows = digits(2).bases().map(|base| (base, names.sample(rng, 2).collect_vec()));
+        let mapping = PrefixMapping::from_rows(digits(2), rows).unwrap();
+        let after = rebalanced(&mapping, &topology, &options);
+        for (base, services) in &after {
+            let dead = services.filter(|name| ["x", "y", "z"].contains(name)).count();
+            assert_ne!(dead, 1, "seed {seed}, base {base}");
+        }
+    }
 }
 
 /// The only running replica is on `c`, which is drained. It is removed only after `b` has a copy.

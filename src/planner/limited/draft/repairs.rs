@@ -212,6 +212,14 @@ impl Draft<'_> {
         bases.change(base, Changed::Anywhere);
     }
 
+    /// The leaving replicas that a base has to keep if it places only `placed` replicas. Those that
+    /// are down don't count, since a repair can choose among them.
+    pub(crate) fn leaving_kept(&self, base: usize, placed: usize) -> Vec<Place> {
+        let task = self.task;
+        let running = task.ids_with(base, Role::Leaving).filter(|&id| task.caps.is_up(id));
+        known_places(task, running.take(count_leaving_to_keep(task, base, placed)))
+    }
+
     fn find_service(&mut self, base: usize) -> Option<Place> {
         self.candidates.find(&mut self.solver, &self.loads, base)
     }

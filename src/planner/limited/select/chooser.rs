@@ -213,11 +213,14 @@ impl Offers {
 
         let moves = usize::from(member.needed - missing);
         let valid_len = kept_count + moves;
-        let mut price = self.add_valid(draft, base, moves, valid_len, row);
 
-        // A partly repaired base keeps replicas that break rules.
+        // A partly repaired base keeps replicas that break rules, and leaving ones.
         let breaking_rules = fixed_count + self.own.len() - kept_count;
         let full_len = valid_len + breaking_rules.min(missing.into());
+        let leaving =
+            if missing > 0 { draft.leaving_kept(base, full_len - fixed_count) } else { Vec::new() };
+
+        let mut price = self.add_valid(draft, base, moves, valid_len, &leaving, row);
         if missing > 0 && row.len() >= valid_len {
             price += self.add_any_own(full_len, row);
         }
@@ -228,7 +231,8 @@ impl Offers {
     }
 
     /// Adds the cheapest services that the caps allow, until `row` has `len` services. The base
-    /// needs `moves` moves for this. Returns the price of the added services.
+    /// needs `moves` moves for this, and keeps the replicas `leaving`. Returns the price of the
+    /// added services.
     #[inline]
     fn add_valid(
         &self,
@@ -236,6 +240,7 @@ impl Offers {
         base: usize,
         moves: usize,
         len: usize,
+        leaving: &[Place],
         row: &mut Vec<Place>,
     ) -> i64 {
         let caps = draft.solver.caps;
@@ -258,7 +263,9 @@ impl Offers {
                 continue;
             }
             if !self.own.contains(&offer.place) {
-                if moves_left == 0 {
+                let others = row.iter().chain(leaving).copied();
+                let is_taken = !leaving.is_empty() && !caps.allows(&others, offer.place);
+                if moves_left == 0 || is_taken {
                     continue;
                 }
                 moves_left -= 1;
