@@ -84,6 +84,20 @@ fn a_service_with_an_orphan_node_is_named_in_time() {
     }
 }
 
+/// The job ends a moment before the deadline, so the request that ends the claim is not sent.
+#[test]
+fn a_container_whose_time_ends_after_its_job_has_the_cause_of_that_job() {
+    assert_holds(&Schedule {
+        seed: 2255,
+        release: Release::V7,
+        drain: Some(Drain::default()),
+        patience: Some(1),
+        writes: 100,
+        faults: Faults { races: 20, ..Faults::default() },
+        ..moving(3, &[(79, Defect::OrphanNode(0))])
+    });
+}
+
 #[test]
 fn a_receiver_with_a_full_volume_is_named() {
     assert_variants_hold(&moving(3, &[(0, Defect::FullVolume(3))]));

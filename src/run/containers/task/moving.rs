@@ -185,7 +185,31 @@ impl Move<'_, '_> {
             return Ok(Some(success));
         }
         self.claims.take(self.subject, claim).await?;
-        let result = self.run_job(claim).await?;
+        let result = self.run_job(claim).await;
+        let hindrance = result.hindrance.clone();
+        match (self.conclude(claim, result, begun_by, success).await, hindrance) {
+            // The claim stays, as after a kill. An unsent request would hide the cause.
+            (Err(_), Some(reason)) if !self.subject.handle.has_time() => {
+                Err(Outcome::Stuck { reason, half_changed: true })
+            }
+            (outcome, _) => outcome,
+        }
+    }
+
+    /// Brings the claim and the indexes in line with the result of a job.
+    async fn conclude(
+        &mut self,
+        claim: &Claim,
+        mut result: job::Outcome,
+        begun_by: BegunBy,
+        success: Outcome,
+    ) -> Attempt<Option<Outcome>> {
+        if !result.is_settled {
+            self.examine(claim, &mut result).await?;
+        } else if !self.subject.known().kept.is_empty() {
+            // The container names its kept copies itself.
+            self.claims.delete_marks(self.subject, vec![KEPT.to_owned()]).await?;
+        }
         let row = self.subject.known().row();
         if row.is_empty() {
             claim::sweep(self.subject).await?;
@@ -224,25 +248,13 @@ impl Move<'_, '_> {
     }
 
     /// Runs the job of a stored claim, and records the files that it leaves.
-    async fn run_job(&mut self, claim: &Claim) -> Attempt<job::Outcome> {
+    async fn run_job(&mut self, claim: &Claim) -> job::Outcome {
         let job = Job::new(self.subject.directory(), claim.course(self.from), Kind::Move, 1, 0);
         let mut result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies.drain(..));
         self.subject.newer_copies.append(&mut result.newer);
         self.subject.renamed.append(&mut result.renamed);
-        if !self.subject.handle.has_time()
-            && let Some(reason) = result.hindrance
-        {
-            // The claim stays, as after a kill.
-            return Err(Outcome::Stuck { reason, half_changed: true });
-        }
-        if !result.is_settled {
-            self.examine(claim, &mut result).await?;
-        } else if !self.subject.known().kept.is_empty() {
-            // The container names its kept copies itself.
-            self.claims.delete_marks(self.subject, vec![KEPT.to_owned()]).await?;
-        }
-        Ok(result)
+        result
     }
 
     /// Ends a move that its job has not completed. The claim stays if a later run needs it.
