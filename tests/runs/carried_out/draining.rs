@@ -8,7 +8,7 @@ use meta0::meta2::{
     Container, ContainerOutcome as Outcome, Event, Handled, Maintenance, Operation,
 };
 use meta0::proxy::Answer;
-use meta0::run::{Call, Hindrance, Next, Preview, RunReport};
+use meta0::run::{Call, Hindrance, Next, Preview, Retention, RunReport};
 
 use super::judge::{self, Verdict, Way, fail};
 use super::operator::{CALM, COMMANDS, Operator};
@@ -132,6 +132,8 @@ impl Operator<'_> {
             if let Outcome::Stuck { reason, .. } = &it.outcome {
                 self.judge_cause(reason)?;
             }
+            let kept = it.old_copies.iter().filter(|(_, reason)| **reason == Retention::Kept);
+            self.keepers.extend(kept.map(|(service, _)| service.clone()));
         }
         self.player.note(|| format!("{:?}", runs.handled));
         self.routes = std::mem::take(&mut self.player.routes);
@@ -152,7 +154,9 @@ impl Operator<'_> {
     fn calm_move(&mut self, drain: Drain, from: Id) -> Verdict<(RunReport, Vec<Handled>)> {
         self.player.pass(CALM)?;
         self.player.note(|| format!("=== undisturbed move from {from}"));
-        let mut runs = Runs::of([self.mover(drain, from, false)]);
+        // Only this option empties a service with a kept copy.
+        let source = ADDRESSES[from % (self.schedule.services() - 1)];
+        let mut runs = Runs::of([self.mover(drain, from, self.keepers.contains(source))]);
         let report = match self.player.drive(&mut runs, &[])?.unwrap() {
             Ok(report) => report,
             Err(error) => return fail("an undisturbed run fails", error),

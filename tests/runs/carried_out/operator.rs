@@ -1,6 +1,7 @@
 //! The operator of a schedule starts its runs, follows the hints of the program, and starts the
 //! services that are down. Of the bases, it knows only what the reports say.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -27,6 +28,8 @@ pub(super) struct Operator<'a> {
     pub(super) routes: Vec<String>,
     /// Whether a hint has asked for a check of the files, and then for `--repaired`.
     pub(super) has_checked_files: bool,
+    /// The services on which a disturbed run has reported a kept copy of a container.
+    pub(super) keepers: BTreeSet<String>,
 }
 
 impl<'a> Operator<'a> {
@@ -34,7 +37,14 @@ impl<'a> Operator<'a> {
         let mut player = Player::new(Stage::new(schedule, has_trace), schedule.seed);
         player.writes = schedule.writes;
         let dead = player.stage.dead;
-        Self { player, schedule, dead, routes: Vec::new(), has_checked_files: false }
+        Self {
+            player,
+            schedule,
+            dead,
+            routes: Vec::new(),
+            has_checked_files: false,
+            keepers: BTreeSet::new(),
+        }
     }
 
     /// Plays the schedule. A loss is reported before a request that only broke its condition.

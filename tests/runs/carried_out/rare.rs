@@ -347,6 +347,19 @@ fn a_receiver_that_was_down_when_a_killed_run_took_its_move_back_is_emptied_by_n
     ]);
 }
 
+/// `a` thaws after its move, and is the master during the next move. That move keeps its copy.
+#[test]
+fn the_kept_copy_of_a_container_leaves_its_service_and_its_index_on_request() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "drain": {"is_named": true, "other": 1}, "faults": {"races": 40}, "jobs": 8, "legs":
+            [{"incidents": [["link, leave, leave, status", {"Freeze": [0, 61]}], ["read claims",
+            "Stop"]], "scope": "Whole"}, {"incidents": [["copy", {"Down": 2}]], "is_back": true,
+            "scope": "Whole"}], "release": "Master", "replicas": 3, "seed": 18, "state":
+            "Healthy", "writes": 5}"#,
+    ]);
+}
+
 /// A client writes while one peer is frozen, so the other two wait behind its orphan node.
 #[test]
 fn a_container_moves_after_the_thaw_of_a_peer_with_an_orphan_node() {
