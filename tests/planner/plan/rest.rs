@@ -72,8 +72,7 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
         let verified_rest = match rest.verify(now, topology) {
             Ok(verified) => verified,
             // The known gap of the next test.
-            Err(VerifyError::Overloaded { service }) if !verified_plan.is_minimal() => {
-                assert_rest_refills(&service, case);
+            Err(error) if refills_a_service(&error, plan, before, now, topology) => {
                 refills += 1;
                 return;
             }
@@ -125,13 +124,20 @@ fn gives_up_a_gained_replica(
     running(before) <= at_the_end && at_the_end < running(now).min(wanted)
 }
 
-/// Panics unless the load of a service has fallen, and rises again to at most its first value.
-fn assert_rest_refills(service: &str, case: &HalfDone<'_>) {
-    let HalfDone { name, topology, before, plan, now, .. } = *case;
+/// Whether an error is about a service whose load has fallen, and that the rest of an incomplete
+/// plan fills again to at most its first load.
+fn refills_a_service(
+    error: &VerifyError,
+    plan: &Plan,
+    before: &PrefixMapping,
+    now: &PrefixMapping,
+    topology: &Topology,
+) -> bool {
+    let VerifyError::Overloaded { service } = error else { return false };
     let load = |mapping: &PrefixMapping| mapping.resolve(topology).managed_bases(service).count();
     let final_load = load(&before.apply(plan).unwrap());
-    assert!(load(now) < final_load, "{name}");
-    assert!(final_load <= load(before), "{name}");
+    let is_minimal = plan.verify(before, topology).unwrap().is_minimal();
+    !is_minimal && load(now) < final_load && final_load <= load(before)
 }
 
 /// A rest doesn't know that the service had an even higher load before the whole plan.
@@ -212,8 +218,8 @@ fn the_two_parts_of_a_split_plan_add_up_to_the_plan() {
     assert!(excused.len() <= chance::limit(0, 2), "{excused:?}");
 }
 
-/// Panics unless the two parts add up. False if the rest [gives up a gained
-/// replica](gives_up_a_gained_replica), and therefore doesn't verify.
+/// Panics unless the two parts add up. False if the rest doesn't verify because of one of the two
+/// known gaps above.
 fn splits_with_proof(
     wave: usize,
     plan: &Plan,
@@ -235,7 +241,9 @@ fn splits_with_proof(
     assert_eq!(first.lower_bound(), None);
     plan.verify(before, topology).unwrap();
     let Err(error) = rest.verify(&middle, topology) else { return true };
-    assert!(gives_up_a_gained_replica(&error, plan, before, &middle, topology), "{error}");
+    let is_known = refills_a_service(&error, plan, before, &middle, topology)
+        || gives_up_a_gained_replica(&error, plan, before, &middle, topology);
+    assert!(is_known, "{error}");
     false
 }
 
