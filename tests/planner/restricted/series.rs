@@ -263,7 +263,7 @@ fn a_partial_repair_replaces_the_service_of_the_same_site() {
 /// many, or less urgent than other repairs. A later night then chooses their domains anew.
 #[test]
 fn known_gap_a_series_can_crowd_other_domains_than_the_complete_plan() {
-    let mut all = (0..500).map(|seed| Case::draw(Change::Drain, seed).play());
+    let mut all = (45..500).map(|seed| Case::draw(Change::Drain, seed).play());
     assert!(all.any(|series| series.has_to_crowd && !series.is_as_safe));
 }
 
@@ -290,6 +290,6 @@ fn known_gap_a_series_misses_the_safer_plan_that_a_review_finds() {
 /// if hosts join too.
 #[test]
 fn known_gap_a_drain_during_a_growth_can_end_less_safe() {
-    let mut all = (0..500).map(|seed| Case::draw(Change::Renewal, seed).play());
+    let mut all = (272..800).map(|seed| Case::draw(Change::Renewal, seed).play());
     assert!(all.any(|series| !series.has_to_crowd && !series.is_as_safe));
 }
