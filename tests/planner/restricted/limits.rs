@@ -219,11 +219,12 @@ fn assert_same_plan(instance: &Instance, a: &RebalanceOptions, b: &RebalanceOpti
     assert_eq!(report(&a), report(&b));
 }
 
-/// The unavailable services whose address the mapping doesn't name.
+/// The unavailable services that the mapping doesn't name, by address or by ID.
 fn idle_services(instance: &Instance) -> Vec<&str> {
     let services = instance.topology.services().iter();
     let unavailable = services.filter(|service| !service.is_available()).map(Service::address);
-    unavailable.filter(|address| !instance.mapping.names().contains(address)).collect()
+    let by_address = instance.mapping.resolve(&instance.topology);
+    unavailable.filter(|address| !by_address.names().contains(address)).collect()
 }
 
 #[test]
