@@ -267,6 +267,18 @@ fn known_gap_a_series_can_crowd_other_domains_than_the_complete_plan() {
     assert!(all.any(|series| series.has_to_crowd && !series.is_as_safe));
 }
 
+/// The floors are only a preference. After the first night, the solver leaves two more bases below
+/// the floor of a site than the rest of the first plan does. So two more have their majority there.
+#[test]
+fn known_gap_the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
+    let Case { mapping, topology, options, .. } = Case::draw(Change::Drain, 90_194_313_312);
+    let end = rebalanced(&mapping, &topology, &options);
+    let first_night = rebalanced(&mapping, &topology, &options.clone().max_moves(44));
+    let later_end = rebalanced(&first_night, &topology, &options);
+    assert_eq!(fatal_losses(&later_end), fatal_losses(&end));
+    assert_eq!(worst_loss(&later_end), worst_loss(&end) + 2);
+}
+
 /// A night has one move to spare, but the rest of the complete plan is a path of two. A plan must
 /// not leave a harmless move that helps, so the night makes one that this plan doesn't have.
 #[test]
