@@ -69,7 +69,7 @@ impl Plan {
         self.exact_undo(now)
     }
 
-    /// Like [`Plan::rest_on`], but leaves out only the bases that somebody else has changed.
+    /// [`Plan::own_rest`] without locations.
     ///
     /// Prefer `rest_on` if you know the services.
     ///
@@ -77,11 +77,10 @@ impl Plan {
     ///
     /// [`RestError::OtherDigits`].
     pub fn rest_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
-        self.rest_without_foreign(now)
+        self.own_rest(now, None)
     }
 
-    /// Like [`Plan::undo_on`], but leaves out only the bases that somebody else has changed, and
-    /// those that started empty.
+    /// [`Plan::own_undo`] without locations.
     ///
     /// Prefer `undo_on` if you know the services.
     ///
@@ -89,7 +88,7 @@ impl Plan {
     ///
     /// [`RestError::OtherDigits`].
     pub fn undo_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
-        self.undo_without_foreign(now)
+        self.own_undo(now, None)
     }
 
     /// Returns the same changes in waves with at most `most` changes to and from each service.

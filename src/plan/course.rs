@@ -41,7 +41,7 @@ impl Courses {
     /// the plan. The courses of foreign bases are meaningless.
     pub(crate) fn new(plan: Plan, current: &PrefixMapping) -> Self {
         let current = current.renamed(&plan.aliases);
-        let position = Position::new(&plan, &current);
+        let position = Position::by_names(&plan, &current);
         let done = plan.subset(|index| position.done(index), Digests::UNKNOWN, Origin::Part);
         let undo = done.inverse();
         let before =
@@ -151,6 +151,11 @@ impl Course {
     /// The services after the plan.
     pub(crate) fn last(&self) -> &Peers {
         &self.rows[self.waves.len()]
+    }
+
+    /// The number of services in its shortest row.
+    pub(crate) fn fewest_services(&self) -> usize {
+        self.rows.iter().map(Peers::len).min().unwrap_or(0)
     }
 
     /// All services that hold the base at some point.

@@ -30,6 +30,7 @@ mod obstacles;
 
 mod course;
 mod display;
+mod ownership;
 mod position;
 mod schedule;
 mod shortfall;
@@ -55,6 +56,7 @@ pub use verify::{Verified, VerifyError};
 pub use wave::{Change, Wave};
 
 pub(crate) use course::{Course, CoursePoint, Courses, Method, Peers, has_quorum};
+pub(crate) use ownership::{Extent, Intent};
 pub(crate) use settings::Settings;
 
 /// A plan: waves of changes that turn one mapping into another.

@@ -51,7 +51,9 @@ pub(super) struct Position<'a> {
 impl<'a> Position<'a> {
     /// Finds the progress from the `current` mapping, which must have the names of the plan. If it
     /// has other digits, all bases of the plan are foreign.
-    pub(super) fn new(plan: &'a Plan, current: &PrefixMapping) -> Self {
+    ///
+    /// The names of a row can match by chance. [`Plan::position`] also rules these rows out.
+    pub(super) fn by_names(plan: &'a Plan, current: &PrefixMapping) -> Self {
         let changes = &plan.changes;
         let mut stages = vec![None; changes.len()];
         if plan.digits != current.digits() {
@@ -82,6 +84,23 @@ impl<'a> Position<'a> {
             }
         }
         Self { changes, stages, foreign, is_elsewhere_changed }
+    }
+
+    /// Replaces the foreign bases by a list that has them, and maybe more. It ascends.
+    pub(super) fn set_foreign(&mut self, foreign: Vec<u16>) {
+        for (change, stage) in self.changes.iter().zip(&mut self.stages) {
+            if foreign.binary_search(&change.base).is_ok() {
+                *stage = None;
+                self.is_elsewhere_changed = None;
+            }
+        }
+        self.foreign = foreign;
+    }
+
+    /// The bases that have both services of a move.
+    pub(super) fn joined_bases(&self) -> impl Iterator<Item = u16> {
+        let changes = self.changes.iter().zip(&self.stages);
+        changes.filter(|(_, stage)| **stage == Some(Stage::Joined)).map(|(change, _)| change.base)
     }
 
     /// The completed part of a change. `None` if there is none, or its base is foreign.

@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
+use crate::plan::ownership::Intent;
 use crate::plan::position::{Position, Stage};
 use crate::plan::{ApplyError, Plan};
 use crate::util::{Brief, debug_struct, first_few, grouped, plural};
@@ -56,14 +57,15 @@ impl Plan {
     ///
     /// The result is exact if [`is_elsewhere_changed`](Progress::is_elsewhere_changed) is
     /// `Some(false)`. Then `now` is the mapping before the plan with the completed changes, and
-    /// nothing else: the digest of that mapping proves it. Otherwise, a base is judged only by the
-    /// services in its changes.
+    /// nothing else: the digest of that mapping proves it. Otherwise, a base is judged by the
+    /// services in its changes. If it has changes left, it is also foreign unless they lead to the
+    /// [intended number of replicas](Plan::own_rest).
     ///
     /// [`PrefixMapping::resolve`] can give a base the same service twice. The state of such a base
     /// is known if a whole number of waves is done. Within a wave, the digest may not match. The
     /// same is true after the mapping was written as JSON, which names each service once.
     ///
-    /// Takes one pass over the table, and `O(changes * log(changes))`.
+    /// Takes `O(table)` and `O(changes * log(changes))`.
     ///
     /// # Examples
     ///
@@ -89,7 +91,12 @@ impl Plan {
     /// ```
     #[must_use]
     pub fn progress(&self, now: &PrefixMapping) -> Progress {
-        let position = Position::new(self, &now.renamed(&self.aliases));
+        self.progress_for(now, Intent::LOOK)
+    }
+
+    /// Like [`Plan::progress`]. The bases that the caller could harm are foreign too.
+    pub(crate) fn progress_for(&self, now: &PrefixMapping, intent: Intent<'_>) -> Progress {
+        let position = self.position(&now.renamed(&self.aliases), intent);
         // If the mapping is still the one that the plan is for, the plan itself may be at fault.
         let may_be_edited = !position.foreign.is_empty() && self.accept(now).is_ok();
         let misfit = if may_be_edited { now.apply(self).err() } else { None };

@@ -27,6 +27,7 @@ use std::fmt;
 
 use thiserror::Error;
 
+use super::ownership::{Extent, Intent};
 use super::position::Position;
 use super::progress::{CHANGED_ELSEWHERE, describe_foreign};
 use super::{ApplyError, Digests, Origin, Plan};
@@ -63,14 +64,14 @@ impl Plan {
 
     /// The changes that are left. Fails if the mapping has changes that the plan lacks.
     pub(crate) fn exact_rest(&self, now: &PrefixMapping) -> Result<Self, RestError> {
-        let (now, position) = self.position_in(now)?;
+        let (now, position) = self.position_in(now, Intent::LOOK)?;
         self.check_no_other_changes(&position)?;
         Ok(self.rest(|index| position.left(index), now.digest()))
     }
 
     /// The undo of the completed changes. Fails if the mapping has changes that the plan lacks.
     pub(crate) fn exact_undo(&self, now: &PrefixMapping) -> Result<Self, RestError> {
-        let (now, position) = self.position_in(now)?;
+        let (now, position) = self.position_in(now, Intent::LOOK)?;
         self.check_no_other_changes(&position)?;
         let undo = self.undo(&position, now.digest());
         if self.starting_empty.is_empty() {
@@ -80,12 +81,33 @@ impl Plan {
         Ok(undo.rebased_on(&now))
     }
 
-    /// The changes that are left, and the bases that somebody else has changed.
-    pub(crate) fn rest_without_foreign(
+    /// Returns the plan for the changes that are left, and the *foreign* bases, which it leaves out.
+    /// Unlike [`Plan::rest_on`], it ignores which services are up: `locations` only says where they are.
+    ///
+    /// No base is foreign if the mapping [has only changes of the plan](super::Progress::is_on_the_way).
+    /// Otherwise a base is foreign if it is in none of the plan's states, or if its changes could
+    /// do harm:
+    ///
+    /// - The plan doesn't end with the intended number of replicas, or a change leads away from this
+    ///   number. It is that of the plan's rules. Without a goal, it is that of most bases, and a
+    ///   base may keep another number.
+    /// - The base looks half changed, but has no more services than most bases.
+    /// - A change breaks a cap of the plan, or moves replicas closer together. Without a goal, or
+    ///   with [`Rules::spread`](crate::Rules::spread), no domain may get a second replica.
+    ///
+    /// Without `locations`, the addresses show only the hosts. If the plan has rules for racks or
+    /// sites, each base that would get a service is then foreign.
+    ///
+    /// # Errors
+    ///
+    /// [`RestError::OtherDigits`].
+    pub fn own_rest(
         &self,
         now: &PrefixMapping,
+        locations: Option<&Topology>,
     ) -> Result<(Self, Vec<Base>), RestError> {
-        let (now, position) = self.position_in(now)?;
+        let intent = Intent { is_back: false, extent: Extent::All, locations };
+        let (now, position) = self.position_in(now, intent)?;
         let left = |index| position.left(index);
         let rest = match position.is_elsewhere_changed {
             Some(false) => self.rest(left, now.digest()),
@@ -95,12 +117,21 @@ impl Plan {
         Ok((rest, self.bases(&position.foreign)))
     }
 
-    /// The undo of the completed changes, and the bases that are foreign or started empty.
-    pub(crate) fn undo_without_foreign(
+    /// Like [`Plan::own_rest`], for the undo of the completed changes. It also leaves out the bases
+    /// that [started empty](Plan::starting_empty).
+    ///
+    /// Once somebody else has changed the mapping, no change of the number of replicas is undone.
+    ///
+    /// # Errors
+    ///
+    /// [`RestError::OtherDigits`].
+    pub fn own_undo(
         &self,
         now: &PrefixMapping,
+        locations: Option<&Topology>,
     ) -> Result<(Self, Vec<Base>), RestError> {
-        let (now, position) = self.position_in(now)?;
+        let intent = Intent { is_back: true, extent: Extent::All, locations };
+        let (now, position) = self.position_in(now, intent)?;
         let undo = self.undo(&position, now.digest());
         if self.starting_empty.is_empty() && position.is_elsewhere_changed == Some(false) {
             return Ok((undo, Vec::new()));
@@ -123,13 +154,12 @@ impl Plan {
     /// These bases are left out, and stay as they are. To place them, rebalance on the same
     /// topology.
     ///
-    /// - Bases in none of the plan's states, since somebody else has changed them.
+    /// - [Foreign bases](Plan::own_rest), if somebody else has changed the mapping.
     /// - Bases that the services don't allow to change. Usually, the new service is down or has
     ///   left the cluster. [`Plan::bases_without_steps`] has all reasons.
     /// - Bases that have died since the plan was made: their new services would start empty.
     ///
-    /// If somebody else has changed the mapping, the rest has no goal and no proof, and may break a
-    /// rule that the whole plan keeps. So check the mapping that it leads to.
+    /// If somebody else has changed the mapping, the rest has no goal and no proof.
     ///
     /// A service that is up receives what the plan gives it, whatever its score. If the services
     /// have changed so that the rest doesn't reach its goal, it has no goal and no proof.
@@ -163,6 +193,8 @@ impl Plan {
     ///
     /// // Without the services, only the foreign base is left out.
     /// assert_eq!(plan.rest_around(&now)?.1, left_out[1..]);
+    /// assert_eq!(plan.own_rest(&now, Some(&today))?.1, left_out[1..]);
+    /// assert!(plan.own_undo(&now, Some(&today))?.0.is_empty());
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn rest_on(
@@ -170,7 +202,7 @@ impl Plan {
         now: &PrefixMapping,
         topology: &Topology,
     ) -> Result<(Self, Vec<Base>), RestError> {
-        let (rest, left_out) = self.rest_without_foreign(now)?;
+        let (rest, left_out) = self.own_rest(now, Some(topology))?;
         let (rest, left_out) = rest.without_impossible(now, topology, left_out);
         if rest.goal().is_none() || rest.verify(now, topology).is_ok() {
             return Ok((rest, left_out));
@@ -197,7 +229,7 @@ impl Plan {
         now: &PrefixMapping,
         topology: &Topology,
     ) -> Result<(Self, Vec<Base>), RestError> {
-        let (undo, left_out) = self.undo_without_foreign(now)?;
+        let (undo, left_out) = self.own_undo(now, Some(topology))?;
         Ok(undo.without_impossible(now, topology, left_out))
     }
 
@@ -244,12 +276,13 @@ impl Plan {
     fn position_in<'a>(
         &self,
         mapping: &'a PrefixMapping,
+        intent: Intent<'_>,
     ) -> Result<(Cow<'a, PrefixMapping>, Position<'_>), RestError> {
         if self.digits != mapping.digits() {
             return Err(RestError::OtherDigits { plan: self.digits, mapping: mapping.digits() });
         }
         let renamed = mapping.renamed(&self.aliases);
-        let position = Position::new(self, &renamed);
+        let position = self.position(&renamed, intent);
         Ok((renamed, position))
     }
 

@@ -100,7 +100,8 @@ impl RunOptions {
     }
 
     /// Begins no change, and only brings half-changed bases to the next row of the plan, or back to
-    /// the previous one. This works even if somebody else has changed the mapping.
+    /// the previous one. If somebody else has changed the mapping, the
+    /// [foreign bases](crate::Plan::own_rest) stay as they are.
     #[must_use]
     pub fn settle(self, settle: bool) -> Self {
         Self { settle, ..self }
@@ -115,8 +116,9 @@ impl RunOptions {
         Self { remove_kept, ..self }
     }
 
-    /// Goes on if somebody else has changed replicas that the plan doesn't move. The result can
-    /// then break the rules of the plan.
+    /// Goes on if somebody else has changed replicas that the plan doesn't move. The run still
+    /// fails if a base is [foreign](crate::Plan::own_rest). Name the [sites](Self::sites), so that it can
+    /// check the rules for racks and sites.
     #[must_use]
     pub fn allow_changed(self, allow_changed: bool) -> Self {
         Self { allow_changed, ..self }

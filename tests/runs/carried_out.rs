@@ -30,6 +30,7 @@ mod strays;
 mod tally;
 mod text;
 mod trials;
+mod two_plans;
 mod watch;
 
 use std::cell::RefCell;

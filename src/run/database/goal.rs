@@ -11,6 +11,8 @@ pub(in crate::run) struct Goal<'a> {
     pub(in crate::run) kind: Kind,
     /// The row to reach next.
     pub(in crate::run) target: Peers,
+    /// The number of services below which no live peer is dropped.
+    pub(in crate::run) needed: usize,
     /// The services before the plan. A run that goes back ends with them.
     pub(in crate::run) original: &'a Peers,
     /// The services whose files are to be removed at the target.

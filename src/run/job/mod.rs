@@ -47,6 +47,8 @@ pub(super) struct Job<D> {
     directory: D,
     /// The course in the direction of the run.
     course: Course,
+    /// The number of services below which no live peer is dropped.
+    needed: usize,
     kind: Kind,
     aim: Aim,
     /// Services outside the course whose files are to be removed.
@@ -142,6 +144,7 @@ impl<D: Directory> Job<D> {
         }
         Self {
             directory,
+            needed: course.fewest_services(),
             course,
             kind,
             aim: Aim::Forward(changes),
@@ -157,6 +160,11 @@ impl<D: Directory> Job<D> {
             milestones: BTreeSet::new(),
             elected: BTreeSet::new(),
         }
+    }
+
+    /// Makes the job keep this number of services, even if its course has a shorter row.
+    pub(super) fn keeping(self, services: usize) -> Self {
+        Self { needed: self.needed.max(services), ..self }
     }
 
     /// Gives the services of a database their missing files, and removes those of `strays`. Returns

@@ -243,6 +243,7 @@ impl<D: Directory> Job<D> {
                 course,
                 kind: self.kind,
                 target: target.clone(),
+                needed: self.needed,
                 original: if state.options.back { course.last() } else { &course.rows[0] },
                 former,
                 has_check_types: !state.services.lack_check_types,

@@ -53,7 +53,7 @@ pub enum RunError {
     /// The mapping matches no stage of the plan.
     #[error("the plan does not fit the mapping: {}", misfit(.foreign))]
     OtherMapping {
-        /// The bases of the plan that are in none of its states, ascending. If there are none,
+        /// The [foreign bases](crate::Plan::own_rest) of the plan, ascending. If there are none,
         /// other replicas have changed.
         foreign: Vec<Base>,
     },
@@ -123,5 +123,8 @@ fn misfit(foreign: &[Base]) -> String {
         return "replicas outside the plan have changed".to_owned();
     }
     let first = first_few(foreign.iter().map(|base| base.first_prefix()), 4);
-    format!("somebody else changed {} of the plan ({first})", plural(foreign.len() as u64, "base"))
+    format!(
+        "somebody else changed it, and {} of the plan may not be as planned ({first})",
+        plural(foreign.len() as u64, "base")
+    )
 }

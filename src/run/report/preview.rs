@@ -41,7 +41,7 @@ pub struct Preview {
     pub returning: Vec<Base>,
     /// The bases that can't change unless services return.
     pub blocked: Vec<Base>,
-    /// The bases that somebody else has changed. They stay as they are.
+    /// The [foreign bases](crate::Plan::own_rest). They stay as they are.
     pub foreign: Vec<Base>,
     /// The bases with a single replica that OpenIO 4 can't move safely while clients write. They
     /// move only with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).

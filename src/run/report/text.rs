@@ -55,7 +55,10 @@ impl Preview {
             ("single", bases(single, "a single replica, whose move on OpenIO 4 can lose writes")),
             ("only_file", bases(only_file, ONLY_FILE)),
             ("blocked", bases(blocked, "can't change with the services that are up")),
-            ("foreign", bases(foreign, "left out, since somebody else made changes there")),
+            (
+                "foreign",
+                bases(foreign, "left out, since somebody else may have made changes there"),
+            ),
             ("down", services(down, "down")),
             ("failing", failing_disks(failing)),
             ("hanging", services(hanging, "hanging, so that writes to their bases wait")),

@@ -94,20 +94,18 @@ fn a_rest_breaks_no_rule_that_a_drained_base_keeps() {
     write_mapping(&folder, "now.json", &["a:1", "b:1"], &format!("0: {beside}"));
     let rest = run(&folder, "plan rest p.json --mapping now.json --services s.json -o rest.json");
     assert_eq!(rest["moves"], 15);
-    assert!(notes(&rest).contains("(0000): the rest of the plan would break a rule"), "{rest}");
+    assert_eq!(rest["foreign"], json!(["0000"]));
 }
 
 /// The plan emptied `a`. Then somebody moves a replica of base 0 to another service on the same host.
 #[test]
-fn an_undo_names_only_the_bases_that_break_a_rule() {
+fn an_undo_leaves_out_only_the_bases_that_would_break_a_rule() {
     let services = "a:1=h1.v1 b:1=h2.v c:1=h3.v e:1=h1.v2!0";
     let folder = folder_with_drain(services, &["a:1", "b:1"], "");
     write_mapping(&folder, "now.json", &["b:1", "c:1"], "0: c:1 e:1");
     let undo = run(&folder, "plan undo p.json --mapping now.json --services s.json");
-    assert_eq!(undo["moves"], 16);
-    assert!(
-        notes(&undo).contains("1 base keeps a rule now, but breaks it after the rollback (0000)")
-    );
+    assert_eq!(undo["moves"], 15);
+    assert_eq!(undo["foreign"], json!(["0000"]));
 }
 
 #[test]

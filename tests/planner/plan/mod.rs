@@ -10,6 +10,7 @@ mod progress;
 mod replace;
 mod rest;
 mod senders;
+mod two_plans;
 mod waves;
 
 use meta0::{Plan, RebalanceOptions, Service, Topology};

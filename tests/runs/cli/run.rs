@@ -307,6 +307,7 @@ fn a_changed_mapping_is_refused_unless_the_change_is_allowed_and_elsewhere() {
     complaint(&mut lab.run("--namespace NS --allow-changed"), 2);
     plan("1: a:1 b:1 e:1", "0: b:1 c:1 d:1 | 1: a:1 b:1 e:1");
     let text = complaint(&mut lab.run("--namespace NS"), 2);
+    assert!(text.split("hint: ").nth(1).unwrap().contains("meta0 rebalance"), "{text}");
     assert!(text.contains("--allow-changed"), "{text}");
     lab.assert_no_changing_request();
 

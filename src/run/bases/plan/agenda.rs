@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::plan::{Course, CoursePoint, Courses, Method, Peers, Plan, WithoutSteps, has_quorum};
+use crate::plan::{
+    Course, CoursePoint, Courses, Extent, Intent, Method, Peers, Plan, WithoutSteps, has_quorum,
+};
 use crate::run::bases::link::NewRow;
 use crate::run::bases::state::State;
 use crate::run::database::Kind;
@@ -43,6 +45,8 @@ pub(super) struct Agenda {
     pub(super) left_out: Vec<Base>,
     /// Whether an earlier run may have been stopped in a link.
     pub(super) is_resumed: bool,
+    /// The intended number of replicas, if no digest proves the rows of the courses.
+    intended_replicas: Option<usize>,
 }
 
 /// A base with its place in the plan.
@@ -95,7 +99,9 @@ impl Agenda {
     pub(super) fn new(plan: Plan, state: &State) -> Result<Self, RunError> {
         let mapping = &state.own.mapping;
         let options = &state.options;
-        let progress = plan.progress(mapping);
+        let extent = if options.settle { Extent::HalfDone } else { Extent::All };
+        let intent = Intent { is_back: options.back, extent, locations: options.sites.as_ref() };
+        let progress = plan.progress_for(mapping, intent);
         let foreign = progress.foreign().to_vec();
         let is_change_allowed = options.allow_changed && foreign.is_empty();
         let may_run = progress.is_on_the_way() || options.settle || is_change_allowed;
@@ -108,6 +114,8 @@ impl Agenda {
         }
 
         let starting_empty = plan.starting_empty().collect();
+        let intended_replicas =
+            if progress.is_on_the_way() { None } else { Some(plan.intended_replicas(mapping)) };
         let plan = if options.back { plan.inverse() } else { plan };
         let courses =
             Courses::new(plan, mapping).with_senders(&state.services.dead, options.sites.as_ref());
@@ -119,6 +127,7 @@ impl Agenda {
             is_settling: options.settle,
             left_out: foreign,
             is_resumed: false,
+            intended_replicas,
         };
         agenda.is_resumed = options.back || options.settle || agenda.has_begun(mapping);
         Ok(agenda)
@@ -134,6 +143,7 @@ impl Agenda {
             is_settling: false,
             left_out: Vec::new(),
             is_resumed: false,
+            intended_replicas: None,
         }
     }
 
@@ -148,6 +158,11 @@ impl Agenda {
             (false, _) if self.courses.plan().has_copies() => Kind::Move,
             (false, _) => Kind::Readdress,
         }
+    }
+
+    /// The number of services that a base with this row has to keep, whatever its course says.
+    pub(super) fn needed_services(&self, row: &Peers) -> usize {
+        self.intended_replicas.map_or(0, |intended| intended.min(row.len()))
     }
 
     /// The bases of the plan that are not left out, ascending.

@@ -109,10 +109,12 @@ impl Queue {
         if pending.is_change() {
             self.begun.insert(base);
         }
+        let needed = handle.with(|state| agenda.needed_services(&state.row(base)));
         handle.start(wave.unwrap_or(0), |handle| {
             set_deadline(&handle, base);
             let directory = InMeta0::new(&handle, base);
-            let job = Job::new(directory, course, agenda.kind(base), goal, parts(&pending));
+            let job = Job::new(directory, course, agenda.kind(base), goal, parts(&pending))
+                .keeping(needed);
             Box::pin(async move { record(&handle, base, job.carry_out().await) })
         });
     }

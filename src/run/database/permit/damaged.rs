@@ -1,6 +1,8 @@
 //! The conditions for storing peers and for linking where no master can change the peers one by one.
 
-use super::ordinary::{Check, check_late, check_silent_directory, lead, refuse_late, require, row};
+use super::ordinary::{
+    Check, check_late, check_remaining, check_silent_directory, lead, refuse_late, require, row,
+};
 use super::request::{Link, StorePeers};
 use crate::plan::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Fact, Facts, is_adjacent};
@@ -25,6 +27,7 @@ impl Link {
         require(goal.is_lazy, Hindrance::NoFile)?;
         check_late(facts, next)?;
         check_silent_directory(facts, goal, next)?;
+        check_remaining(facts, goal, next)?;
         require(is_adjacent(row, next), Hindrance::OtherPeers)?;
         // An acknowledged write is on a majority, so this database has no acknowledged write.
         require(has_quorum(row, |peer| facts.lacks_file(peer)), Hindrance::NoQuorum)?;

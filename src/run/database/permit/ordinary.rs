@@ -113,6 +113,7 @@ pub(in crate::run::database) fn check_lists(
     if !lists.contains(next) {
         check_unseen_peers(facts, goal, next)?;
     }
+    check_remaining(facts, goal, next)?;
     check_silent_directory(facts, goal, next)?;
     check_flush(facts, next)?;
     if row(facts)?.len() == 1 {
@@ -122,6 +123,13 @@ pub(in crate::run::database) fn check_lists(
     // Without the service that is dropped, a majority must still have every write.
     let drops = lists.iter().any(|list| !list.is_subset(next));
     require(!drops || has_quorum(next, |peer| facts.is_current(peer)), Hindrance::NoQuorum)
+}
+
+/// Fails if a live peer is dropped, and too few services remain. The course of a row that another
+/// plan has changed can lead there.
+pub(super) fn check_remaining(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
+    let drops_live = row(facts)?.difference(next).any(|service| facts.is_up(service));
+    require(!drops_live || next.len() >= goal.needed, Hindrance::Foreign)
 }
 
 /// Fails if a peer that this change keeps may return with a list far from `next`. It would invite the

@@ -105,12 +105,19 @@ impl World<'_> {
         let ready = lists.iter().fold(self.also.copied & self.holders(), |all, list| all | list);
         self.is_quiet_for_step(new)
             && new & !ready == 0
+            && self.keeps_enough(new)
             && self.has_inherited(new)
             && !(is_single(new) && self.also.is_unflushed)
             && (unseen & !given_up == 0 || is_known || lists.contains(&new))
             && lists.iter().all(|list| is_near(*list, new))
             && (lists.iter().all(|list| list & !new == 0) || is_majority(self.current(), new))
             && self.survives_old_row(new)
+    }
+
+    /// A live peer is dropped only if as many services remain as some row of the plan has.
+    fn keeps_enough(&self, new: Set) -> bool {
+        self.row & !new & self.up() == 0
+            || self.rows.iter().any(|row| row.count_ones() <= new.count_ones())
     }
 
     /// Whether no row that a silent directory may have can take writes by itself.
@@ -156,6 +163,7 @@ impl World<'_> {
         });
         let is_unused = !self.also.is_container
             && is_near(row, new)
+            && self.keeps_enough(new)
             && is_majority(empty, row)
             && self.holders() & row == 0
             && new & !row & !empty == 0

@@ -134,6 +134,7 @@ impl World<'_> {
         Goal {
             course,
             kind: self.kind,
+            needed: course.fewest_services(),
             target: peers(self.target),
             original: &course.rows[0],
             former: peers(0b11111),

@@ -31,6 +31,10 @@ Example: write a plan, verify it, and carry it out:
   meta0 plan verify plan.json --services services.json --mapping mapping.json
   meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006";
 
+/// The first hint for a mapping that somebody else has changed.
+const NEW_PLAN: &str = "make a new plan with `meta0 rebalance --plan NEW`. It also finishes the \
+                        bases that have a replica too many";
+
 /// Show, verify, carry out, continue or undo a plan file.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
@@ -48,7 +52,8 @@ enum PlanCommand {
     Apply(apply::ApplyArgs),
     /// Plan the remaining changes of a plan.
     ///
-    /// Bases that somebody else changed stay as they are. The report names them.
+    /// If somebody else changed the mapping, the bases that the plan could harm stay as they are.
+    /// The report names them.
     #[command(after_long_help = rest_undo::REST_HELP)]
     Rest(rest_undo::RestUndoArgs),
     /// Plan the rollback to the mapping before a plan.

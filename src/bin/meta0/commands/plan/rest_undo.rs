@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{Args, ValueHint};
 use meta0::plans::{Progress, WithoutSteps};
-use meta0::reports::BreachKind;
-use meta0::{Base, CheckOptions, Plan, PrefixMapping, Rules, Topology};
+use meta0::{Base, Plan, PrefixMapping, Topology};
 
 use crate::args::{FormatArgs, WaveArgs, order};
 use crate::cluster::topology::{find_service, takes_replicas};
 use crate::commands::plan::{
-    PlanFileArgs, diff_hint, finish, known_services, reject_other_mapping,
+    NEW_PLAN, PlanFileArgs, diff_hint, finish, known_services, reject_other_mapping,
 };
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
@@ -88,30 +87,21 @@ pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdic
     let situation = args.read()?;
     let Situation { old, mapping, cluster, list_notes } = &situation;
 
-    // The notes come from a plan that ignores the services, since it still has the blocked bases.
-    let (mut plan, left_out) = situation.derive(direction, None)?;
+    // The notes come from a plan that still has the blocked bases.
+    let (mut plan, left_out) = situation.own_changes(direction)?;
     let progress = old.progress(mapping);
-    let mut notes = args.state_notes(old, &progress, left_out)?;
+    let left_out = LeftOut::new(left_out, old, &progress, direction);
+    let mut notes = args.state_notes(old, &progress, &left_out)?;
     if let Some(cluster) = cluster {
         notes.extend(blocked_notes(&plan, (mapping, cluster))?);
-        (plan, _) = situation.derive(direction, Some(cluster))?;
-    }
-
-    let unchecked = mapping.apply(&plan)?;
-    let topology = match cluster {
-        Some(cluster) => cluster.clone(),
-        None => assumed_cluster(mapping, &unchecked)?,
-    };
-    let harmed = situation.harmed_bases(direction, &progress, (&unchecked, &topology));
-    match direction {
-        Direction::Undo => notes.extend(harmed_note(&harmed)),
-        Direction::Rest => {
-            notes.extend(left_out_note(&harmed, "the rest of the plan would break a rule there"));
-            plan = plan.without_bases(mapping, &harmed)?;
-        }
+        (plan, _) = situation.possible_changes(direction, cluster)?;
     }
 
     let after = mapping.apply(&plan)?;
+    let topology = match cluster {
+        Some(cluster) => cluster.clone(),
+        None => assumed_cluster(mapping, &after)?,
+    };
     let plan = plan.with_namespace(old.namespace().unwrap_or_default());
     let plan = files.waves.arrange(plan, (mapping, &topology));
     let mut staged = files.stage(&plan, (mapping, &topology), &after)?;
@@ -122,49 +112,47 @@ pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdic
         Direction::Rest => ("plan rest", "remaining"),
         Direction::Undo => ("plan undo", "rollback"),
     };
-    finish(command, title, &plan, progress.foreign(), staged, args.report.format)
+    finish(command, title, &plan, &left_out.foreign, staged, args.report.format)
+}
+
+/// The bases that a new plan leaves as they are, whichever services are up.
+struct LeftOut {
+    foreign: Vec<Base>,
+    started_empty: Vec<Base>,
+}
+
+impl LeftOut {
+    fn new(bases: Vec<Base>, old: &Plan, progress: &Progress, direction: Direction) -> Self {
+        let starting_empty: BTreeSet<_> = old.starting_empty().collect();
+        let (started_empty, foreign) = bases.into_iter().partition(|base| {
+            let is_foreign = progress.foreign().binary_search(base).is_ok();
+            direction == Direction::Undo && starting_empty.contains(base) && !is_foreign
+        });
+        Self { foreign, started_empty }
+    }
 }
 
 impl Situation {
-    /// The new plan, and the bases that it leaves out. Without a `cluster`, it ignores which
-    /// services are up.
-    fn derive(
-        &self,
-        direction: Direction,
-        cluster: Option<&Topology>,
-    ) -> Result<(Plan, Vec<Base>), Failure> {
-        let Self { old, mapping, .. } = self;
-        let derived = match (direction, cluster) {
-            (Direction::Rest, None) => old.rest_around(mapping),
-            (Direction::Rest, Some(cluster)) => old.rest_on(mapping, cluster),
-            (Direction::Undo, None) => old.undo_around(mapping),
-            (Direction::Undo, Some(cluster)) => old.undo_on(mapping, cluster),
+    /// The new plan if all services were up, and the bases that it leaves out.
+    fn own_changes(&self, direction: Direction) -> Result<(Plan, Vec<Base>), Failure> {
+        let derived = match direction {
+            Direction::Rest => self.old.own_rest(&self.mapping, self.cluster.as_ref()),
+            Direction::Undo => self.old.own_undo(&self.mapping, self.cluster.as_ref()),
         };
         derived.map_err(|error| Failure::impossible("no plan", &error))
     }
 
-    /// The bases that keep some rule now, and break it in the mapping `after` the new plan. They
-    /// are searched only if somebody else may have changed the mapping.
-    fn harmed_bases(
+    /// The new plan for the services that are up, and the bases that it leaves out.
+    fn possible_changes(
         &self,
         direction: Direction,
-        progress: &Progress,
-        (after, topology): Placement<'_>,
-    ) -> Vec<Base> {
-        if progress.is_elsewhere_changed() == Some(false) {
-            return Vec::new();
-        }
-        let Some(goal) = self.old.goal() else { return Vec::new() };
-        let topology = match direction {
-            Direction::Rest => &self.old.target(topology),
-            // In a rollback, drained services get their replicas again.
-            Direction::Undo => topology,
+        cluster: &Topology,
+    ) -> Result<(Plan, Vec<Base>), Failure> {
+        let derived = match direction {
+            Direction::Rest => self.old.rest_on(&self.mapping, cluster),
+            Direction::Undo => self.old.undo_on(&self.mapping, cluster),
         };
-        let old_breaches = breaches((&self.mapping, topology), goal.rules());
-        let new_breaches = breaches((after, topology), goal.rules());
-        let harmed: BTreeSet<_> =
-            new_breaches.difference(&old_breaches).map(|(base, _)| *base).collect();
-        harmed.into_iter().collect()
+        derived.map_err(|error| Failure::impossible("no plan", &error))
     }
 
     /// A note about the receivers of the new plan that may be unable to take replicas.
@@ -175,23 +163,6 @@ impl Situation {
             (None, Direction::Rest) => None,
         }
     }
-}
-
-/// Each base with each kind of rule that it breaks.
-fn breaches((mapping, topology): Placement<'_>, rules: Rules) -> BTreeSet<(Base, BreachKind)> {
-    let report = mapping.check(topology, &CheckOptions::new(rules).examples(usize::MAX));
-    // Replicas on unavailable services have a note of their own.
-    let kinds = BreachKind::ALL.iter().filter(|kind| **kind != BreachKind::Unavailable);
-    let breaches = kinds.flat_map(|&kind| report.examples(kind));
-    breaches.map(|breach| (breach.base(), breach.kind())).collect()
-}
-
-/// A note about bases that break a rule after an undo. Either they broke it before the plan, or
-/// somebody else changed them.
-fn harmed_note(bases: &[Base]) -> Option<Note> {
-    let one = "base keeps a rule now, but breaks it after the rollback";
-    let several = "bases keep a rule now, but break it after the rollback";
-    Some(Note::new(PLAN, some_bases(bases, one, several)?))
 }
 
 impl RestUndoArgs {
@@ -227,14 +198,12 @@ impl RestUndoArgs {
     }
 
     /// Notes about options without effect, and about what happened since the `old` plan was made.
-    /// `left_out` are the bases that the new plan leaves as they are.
     fn state_notes(
         &self,
         old: &Plan,
         progress: &Progress,
-        mut left_out: Vec<Base>,
+        left_out: &LeftOut,
     ) -> Result<Vec<Note>, Failure> {
-        let foreign = progress.foreign();
         let mut notes = Vec::from_iter(interrupted_note(&self.file.plan));
         if let Some(rules) = &self.file.rules.0
             && !(rules.drain.is_empty() && rules.hold.is_empty())
@@ -243,23 +212,22 @@ impl RestUndoArgs {
             notes.push(Note::with_hint(PLAN, text, "make a new plan with them"));
         }
 
-        if progress.is_elsewhere_changed() != Some(false) {
-            let changed = left_out_note(foreign, "somebody else made changes there")
-                .unwrap_or_else(|| {
-                    Note::new(PLAN, "somebody else changed replicas outside the plan")
-                });
+        if !progress.is_on_the_way() {
+            let reason = "somebody else changed the mapping, and this plan could do harm there";
+            let changed = left_out_note(&left_out.foreign, reason).unwrap_or_else(|| {
+                Note::new(PLAN, "somebody else changed replicas outside the plan")
+            });
             let diff = diff_hint(old, self.file.mapping()?);
-            notes.push(changed.hint("check the resulting mapping").hint(diff));
+            notes.push(changed.hint(NEW_PLAN).hint(diff));
             if self.services.is_none() {
-                let text = "without --services, rules for racks and sites are not checked";
-                notes.push(Note::new(PLAN, text));
+                let text = "the racks and sites of the services are unknown";
+                let hint = "add --services FILE, which shows the changes that are safe";
+                notes.push(Note::with_hint(PLAN, text, hint));
             }
         }
 
-        // The other bases that are left out have started empty.
-        left_out.retain(|base| foreign.binary_search(base).is_err());
         let reason = "the rollback would overwrite old copies that have data";
-        notes.extend(left_out_note(&left_out, reason));
+        notes.extend(left_out_note(&left_out.started_empty, reason));
         Ok(notes)
     }
 }

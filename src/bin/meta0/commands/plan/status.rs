@@ -3,7 +3,7 @@
 use clap::Args;
 
 use crate::args::{FormatArgs, Hidden, ServicesArgs};
-use crate::commands::plan::{PlanFileArgs, diff_hint};
+use crate::commands::plan::{NEW_PLAN, PlanFileArgs, diff_hint};
 use crate::failure::Failure;
 use crate::planning::interrupted_note;
 use crate::report::{Report, Verdict};
@@ -43,8 +43,9 @@ pub(super) fn run(mut args: StatusArgs) -> Result<Verdict, Failure> {
     let mut report = Report::new("plan status", verdict, format!("{verdict}: {progress}\n"));
     if !progress.is_on_the_way() {
         let text = "somebody else has changed the mapping";
-        let hint = diff_hint(&plan, args.file.mapping()?);
-        report.notes.push(Note::with_hint("foreign", text, hint));
+        let new_plan = if progress.is_done() { None } else { Some(NEW_PLAN) };
+        let diff = diff_hint(&plan, args.file.mapping()?);
+        report.notes.push(Note::new("foreign", text).hints(new_plan).hint(diff));
     }
     let warning = interrupted_note(&args.file.plan);
     report.warnings(warning.as_slice()).print(&progress, args.report.format, false)

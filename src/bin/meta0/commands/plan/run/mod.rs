@@ -91,7 +91,7 @@ pub(crate) struct RunArgs {
     #[arg(long, help = REPAIRED, help_heading = "Safety", hide_short_help = true)]
     repaired: bool,
 
-    /// Go on if somebody else changed replicas that the plan doesn't move
+    /// Go on if somebody else changed replicas that the plan doesn't move, unless a base could come to harm
     #[arg(long, help_heading = "Safety")]
     allow_changed: bool,
 

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::{COMMAND, RunArgs};
 use crate::args::Format;
+use crate::commands::plan::NEW_PLAN;
 use crate::failure::Failure;
 use crate::live::running::{conf_note, mark_note, unflushed_notes};
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
@@ -25,12 +26,6 @@ use crate::text::words::{agree, escaped, first_bases, grouped, if_any, plural, s
 /// The requests that a dry run prints by default.
 const CHANGING: [StepKind; 5] =
     [StepKind::Copy, StepKind::Fetch, StepKind::SetPeers, StepKind::Link, StepKind::Remove];
-
-/// The hints for a mapping that doesn't fit the plan any more.
-const NEW_PLAN_HINTS: [&str; 2] = [
-    "if the run of this plan was interrupted, run it with --settle",
-    "then `meta0 plan rest` plans what is left, and `meta0 plan undo` the rollback",
-];
 
 /// What all messages about one run need to know.
 pub(super) struct Reporter<'a> {
@@ -76,9 +71,16 @@ impl Reporter<'_> {
                 nothing_changed(error).hint(format!("make a new plan with --digits {digits}"))
             }
             RunError::OtherMapping { foreign } => {
-                let mut hints = NEW_PLAN_HINTS.to_vec();
+                let mut hints = vec![
+                    NEW_PLAN,
+                    "if cron repeats this command, remove its line",
+                    "if a run of this plan was killed, repeat it with --settle after the new plan",
+                ];
+                if self.args.back {
+                    hints.push("`meta0 plan undo` plans the part of the rollback that is safe");
+                }
                 if foreign.is_empty() {
-                    hints.insert(0, "--allow-changed goes on with this plan");
+                    hints.push("--allow-changed goes on with this plan");
                 }
                 nothing_changed(error).hints(hints)
             }
@@ -165,6 +167,7 @@ impl Reporter<'_> {
                 Note::new(LAST_COPIES, text).warning()
             }
             "only_file" => Note::new(LAST_COPIES, text).hints(ONLY_FILE).warning(),
+            "foreign" => Note::with_hint(field, text, NEW_PLAN),
             "hanging" => {
                 let hint = "kill such a service, or make the conscience list it as down";
                 Note::with_hint(field, text, hint)
@@ -271,9 +274,12 @@ impl Reporter<'_> {
         let stuck = if_any(report.stuck.len(), |count| {
             format!("; {} stuck", agree(count, "base is", "bases are"))
         });
+        let foreign = if_any(preview.foreign.len(), |count| {
+            format!("; {} left out", agree(count, "base is", "bases are"))
+        });
         let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
         let newer = newer_clause(report);
-        let head = format!("{verdict}: {done} in {}{newer}{stuck}{next}\n", rounded(time));
+        let head = format!("{verdict}: {done} in {}{newer}{stuck}{foreign}{next}\n", rounded(time));
 
         let problems = self.problems(preview, report).into_iter().map(Note::problem);
         let mut result =

@@ -1,0 +1,298 @@
+//! A plan is killed anywhere, a host may die, and a second plan runs. Then the first plan is used again.
+
+use itertools::Itertools;
+use meta0::run::{Run, RunError, RunOptions};
+use meta0::{
+    BootstrapOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Service,
+    Topology,
+};
+use proptest::prelude::*;
+use proptest::sample::select;
+
+use super::examples::{mapping, moving, options, run};
+use super::judge;
+use super::moment::Moment;
+use super::operator::CALM;
+use super::player::Player;
+use super::schedule::Incident;
+use super::stage::{ADDRESSES, Kind, Stage, Subject};
+use crate::depth;
+use crate::namespace::{Id, Namespace, Set, Settings};
+use crate::notation::filled;
+
+/// The first mapping has one service on each host. The other services are second disks.
+const HOSTS: usize = 6;
+
+/// A way to use the first plan again, in either direction.
+#[derive(Debug, Clone, Copy)]
+enum Reuse {
+    Repeat,
+    AllowChanged,
+    Settle,
+    /// Its rest or its undo, as a plan of its own.
+    Derive,
+}
+
+#[derive(Debug, Clone)]
+struct Story {
+    /// Of the first mapping, the first plan and the second plan.
+    replicas: [u16; 3],
+    /// The number of requests after which each plan is killed.
+    kills: [Option<usize>; 2],
+    dying_host: Option<usize>,
+    /// Each with whether it goes back.
+    reuses: Vec<(Reuse, bool)>,
+}
+
+fn stories() -> impl Strategy<Value = Story> {
+    let other_replicas = select(vec![[3, 5, 3], [5, 3, 3], [3, 3, 4], [3, 3, 5], [3, 5, 5]]);
+    let replicas = prop_oneof![Just([3; 3]), other_replicas];
+    let kills = [0.8, 0.4].map(|chance| prop::option::weighted(chance, 0..600_usize));
+    let reuse = select(vec![Reuse::Settle, Reuse::AllowChanged, Reuse::Derive, Reuse::Repeat]);
+    let reuses = prop::collection::vec((reuse, any::<bool>()), 1..=3);
+    (replicas, kills, prop::option::weighted(0.8, 0..HOSTS), reuses).prop_map(
+        |(replicas, kills, dying_host, reuses)| Story { replicas, kills, dying_host, reuses },
+    )
+}
+
+fn cluster(services: usize, up: Set) -> Topology {
+    let service = |id: Id| {
+        let location = format!("h{}.v{id}", id % HOSTS).parse().unwrap();
+        Service::new(ADDRESSES[id], location).with_up(up.has(id))
+    };
+    Topology::new((0..services).map(service)).unwrap()
+}
+
+fn rules(replicas: u16) -> Rules {
+    Rules::new(replicas).unwrap().at_most(Level::Host, 1).unwrap().cluster_level()
+}
+
+fn is_on_distinct_hosts(row: Set) -> bool {
+    row.iter().map(|service| service % HOSTS).all_unique()
+}
+
+/// A namespace in which clients write to all bases.
+struct Lab {
+    player: Player,
+}
+
+impl Lab {
+    fn new(replicas: u16) -> Self {
+        let digits = Digits::try_from(1).unwrap();
+        let hosts = cluster(HOSTS, (0..HOSTS).collect());
+        let options = BootstrapOptions::new(rules(replicas));
+        Self::with(&PrefixMapping::bootstrap(&hosts, digits, &options).unwrap())
+    }
+
+    fn with(first: &PrefixMapping) -> Self {
+        let settings = Settings { has_short_links: true, ..Settings::default() };
+        let no_plan = first.diff(first).unwrap();
+        let mut stage = Stage::of_plan(ADDRESSES.len(), first, no_plan, settings);
+        for base in first.digits().bases() {
+            stage.namespace.write(0, base).unwrap();
+            let old = stage.namespace.row(base);
+            stage.subjects.push(Subject {
+                base,
+                kind: Kind::Healthy,
+                old,
+                new: old,
+                was_used: true,
+            });
+        }
+        let mut player = Player::new(stage, 0);
+        player.writes = 5;
+        Self { player }
+    }
+
+    const fn namespace(&self) -> &Namespace {
+        &self.player.stage.namespace
+    }
+
+    fn today(&self) -> Topology {
+        cluster(ADDRESSES.len(), self.namespace().up())
+    }
+
+    fn rows(&self) -> Vec<Set> {
+        self.player
+            .stage
+            .subjects
+            .iter()
+            .map(|subject| self.namespace().row(subject.base))
+            .collect()
+    }
+
+    fn run(&mut self, plan: &Plan, options: RunOptions, kill: Option<usize>) {
+        let incidents = Vec::from_iter(kill.map(|requests| (requests, Incident::Kill)));
+        let mut run = Run::new(plan, &options.batch(4).sites(self.today()));
+        self.player.drive(&mut run, &incidents).unwrap();
+        self.player.pass(CALM).unwrap();
+    }
+
+    /// Runs a plan, and kills it at a [named request](Moment::At).
+    fn kill_at(&mut self, plan: &Plan, requests: &str) {
+        let kill = (Moment::At(requests.to_owned()), Incident::Kill);
+        assert_eq!(
+            self.player.drive_through(&mut Run::new(plan, &options()), &[kill]).unwrap(),
+            None
+        );
+    }
+
+    /// Makes a plan from the present mapping, and runs it.
+    fn rebalance(&mut self, replicas: u16, kill: Option<usize>) -> Plan {
+        let goal = RebalanceOptions::new(rules(replicas));
+        let plan = self.namespace().mapping().rebalance(&self.today(), &goal).unwrap();
+        self.run(&plan, options(), kill);
+        plan
+    }
+
+    fn reuse(&mut self, old: &Plan, reuse: Reuse, is_back: bool) {
+        let directed = options().back(is_back);
+        match reuse {
+            Reuse::Repeat => self.run(old, directed, None),
+            Reuse::AllowChanged => self.run(old, directed.allow_changed(true), None),
+            Reuse::Settle => self.run(old, directed.settle(true), None),
+            Reuse::Derive => {
+                let derive = if is_back { Plan::undo_on } else { Plan::rest_on };
+                let (plan, _) = derive(old, &self.namespace().mapping(), &self.today()).unwrap();
+                self.run(&plan, options(), None);
+            }
+        }
+    }
+
+    fn assert_keeps_writes(&mut self) {
+        let Player { stage, watch, .. } = &mut self.player;
+        assert!(watch.risk.is_none(), "{:?}", watch.risk);
+        for subject in &stage.subjects {
+            judge::keeps_writes(&stage.namespace, watch, subject.base).unwrap();
+        }
+    }
+}
+
+impl Story {
+    /// Returns the namespace after both plans, and these plans.
+    fn begin(&self) -> (Lab, [Plan; 2]) {
+        let mut lab = Lab::new(self.replicas[0]);
+        let old = lab.rebalance(self.replicas[1], self.kills[0]);
+        if let Some(host) = self.dying_host {
+            for address in ADDRESSES.iter().skip(host).step_by(HOSTS) {
+                lab.player.stage.namespace.stop(address);
+            }
+        }
+        let new = lab.rebalance(self.replicas[2], self.kills[1]);
+        (lab, [old, new])
+    }
+}
+
+fn for_all_stories(cases: u32, test: impl Fn(&Story)) {
+    let cases = super::number_in("META0_SCHEDULES").unwrap_or_else(|| depth::cases(cases));
+    let result = super::runner(cases, 0).run(&stories(), |story| {
+        test(&story);
+        Ok(())
+    });
+    result.unwrap();
+}
+
+#[test]
+fn an_old_plan_takes_no_needed_replica_and_breaks_no_rule() {
+    for_all_stories(800, |story| {
+        let (mut lab, [old, _]) = story.begin();
+        // A plan means a base to have each number between its two ends.
+        let intended = story.replicas[0].min(story.replicas[1]);
+        for &(reuse, is_back) in &story.reuses {
+            let old_rows = lab.rows();
+            lab.reuse(&old, reuse, is_back);
+            for (old, new) in old_rows.into_iter().zip(lab.rows()) {
+                assert!(new.len() >= old.len().min(intended.into()), "{old:?} becomes {new:?}");
+                assert!(is_on_distinct_hosts(new) || !is_on_distinct_hosts(old), "{new:?}");
+            }
+        }
+        lab.assert_keeps_writes();
+    });
+}
+
+#[test]
+fn a_new_plan_heals_the_bases_of_a_killed_plan() {
+    for_all_stories(400, |story| {
+        let story = Story { kills: [story.kills[0], None], ..story.clone() };
+        let (mut lab, _) = story.begin();
+        lab.assert_keeps_writes();
+        let Stage { namespace, subjects, .. } = &mut lab.player.stage;
+        for &mut Subject { base, .. } in subjects {
+            let row = namespace.row(base);
+            let live_files = row & namespace.up() & namespace.holders(base);
+            let state = namespace.describe(base);
+            assert_eq!(
+                [row.len(), live_files.len()],
+                [usize::from(story.replicas[2]); 2],
+                "{state}"
+            );
+            assert!(
+                namespace.write(0, base).or_else(|_| namespace.write(0, base)).is_ok(),
+                "{state}"
+            );
+        }
+    });
+}
+
+/// The mapping doesn't show a base that has only stored its next peers, or still has an old file.
+#[test]
+fn settling_the_killed_plan_and_an_audit_clear_what_the_new_plan_has_left() {
+    for_all_stories(400, |story| {
+        let story = Story { kills: [story.kills[0], None], ..story.clone() };
+        let (mut lab, [old, new]) = story.begin();
+        lab.reuse(&old, Reuse::Settle, false);
+        let mut audit = Run::audit(old.digits(), lab.namespace().listed(), &options());
+        lab.player.drive(&mut audit, &[]).unwrap();
+        lab.assert_keeps_writes();
+
+        let namespace = lab.namespace();
+        for base in old.digits().bases() {
+            let row = namespace.row(base);
+            assert_eq!(
+                namespace.holders(base) & namespace.up(),
+                row,
+                "{}",
+                namespace.describe(base)
+            );
+            let has_row = |service| namespace.file(base, service).unwrap().peers == row;
+            // The known gap below.
+            let is_adopted =
+                story.replicas[2] > story.replicas[1] && !new.changed_bases().contains(&base);
+            assert!(row.iter().all(has_row) || is_adopted, "{}", namespace.describe(base));
+        }
+    });
+}
+
+/// The run is killed before its second link, and all other bases then get a fourth replica. The row
+/// counts as complete, although its copies store only three peers.
+#[test]
+fn known_gap_a_raise_of_the_replicas_adopts_a_half_changed_row_without_its_peers() {
+    let before = mapping(1, "");
+    let old = before.diff(&mapping(1, "A: b c d")).unwrap();
+    let mut lab = Lab::with(&before);
+    lab.kill_at(&old, "link, link");
+    let raise = lab.namespace().mapping().diff(&filled(1, &ADDRESSES[..4], "")).unwrap();
+    lab.run(&raise, options(), None);
+    lab.reuse(&old, Reuse::Settle, false);
+
+    let base = old.changed_bases().next().unwrap();
+    assert_eq!(lab.namespace().row(base).len(), 4);
+    assert_eq!(lab.namespace().file(base, 1).unwrap().peers.len(), 3);
+    lab.assert_keeps_writes();
+}
+
+#[test]
+fn a_repaired_base_with_both_services_of_an_old_move_is_left_alone_and_named() {
+    let mut player = moving("12: b c d", Settings::default());
+    let foreign = vec![player.stage.subjects[0].base];
+    assert!(run(&mut player, &options()).unwrap().is_complete());
+
+    player.stage.plan = mapping(2, "").diff(&mapping(2, "12: a c d")).unwrap();
+    for is_back in [false, true] {
+        let refusal = run(&mut player, &options().back(is_back).allow_changed(true));
+        assert_eq!(refusal, Err(RunError::OtherMapping { foreign: foreign.clone() }));
+        run(&mut player, &options().back(is_back).settle(true)).unwrap();
+        assert_eq!(player.preview.take().unwrap().foreign, foreign);
+        assert_eq!(player.stage.namespace.mapping(), mapping(2, "12: b c d"));
+    }
+}
