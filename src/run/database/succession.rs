@@ -94,6 +94,10 @@ fn for_receiver(
     if !goal.adds(row, &heir) || !goal.target.contains(&heir) {
         return Ok(None);
     }
+    // The receiver of an earlier plan can have died. This plan drops it, and must not wait for it.
+    if facts.is_given_up(&heir, goal.course.last()) {
+        return Ok(None);
+    }
     // Beside a single replica, a receiver can't have got another file.
     if row.len() <= 2 {
         return Ok(None);

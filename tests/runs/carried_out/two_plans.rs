@@ -296,3 +296,17 @@ fn a_repaired_base_with_both_services_of_an_old_move_is_left_alone_and_named() {
         assert_eq!(player.stage.namespace.mapping(), mapping(2, "12: b c d"));
     }
 }
+
+#[test]
+fn a_repair_does_not_wait_for_the_dead_receiver_of_an_earlier_plan() {
+    let before = mapping(1, "");
+    let mut lab = Lab::with(&before);
+    lab.kill_at(&before.diff(&mapping(1, "A: a b i")).unwrap(), "link, store peers");
+    lab.player.stage.namespace.stop("c:1");
+    lab.player.stage.namespace.stop("i:1");
+
+    let repaired = mapping(1, "A: a b d");
+    let repair = lab.namespace().mapping().diff(&repaired).unwrap();
+    lab.run(&repair, options(), None);
+    assert_eq!(lab.namespace().mapping(), repaired);
+}
