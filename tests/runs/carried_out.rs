@@ -19,6 +19,7 @@ mod lasting;
 mod misuse;
 mod moment;
 mod operator;
+mod order;
 mod player;
 mod progress;
 mod rare;

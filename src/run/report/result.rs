@@ -51,6 +51,13 @@ pub struct RunReport {
     pub failure: Option<String>,
     /// The bases that did not reach their planned state, ascending.
     pub stuck: Vec<StuckBase>,
+    /// The bases that have fewer replicas up than the plan or their row gives them, ascending. A run
+    /// asks only the services that share a base with its plan.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub under_replicated: Vec<Base>,
+    /// The services that did not answer a run of a plan, and that the mapping still names.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub down_in_mapping: BTreeSet<String>,
     /// The files that may still be on services outside the mapping.
     pub old_copies: Vec<OldCopies>,
     /// For each service, its old copies that were seen to be newer than their masters. These bases may

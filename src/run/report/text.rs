@@ -149,6 +149,7 @@ impl RunReport {
         }
         lines.extend(self.stuck_lines());
         lines.extend(self.half_changed_line());
+        lines.extend(bases(&self.under_replicated, "under-replicated"));
         for proxy in &self.unflushed {
             lines.push(format!("proxy {proxy} was not flushed"));
         }

@@ -1,8 +1,9 @@
 //! What a run has to do, found from the plan and the present mapping.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use super::order::{Order, Turn};
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::plan::{
@@ -37,6 +38,9 @@ impl PendingJob {
 pub(super) struct Agenda {
     pub(super) courses: Courses,
     starting_empty: Vec<Base>,
+    order: Order,
+    /// The services that were down at the start.
+    dead: Peers,
     /// The only wave to carry out.
     wave: Option<usize>,
     pub(super) is_back: bool,
@@ -68,10 +72,10 @@ impl Standing {
         self.course.waves.get(self.point.done).copied()
     }
 
-    /// The wave of the latest change that is done or half done.
-    fn latest_wave(&self) -> Option<usize> {
+    /// The index of the latest change that is done or half done.
+    fn latest_change(&self) -> Option<usize> {
         let begun = self.point.done + usize::from(self.point.is_joined);
-        self.course.waves[..begun].last().copied()
+        begun.checked_sub(1)
     }
 
     /// The row before each remaining change that adds a service.
@@ -86,7 +90,7 @@ impl Standing {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Change {
     wave: usize,
-    base: Base,
+    turn: Turn,
 }
 
 /// The services that a mapping names for a base.
@@ -122,6 +126,8 @@ impl Agenda {
         let mut agenda = Self {
             courses,
             starting_empty,
+            order: Order::ByDanger,
+            dead: state.services.dead.clone(),
             wave: options.wave.map(|wave| if options.back { waves - 1 - wave } else { wave }),
             is_back: options.back,
             is_settling: options.settle,
@@ -134,10 +140,12 @@ impl Agenda {
     }
 
     /// The agenda for a whole plan that has not begun.
-    pub(super) fn whole(courses: Courses) -> Self {
+    pub(super) fn whole(courses: Courses, order: Order, dead: Peers) -> Self {
         Self {
             starting_empty: courses.plan().starting_empty().collect(),
             courses,
+            order,
+            dead,
             wave: None,
             is_back: false,
             is_settling: false,
@@ -189,6 +197,17 @@ impl Agenda {
         self.bases().filter(|&base| self.standing(&state.own.mapping, base).is_none()).collect()
     }
 
+    /// The bases that have fewer replicas up than the plan or their row gives them, ascending.
+    pub(super) fn under_replicated(&self, mapping: &PrefixMapping, down: &Peers) -> Vec<Base> {
+        let mut wanted: Vec<usize> = mapping.iter().map(|(_, row)| row.len()).collect();
+        for Standing { base, course, .. } in self.standings(mapping) {
+            wanted[base.index()] = course.last().len();
+        }
+        let count_up =
+            |base| mapping.services_of(base).filter(|name| !down.contains(*name)).count();
+        mapping.digits().bases().filter(|&base| count_up(base) < wanted[base.index()]).collect()
+    }
+
     /// Whether any base has left its first row.
     fn has_begun(&self, mapping: &PrefixMapping) -> bool {
         self.standings(mapping).any(|standing| standing.row != standing.course.rows[0])
@@ -212,48 +231,70 @@ impl Agenda {
     pub(super) fn changes(&self, mapping: &PrefixMapping) -> Vec<PendingJob> {
         let mut changes = Vec::new();
         for standing in self.standings(mapping) {
-            changes.extend(self.open(&standing));
+            for job in self.open(&standing) {
+                let index = job.goal - 1;
+                // Clients of a half-changed base can get errors, so it comes first in its wave.
+                let is_new = !standing.point.is_joined || index > standing.point.done;
+                let Change { wave, turn } = self.change(&standing, index, self.order);
+                changes.push(((wave, is_new, turn), job));
+            }
         }
-        changes.sort_by_key(|job| job.wave);
-        changes
+        changes.sort_by_key(|(place, _)| *place);
+        changes.into_iter().map(|(_, job)| job).collect()
+    }
+
+    /// The change of a base with this index in its course.
+    fn change(&self, standing: &Standing, index: usize, order: Order) -> Change {
+        let Standing { base, course, .. } = standing;
+        Change {
+            wave: course.waves[index],
+            turn: order.turn(*base, &course.rows[index], &self.dead),
+        }
     }
 
     /// All jobs in their order. An interrupted run leaves up to `recent` bases half changed, next
     /// to the first open change. They are checked first, and the other finished bases last.
     pub(super) fn jobs(&self, mapping: &PrefixMapping, recent: usize) -> VecDeque<PendingJob> {
-        let checks = self.checks(mapping);
-        let (first_checks, last_checks) = checks.split_at(recent.min(checks.len()));
-        let mut jobs = VecDeque::new();
-        jobs.extend(first_checks);
+        // Nothing shows the order of the interrupted run.
+        let [by_danger, by_number] = Order::ALL.map(|order| self.bases_to_check(mapping, order));
+        let mut latest: BTreeSet<Base> = by_number.into_iter().take(recent).collect();
+        latest.extend(by_danger.iter().take(recent));
+
+        let checks = by_danger.into_iter().map(|base| PendingJob { base, goal: 0, wave: None });
+        let (mut jobs, last_checks): (VecDeque<_>, VecDeque<_>) =
+            checks.partition(|job| latest.contains(&job.base));
         jobs.extend(self.changes(mapping));
         jobs.extend(last_checks);
         jobs
     }
 
-    /// The jobs that only check the replicas of a base, with the latest wave first. In a wave, the
-    /// bases descend, or ascend in a rollback.
-    fn checks(&self, mapping: &PrefixMapping) -> Vec<PendingJob> {
+    /// The bases whose replicas only need a check, with the latest wave first. In a wave, the turns
+    /// descend, or ascend in a rollback.
+    fn bases_to_check(&self, mapping: &PrefixMapping, order: Order) -> Vec<Base> {
         let mut changes: Vec<Change> = self
             .standings(mapping)
-            .filter_map(|standing| self.change_to_check(&standing))
+            .filter_map(|standing| self.change_to_check(&standing, order))
             .collect();
+        changes.sort_unstable();
         if !self.is_back {
             changes.reverse();
         }
         changes.sort_by_key(|change| Reverse(change.wave));
-        changes.iter().map(|change| PendingJob { base: change.base, goal: 0, wave: None }).collect()
+        changes.iter().map(|change| change.turn.base).collect()
     }
 
     /// The latest change of a base that its replicas may have only in part. `None` if the mapping
     /// shows a half-done change, since that change has a job of its own.
-    fn change_to_check(&self, standing: &Standing) -> Option<Change> {
+    fn change_to_check(&self, standing: &Standing, order: Order) -> Option<Change> {
         let Standing { base, course, point, .. } = standing;
         if point.is_joined {
             return None;
         }
         let waves = if self.is_settling { &course.waves[..] } else { &course.waves[..point.done] };
-        let wave = waves.iter().copied().rfind(|&wave| self.covers(wave))?;
-        Some(Change { wave, base: *base })
+        let index = waves.iter().rposition(|&wave| self.covers(wave))?;
+        // A rollback follows a run that has made this change in the other direction.
+        let first_row = &course.rows[index + usize::from(self.is_back)];
+        Some(Change { wave: waves[index], turn: order.turn(*base, first_row, &self.dead) })
     }
 
     /// The rows of all missing bases. meta0 accepts no link while others are missing.
@@ -286,13 +327,13 @@ impl Agenda {
     }
 
     /// The links to announce again, since an earlier run may have stopped before announcing them.
-    /// They include the last base that each service received.
+    /// They include the last base that each service received, in either order.
     pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<NewRow> {
         let mut links = Vec::new();
         let mut last_received = BTreeMap::new();
         for standing in self.standings(mapping) {
-            let Some(wave) = standing.latest_wave() else { continue };
-            let Standing { base, row, course, .. } = standing;
+            let Some(index) = standing.latest_change() else { continue };
+            let Standing { base, ref row, ref course, .. } = standing;
             if self.kind(base) == Kind::Return {
                 // Nothing may make the old services join before the others have left.
                 let old = course.rows[0].clone();
@@ -300,13 +341,19 @@ impl Agenda {
                 links.push(NewRow { base, old, new: Peers::new(), old_master });
                 continue;
             }
-            let change = Change { wave, base };
-            for receiver in &row - &course.rows[0] {
-                let last = last_received.entry(receiver).or_insert(change);
-                *last = change.max(*last);
+            let changes = Order::ALL.map(|order| self.change(&standing, index, order));
+            for receiver in row - &course.rows[0] {
+                let latest = last_received.entry(receiver).or_insert(changes);
+                for (last, change) in latest.iter_mut().zip(changes) {
+                    *last = change.max(*last);
+                }
             }
         }
-        for (receiver, Change { base, .. }) in last_received {
+        let mut received = BTreeSet::new();
+        for (receiver, latest) in last_received {
+            received.extend(latest.map(|change| (receiver.clone(), change.turn.base)));
+        }
+        for (receiver, base) in received {
             let new = row_in(mapping, base);
             let mut old = new.clone();
             old.remove(&receiver);

@@ -289,5 +289,9 @@ fn report(state: &mut State, agenda: &Agenda, changes: &[PendingJob]) -> RunRepo
             None => {}
         }
     }
+    let mapping = &state.own.mapping;
+    report.down_in_mapping = state.silent();
+    report.down_in_mapping.retain(|service| mapping.managed_bases(service).next().is_some());
+    report.under_replicated = agenda.under_replicated(mapping, &report.down_in_mapping);
     with_outcomes(report, state)
 }

@@ -3,6 +3,7 @@
 mod agenda;
 mod batches;
 mod ideal;
+mod order;
 mod queue;
 mod steps;
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::agenda::Agenda;
 use super::batches;
 use super::ideal::IdealNamespace;
+use super::order::Order;
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError};
@@ -69,7 +70,7 @@ impl Plan {
         topology: &'a Topology,
         namespace: &str,
     ) -> Result<impl Iterator<Item = Step> + use<'a>, ApplyError> {
-        self.rehearse(mapping, topology, Some(topology), percent_encode(namespace))
+        self.rehearse(mapping, topology, Some(topology), Order::ByDanger, percent_encode(namespace))
     }
 
     /// Checks that the steps in a plan file are those of [`Plan::steps`] for a mapping and the
@@ -77,7 +78,8 @@ impl Plan {
     ///
     /// Steps depend on which services are up. After a change, write new ones with
     /// [`Plan::write_json_with_steps`]. The steps of a run that doesn't know the
-    /// [sites](RunOptions::sites) are accepted too.
+    /// [sites](RunOptions::sites) are accepted too, and so are steps that take the bases of a wave by
+    /// their numbers.
     ///
     /// `text` must be accepted by [`Plan::from_json`]. If it ends without steps, it is not read again.
     ///
@@ -116,16 +118,19 @@ impl Plan {
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Result<usize, PlanFileError> {
-        let compare = |sites| {
-            Self::compare_steps(text.as_ref(), |name| self.rehearse(mapping, topology, sites, name))
+        let compare = |sites, order| {
+            Self::compare_steps(text.as_ref(), |name| {
+                self.rehearse(mapping, topology, sites, order, name)
+            })
         };
-        let with_sites = compare(Some(topology));
-        if with_sites.is_err()
-            && let Ok(steps) = compare(None)
-        {
-            return Ok(steps);
-        }
-        with_sites
+        compare(Some(topology), Order::ByDanger).or_else(|error| {
+            let others = [
+                (Some(topology), Order::ByNumber),
+                (None, Order::ByDanger),
+                (None, Order::ByNumber),
+            ];
+            others.into_iter().find_map(|(sites, order)| compare(sites, order).ok()).ok_or(error)
+        })
     }
 
     /// `namespace` is percent-encoded.
@@ -134,6 +139,7 @@ impl Plan {
         mapping: &PrefixMapping,
         topology: &Topology,
         sites: Option<&Topology>,
+        order: Order,
         namespace: String,
     ) -> Result<Rehearsal, ApplyError> {
         let left_out = self.bases_without_steps(mapping, topology)?;
@@ -141,7 +147,7 @@ impl Plan {
         let down = self.down_in(&mapping, topology);
         let plan = self.clone().starting_on(&mapping, topology);
         let courses = Courses::starting_at(plan, mapping.clone()).with_senders(&down, sites);
-        let mut agenda = Agenda::whole(courses);
+        let mut agenda = Agenda::whole(courses, order, down.clone());
         agenda.left_out = left_out.into_iter().map(|(base, _)| base).collect();
         Ok(Rehearsal::new(agenda, &RunOptions::new(""), namespace, mapping, down))
     }

@@ -21,7 +21,9 @@ use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
 use crate::system::terminal::wrap;
 use crate::text::note::{LAST_COPIES, Note, to_text};
-use crate::text::words::{agree, escaped, first_bases, grouped, if_any, plural, some_bases};
+use crate::text::words::{
+    agree, escaped, first_bases, first_names, grouped, if_any, plural, repeated_option, some_bases,
+};
 
 /// The requests that a dry run prints by default.
 const CHANGING: [StepKind; 5] =
@@ -277,13 +279,19 @@ impl Reporter<'_> {
         let foreign = if_any(preview.foreign.len(), |count| {
             format!("; {} left out", agree(count, "base is", "bases are"))
         });
+        let short = if_any(report.under_replicated.len(), |count| {
+            format!("; {} under-replicated", agree(count, "base is", "bases are"))
+        });
         let next = if verdict == Verdict::OPEN { ". The same command continues" } else { "" };
         let newer = newer_clause(report);
-        let head = format!("{verdict}: {done} in {}{newer}{stuck}{foreign}{next}\n", rounded(time));
+        let head =
+            format!("{verdict}: {done} in {}{newer}{short}{stuck}{foreign}{next}\n", rounded(time));
 
         let problems = self.problems(preview, report).into_iter().map(Note::problem);
-        let mut result =
-            Report::new(COMMAND, verdict, head).notes(problems).notes(leftover_notes(report));
+        let mut result = Report::new(COMMAND, verdict, head)
+            .notes(problems)
+            .notes(under_replicated_note(report))
+            .notes(leftover_notes(report));
         result.earlier_notes = self.risks(preview);
         result.insists = true;
         result.print(&self.json(preview, Some(report)), self.args.report.format, false)
@@ -316,6 +324,28 @@ impl Reporter<'_> {
         notes.extend(unflushed_notes(self.namespace, report));
         notes
     }
+}
+
+/// The note about the bases that still lack a replica, since a service is down.
+fn under_replicated_note(report: &RunReport) -> Option<Note> {
+    let down = &report.down_in_mapping;
+    if down.is_empty() {
+        return None;
+    }
+    let text = some_bases(
+        &report.under_replicated,
+        "base is under-replicated",
+        "bases are under-replicated",
+    )?;
+    let are = agree(down.len(), "service is", "services are");
+    let mut note =
+        Note::new("under_replicated", text).because(format!("{are} down ({})", first_names(down)));
+    if report.stopped {
+        note = note.hint("if this plan is their repair, continue it now");
+    }
+    let options = repeated_option("--down", down);
+    let repair = format!("`meta0 rebalance {options} --plan NEW` plans their repair");
+    Some(note.hint(repair).warning())
 }
 
 /// The note that a run gave up. If its checks found a fault of meta0, that is the likely cause.

@@ -1,0 +1,34 @@
+//! The order in which a run takes the changes of a plan.
+
+use crate::cluster::Base;
+use crate::plan::Peers;
+
+/// The order of the bases within a wave.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Order {
+    /// The bases with the fewest replicas up come first.
+    ByDanger,
+    /// The order of runs and stored steps up to 0.7.0, and of a run that has begun before a service died.
+    ByNumber,
+}
+
+impl Order {
+    /// The orders that an earlier run may have had.
+    pub(super) const ALL: [Self; 2] = [Self::ByDanger, Self::ByNumber];
+
+    /// The turn of a base that has this row before its change, while the `dead` services are down.
+    pub(super) fn turn(self, base: Base, row: &Peers, dead: &Peers) -> Turn {
+        let replicas_up = match self {
+            Self::ByDanger => row.difference(dead).count(),
+            Self::ByNumber => 0,
+        };
+        Turn { replicas_up, base }
+    }
+}
+
+/// The place of a base in its wave. The latest is the greatest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Turn {
+    replicas_up: usize,
+    pub(super) base: Base,
+}
