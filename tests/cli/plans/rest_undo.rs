@@ -154,3 +154,15 @@ fn a_plan_is_done_whatever_happens_elsewhere_later() {
     let status = run(&folder, "plan status p.json --mapping later.json");
     assert_eq!((&status["verdict"], &status["elsewhere_changed"]), (&json!("done"), &json!(true)));
 }
+
+#[test]
+fn a_plan_whose_journal_is_unreadable_is_not_replaced() {
+    let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &["a:1", "b:1"], "");
+    let plan = fs::read(folder.path().join("p.json")).unwrap();
+    // Not even root can read a folder as a file.
+    fs::create_dir(folder.path().join("p.json.journal")).unwrap();
+    let command = format!("rebalance --mapping m.json --services s.json --plan p.json {RULES}");
+    let text = complaint(meta0(&command).current_dir(&folder), 2);
+    assert!(text.contains("p.json.journal"), "{text}");
+    assert_eq!(fs::read(folder.path().join("p.json")).unwrap(), plan);
+}

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, Read, Seek, Write};
+use std::io::{self, ErrorKind, Read, Seek, Write};
 use std::iter;
 use std::path::{Path, PathBuf};
 
@@ -191,7 +191,13 @@ pub(super) fn replaced_plan_note(plan: &Output) -> Option<Note> {
 fn journal_note(plan: &Path, hint_start: &str) -> Option<Note> {
     // The journal beside the file itself comes first.
     for journal in journal_paths(plan).iter().rev() {
-        let Some(state) = unfinished_state(journal, plan) else { continue };
+        let state = match unfinished_state(journal, plan) {
+            Ok(Some(state)) => state,
+            Ok(None) => continue,
+            Err(error) if is_absent(&error) => continue,
+            // On Windows, the lock of a live run causes an error too.
+            Err(error) => return Some(unreadable_note(journal, plan, &error, hint_start)),
+        };
         let text =
             format!("{}: this plan {state}, and some bases may be half changed", plan.display());
         let settle = format!("`meta0 plan run {} --settle`", quoted_path(plan));
@@ -204,23 +210,39 @@ fn journal_note(plan: &Path, hint_start: &str) -> Option<Note> {
     None
 }
 
+/// Whether an error shows that a file doesn't exist.
+fn is_absent(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::InvalidFilename
+    )
+}
+
+/// The note for a plan whose state is unknown.
+fn unreadable_note(journal: &Path, plan: &Path, error: &io::Error, hint_start: &str) -> Note {
+    let text = format!("{}: this plan may be running or interrupted", plan.display());
+    let reason = format!("can't compare it with {}: {error}", journal.display());
+    let hint = format!("{hint_start}wait for the end of its run, or make both files readable");
+    Note::with_hint("interrupted", text, hint).because(reason)
+}
+
 /// The state of a plan in words, if this journal belongs to the plan and shows an unfinished run.
-fn unfinished_state(journal: &Path, plan: &Path) -> Option<String> {
-    let text = fs::read_to_string(journal).ok()?;
+fn unfinished_state(journal: &Path, plan: &Path) -> io::Result<Option<String>> {
+    let text = fs::read_to_string(journal)?;
     let mut lines = text.lines();
-    let (format, plan_digest) = lines.next()?.split_once(' ')?;
-    if plan_digest != digest(plan).ok()? {
-        return None;
+    let header = lines.next().and_then(|line| line.split_once(' '));
+    let Some((format, plan_digest)) = header else { return Ok(None) };
+    if plan_digest != digest(plan)? {
+        return Ok(None);
     }
-    match format {
-        FORMAT if lines.next()? == BEGUN => Some("is running or was interrupted".to_owned()),
+    Ok(match format {
+        FORMAT if lines.next() == Some(BEGUN) => Some("is running or was interrupted".to_owned()),
         OLD_FORMAT => {
-            let plan_json = fs::read(plan).ok()?;
-            let wave = interrupted_wave(&plan_json, lines)?;
-            Some(format!("was interrupted in wave {}", wave + 1))
+            let wave = interrupted_wave(&fs::read(plan)?, lines);
+            wave.map(|wave| format!("was interrupted in wave {}", wave + 1))
         }
         _ => None,
-    }
+    })
 }
 
 /// The waves of the steps in a plan file.
