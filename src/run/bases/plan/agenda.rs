@@ -327,8 +327,8 @@ impl Agenda {
     }
 
     /// The links to announce again, since an earlier run may have stopped before announcing them.
-    /// They include the last base that each service received, in either order.
-    pub(super) fn last_links(&self, mapping: &PrefixMapping) -> Vec<NewRow> {
+    /// They include the last base that each service received, if that run had this order.
+    pub(super) fn last_links(&self, mapping: &PrefixMapping, order: Order) -> Vec<NewRow> {
         let mut links = Vec::new();
         let mut last_received = BTreeMap::new();
         for standing in self.standings(mapping) {
@@ -341,19 +341,14 @@ impl Agenda {
                 links.push(NewRow { base, old, new: Peers::new(), old_master });
                 continue;
             }
-            let changes = Order::ALL.map(|order| self.change(&standing, index, order));
+            let change = self.change(&standing, index, order);
             for receiver in row - &course.rows[0] {
-                let latest = last_received.entry(receiver).or_insert(changes);
-                for (last, change) in latest.iter_mut().zip(changes) {
-                    *last = change.max(*last);
-                }
+                let last = last_received.entry(receiver).or_insert(change);
+                *last = change.max(*last);
             }
         }
-        let mut received = BTreeSet::new();
-        for (receiver, latest) in last_received {
-            received.extend(latest.map(|change| (receiver.clone(), change.turn.base)));
-        }
-        for (receiver, base) in received {
+        for (receiver, change) in last_received {
+            let base = change.turn.base;
             let new = row_in(mapping, base);
             let mut old = new.clone();
             old.remove(&receiver);

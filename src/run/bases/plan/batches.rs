@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::agenda::{Agenda, PendingJob};
+use super::order::Order;
 use super::queue::Queue;
 use crate::cluster::Base;
 use crate::plan::Peers;
@@ -69,8 +70,13 @@ async fn complete_earlier_link(handle: &Handle, agenda: &Agenda) -> Result<(), H
         handle.sleep(LINK_TIME.saturating_sub(handle.now())).await;
         meta0::list(handle).await?;
     }
-    let rows = handle.with(|state| agenda.last_links(&state.own.mapping));
-    link::announce(handle, &rows).await;
+    let [by_danger, by_number] =
+        handle.with(|state| Order::ALL.map(|order| agenda.last_links(&state.own.mapping, order)));
+    link::announce(handle, &by_danger).await;
+    // A service loads its prefixes only if it is asked for a base that it doesn't know.
+    if by_number.iter().zip(&by_danger).any(|(one, other)| one.base != other.base) {
+        link::announce(handle, &by_number).await;
+    }
     Ok(())
 }
 
