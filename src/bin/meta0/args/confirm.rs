@@ -11,7 +11,7 @@ use meta0::{Base, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Topolog
 use crate::cluster::locations::level_remedy;
 use crate::cluster::topology::has_level;
 use crate::failure::Failure;
-use crate::live::running::SETTLE;
+use crate::live::running::{SETTLE, STOP_FOR_REPAIR};
 use crate::text::note::Note;
 
 /// Where users find the digits of a namespace.
@@ -212,6 +212,8 @@ impl Inspector<'_> {
                 // A half-changed base has one replica more.
                 if *replicas == usize::from(default) + 1 && bases < all {
                     note = note.hint(format!("if a run is under way or was interrupted, {SETTLE}"));
+                    note =
+                        note.hint(format!("if a service is down, don't wait: {STOP_FOR_REPAIR}"));
                 }
                 note.hint(format!(
                     "use --replicas {replicas} to keep this, or --replicas {default} to change it"

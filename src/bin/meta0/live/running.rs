@@ -2,9 +2,11 @@
 
 use std::path::Path;
 
-use meta0::PrefixMapping;
+use meta0::Service;
 use meta0::run::{RunMark, RunReport};
 
+use crate::cluster::topology::find_service;
+use crate::input::Placement;
 use crate::live::{Namespace, unix_time};
 use crate::text::note::Note;
 use crate::text::words::{agree, quoted_path};
@@ -13,15 +15,29 @@ use crate::text::words::{agree, quoted_path};
 pub(crate) const SETTLE: &str =
     "wait for that run, or finish these bases with `meta0 plan run PLAN --settle`";
 
-/// A note about the mark of a run.
-pub(crate) fn mark_note(mark: &RunMark) -> Note {
+/// What to do about a run, if a repair can't wait for its end.
+pub(crate) const STOP_FOR_REPAIR: &str = "unless that run is the repair, stop it with Ctrl-C or \
+    SIGTERM, and remove its line from cron. Then plan the repair from the new mapping";
+
+/// A note about the mark of a run. `needs_repair` says whether a service with replicas is down.
+pub(crate) fn mark_note(mark: &RunMark, needs_repair: bool) -> Note {
     let plan = quoted_path(Path::new(&mark.plan));
-    let settle = format!("`meta0 plan run {plan} --settle` on {} finishes them", mark.machine);
+    let mut settle = format!("`meta0 plan run {plan} --settle` on {} finishes them", mark.machine);
+    if needs_repair {
+        // A base with a peer that is down can't settle.
+        settle.insert_str(0, "after the repair, ");
+    }
     if mark.is_running(unix_time()) {
-        Note::with_hint("running", format!("a run is under way: {mark}"), "wait for its end")
+        let first = if needs_repair {
+            format!("a service is down: {STOP_FOR_REPAIR}")
+        } else {
+            "wait for its end".to_owned()
+        };
+        Note::with_hint("running", format!("a run is under way: {mark}"), first)
             .hint(format!("if it was killed and left half-changed bases, {settle}"))
     } else {
         Note::new("interrupted", format!("a run was interrupted: {mark}"))
+            .hints(needs_repair.then_some("a service is down: first carry out its repair"))
             .hint(format!("some bases may be half changed: {settle}"))
             .hint("the next run of any plan clears this note")
     }
@@ -31,11 +47,13 @@ pub(crate) fn mark_note(mark: &RunMark) -> Note {
 /// most, as half-changed ones do.
 pub(crate) fn run_note(
     mark: Option<&RunMark>,
-    mapping: &PrefixMapping,
+    (mapping, topology): Placement<'_>,
     replicas: u16,
 ) -> Option<Note> {
+    let is_up = |name| find_service(topology, name).is_some_and(Service::is_up);
+    let needs_repair = !mapping.names().all(is_up);
     if let Some(mark) = mark {
-        return Some(mark_note(mark));
+        return Some(mark_note(mark, needs_repair));
     }
     let bases_with = |size| mapping.iter().filter(|(_, row)| row.len() == size).count();
     let usual_bases = bases_with(usize::from(replicas));
@@ -45,7 +63,12 @@ pub(crate) fn run_note(
     }
     let subject = agree(larger_bases, "base has", "bases have");
     let text = format!("{subject} one replica more, as when a run is under way or was interrupted");
-    Some(Note::with_hint("half_changed", text, format!("if so, {SETTLE}")))
+    let hint = if needs_repair {
+        format!("a service is down: {STOP_FOR_REPAIR}")
+    } else {
+        format!("if so, {SETTLE}")
+    };
+    Some(Note::with_hint("half_changed", text, hint))
 }
 
 /// A note for each proxy that doesn't answer.

@@ -139,7 +139,8 @@ impl<'a> PlanContext<'a> {
         let mapping = &self.setup.mapping;
         let mut assessment = Assessment::of_plan(command, review, mapping, rule_args);
         if self.mark.is_some() || safety.check_before.count(BreachKind::Excess) > 0 {
-            assessment.run = run_note(self.mark.as_ref(), mapping, options.get_rules().replicas());
+            assessment.run =
+                run_note(self.mark.as_ref(), (mapping, topology), options.get_rules().replicas());
         }
         // A replacement of only the old services has no certificate, but a verification counts its
         // bound.

@@ -306,7 +306,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
         stale_meta0: &meta0.stale_meta0,
         down_meta0: &meta0.down_meta0,
         proxies,
-        run: run_note(meta0.mark.as_ref(), mapping, rules.replicas()),
+        run: run_note(meta0.mark.as_ref(), (mapping, topology), rules.replicas()),
         ..Assessment::of_mapping("check", review, subject, rule_args)
     };
     args.publish(&assessment, is_running)

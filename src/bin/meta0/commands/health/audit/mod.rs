@@ -197,7 +197,7 @@ impl<'a> Survey<'a> {
             findings.retain(|note| note.about != "stray");
         }
 
-        let run = mark.as_ref().map(mark_note);
+        let run = mark.as_ref().map(|mark| mark_note(mark, !down.is_empty()));
         Self {
             namespace: &namespace.name,
             audit,

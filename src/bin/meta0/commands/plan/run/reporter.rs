@@ -12,7 +12,7 @@ use super::{COMMAND, RunArgs};
 use crate::args::Format;
 use crate::commands::plan::NEW_PLAN;
 use crate::failure::Failure;
-use crate::live::running::{conf_note, mark_note, unflushed_notes};
+use crate::live::running::{STOP_FOR_REPAIR, conf_note, mark_note, unflushed_notes};
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::live::{
     Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes, unread_note,
@@ -67,7 +67,11 @@ impl Reporter<'_> {
             RunError::Proxy { proxy, message } => self.proxy_refusal(*proxy, message),
             RunError::Running { mark } => {
                 let expires = "the mark of a killed run expires after 5 minutes";
-                nothing_changed(error).hints(mark_note(mark).hint(expires).hints)
+                // The conscience can list a dead service as up for minutes.
+                let repair = format!("if a service is down, don't wait: {STOP_FOR_REPAIR}");
+                nothing_changed(error)
+                    .hint(repair)
+                    .hints(mark_note(mark, false).hint(expires).hints)
             }
             RunError::OtherDigits { namespace: digits, .. } => {
                 nothing_changed(error).hint(format!("make a new plan with --digits {digits}"))
@@ -180,7 +184,7 @@ impl Reporter<'_> {
                 if mark.is_same_plan(&self.mark) {
                     return None;
                 }
-                mark_note(mark)
+                mark_note(mark, !preview.down.is_empty())
             }
             _ => Note::new(field, text),
         };
@@ -318,7 +322,8 @@ impl Reporter<'_> {
         let half_changed = report.stuck.iter().filter(|stuck| stuck.half_changed);
         let bases: Vec<_> = half_changed.map(|stuck| stuck.base).collect();
         if let Some(text) = some_bases(&bases, "base is half changed", "bases are half changed") {
-            let hint = "keep the plan file: only a run of this plan finishes these bases";
+            let hint =
+                "keep the plan file: a repeat finishes these bases. After a new plan, add --settle";
             notes.push(Note::with_hint("half_changed", text, hint));
         }
         notes.extend(unflushed_notes(self.namespace, report));
