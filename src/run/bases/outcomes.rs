@@ -23,6 +23,7 @@ pub(super) fn record(handle: &Handle, base: Base, outcome: Option<Outcome>) {
         }
         for (service, table) in std::mem::take(&mut outcome.newer) {
             state.report.newer_copies.entry(service).or_default().insert(base, table);
+            state.report.has_failed_database = true;
         }
         store(&mut state.own.jobs, base, outcome);
     });

@@ -145,9 +145,9 @@ fn record(state: &mut State, handled: Option<Handled>, now: Duration) {
         outcome if !outcome.is_problem() => state.count_failure(None, "containers", now),
         _ => {}
     }
+    state.report.has_failed_database |= handled.is_problem() || !handled.newer_copies.is_empty();
     if handled.is_problem() {
         state.report.left += 1;
-        state.report.has_failed_container = true;
     } else {
         state.report.done += 1;
     }

@@ -84,14 +84,15 @@ pub struct RunReport {
     /// ID of the service that the caller has named by its address.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unlisted: BTreeMap<String, usize>,
-    /// Whether a container has had a [problem](crate::meta2::Handled::is_problem).
+    /// Whether a container has had a [problem](crate::meta2::Handled::is_problem), or a database may
+    /// have lost writes.
     #[serde(skip)]
-    pub(in crate::run) has_failed_container: bool,
+    pub(in crate::run) has_failed_database: bool,
 }
 
 impl RunReport {
     /// Whether every base has its planned services, and every proxy knows them. Old copies can be
-    /// left.
+    /// left, but no [newer ones](Self::newer_copies).
     #[must_use]
     pub const fn is_complete(&self) -> bool {
         self.left == 0 && !self.stopped && !self.has_problems()
@@ -102,7 +103,7 @@ impl RunReport {
     #[must_use]
     pub const fn has_problems(&self) -> bool {
         self.failure.is_some()
-            || self.has_failed_container
+            || self.has_failed_database
             || !self.stuck.is_empty()
             || !self.unflushed.is_empty()
     }

@@ -5,7 +5,7 @@
 use std::fmt::Display;
 
 use meta0::Base;
-use meta0::run::Hindrance;
+use meta0::run::{Hindrance, RunReport};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -38,6 +38,12 @@ pub(super) struct Way {
     pub(super) ends_back: bool,
     /// Whether it removes the kept copies.
     pub(super) removes_kept: bool,
+}
+
+/// Whether a run has done all its work. A newer copy is a problem that no run can remove.
+pub(super) fn is_finished(report: &RunReport) -> bool {
+    let has_ended = report.left == 0 && !report.stopped && report.failure.is_none();
+    has_ended && report.stuck.is_empty() && report.unflushed.is_empty()
 }
 
 /// The name of a reason in a report, such as `kept`.

@@ -236,13 +236,13 @@ impl<'a> Operator<'a> {
             (Ok(report), removes_kept) => (report, removes_kept),
             (Err(error), _) => return fail("an undisturbed run fails", error),
         };
-        if report.stuck.is_empty() && !report.is_complete() {
+        if report.stuck.is_empty() && !judge::is_finished(&report) {
             return fail("an undisturbed run is not complete", format!("{report:?}"));
         }
-        if report.is_complete() && subjects.iter().any(|it| namespace.is_stale(it.base)) {
+        if judge::is_finished(&report) && subjects.iter().any(|it| namespace.is_stale(it.base)) {
             return fail("a meta0 is stale after a complete run", "");
         }
-        if report.is_complete() && report.old_copies.is_empty() {
+        if judge::is_finished(&report) && report.old_copies.is_empty() {
             subjects.iter().try_for_each(|it| judge::leaves_nothing(namespace, it.base))?;
         }
         // Services load missing bases by themselves, and those that a stale meta0 has hidden.

@@ -13,7 +13,7 @@ use proptest::sample::select;
 use serde_json::{Value, json};
 
 use super::draining::Runs;
-use super::examples::{mapping, options, player};
+use super::examples::{mapping, options, player, run};
 use super::judge::Verdict;
 use super::moment::Moment;
 use super::operator::CALM;
@@ -216,6 +216,14 @@ fn each_audit_keeps_a_newer_stray_file_and_names_both_versions() {
 fn a_repeated_move_keeps_the_newer_file_of_a_container() {
     let handled = Story::of_container(Loss::Older, Release::Master).assert_kept(Command::Replace);
     assert_eq!(handled["newer_copies"]["a:1"]["version"], 7);
+}
+
+#[test]
+fn a_run_that_finds_a_newer_file_is_not_complete() {
+    let mut story = Story::of_base(Loss::Older, Release::Master);
+    let report = run(&mut story.player, &options()).unwrap();
+    assert!(report.stuck.is_empty());
+    assert!(report.has_problems() && !report.is_complete());
 }
 
 #[test]

@@ -27,8 +27,8 @@ pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
 pub(crate) use self::stuck::{
-    FIND_RENAMED, GET_DATA_BACK, ONLY_FILE, RENAMED, REPAIRED, Stuck, leftover_notes, newer_clause,
-    newer_text, stuck_hints, stuck_notes, unread_note,
+    FIND_RENAMED, GET_DATA_BACK, ONLY_FILE, RENAMED, REPAIRED, SAVE_UNREAD, Stuck, leftover_notes,
+    newer_clause, newer_text, stuck_hints, stuck_notes, unread_note,
 };
 use crate::failure::Failure;
 use crate::text::words::escaped;

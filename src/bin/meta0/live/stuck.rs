@@ -70,16 +70,22 @@ pub(crate) const REPAIRED: &str = "Confirm that each database that is stuck as d
 
 /// How a database gets the data of a newer old copy. That copy stores its former peers, which must
 /// not be elected again.
-pub(crate) const GET_DATA_BACK: [&str; 5] = [
+pub(crate) const GET_DATA_BACK: [&str; 6] = [
+    "the next steps restore the old file, and clients then lose all writes since the old service \
+     left. To keep these writes instead, only save the old file",
     "to get the data back, copy the old file to NEW. Go on only if `sqlite3 NEW 'PRAGMA \
      integrity_check'` says ok",
-    "stop the present services of the database, and save each FILE: only these have the writes \
-     since the old service left",
+    "stop the present services of the database, and save each FILE: only these have the later \
+     writes",
     "give NEW the present peers: `sqlite3 NEW \"ATTACH 'FILE' AS live\" \"REPLACE INTO admin SELECT \
      * FROM live.admin WHERE k IN ('sys.peers','sys.meta0.kept')\"`",
     "copy NEW to FILE on each of these services, and start them",
     "when you need no kept copy any more, repeat the command with --remove-kept",
 ];
+
+/// What to do before a command removes the files of a service that has returned, on older releases.
+pub(crate) const SAVE_UNREAD: &str = "if the service returns, save its files first: up to OpenIO 7, \
+    they are removed unread, even if they have writes that the other files have lost";
 
 /// The evidence that an old copy is newer than its master.
 pub(crate) fn newer_text(database: impl Display, newer: &NewerTable) -> String {
@@ -305,7 +311,7 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
 }
 
 /// Notes about old copies that remain, renamed files, and slow copies.
-pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
+pub(crate) fn leftover_notes(report: &RunReport, removes_unread: bool) -> Vec<Note> {
     let mut notes = Vec::new();
     for (service, by_base) in &report.newer_copies {
         notes.extend(newer_note(service, by_base));
@@ -321,7 +327,7 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
         by_reason.entry(copies.reason).or_default().push(copies);
     }
     for (reason, copies) in by_reason {
-        notes.push(old_copies_note(reason, &copies));
+        notes.push(old_copies_note(reason, &copies, removes_unread));
     }
 
     // A base that is stuck for a slow copy has the same hint already.
@@ -347,11 +353,11 @@ fn newer_note(service: &str, by_base: &BTreeMap<Base, NewerTable>) -> Option<Not
     let text = format!("{service} keeps {files} ({})", first_bases(&bases));
     let others = if_any(bases.len() - 1, |_| "; --format json lists all".to_owned());
     let reason = newer_text(first.first_prefix(), table) + &others;
-    Some(Note::new("newer_copies", text).because(reason).hints(GET_DATA_BACK).warning())
+    Some(Note::new("newer_copies", text).because(reason).hints(GET_DATA_BACK).problem())
 }
 
 /// The note about all old copies that stay for one reason.
-fn old_copies_note(reason: Retention, old_copies: &[&OldCopies]) -> Note {
+fn old_copies_note(reason: Retention, old_copies: &[&OldCopies], removes_unread: bool) -> Note {
     let count: usize = old_copies.iter().map(|copies| copies.bases.len()).sum();
     let subject = agree(count, "old copy stays", "old copies stay");
     let services = first_names(old_copies.iter().map(|copies| &copies.service));
@@ -369,13 +375,21 @@ fn old_copies_note(reason: Retention, old_copies: &[&OldCopies]) -> Note {
         ),
         _ => note
             .because("nothing can be removed from a service that is down")
-            .hint("if the service returns, the same command removes its old copies"),
+            .hints(removes_unread.then_some(SAVE_UNREAD))
+            .hint("if the service returns, `meta0 audit --repair` removes its old copies"),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_hint_to_save_unread_files_comes_before_the_hint_that_removes_them() {
+        let hints = |removes_unread| old_copies_note(Retention::Down, &[], removes_unread).hints;
+        assert_eq!(hints(true)[0].text, SAVE_UNREAD);
+        assert_eq!(hints(false).len(), 1);
+    }
 
     #[test]
     fn only_the_file_of_a_service_that_is_up_allows_the_repeat() {

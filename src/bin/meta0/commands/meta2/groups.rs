@@ -10,7 +10,7 @@ use meta0::run::Retention;
 
 use crate::input::volume::Volume;
 use crate::live::{
-    FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, Stuck, newer_text, stuck_hints,
+    FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, SAVE_UNREAD, Stuck, newer_text, stuck_hints,
 };
 use crate::text::note::Note;
 use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
@@ -137,6 +137,8 @@ pub(super) struct Groups {
     newer: Group,
     /// The service and the versions of the first of these copies.
     first_newer: Option<String>,
+    /// Whether old files are removed without a comparison.
+    pub(super) removes_unread: bool,
     pub(super) index_faults: BTreeSet<IndexFault>,
     /// The meta1 services that did not answer.
     pub(super) down_meta1: BTreeSet<String>,
@@ -238,7 +240,7 @@ impl Groups {
         let fact = format!("an old file is newer, and is kept: {}", self.first_newer.as_ref()?);
         let deleted =
             "if a container was deleted and created again, its old file has only deleted data";
-        Some(self.newer.note("newer_copies", fact).hint(deleted).hints(GET_DATA_BACK).warning())
+        Some(self.newer.note("newer_copies", fact).hint(deleted).hints(GET_DATA_BACK))
     }
 
     pub(super) fn renamed_notes(&self) -> impl Iterator<Item = Note> {
@@ -251,7 +253,12 @@ impl Groups {
     pub(super) fn old_copy_notes(&self) -> impl Iterator<Item = Note> {
         self.old_copies.iter().take(PROBLEMS).map(|(old_copy, group)| {
             let fact = format!("{} may still have an old file", old_copy.service);
-            group.note("old_copies", fact).hints(old_copy.hints())
+            let is_at_risk =
+                self.removes_unread && old_copy.reason == Retention::Down && !old_copy.is_deleted;
+            group
+                .note("old_copies", fact)
+                .hints(is_at_risk.then_some(SAVE_UNREAD))
+                .hints(old_copy.hints())
         })
     }
 

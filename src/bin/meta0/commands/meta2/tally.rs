@@ -165,6 +165,7 @@ impl<'a> Tally<'a> {
 
     /// Adds the notes and the numbers of a run that has ended.
     fn add_report(&mut self, report: RunReport, workload: &Workload) {
+        self.groups.removes_unread |= workload.removes_unread;
         self.groups.down_meta1.extend(report.down_in_directory.iter().cloned());
         self.other_problems.extend(unflushed_notes(self.namespace, &report));
         // A stopped run may not have reached the containers that name the service.
@@ -235,6 +236,7 @@ impl<'a> Tally<'a> {
             let hint = "correct this, and repeat the command";
             notes.push(Note::with_hint("failure", "the run gave up", hint).because(cause));
         }
+        notes.extend(self.groups.newer_note());
         notes.extend(self.groups.problem_notes());
         notes.extend_from_slice(&self.other_problems);
         notes
@@ -313,7 +315,6 @@ impl<'a> Tally<'a> {
         };
         let mut report = Report::new(self.command, verdict, self.head(verdict))
             .notes(problems.into_iter().map(Note::problem))
-            .notes(self.groups.newer_note())
             .notes(self.groups.renamed_notes())
             .notes(self.groups.old_copy_notes())
             .notes(self.advice);

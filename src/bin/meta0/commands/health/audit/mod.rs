@@ -315,7 +315,7 @@ impl<'a> Survey<'a> {
 
         let mut result = Report::new("audit", verdict, head)
             .notes(problems.into_iter().map(Note::problem))
-            .notes(leftover_notes(report))
+            .notes(leftover_notes(report, self.unread.is_some()))
             .notes([versions_note()]);
         result.earlier_notes.extend(self.unread.clone());
         result.print(&self.json(Some(report)), format, false)

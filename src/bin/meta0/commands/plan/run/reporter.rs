@@ -295,7 +295,7 @@ impl Reporter<'_> {
         let mut result = Report::new(COMMAND, verdict, head)
             .notes(problems)
             .notes(under_replicated_note(report))
-            .notes(leftover_notes(report));
+            .notes(leftover_notes(report, preview.removes_unread));
         result.earlier_notes = self.risks(preview);
         result.insists = true;
         result.print(&self.json(preview, Some(report)), self.args.report.format, false)
