@@ -40,6 +40,9 @@ pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 /// The property of a base that names the receiver of its latest copy.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 
+/// The property of a container that has the time of its creation.
+pub(crate) const CREATED_KEY: &str = "sys.m2.ctime";
+
 /// The start of the properties that runs store in the reference of a container. OpenIO deletes the
 /// properties `meta2.*` with the container.
 pub(crate) const MARK_PREFIX: &str = "meta2.meta0.";

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::event::ContainerOutcome as Outcome;
+use crate::proxy::CREATED_KEY;
 use crate::run::times::SHARDING_TIME;
 
 pub(super) type System = BTreeMap<String, String>;
@@ -14,7 +15,7 @@ pub(super) fn is_initialized(system: &System) -> bool {
 
 /// The time at which the container was created. It tells containers with the same name apart.
 pub(super) fn creation_time(system: &System) -> Option<String> {
-    system.get("sys.m2.ctime").cloned()
+    system.get(CREATED_KEY).cloned()
 }
 
 /// The outcome for a container whose sharding has not ended: a new master would abort the sharding.

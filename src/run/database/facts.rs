@@ -114,6 +114,8 @@ pub(in crate::run) enum Stray {
     /// Its versions show no write that the row lacks. Later writes to the row can hide such a write.
     Superseded,
     Newer(NewerTable),
+    /// It belongs to an earlier container with this name, which was deleted or has lost all its files.
+    Earlier,
     /// It was not read. Up to OpenIO 7, its service would join the election, or show nothing.
     Hidden,
     /// Its service has found it damaged, and has renamed it.

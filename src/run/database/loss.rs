@@ -52,13 +52,17 @@ impl Memory {
         self.current.extend(facts.replicas.keys().filter(|peer| facts.is_current(peer)).cloned());
     }
 
-    /// Records the stray files that are newer or renamed. The next look may not show this again.
+    /// Records the stray files that are to be kept, or renamed. The next look may not show this again.
     pub(in crate::run) fn watch_strays(&mut self, facts: &Facts) {
         for (service, stray) in &facts.strays {
             match stray {
                 Stray::Newer(table) => {
                     self.kept.insert(service.clone());
                     self.newer.insert(service.clone(), table.clone());
+                }
+                Stray::Earlier => {
+                    self.kept.insert(service.clone());
+                    self.earlier.insert(service.clone());
                 }
                 Stray::Renamed => _ = self.renamed_outside.insert(service.clone()),
                 Stray::Superseded | Stray::Hidden | Stray::Unknown(_) => {}

@@ -40,6 +40,8 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) kept: Peers,
     /// The stray files that were seen to be newer than the master, by service.
     pub(in crate::run) newer: BTreeMap<String, NewerTable>,
+    /// The services whose stray files belong to an earlier container with this name.
+    pub(in crate::run) earlier: Peers,
     /// For each service whose copy it has read: the lists of peers that the service had then, and
     /// those that were stored since. A service that goes silent returns with one of them.
     pub(in crate::run) lists: BTreeMap<String, BTreeSet<Peers>>,

@@ -92,6 +92,8 @@ pub(super) struct Outcome {
     pub(super) old_copies: Vec<(String, Retention)>,
     /// The old copies that are newer than the master, by service.
     pub(super) newer: BTreeMap<String, NewerTable>,
+    /// The services whose old copies belong to an earlier container with this name.
+    pub(super) earlier: Peers,
     /// The services that have renamed their files.
     pub(super) renamed: Peers,
     /// The peers of the last master that matched the row.
@@ -283,6 +285,7 @@ impl<D: Directory> Job<D> {
         // The word of the operator doesn't cover the damage that this job has found.
         self.is_repaired = false;
         self.outcome.newer.clone_from(&self.memory.newer);
+        self.outcome.earlier.clone_from(&self.memory.earlier);
         self.outcome.renamed = &self.memory.renamed | &self.memory.renamed_outside;
         let damage = result.as_ref().err().and_then(Damage::of);
         let is_checking = matches!(self.memory.damage, Some(Damage::Checking(_)));

@@ -6,8 +6,8 @@ use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{
-    Answer, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request,
-    names_in, version_in,
+    Answer, CREATED_KEY, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY,
+    Request, names_in, version_in,
 };
 use crate::run::database::{Fact, only};
 use crate::run::engine::{Handle, hanging};
@@ -57,6 +57,8 @@ pub(in crate::run) struct Properties {
     pub(in crate::run) receiver: Option<String>,
     /// Whether it takes no writes of clients. A deletion begins by freezing the container.
     pub(in crate::run) is_frozen: bool,
+    /// The time at which the container was created. A base and an empty file have none.
+    created: Option<String>,
     /// The number of writes to each table.
     versions: BTreeMap<String, u64>,
 }
@@ -78,12 +80,18 @@ impl Properties {
             kept: names(KEPT_KEY),
             receiver: system.get(RECEIVER_KEY).filter(|name| !name.is_empty()).cloned(),
             is_frozen: system.get("sys.status").is_some_and(|status| status != "0"),
+            created: system.get(CREATED_KEY).cloned(),
             versions,
         })
     }
 
     pub(super) fn writes(&self) -> u64 {
         self.versions.values().fold(0, |sum, version| sum.saturating_add(*version))
+    }
+
+    /// Whether the copies belong to two containers with the same name.
+    pub(super) fn is_of_other_container(&self, other: &Self) -> bool {
+        matches!((&self.created, &other.created), (Some(own), Some(other)) if own != other)
     }
 
     /// Whether no table has a higher version in the other copy.

@@ -106,8 +106,8 @@ impl<D: Directory> Job<D> {
     }
 
     async fn watch_strays(&mut self, facts: &Facts) -> Result<(), Hindrance> {
-        // A file is also newer if a client has just deleted its container, and created it again.
-        if facts.strays.values().any(|stray| matches!(stray, Stray::Newer(_))) {
+        // If a client has deleted the container during this job, its file must not be kept.
+        if facts.strays.values().any(|stray| matches!(stray, Stray::Newer(_) | Stray::Earlier)) {
             self.directory.refuse_deleted().await?;
         }
         self.memory.watch_strays(facts);

@@ -39,6 +39,10 @@ async fn compare(
     let stray = replicas.properties(service).await?;
     // The master is read last. Otherwise a copy that has just arrived could seem newer.
     let live = replicas.properties(master).await?;
+    // A new container starts its versions anew, so they can't be compared.
+    if stray.is_of_other_container(&live) {
+        return Ok(Stray::Earlier);
+    }
     // The table `admin` of a container has the properties of its clients. That of a base has no data.
     let is_container = matches!(replicas.id, DatabaseId::Container(_));
     let newer = stray.newer_tables(&live).filter(|newer| is_container || newer.table != "admin");

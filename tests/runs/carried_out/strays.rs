@@ -4,6 +4,8 @@
 //! service. Here `a` dies, and the other files lose writes. The [watch](super::watch) fails each
 //! request that destroys the last copy of a write.
 
+use std::time::Duration;
+
 use itertools::iproduct;
 use meta0::Base;
 use meta0::meta2::{Container, Maintenance, Operation};
@@ -21,7 +23,7 @@ use super::player::Player;
 use super::schedule::{Incident, legs};
 use super::stage::Stage;
 use crate::depth;
-use crate::namespace::{Damage, Id, Namespace, Release, Set, Settings};
+use crate::namespace::{Damage, Deletion, Id, Namespace, Release, Sequel, Set, Settings};
 
 /// The service `a`.
 const DEAD: Id = 0;
@@ -224,6 +226,23 @@ fn a_run_that_finds_a_newer_file_is_not_complete() {
     let report = run(&mut story.player, &options()).unwrap();
     assert!(report.stuck.is_empty());
     assert!(report.has_problems() && !report.is_complete());
+}
+
+#[test]
+fn the_file_of_an_earlier_container_is_kept_and_not_called_newer() {
+    let mut story = Story::of_container(Loss::Nothing, Release::Master);
+    let namespace = &mut story.player.stage.namespace;
+    let sequel = Sequel::Recreated(namespace.row(story.base));
+    namespace.reference(story.base).deletion =
+        Some(Deletion::Planned { requests: 0, takes: Duration::ZERO, sequel });
+    namespace.advance_deletions();
+
+    let handled = story.run(Command::Replace, &options());
+    assert_eq!(handled["earlier_copies"], json!(["a:1"]));
+    assert_eq!(handled["newer_copies"], Value::Null);
+    assert!(story.has_old_file());
+    story.run(Command::Replace, &options().remove_kept(true));
+    assert!(!story.has_old_file());
 }
 
 #[test]

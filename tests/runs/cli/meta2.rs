@@ -369,3 +369,30 @@ fn a_move_from_an_unknown_address_names_the_unlisted_services_of_the_containers(
     let text = lab.stdout(&command, 1);
     assert!(text.contains("--from a:1") && !text.contains("no container"), "{text}");
 }
+
+#[test]
+#[ignore = "waits for two minutes"]
+fn the_file_of_an_earlier_container_is_kept_without_an_alarm() {
+    for is_created_again in [true, false] {
+        let lab = Lab::new();
+        {
+            let mut namespace = lab.server.namespace();
+            let peer = namespace.id("a:1");
+            let mut file = namespace.file(base(1), peer).unwrap().clone();
+            file.users = 77;
+            if is_created_again {
+                let sequel = Sequel::Recreated(namespace.row(base(1)));
+                namespace.reference(base(1)).deletion =
+                    Some(Deletion::Planned { requests: 0, takes: Duration::ZERO, sequel });
+                namespace.advance_deletions();
+            }
+            let outsider = namespace.set(["d:1"]);
+            namespace.restore_files(base(1), outsider, &file);
+        }
+        let report =
+            lab.stdout(&format!("move --from d:1 {}", base(1).cid()), (!is_created_again).into());
+        assert_eq!(report.contains("earlier container"), is_created_again, "{report}");
+        assert_eq!(report.contains("lost writes"), !is_created_again, "{report}");
+        assert_eq!(lab.server.namespace().holders(base(1)).len(), 4);
+    }
+}

@@ -16,6 +16,7 @@ use super::directory::Prefix;
 use super::message::{Reply, Request};
 use super::meta0s::META0S;
 use super::set::{Id, Set};
+use super::writes::Writes;
 use super::{Namespace, PROXIES};
 
 /// The number of rdir services. In a request, their numbers follow those of the proxies.
@@ -37,8 +38,8 @@ pub(crate) struct Rdir {
 /// What meta1 has of a container beside its row.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Reference {
-    /// How often the container was created again. It stands for the time of its creation.
-    pub(super) creations: u32,
+    /// The acknowledged writes of each earlier container with this name.
+    pub(super) predecessors: Vec<Writes>,
     pub(crate) properties: BTreeMap<String, String>,
     pub(crate) has_second_sequence: bool,
     /// Whether the reference itself is gone.

@@ -85,14 +85,14 @@ impl Namespace {
         if sequel == Sequel::RolledBack {
             database.files_mut().for_each(|file| file.keys.retain(|(key, _)| key != STATUS));
         } else {
-            database.acknowledged = Writes::NONE;
+            let deleted = std::mem::replace(&mut database.acknowledged, Writes::NONE);
+            database.reference.predecessors.push(deleted);
             for service in row.iter() {
                 database.take_file(service);
                 database.forget(service);
             }
         }
         if let Sequel::Recreated(services) = sequel {
-            database.reference.creations += 1;
             (row, database.loaded) = (services, (0..Set::CAPACITY).collect());
         }
         if sequel != Sequel::Deleted && database.row.is_empty() {

@@ -70,7 +70,10 @@ impl Namespace {
             write!(system, r#""sys.peers":"{peers}","#).unwrap();
         }
         if self.settings.has_containers && !file.writes.is_empty() {
-            let created = self.databases[base].reference.creations;
+            // The number of containers before that of the file stands for the time of its creation.
+            let predecessors = self.databases[base].reference.predecessors.iter();
+            let created =
+                predecessors.take_while(|writes| (file.writes.clone() & writes).is_empty()).count();
             write!(system, r#""sys.m2.init":"1","sys.m2.ctime":"{created}","#).unwrap();
         }
         let (user, admin, users) = (user.join(","), file.admin, file.users);

@@ -54,6 +54,7 @@ pub(super) async fn visit(
         renamed: Vec::from_iter(subject.renamed),
         old_copies: subject.old_copies,
         newer_copies: subject.newer_copies,
+        earlier_copies: Vec::from_iter(subject.earlier_copies),
         index_failure: subject.index_failure.map(|failure| failure.to_string()),
         ..without_details(container, outcome?)
     })
@@ -81,6 +82,7 @@ fn without_details(container: &Container, outcome: Outcome) -> Handled {
         outcome,
         old_copies: BTreeMap::new(),
         newer_copies: BTreeMap::new(),
+        earlier_copies: Vec::new(),
         index_failure: None,
         restart: Vec::new(),
         renamed: Vec::new(),

@@ -253,6 +253,7 @@ impl Move<'_, '_> {
         let mut result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies.drain(..));
         self.subject.newer_copies.append(&mut result.newer);
+        self.subject.earlier_copies.append(&mut result.earlier);
         self.subject.renamed.append(&mut result.renamed);
         result
     }

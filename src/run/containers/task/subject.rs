@@ -26,6 +26,7 @@ pub(super) struct Subject<'a> {
     pub(super) id: ContainerId,
     pub(super) old_copies: BTreeMap<String, Retention>,
     pub(super) newer_copies: BTreeMap<String, NewerTable>,
+    pub(super) earlier_copies: Peers,
     pub(super) renamed: Peers,
     pub(super) index_failure: Option<Hindrance>,
 }
@@ -38,6 +39,7 @@ impl<'a> Subject<'a> {
             id,
             old_copies: BTreeMap::new(),
             newer_copies: BTreeMap::new(),
+            earlier_copies: Peers::new(),
             renamed: Peers::new(),
             index_failure: None,
         }

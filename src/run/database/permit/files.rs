@@ -104,7 +104,7 @@ fn check_not_newer(facts: &Facts, goal: &Goal<'_>, service: &str) -> Check<()> {
                 "the old file on {service} can't be compared with the master: {cause}"
             ),
         }),
-        Some(Stray::Newer(_) | Stray::Renamed) | None => {
+        Some(Stray::Newer(_) | Stray::Earlier | Stray::Renamed) | None => {
             Err(Hindrance::Kept { service: service.to_owned() })
         }
     }

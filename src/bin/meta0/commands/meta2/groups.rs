@@ -137,6 +137,8 @@ pub(super) struct Groups {
     newer: Group,
     /// The service and the versions of the first of these copies.
     first_newer: Option<String>,
+    /// The containers with an old copy of an earlier container, by the service of that copy.
+    earlier: BTreeMap<String, Group>,
     /// Whether old files are removed without a comparison.
     pub(super) removes_unread: bool,
     pub(super) index_faults: BTreeSet<IndexFault>,
@@ -184,7 +186,13 @@ impl Groups {
         for service in &handled.renamed {
             self.renamed.entry(service.clone()).or_default().add(handled);
         }
+        for service in &handled.earlier_copies {
+            self.earlier.entry(service.clone()).or_default().add(handled);
+        }
         for (service, reason) in &handled.old_copies {
+            if handled.earlier_copies.contains(service) {
+                continue;
+            }
             let is_deleted = handled.outcome == Outcome::Deleted;
             let old_copy = OldCopy { service: service.clone(), reason: *reason, is_deleted };
             self.old_copies.entry(old_copy).or_default().add(handled);
@@ -238,9 +246,16 @@ impl Groups {
 
     pub(super) fn newer_note(&self) -> Option<Note> {
         let fact = format!("an old file is newer, and is kept: {}", self.first_newer.as_ref()?);
-        let deleted =
-            "if a container was deleted and created again, its old file has only deleted data";
-        Some(self.newer.note("newer_copies", fact).hint(deleted).hints(GET_DATA_BACK))
+        Some(self.newer.note("newer_copies", fact).hints(GET_DATA_BACK))
+    }
+
+    pub(super) fn earlier_notes(&self) -> impl Iterator<Item = Note> {
+        self.earlier.iter().map(|(service, group)| {
+            let fact = format!("{service} keeps the file of an earlier container with this name");
+            let hint =
+                "if that container was deleted on purpose, repeat the command with --remove-kept";
+            group.note("earlier_copies", fact).hint(hint)
+        })
     }
 
     pub(super) fn renamed_notes(&self) -> impl Iterator<Item = Note> {

@@ -316,6 +316,7 @@ impl<'a> Tally<'a> {
         let mut report = Report::new(self.command, verdict, self.head(verdict))
             .notes(problems.into_iter().map(Note::problem))
             .notes(self.groups.renamed_notes())
+            .notes(self.groups.earlier_notes())
             .notes(self.groups.old_copy_notes())
             .notes(self.advice);
         report.earlier_notes = self.risks;
