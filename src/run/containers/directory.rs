@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use super::deletion::Deletion;
+use super::index::{self, Change};
 use super::reference::{self, DAMAGE};
-use super::state::{Containers, Handle, Known, SeenFiles};
+use super::state::{Arrival, Containers, Handle, Known, SeenFiles};
 use super::system::{creation_time, is_initialized};
 use crate::plan::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
@@ -164,6 +165,23 @@ impl Directory for InMeta1 {
         match self.deletion().detect().await? {
             Some(hindrance) => Err(hindrance),
             None => Ok(()),
+        }
+    }
+
+    /// After the removal, nothing would tell a later run that an entry is missing. The end of the move
+    /// repeats a request that fails here, and reports it.
+    async fn register(&self) {
+        let handle = self.handle();
+        let row = self.row();
+        let arrival =
+            self.known(|known| known.arrival.take_if(|arrival| !row.contains(&arrival.from)));
+        let Some(Arrival { from, services, entry }) = arrival else { return };
+        for service in services {
+            if index::is_expected(handle, &from, &service).await
+                && index::update(handle, &service, &entry, Change::Add).await.is_ok()
+            {
+                self.known(|known| known.indexed.insert(service));
+            }
         }
     }
 

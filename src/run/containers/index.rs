@@ -31,6 +31,17 @@ pub(super) async fn find(handle: &Handle, service: &str) -> Result<Vec<Index>, H
     }
 }
 
+/// Whether a container that moves between two services needs an entry. A namespace can do without
+/// indexes, but only the directory can show this.
+pub(super) async fn is_expected(handle: &Handle, from: &str, to: &str) -> bool {
+    for service in [from, to] {
+        if !find(handle, service).await.is_ok_and(|replicas| replicas.is_empty()) {
+            return true;
+        }
+    }
+    false
+}
+
 /// Reads the assignment. If that fails, the last assignment stays.
 async fn find_again(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
     let replicas = match handle.with(|state| state.own.indexes.get(service).cloned()) {

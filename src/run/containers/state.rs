@@ -9,7 +9,7 @@ use super::event::{Event, IndexFault};
 use super::services::Listed;
 use crate::cluster::{Base, Digits};
 use crate::plan::Peers;
-use crate::proxy::{ContainerId, Index, LinkedService};
+use crate::proxy::{ContainerId, Index, IndexEntry, LinkedService};
 use crate::run::engine;
 use crate::run::job::Files;
 use crate::run::report::{Damage, Hindrance};
@@ -121,6 +121,18 @@ pub(super) struct Known {
     pub(super) unchecked_links: BTreeMap<Peers, Peers>,
     /// The row after which the proxies were last flushed for this container.
     pub(super) flushed_row: Peers,
+    /// The entries that a move has to add before it removes its old file.
+    pub(super) arrival: Option<Arrival>,
+    /// The services whose indexes have got these entries.
+    pub(super) indexed: Peers,
+}
+
+/// A container that moves from one service into the indexes of others.
+#[derive(Debug, Clone)]
+pub(super) struct Arrival {
+    pub(super) from: String,
+    pub(super) services: Peers,
+    pub(super) entry: IndexEntry,
 }
 
 impl Containers {

@@ -50,6 +50,11 @@ pub(in crate::run) trait Directory: Send + Sync {
         async { Ok(()) }
     }
 
+    /// Called before the files of former peers are removed, so that the new peers can be found.
+    fn register(&self) -> impl Future<Output = ()> + Send {
+        async {}
+    }
+
     /// Called before a removal that is the last request of the job.
     fn release(&self) -> impl Future<Output = Result<(), Hindrance>> + Send {
         async { Ok(()) }

@@ -9,6 +9,7 @@ use crate::run::database::{
     is_starting_empty,
 };
 use crate::run::report::{Damage, Hindrance};
+use crate::run::times::ROW_AGE;
 
 impl<D: Directory> Job<D> {
     /// Looks at the database, and takes the next step.
@@ -69,6 +70,14 @@ impl<D: Directory> Job<D> {
             }
             self.remember(&facts, is_joined);
             let Step { actions, then } = self.decide(&mut facts);
+            if actions.iter().any(|action| matches!(action, Action::Remove(_))) {
+                let start = self.handle().own_time();
+                self.directory.register().await;
+                // A permit must not outlive the facts behind it.
+                if self.handle().own_time() >= start.saturating_add(ROW_AGE) {
+                    return Ok(AfterStep::Again);
+                }
+            }
             let is_last_removal =
                 matches!(actions[..], [Action::Remove(_)]) && matches!(then, Then::End(_));
             if is_last_removal && self.is_advancing() {

@@ -221,7 +221,7 @@ impl Operator<'_> {
                 );
             }
             if (0..RDIRS).any(|rdir| namespace.indexed(rdir, base) != row) {
-                return fail(super::judge::WRONG_INDEX, namespace.describe(base));
+                return fail("an index is wrong", namespace.describe(base));
             }
             if !namespace.reference(base).properties.is_empty() {
                 return fail(

@@ -6,7 +6,10 @@ use std::time::Duration;
 use meta0::meta2::{ContainerOutcome as Outcome, Maintenance, Operation};
 
 use super::containers::{base, maintenance, moving, of, outcomes, play, player};
+use super::draining::Runs;
 use super::examples::options;
+use super::schedule::Incident;
+use crate::depth;
 use crate::namespace::{RDIRS, Rdir, container_url};
 use crate::notation::digits;
 
@@ -141,4 +144,25 @@ fn a_dead_service_is_emptied_from_a_list_without_its_index_or_the_conscience() {
         assert!(play(&mut player, of(moving("a:1", None), 0..2)).0.unwrap().is_complete());
         assert!((0..2).all(|it| !player.stage.namespace.row(base(it)).has(0)));
     }
+}
+
+#[test]
+fn a_move_that_follows_a_killed_one_leaves_each_peer_indexed() {
+    let mut moved = 0;
+    for requests in (0..100).step_by(depth::pick(2, 1)) {
+        let mut player = player(1);
+        let mut first = Runs::of([moving("a:1", Some("d:1"))]);
+        player.drive(&mut first, &[(requests, Incident::Kill)]).unwrap();
+        // A container that is busy needs a repeat of the first move.
+        if let [Outcome::Moved { .. }] = outcomes(&mut player, moving("b:1", Some("e:1")))[..] {
+            let namespace = &player.stage.namespace;
+            let row = namespace.row(base(0));
+            assert!(
+                (0..RDIRS).all(|rdir| (row - namespace.indexed(rdir, base(0))).is_empty()),
+                "{requests}"
+            );
+            moved += usize::from(!row.has(0));
+        }
+    }
+    assert!(moved > 0);
 }

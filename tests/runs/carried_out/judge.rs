@@ -15,7 +15,6 @@ use crate::namespace::{Flaw, Id, Namespace, PROXIES, Release, Request, Set, Writ
 
 /// The rules that a known gap breaks.
 pub(super) const LOST_WRITES: &str = "acknowledged writes are lost";
-pub(super) const WRONG_INDEX: &str = "an index is wrong";
 pub(super) const COPY_ON_VOTER: &str = "a copy lands on a voter";
 
 /// A guarantee that doesn't hold.

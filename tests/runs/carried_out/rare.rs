@@ -5,7 +5,7 @@
 use std::sync::LazyLock;
 
 use super::assert_holds;
-use super::judge::{COPY_ON_VOTER, LOST_WRITES, WRONG_INDEX};
+use super::judge::{COPY_ON_VOTER, LOST_WRITES};
 use super::moment::Moment;
 use super::operator::Operator;
 use super::schedule::Schedule;
@@ -503,18 +503,16 @@ fn known_gap_a_dead_peer_of_an_unused_base_takes_writes_after_a_killed_empty_sta
     assert_eq!(play(&schedule).broken_rule, Some(LOST_WRITES));
 }
 
-/// The run is killed between the removal and the update of the indexes. Instead of the same command, the
-/// operator starts a move that brings the container back. Nothing then shows that the first receiver lacks
-/// its entry. No write is lost, and `meta2 index` adds the entry.
+/// The run is killed after the removal. Instead of the same command, the operator starts a move that
+/// brings the container back.
 #[test]
-fn known_gap_a_container_that_returns_before_its_killed_move_is_repeated_stays_unindexed() {
-    let schedule = parse(
+fn a_container_that_returns_before_its_killed_move_is_repeated_is_indexed() {
+    assert_all_hold(&[
         r#"{"bases": [{"past": "Written"}], "batch": 200, "digits": 1, "drain": {"other": 1},
             "jobs": 1, "legs": [{"incidents": [["remove, has", "Kill"]], "scope": "Whole"},
             {"is_back": true, "scope": "Whole"}], "release": "Master", "replicas": 3, "seed": 2,
             "state": "Healthy"}"#,
-    );
-    assert_eq!(play(&schedule).broken_rule, Some(WRONG_INDEX));
+    ]);
 }
 
 /// An unused base without a quorum is linked, and its receiver creates a file with the new row. The late
@@ -534,9 +532,8 @@ fn known_gap_a_restoration_that_a_late_link_undoes_copies_to_a_voter() {
     assert_eq!(play(&schedule).broken_rule, Some(COPY_ON_VOTER));
 }
 
-/// The random schedules that meet these three gaps, each with the rule that it breaks. The second is one
-/// of the containers with dead services, and the others are among the million.
-const EXEMPT: [(&str, &str); 3] = [
+/// The schedules among the million that meet the two known gaps, each with the rule that it breaks.
+const EXEMPT: [(&str, &str); 2] = [
     (
         LOST_WRITES,
         r#"{"bases": [{"more_moves": 2, "past": "Unused"}, {"is_only_resized": true, "past":
@@ -550,21 +547,6 @@ const EXEMPT: [(&str, &str); 3] = [
             "Kill"]], "pause": 99, "scope": "Audit"}], "release": "V6", "replicas": 1,
             "returns_singly": true, "seed": 743609, "state": {"Dead": {"legs": 2, "services": [1, 3,
             1, 0]}}, "wave": 2, "writes": 5}"#,
-    ),
-    (
-        WRONG_INDEX,
-        r#"{"bases": [{"first": 1, "past": "Written", "surplus": 1}, {"is_only_resized": true,
-            "past": "Written", "surplus": -1}, {"more_moves": 1, "past": "Written"}], "batch":
-            200, "digits": 1, "drain": {"from": 1, "other": 2}, "ends_back": true, "faults":
-            {"late_copies": 50, "slow_copies": 25, "split_slaves": 40}, "jobs": 2, "legs":
-            [{"incidents": [[2, {"FreezeProxy": 16}], [0, {"PushLost": 0}], [4, {"Freeze": [2,
-            14]}], [3, {"Down": 0}], [19, {"Down": 3}], [3, {"Stall": 43}], [3, {"FreezeProxy":
-            93}], [96, "Kill"]], "is_back": true, "pause": 27, "scope": "Audit"}, {"incidents":
-            [[33, {"Down": 4}], [12, {"FreezeProxy": 103}], [24, {"Down": 6}], [5, {"Stall":
-            58}], [2, {"Stall": 81}], [62, "Kill"]], "removes_kept": true, "scope": "Whole"}],
-            "patience": 20, "release": "Master", "removes_kept": true, "replicas": 3,
-            "returns_singly": true, "seed": 667032, "state": {"Dead": {"legs": 3, "services": [3,
-            4]}}, "wave": 1, "writes": 5}"#,
     ),
     (
         COPY_ON_VOTER,

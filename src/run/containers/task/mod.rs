@@ -91,7 +91,7 @@ fn without_details(container: &Container, outcome: Outcome) -> Handled {
 
 async fn apply(subject: &mut Subject<'_>, operation: &Operation) -> Attempt<Option<Outcome>> {
     match operation {
-        Operation::Move { from, to } => move_away(subject, from, to.as_ref()).await,
+        Operation::Move { from, to } => Box::pin(move_away(subject, from, to.as_ref())).await,
         Operation::Rebuild { service } => rebuild(subject, service.as_ref()).await,
         Operation::Index { service, remove_stray } => {
             let outcome = index(subject, service).await?;

@@ -7,6 +7,7 @@ use crate::plan::{Method, Peers};
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index::{self, Change};
 use crate::run::containers::reference::{self, KEPT};
+use crate::run::containers::state::Arrival;
 use crate::run::database::permit::Leftovers;
 use crate::run::database::{Kind, only};
 use crate::run::job::{self, Job};
@@ -222,9 +223,7 @@ impl Move<'_, '_> {
         if !is_moved {
             return self.end_unfinished(claim, result, begun_by).await;
         }
-        // An earlier move may have left any peer without an entry.
-        let unindexed = if self.is_new { &row - &claim.peers } else { row };
-        self.enter_indexes(&unindexed).await;
+        self.enter_indexes(&self.unindexed(claim)).await;
         self.claims.finish(self.subject).await?;
         if success == Outcome::Cleared && self.subject.old_copies.contains_key(self.from) {
             // The old file stays, so nothing was cleared.
@@ -249,6 +248,14 @@ impl Move<'_, '_> {
 
     /// Runs the job of a stored claim, and records the files that it leaves.
     async fn run_job(&mut self, claim: &Claim) -> job::Outcome {
+        let services = self.unindexed(claim);
+        let arrival = self.subject.entry().map(|entry| Arrival {
+            from: self.from.to_owned(),
+            services,
+            entry,
+        });
+        self.subject.handle.with(|state| state.own.reference(self.subject.id).arrival = arrival);
+
         let job = Job::new(self.subject.directory(), claim.course(self.from), Kind::Move, 1, 0);
         let mut result = job.carry_out().await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies.drain(..));
@@ -342,20 +349,19 @@ impl Move<'_, '_> {
 
     /// Adds the container to the indexes of some services.
     async fn enter_indexes(&mut self, services: &Peers) {
-        for service in services {
-            // A namespace can do without indexes.
-            if self.may_have_index(self.from).await || self.may_have_index(service).await {
+        for service in &(services - &self.subject.known().indexed) {
+            if index::is_expected(self.subject.handle, self.from, service).await {
                 self.subject.update_index(service, Change::Add).await;
             }
         }
     }
 
-    /// False only if the directory shows that a service has no index.
-    async fn may_have_index(&self, service: &str) -> bool {
-        match index::find(self.subject.handle, service).await {
-            Ok(replicas) => !replicas.is_empty(),
-            Err(_) => true,
-        }
+    /// The services whose indexes need an entry after the move of a claim.
+    fn unindexed(&self, claim: &Claim) -> Peers {
+        let row = claim.course(self.from).last().clone();
+        // An earlier move may have left any peer without an entry.
+        let is_first_move = self.is_new && claim.to.is_some();
+        if is_first_move { &row - &claim.peers } else { row }
     }
 
     /// The next run finds the container by the source's entry. So keep this entry while another
