@@ -299,6 +299,14 @@ fn a_run_stops_at_a_clean_point_when_its_time_is_up() {
 }
 
 #[test]
+fn a_run_whose_time_is_up_estimates_the_rest() {
+    let lab = Lab::growing();
+    let run = lab.run("--for 1ms --batch 1").assert().code(1);
+    let text = String::from_utf8_lossy(&run.get_output().stderr);
+    assert!(text.contains(" left: about "), "{text}");
+}
+
+#[test]
 fn a_changed_mapping_is_refused_unless_the_change_is_allowed_and_elsewhere() {
     let lab = Lab::new();
     let with = |rows| filled(1, &["a:1", "b:1", "c:1"], rows);

@@ -75,6 +75,7 @@ impl Driver {
                 bar.show(run.progress(), || run.obstacle());
             });
             if let Event::End(result) = event {
+                bar.finish(self.run.progress());
                 return result;
             }
         }
@@ -131,7 +132,10 @@ impl Driver<Maintenance> {
                         self.run.stop();
                     }
                 }
-                meta2::Event::Done(result) => return result,
+                meta2::Event::Done(result) => {
+                    bar.finish(self.run.progress());
+                    return result;
+                }
                 _ => {}
             }
         }

@@ -16,6 +16,7 @@ const BAR: usize = 12;
 pub(crate) struct ProgressBar {
     start: Instant,
     last_shown: Instant,
+    meter: Meter,
     can_erase: bool,
     is_stopping: bool,
     /// What is counted, such as `change`.
@@ -25,7 +26,14 @@ pub(crate) struct ProgressBar {
 impl ProgressBar {
     pub(crate) fn new(unit: &'static str) -> Self {
         let start = Instant::now();
-        Self { start, last_shown: start, can_erase: can_erase(), is_stopping: false, unit }
+        Self {
+            start,
+            last_shown: start,
+            meter: Meter::default(),
+            can_erase: can_erase(),
+            is_stopping: false,
+            unit,
+        }
     }
 
     /// `obstacle` finds what the run is waiting for.
@@ -34,6 +42,7 @@ impl ProgressBar {
         progress: RunProgress,
         obstacle: impl FnOnce() -> Option<Hindrance>,
     ) {
+        self.meter.advance(self.start.elapsed(), progress);
         // In a log, each update adds a line.
         let interval = Duration::from_millis(if self.can_erase { 250 } else { 10_000 });
         if self.last_shown.elapsed() < interval {
@@ -44,8 +53,8 @@ impl ProgressBar {
         let cause = obstacle().map(|hindrance| format!(": {hindrance}")).unwrap_or_default();
         // While the run waits, its pace so far says nothing about the rest.
         let has_pace = !self.is_stopping && cause.is_empty();
-        let elapsed = if has_pace { Some(self.start.elapsed()) } else { None };
-        let texts = texts(progress, self.unit, elapsed).map(|text| text + &cause);
+        let pace = if has_pace { Some(self.meter.without_waits) } else { None };
+        let texts = texts(progress, self.unit, pace).map(|text| text + &cause);
         if self.can_erase {
             let width = terminal_size_of(io::stderr()).map_or(80, |(width, _)| width.0.into());
             self.write(&fitted(progress, &texts, width));
@@ -66,6 +75,22 @@ impl ProgressBar {
             self.say_stopping(is_late);
         }
         is_due
+    }
+
+    /// After a stop, says how long the remaining changes take.
+    pub(super) fn finish(self, progress: RunProgress) {
+        let Meter { overall, without_waits } = self.meter;
+        let left = progress.changes.saturating_sub(progress.done);
+        if self.is_stopping
+            && left > 0
+            && let Some(time) = without_waits.time_left(progress).or(overall.time_left(progress))
+        {
+            self.write(&format!(
+                "{} left: about {} at this pace\n",
+                plural(left, self.unit),
+                rounded(time)
+            ));
+        }
     }
 
     fn say_stopping(&mut self, is_late: bool) {
@@ -93,6 +118,40 @@ impl Drop for ProgressBar {
     }
 }
 
+/// The time that a number of parts took.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Pace {
+    time: Duration,
+    parts: usize,
+}
+
+impl Pace {
+    /// `None` until a part is done.
+    fn time_left(self, progress: RunProgress) -> Option<Duration> {
+        let parts_left = progress.parts.saturating_sub(progress.parts_done) as u128;
+        let millis = (self.time.as_millis() * parts_left).checked_div(self.parts as u128)?;
+        Some(Duration::from_millis(millis.try_into().ok()?))
+    }
+}
+
+/// Measures the pace of a run.
+#[derive(Default)]
+struct Meter {
+    overall: Pace,
+    /// A wait takes as long for one base as for all, so it says nothing about the rest.
+    without_waits: Pace,
+}
+
+impl Meter {
+    fn advance(&mut self, now: Duration, progress: RunProgress) {
+        if wait(progress).is_none() {
+            self.without_waits.time += now.saturating_sub(self.overall.time);
+            self.without_waits.parts += progress.parts_done.saturating_sub(self.overall.parts);
+        }
+        self.overall = Pace { time: now, parts: progress.parts_done };
+    }
+}
+
 /// A `#` for the changes that are done, and a `+` for the work on those that are under way.
 fn bar(progress: RunProgress) -> String {
     let columns = |count: usize, total: usize| (BAR * count / total.max(1)).min(BAR);
@@ -116,7 +175,7 @@ fn fitted(progress: RunProgress, texts: &[String; 4], width: usize) -> String {
 }
 
 /// The progress in words, with fewer and fewer details.
-fn texts(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> [String; 4] {
+fn texts(progress: RunProgress, unit: &str, pace: Option<Pace>) -> [String; 4] {
     let RunProgress { changes, begun, done, parts, parts_done, .. } = progress;
     // The changes of a batch end together, so only the parts show that the work advances.
     let percent = (100 * parts_done / parts.max(1)).min(100);
@@ -130,7 +189,7 @@ fn texts(progress: RunProgress, unit: &str, elapsed: Option<Duration>) -> [Strin
     let active_count = if waiting.is_some() { 0 } else { begun.saturating_sub(done) };
     let active = if_any(active_count, |count| format!(", {} under way", grouped(count)));
     let finished = if_any(done.min(changes), |count| format!(", {} done", grouped(count)));
-    let end = waiting.or_else(|| estimate(progress, elapsed?)).unwrap_or_default();
+    let end = waiting.or_else(|| estimate(progress, pace?)).unwrap_or_default();
     [
         format!("{percent} %{total}{finished}{active}{end}"),
         format!("{percent} %{total}{finished}{end}"),
@@ -152,12 +211,8 @@ fn wait(progress: RunProgress) -> Option<String> {
 }
 
 /// The end of the line with the remaining time, once a part is done.
-fn estimate(progress: RunProgress, elapsed: Duration) -> Option<String> {
-    let parts_left = progress.parts.saturating_sub(progress.parts_done) as u128;
-    let millis_left =
-        (elapsed.as_millis() * parts_left).checked_div(progress.parts_done as u128)?;
-    let time_left = Duration::from_millis(millis_left.try_into().ok()?);
-    Some(format!(", about {} left", rounded(time_left)))
+fn estimate(progress: RunProgress, pace: Pace) -> Option<String> {
+    Some(format!(", about {} left", rounded(pace.time_left(progress)?)))
 }
 
 /// A time in its two largest units: `1 h 5 min`, `2 min 10 s`, `7 s`.
@@ -178,14 +233,27 @@ mod tests {
         let mut progress = RunProgress::default();
         progress.changes = 2000;
         progress.parts = 6000;
-        let minute = Some(Duration::from_secs(60));
-        assert_eq!(texts(progress, "change", minute)[0], "0 % of 2,000 changes");
+        let minute = |parts| Some(Pace { time: Duration::from_secs(60), parts });
+        assert_eq!(texts(progress, "change", minute(0))[0], "0 % of 2,000 changes");
         progress.done = 10;
         progress.parts_done = 80;
         assert_eq!(
-            texts(progress, "change", minute)[0],
+            texts(progress, "change", minute(80))[0],
             "1 % of 2,000 changes, 10 done, about 1 h 14 min left"
         );
+    }
+
+    #[test]
+    fn a_wait_does_not_count_for_the_pace() {
+        let mut meter = Meter::default();
+        let mut progress = RunProgress::default();
+        progress.parts = 235;
+        for second in 1..=70 {
+            progress.waiting = usize::from(second <= 65);
+            progress.parts_done += if second <= 65 { 1 } else { 10 };
+            meter.advance(Duration::from_secs(second), progress);
+        }
+        assert_eq!(meter.without_waits.time_left(progress), Some(Duration::from_secs(12)));
     }
 
     #[test]
@@ -214,8 +282,8 @@ mod tests {
     #[test]
     fn eighty_columns_have_the_bar_the_work_and_the_remaining_time() {
         let mut progress = RunProgress::default();
-        let elapsed = Some(Duration::from_secs(70));
-        let line = |progress| fitted(progress, &texts(progress, "change", elapsed), 80);
+        let pace = Some(Pace { time: Duration::from_secs(70), parts: 192 });
+        let line = |progress| fitted(progress, &texts(progress, "change", pace), 80);
         progress.changes = 128;
         progress.begun = 128;
         progress.parts = 384;
