@@ -40,6 +40,8 @@ struct Story {
     /// The number of requests after which each plan is killed.
     kills: [Option<usize>; 2],
     dying_host: Option<usize>,
+    /// Whether the first plan is settled before the second is made.
+    settles: bool,
     /// Each with whether it goes back.
     reuses: Vec<(Reuse, bool)>,
 }
@@ -51,7 +53,13 @@ fn stories() -> impl Strategy<Value = Story> {
     let reuse = select(vec![Reuse::Settle, Reuse::AllowChanged, Reuse::Derive, Reuse::Repeat]);
     let reuses = prop::collection::vec((reuse, any::<bool>()), 1..=3);
     (replicas, kills, prop::option::weighted(0.8, 0..HOSTS), reuses).prop_map(
-        |(replicas, kills, dying_host, reuses)| Story { replicas, kills, dying_host, reuses },
+        |(replicas, kills, dying_host, reuses)| Story {
+            replicas,
+            kills,
+            dying_host,
+            settles: false,
+            reuses,
+        },
     )
 }
 
@@ -169,8 +177,8 @@ impl Lab {
 }
 
 impl Story {
-    /// Returns the namespace after both plans, and these plans.
-    fn begin(&self) -> (Lab, [Plan; 2]) {
+    /// Returns the namespace after both plans, and the first plan.
+    fn begin(&self) -> (Lab, Plan) {
         let mut lab = Lab::new(self.replicas[0]);
         let old = lab.rebalance(self.replicas[1], self.kills[0]);
         if let Some(host) = self.dying_host {
@@ -178,8 +186,11 @@ impl Story {
                 lab.player.stage.namespace.stop(address);
             }
         }
-        let new = lab.rebalance(self.replicas[2], self.kills[1]);
-        (lab, [old, new])
+        if self.settles {
+            lab.reuse(&old, Reuse::Settle, false);
+        }
+        _ = lab.rebalance(self.replicas[2], self.kills[1]);
+        (lab, old)
     }
 }
 
@@ -195,7 +206,7 @@ fn for_all_stories(cases: u32, test: impl Fn(&Story)) {
 #[test]
 fn an_old_plan_takes_no_needed_replica_and_breaks_no_rule() {
     for_all_stories(800, |story| {
-        let (mut lab, [old, _]) = story.begin();
+        let (mut lab, old) = story.begin();
         // A plan means a base to have each number between its two ends.
         let intended = story.replicas[0].min(story.replicas[1]);
         for &(reuse, is_back) in &story.reuses {
@@ -210,55 +221,27 @@ fn an_old_plan_takes_no_needed_replica_and_breaks_no_rule() {
     });
 }
 
+/// The steps of "A host is dead" in the manual.
 #[test]
-fn a_new_plan_heals_the_bases_of_a_killed_plan() {
-    for_all_stories(400, |story| {
-        let story = Story { kills: [story.kills[0], None], ..story.clone() };
-        let (mut lab, _) = story.begin();
-        lab.assert_keeps_writes();
-        let Stage { namespace, subjects, .. } = &mut lab.player.stage;
-        for &mut Subject { base, .. } in subjects {
-            let row = namespace.row(base);
-            let live_files = row & namespace.up() & namespace.holders(base);
-            let state = namespace.describe(base);
-            assert_eq!(
-                [row.len(), live_files.len()],
-                [usize::from(story.replicas[2]); 2],
-                "{state}"
-            );
-            assert!(
-                namespace.write(0, base).or_else(|_| namespace.write(0, base)).is_ok(),
-                "{state}"
-            );
-        }
-    });
-}
-
-/// The mapping doesn't show a base that has only stored its next peers, or still has an old file.
-#[test]
-fn settling_the_killed_plan_and_an_audit_clear_what_the_new_plan_has_left() {
-    for_all_stories(400, |story| {
-        let story = Story { kills: [story.kills[0], None], ..story.clone() };
-        let (mut lab, [old, new]) = story.begin();
-        lab.reuse(&old, Reuse::Settle, false);
+fn settling_a_new_plan_and_an_audit_heal_all_bases_of_a_killed_plan() {
+    for_all_stories(800, |story| {
+        let story = Story { kills: [story.kills[0], None], settles: true, ..story.clone() };
+        let (mut lab, old) = story.begin();
         let mut audit = Run::audit(old.digits(), lab.namespace().listed(), &options());
         lab.player.drive(&mut audit, &[]).unwrap();
         lab.assert_keeps_writes();
 
-        let namespace = lab.namespace();
+        let namespace = &mut lab.player.stage.namespace;
         for base in old.digits().bases() {
             let row = namespace.row(base);
-            assert_eq!(
-                namespace.holders(base) & namespace.up(),
-                row,
-                "{}",
-                namespace.describe(base)
+            let state = namespace.describe(base);
+            assert_eq!(row.len(), usize::from(story.replicas[2]), "{state}");
+            assert_eq!(namespace.holders(base) & namespace.up(), row, "{state}");
+            assert!(
+                row.iter().all(|peer| namespace.file(base, peer).unwrap().peers == row),
+                "{state}"
             );
-            let has_row = |service| namespace.file(base, service).unwrap().peers == row;
-            // The known gap below.
-            let is_adopted =
-                story.replicas[2] > story.replicas[1] && !new.changed_bases().contains(&base);
-            assert!(row.iter().all(has_row) || is_adopted, "{}", namespace.describe(base));
+            assert_eq!(namespace.write(0, base), Ok(()), "{state}");
         }
     });
 }
@@ -266,7 +249,7 @@ fn settling_the_killed_plan_and_an_audit_clear_what_the_new_plan_has_left() {
 /// The run is killed before its second link, and all other bases then get a fourth replica. The row
 /// counts as complete, although its copies store only three peers.
 #[test]
-fn known_gap_a_raise_of_the_replicas_adopts_a_half_changed_row_without_its_peers() {
+fn known_gap_a_raise_of_the_replicas_adopts_an_unsettled_row_without_its_peers() {
     let before = mapping(1, "");
     let old = before.diff(&mapping(1, "A: b c d")).unwrap();
     let mut lab = Lab::with(&before);

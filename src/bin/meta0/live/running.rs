@@ -22,11 +22,7 @@ pub(crate) const STOP_FOR_REPAIR: &str = "unless that run is the repair, stop it
 /// A note about the mark of a run. `needs_repair` says whether a service with replicas is down.
 pub(crate) fn mark_note(mark: &RunMark, needs_repair: bool) -> Note {
     let plan = quoted_path(Path::new(&mark.plan));
-    let mut settle = format!("`meta0 plan run {plan} --settle` on {} finishes them", mark.machine);
-    if needs_repair {
-        // A base with a peer that is down can't settle.
-        settle.insert_str(0, "after the repair, ");
-    }
+    let settle = format!("`meta0 plan run {plan} --settle` on {} finishes them", mark.machine);
     if mark.is_running(unix_time()) {
         let first = if needs_repair {
             format!("a service is down: {STOP_FOR_REPAIR}")
@@ -37,8 +33,8 @@ pub(crate) fn mark_note(mark: &RunMark, needs_repair: bool) -> Note {
             .hint(format!("if it was killed and left half-changed bases, {settle}"))
     } else {
         Note::new("interrupted", format!("a run was interrupted: {mark}"))
-            .hints(needs_repair.then_some("a service is down: first carry out its repair"))
             .hint(format!("some bases may be half changed: {settle}"))
+            .hints(needs_repair.then_some("then plan the repair again, even if bases are stuck"))
             .hint("the next run of any plan clears this note")
     }
 }

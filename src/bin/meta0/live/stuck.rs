@@ -203,6 +203,11 @@ pub(crate) fn stuck_hints(
         Hindrance::NoQuorum | Hindrance::NoFile => {
             vec![format!("start {}, and repeat the command", service_list(restart))]
         }
+        // Only the plan that has dropped a master knows this service.
+        Hindrance::NoMaster if stuck == Stuck::Bases => vec![
+            no_master_hint(restart),
+            "if the run of an earlier plan was killed, run that plan with --settle instead of the restarts".to_owned(),
+        ],
         Hindrance::NoMaster => vec![no_master_hint(restart)],
         Hindrance::Refused { service, .. } => vec![format!(
             "free space on the volume of {service}, or correct the error in its log. Then repeat \

@@ -80,7 +80,7 @@ impl Reporter<'_> {
                 let mut hints = vec![
                     NEW_PLAN,
                     "if cron repeats this command, remove its line",
-                    "if a run of this plan was killed, repeat it with --settle after the new plan",
+                    "if a run of this plan was killed, repeat it with --settle before you plan",
                 ];
                 if self.args.back {
                     hints.push("`meta0 plan undo` plans the part of the rollback that is safe");
