@@ -133,9 +133,6 @@ fn runner(cases: u32, part: usize) -> TestRunner {
 fn holds(cases: u32, assert_bounds: impl Fn(&Tally), schedules: impl Strategy<Value = Schedule>) {
     let tally = RefCell::new(Tally::default());
     let test = |schedule| {
-        if rare::is_exempt(&schedule) {
-            return Ok(());
-        }
         let played = tally::play(&schedule);
         tally.borrow_mut().add(&played);
         played.verdict.map_err(|breach| TestCaseError::fail(breach.rule))
@@ -243,9 +240,7 @@ fn play_many<S: Strategy<Value = Schedule>>(count: u32, schedules: impl Fn() -> 
         let (all, mut runner) = (schedules(), runner(0, part));
         for _ in 0..PART.min(count - part * PART) {
             let schedule = all.new_tree(&mut runner).unwrap().current();
-            if !rare::is_exempt(&schedule) {
-                play(&schedule);
-            }
+            play(&schedule);
         }
     });
     tally.print();

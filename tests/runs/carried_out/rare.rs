@@ -2,8 +2,6 @@
 //!
 //! Each fault is placed at a [named request](Moment::At), so it stays there if other requests change.
 
-use std::sync::LazyLock;
-
 use super::assert_holds;
 use super::judge::{COPY_ON_VOTER, LOST_WRITES};
 use super::moment::Moment;
@@ -530,50 +528,4 @@ fn known_gap_a_restoration_that_a_late_link_undoes_copies_to_a_voter() {
             {"legs": 2, "services": [0, 2]}}, "writes": 20}"#,
     );
     assert_eq!(play(&schedule).broken_rule, Some(COPY_ON_VOTER));
-}
-
-/// The schedules among the million that meet the two known gaps, each with the rule that it breaks.
-const EXEMPT: [(&str, &str); 2] = [
-    (
-        LOST_WRITES,
-        r#"{"bases": [{"more_moves": 2, "past": "Unused"}, {"is_only_resized": true, "past":
-            "Written"}, {"first": 1, "is_only_resized": true, "past": "FileLost", "surplus": 1}],
-            "batch": 1, "digits": 1, "faults": {"failed_fetches": 40, "lag": 5, "late_copies": 50,
-            "orphans": 10, "slow_copies": 25, "split_slaves": 40, "writes_between_peers": 10},
-            "jobs": 1, "legs": [{"incidents": [[0, {"PageAfter": 504}]], "scope": "Settle"},
-            {"incidents": [[1, "ReplyLost"], [0, {"Down": 1}], [2, "ReplyLost"], [3, {"PushLost":
-            0}], [0, {"PageInstead": 502}], [18, "Up"], [97, "Kill"]], "pause": 29, "removes_kept":
-            true, "scope": "Whole"}, {"incidents": [[5, "ReplyLost"], [1, {"FreezeProxy": 19}], [40,
-            "Kill"]], "pause": 99, "scope": "Audit"}], "release": "V6", "replicas": 1,
-            "returns_singly": true, "seed": 743609, "state": {"Dead": {"legs": 2, "services": [1, 3,
-            1, 0]}}, "wave": 2, "writes": 5}"#,
-    ),
-    (
-        COPY_ON_VOTER,
-        r#"{"bases": [{"first": 2, "more_moves": 2, "past": "Written"}, {"more_moves": 2, "past":
-            "Unused", "surplus": -1}, {"first": 1, "more_moves": 1, "past": "Written"}], "batch": 1,
-            "digits": 1, "faults": {"failed_fetches": 10, "lag": 5, "late_links": 25, "orphans":
-            10}, "jobs": 8, "legs": [{"incidents": [[0, {"PageAfter": 504}]], "scope": "Whole"},
-            {"incidents": [[3, {"Down": 3}], [4, "Up"], [5, {"Down": 5}], [16, {"PushLost": 2}], [4,
-            "LateCopy"], [1, {"Down": 4}], [22, "RequestLost"], [34, "Kill"]], "removes_kept": true,
-            "replayed_links": 3, "scope": "Whole"}], "release": "Master", "removes_kept": true,
-            "replicas": 3, "returns_singly": true, "seed": 543787, "state": {"Dead": {"legs": 2,
-            "services": [0, 2]}}, "wave": 1, "writes": 5}"#,
-    ),
-];
-
-/// Whether the searches leave this schedule out.
-pub(super) fn is_exempt(schedule: &Schedule) -> bool {
-    static TEXTS: LazyLock<[String; EXEMPT.len()]> =
-        LazyLock::new(|| EXEMPT.map(|(_, json)| parse(json).to_json()));
-    TEXTS.contains(&schedule.to_json())
-}
-
-/// These schedules count requests. If other requests make one of them pass, remove its exemption.
-#[test]
-fn each_exempt_schedule_breaks_its_rule() {
-    for (rule, json) in EXEMPT {
-        let verdict = Operator::new(&parse(json), false).play();
-        assert_eq!(verdict.err().map(|breach| breach.rule), Some(rule));
-    }
 }
