@@ -260,6 +260,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn a_row_stays_in_order_whatever_its_width(
             numbers in prop::collection::btree_set(0..40_usize, 1..20),

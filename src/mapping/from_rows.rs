@@ -332,6 +332,8 @@ mod tests {
     use super::*;
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn each_index_keeps_its_first_row(
             num_regular in 0..7_usize,

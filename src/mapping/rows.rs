@@ -211,6 +211,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn each_base_counts_once_for_each_of_its_names(
             rows in prop::collection::vec(prop::collection::vec(0..12_usize, 0..11), 16),

@@ -182,6 +182,8 @@ mod tests {
     use crate::cluster::{Digits, Service};
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn the_tiers_allow_the_same_bases_as_the_caps_of_all_rules(
             places in prop::collection::vec(0..32_u8, 1..12),

@@ -236,6 +236,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn each_change_takes_the_first_wave_that_is_open(
             steps in prop::collection::vec((0..9_u8, 0..4_usize, 0..4_usize), 0..500),

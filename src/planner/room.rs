@@ -320,6 +320,8 @@ mod tests {
     use crate::planner::tests::{capped, caps_in, cluster};
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn a_domain_is_full_if_one_more_replica_would_exceed_a_cap(
             held in prop::collection::btree_set(0..12_usize, 0..6),
@@ -381,6 +383,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn the_capacity_is_the_largest_set_that_can_be_added(
             open in prop::collection::vec(any::<bool>(), PLACES),

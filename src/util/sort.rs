@@ -44,6 +44,8 @@ mod tests {
     use super::*;
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn the_order_is_that_of_a_stable_sort(mut items: Vec<u8>) {
             let mut expected = items.clone();

@@ -117,7 +117,7 @@ fn with_deaths(tally: &Tally) {
 
 /// `part` tells apart the runners of one seed.
 fn runner(cases: u32, part: usize) -> TestRunner {
-    let seed = u64::from(number_in("META0_SEED").unwrap_or(0)) | (part as u64) << 32;
+    let seed = u64::from(depth::seed()) | (part as u64) << 32;
     TestRunner::new(ProptestConfig {
         cases,
         rng_seed: RngSeed::Fixed(seed),

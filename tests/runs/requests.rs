@@ -337,6 +337,8 @@ fn parsed(path: &str) -> (Vec<String>, String) {
 }
 
 proptest! {
+    #![proptest_config(crate::depth::seeded())]
+
     #[test]
     fn no_text_changes_a_route(text in r#"([/?&=,#%+ .;"\\\r\n\x00a2]|\PC){0,8}"#) {
         for (request, plain) in requests(&text).iter().zip(requests("x")) {

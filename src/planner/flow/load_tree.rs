@@ -303,6 +303,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn the_start_keeps_the_bands_and_leaves_the_least_excess(
             parents in parents(),

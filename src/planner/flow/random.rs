@@ -56,6 +56,8 @@ mod tests {
     use super::*;
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn an_order_has_each_number_once(seed in any::<u64>(), bits in 0..13_u32) {
             let order = Random::new([seed].into_iter()).order(1 << bits);

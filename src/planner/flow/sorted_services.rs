@@ -311,6 +311,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn a_service_is_picked_whenever_one_is_left_and_has_room(
             potentials in prop::collection::vec(0..3_i64, PLACES),

@@ -276,6 +276,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::util::depth::seeded())]
+
         #[test]
         fn a_load_within_its_bounds_is_no_further_from_its_band(
             bands in prop::collection::vec((0..6_i64, 0..3_i64), 7),

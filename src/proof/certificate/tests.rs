@@ -67,6 +67,8 @@ fn min_cost_of_any_set(
 }
 
 proptest! {
+    #![proptest_config(crate::util::depth::seeded())]
+
     #[test]
     fn the_minimum_of_a_base_is_the_cost_of_its_cheapest_largest_set(
         open in vec(prop::bool::weighted(0.8), PLACES),

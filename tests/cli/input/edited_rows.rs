@@ -6,7 +6,6 @@ use itertools::Itertools;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use proptest::test_runner::RngSeed;
 use serde_json::Value;
 
 use crate::depth;
@@ -191,7 +190,7 @@ pub(super) fn skipped_lines(report: &Value, about: &str) -> BTreeSet<usize> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(0), ..depth::config(10_000) })]
+    #![proptest_config(depth::config(10_000))]
 
     #[test]
     fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service(

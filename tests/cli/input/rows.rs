@@ -6,7 +6,6 @@ use itertools::Itertools;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
-use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
 use crate::depth;
@@ -175,7 +174,7 @@ pub(super) fn mapping_of(list: impl Into<Vec<u8>>, options: &str) -> String {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(0), ..depth::config(2_000) })]
+    #![proptest_config(depth::config(2_000))]
 
     #[test]
     fn each_form_gives_the_mapping_of_its_json(servers in servers(), form in forms()) {

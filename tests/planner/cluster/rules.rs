@@ -122,6 +122,8 @@ fn hash(rules: Rules) -> u64 {
 }
 
 proptest! {
+    #![proptest_config(crate::depth::seeded())]
+
     #[test]
     fn a_cap_is_the_smallest_of_all_rules_and_at_least_one(rules in any_rules()) {
         let Ok(rules) = rules else { return Ok(()) };

@@ -4,11 +4,11 @@
 //! regression shows. Other samples need room for chance: counts of rare cases vary by a factor of
 //! two. A guarantee has no such limit, and holds in every sample.
 
-use std::env;
+use crate::depth;
 
 /// The seed of the first case; 0 in the default sample.
 pub(crate) fn first_seed() -> u64 {
-    env::var("META0_SEED").map_or(0, |seed| seed.parse::<u64>().unwrap() << 32)
+    u64::from(depth::seed()) << 32
 }
 
 /// The limit on a measured figure, for the sample of this run.

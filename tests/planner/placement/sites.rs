@@ -13,7 +13,7 @@ use meta0::{
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
-use proptest::test_runner::{RngSeed, TestRunner};
+use proptest::test_runner::TestRunner;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
@@ -196,7 +196,7 @@ fn cases() -> impl Strategy<Value = Case> {
 fn few_more_copies_cross_sites_than_in_the_best_flow() {
     let all_needless = Cell::new(0);
     let all_moves = Cell::new(0);
-    let config = ProptestConfig { rng_seed: RngSeed::Fixed(0), ..depth::config(1_000) };
+    let config = depth::config(1_000);
     let result = TestRunner::new(config).run(&cases(), |case| {
         let Some(planned) = case.plan() else { return Err(TestCaseError::reject("no plan")) };
         let Planned { before, cluster, plan } = &planned;

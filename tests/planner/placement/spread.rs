@@ -15,7 +15,6 @@ use meta0::{
     Topology,
 };
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 use self::cases::{Case, cases};
 use self::even_caps::{Domain, EvenCaps};
@@ -100,10 +99,7 @@ fn assert_shares_are_fair(topology: &Topology, rules: Rules) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        rng_seed: RngSeed::Fixed(0),
-        ..depth::config(2500)
-    })]
+    #![proptest_config(depth::config(2500))]
 
     #[test]
     fn no_base_gets_more_crowded_if_a_plan_with_as_few_moves_avoids_it(case in cases(1)) {

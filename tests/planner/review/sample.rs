@@ -37,7 +37,10 @@ pub(super) fn for_all_outcomes(mut test: impl FnMut(&Scene, &Outcome)) {
 
     if let Some(smallest) = failed.iter().min_by_key(|scene| size(scene)) {
         let seeds: Vec<_> = failed.iter().map(|scene| scene.seed).collect();
-        panic!("the scenes {seeds:?} have failed, in this order. The smallest one:\n{smallest}");
+        let sample = depth::seed();
+        panic!(
+            "the scenes {seeds:?} of the sample {sample} have failed, in this order. The smallest one:\n{smallest}"
+        );
     }
 }
 

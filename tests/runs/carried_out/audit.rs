@@ -7,7 +7,6 @@ use meta0::Base;
 use meta0::run::{Audit, Call, Hindrance, Next, Retention, Run, RunOptions, RunReport};
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
-use proptest::test_runner::RngSeed;
 
 use crate::depth;
 use crate::namespace::{Faults, Namespace, Release, Request, Settings};
@@ -150,10 +149,7 @@ prop_compose! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        rng_seed: RngSeed::Fixed(0),
-        ..depth::config(1000)
-    })]
+    #![proptest_config(depth::config(1000))]
 
     #[test]
     fn an_audit_sees_the_disks_and_its_repair_loses_nothing(case in cases()) {

@@ -167,10 +167,7 @@ fn calm() -> impl Strategy<Value = Settings> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        rng_seed: prop::test_runner::RngSeed::Fixed(0),
-        ..depth::config(64)
-    })]
+    #![proptest_config(depth::config(64))]
 
     #[test]
     fn replacing_a_peer_in_one_step_loses_writes(settings in calm()) {

@@ -325,6 +325,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::depth::seeded())]
+
         #[test]
         fn no_block_covers_another(
             mut blocks in vec(blocks(), 1..5),
