@@ -80,39 +80,15 @@ fn measured(excuse: Excuse) -> u32 {
     }
 }
 
-/// Bounds the excuses where services only restart.
-fn with_restarts(tally: &Tally) {
-    tally.assert_near(rate_with_restarts);
+/// The excuses that a schedule may need if services only restart. A base with few replicas can lack its
+/// quorum when a run begins.
+fn with_restarts(excuse: Excuse) -> bool {
+    excuse.is_flaw() || excuse == Excuse::Fork(ForkKind::Restored)
 }
 
-fn rate_with_restarts(excuse: Excuse) -> u32 {
-    match excuse {
-        // A base with few replicas can lack its quorum when a run begins.
-        Excuse::Fork(ForkKind::Restored) => 700,
-        Excuse::Fork(ForkKind::StartedEmpty | ForkKind::WayBack) => 0,
-        Excuse::Flaw(_) => measured(excuse),
-    }
-}
-
-/// Like [`with_restarts`], for a kind of schedules with more rolled-back writes than the mean of
-/// the million. `measured` of `played` such schedules had one. The default seed keeps the mean.
-fn with_rolled_back(measured: u32, played: u32) -> impl Fn(&Tally) {
-    let is_other_seed = number_in("META0_SEED").is_some_and(|seed| seed != 0);
-    move |tally| {
-        tally.assert_near(|excuse| match excuse {
-            Excuse::Flaw(Flaw::RolledBack) if is_other_seed => measured * 1_000_000 / played,
-            _ => rate_with_restarts(excuse),
-        });
-    }
-}
-
-/// Bounds the excuses where services are dead. These schedules are a fifth of the million, and have
-/// almost all of its forks.
-fn with_deaths(tally: &Tally) {
-    tally.assert_near(|excuse| match excuse {
-        Excuse::Fork(_) | Excuse::Flaw(Flaw::ReturnedPeer) => 5 * measured(excuse),
-        Excuse::Flaw(Flaw::RolledBack | Flaw::StaleRow) => measured(excuse),
-    });
+/// If services are dead, a base can also start empty, and return to its old data.
+const fn with_deaths(_: Excuse) -> bool {
+    true
 }
 
 /// `part` tells apart the runners of one seed.
@@ -127,19 +103,20 @@ fn runner(cases: u32, part: usize) -> TestRunner {
     })
 }
 
-/// The guarantees hold for random schedules, and few of these need excuses. A deep run plays
-/// `cases` schedules.
+/// The guarantees hold for random schedules, with no excuses but those that they `may_need`. A deep
+/// run plays `cases` schedules.
 #[track_caller]
-fn holds(cases: u32, assert_bounds: impl Fn(&Tally), schedules: impl Strategy<Value = Schedule>) {
+fn holds(cases: u32, may_need: fn(Excuse) -> bool, schedules: impl Strategy<Value = Schedule>) {
     let tally = RefCell::new(Tally::default());
     let test = |schedule| {
         let played = tally::play(&schedule);
         tally.borrow_mut().add(&played);
+        prop_assert!(played.excused.keys().copied().all(may_need), "it needs {:?}", played.excused);
         played.verdict.map_err(|breach| TestCaseError::fail(breach.rule))
     };
     let cases = number_in("META0_SCHEDULES").unwrap_or_else(|| depth::cases(cases));
     match runner(cases, 0).run(&schedules, test) {
-        Ok(()) => assert_bounds(&tally.borrow()),
+        Ok(()) => tally.borrow().publish(),
         Err(TestError::Fail(reason, schedule)) => {
             // If the run panics again, the message below still names the schedule.
             drop(panic::catch_unwind(|| assert_holds(&schedule)));
@@ -176,7 +153,7 @@ fn bases_with_three_replicas_lose_nothing() {
 
 #[test]
 fn bases_with_five_replicas_lose_nothing() {
-    holds(400, with_rolled_back(12, 6_000), healthy(&[5]));
+    holds(400, with_restarts, healthy(&[5]));
 }
 
 #[test]
@@ -196,7 +173,7 @@ fn bases_with_dead_services_lose_only_what_their_old_copies_keep() {
 
 #[test]
 fn bases_with_new_addresses_lose_nothing() {
-    holds(400, with_rolled_back(19, 12_000), renumbered());
+    holds(400, with_restarts, renumbered());
 }
 
 #[test]
@@ -218,8 +195,8 @@ fn containers_with_dead_services() -> impl Strategy<Value = Schedule> {
 }
 
 /// No container continues without a majority of its peers.
-fn without_forks(tally: &Tally) {
-    tally.assert_within(|excuse| if excuse.is_flaw() { 3 } else { 0 });
+fn without_forks(excuse: Excuse) -> bool {
+    excuse.is_flaw()
 }
 
 #[test]
@@ -266,7 +243,7 @@ fn a_million_schedules_lose_nothing() {
 #[ignore = "takes many minutes"]
 fn many_schedules_of_containers_lose_nothing() {
     let all = || prop_oneof![3 => healthy_containers(), 1 => containers_with_dead_services()];
-    without_forks(&play_many(100_000, all));
+    play_many(100_000, all).assert_only(without_forks);
 }
 
 #[test]

@@ -9,6 +9,8 @@ mod steps;
 
 #[path = "../../src/util/depth.rs"]
 mod depth;
+#[path = "../support/figures.rs"]
+mod figures;
 mod namespace;
 #[path = "../support/notation.rs"]
 #[expect(dead_code, reason = "other test programs use the rest")]

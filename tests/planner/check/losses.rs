@@ -3,6 +3,7 @@
 use itertools::Itertools;
 use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Rules, Topology};
 
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 
 /// The bases that have no quorum after the loss of some domains, for any choice of these domains.
@@ -68,7 +69,7 @@ fn a_bootstrap_survives_the_losses_that_its_rules_tolerate() {
             bootstrapped += 1;
         }
     });
-    assert_coverage!(bootstrapped > 200, "{bootstrapped}");
+    figures::coverage("bootstrapped", bootstrapped);
 }
 
 /// With one more replica in a rack, the loss of this rack would stop the base.

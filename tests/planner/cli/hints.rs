@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::clusters::{grown, new_fatal_levels, nth_service};
 use super::follow::{command_hints, first_line, follow};
 use super::run::{notes, report, rules_file, text, write_cluster};
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::filled;
 use crate::program::cluster_files;
@@ -78,7 +79,7 @@ fn follow_all_hints(weights: &[f64]) {
     for_all(300, instances(Size::SMALL), &mut test);
     for_all(700, satisfiable(Size::SMALL), &mut test);
     for_all(400, satisfiable(Size::TINY), |_, seed| test(grown(seed), seed));
-    assert_coverage!(followed > 500, "{followed}");
+    figures::coverage("followed", followed);
 }
 
 /// The names that the rules and the command of a case mention.

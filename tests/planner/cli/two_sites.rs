@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::follow::{first_line, split_hints};
 use super::run::{notes, report, text};
 use super::shape::finding_lines;
-use crate::depth;
+use crate::{depth, figures};
 
 const FILES: &str = "--services s.json --digits 2";
 
@@ -153,7 +153,7 @@ fn a_short_report_marks_each_hint_that_is_less_safe() {
             }
         }
     });
-    assert_coverage!(seen > 0);
+    figures::coverage("seen", seen);
 }
 
 /// Asserts that a column of `compare` has the plan and the result of a rebalance.

@@ -7,6 +7,7 @@ use meta0::{Level, Rules};
 use serde_json::Value;
 
 use super::run::{notes, write_cluster};
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
 use crate::program::meta0;
 
@@ -27,7 +28,7 @@ fn text_and_json_and_status_agree() {
             }
         }
     });
-    assert_coverage!(verdicts.len() > 5, "{verdicts:?}");
+    figures::coverage("kinds of verdicts", verdicts.len());
 }
 
 /// The commands to run, in this order: later ones read `new.json` and `plan.json` of earlier ones.

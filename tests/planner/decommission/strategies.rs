@@ -7,6 +7,7 @@ use meta0::operations::{Candidate, Freed};
 use meta0::{Base, DecommissionError, DecommissionOptions, PrefixMapping, Rules, Strategy};
 
 use super::Request;
+use crate::figures;
 use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{base, digits, mapping, topology};
 
@@ -37,7 +38,7 @@ fn a_strategy_chooses_the_same_services_as_a_scan_of_all_candidates() {
             planned += usize::from(plan.is_ok_and(|plan| !plan.is_empty()));
         }
     });
-    assert_coverage!(planned > 1_000, "{planned}");
+    figures::coverage("planned", planned);
 }
 
 #[test]
@@ -93,7 +94,7 @@ fn a_callers_choice_sees_the_current_row_and_is_obeyed() {
             assert!(names.iter().all(|name| after.services_of(base).contains(&**name)), "{base}");
         }
     });
-    assert_coverage!(asked > 500, "{asked}");
+    figures::coverage("asked", asked);
 }
 
 /// Panics unless the caller sees the old row of the base, with the services `chosen` for it so far.

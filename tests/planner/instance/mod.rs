@@ -7,7 +7,6 @@
 //! Tests get their instances from [`for_all`]. A failure prints its [`Instance`] as code, which can
 //! be pasted into a new test.
 
-pub(crate) mod chance;
 mod draw;
 mod picks;
 mod random;
@@ -29,7 +28,7 @@ use rand::{RngExt, SeedableRng};
 
 use self::draw::{Draw, Fit};
 pub(crate) use self::picks::Picks;
-pub(crate) use self::strategy::{for_all, instances, satisfiable};
+pub(crate) use self::strategy::{first_seed, for_all, instances, satisfiable};
 use crate::judge::{self, Caps};
 use crate::{bands, notation};
 

@@ -9,7 +9,7 @@ use proptest::strategy::{NewTree, ValueTree};
 use proptest::test_runner::{TestError, TestRunner};
 
 use super::draw::{Draw, Fit};
-use super::{Instance, Size, chance};
+use super::{Instance, Size};
 use crate::depth;
 
 /// Runs a test on instances, and panics with the smallest one that fails.
@@ -36,6 +36,11 @@ pub(super) fn run(
     })
 }
 
+/// The seed of the first case in the sample that `META0_SEED` selects.
+pub(crate) fn first_seed() -> u64 {
+    u64::from(depth::seed()) << 32
+}
+
 /// Instances whose rules can be satisfied.
 pub(crate) fn satisfiable(size: Size) -> Instances {
     Instances {
@@ -43,7 +48,7 @@ pub(crate) fn satisfiable(size: Size) -> Instances {
         other_size: None,
         fit: Fit::Satisfiable,
         has_max_loads: false,
-        next_seed: Cell::new(chance::first_seed()),
+        next_seed: Cell::new(first_seed()),
     }
 }
 
@@ -52,7 +57,7 @@ pub(crate) fn instances(size: Size) -> Instances {
     Instances { fit: Fit::Any, ..satisfiable(size) }
 }
 
-/// The seeds are consecutive. So a test that asserts how often each kind of case occurs sees the
+/// The seeds are consecutive. So a test that records how often each kind of case occurs sees the
 /// same cases in each run.
 #[derive(Debug)]
 pub(crate) struct Instances {

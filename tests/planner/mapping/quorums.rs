@@ -9,7 +9,7 @@ use proptest::prelude::*;
 
 use crate::instance::{Instance, Size, for_all, instances};
 use crate::notation::digits;
-use crate::{depth, domains};
+use crate::{depth, domains, figures};
 
 /// The numbers of different services of a base.
 struct Replicas {
@@ -62,8 +62,8 @@ fn dead_bases_and_bases_without_quorum_match_a_recount() {
         total_dead += dead.len();
         total_without_quorum += without_quorum.len();
     });
-    assert_coverage!(total_dead > 100, "{total_dead}");
-    assert_coverage!(total_without_quorum > 2 * total_dead, "{total_without_quorum}, {total_dead}");
+    figures::coverage("total dead", total_dead);
+    figures::coverage("alive without a quorum", total_without_quorum - total_dead);
 }
 
 /// Whether all bases that share their first `digits` have the same services.

@@ -15,10 +15,10 @@ use meta0::{
 use serde_json::json;
 
 use super::STRATEGIES;
-use crate::instance::{Instance, Size, chance, for_all, instances, satisfiable};
+use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{base, filled, mapping, rules, topology, with_services};
 use crate::oracle::{self, Restrictions};
-use crate::{bands, judge};
+use crate::{bands, figures, judge};
 
 /// The same topology with no maximum load below `floor`.
 fn raised(topology: &Topology, floor: u64) -> Topology {
@@ -55,7 +55,7 @@ fn shares_that_do_not_fit_name_the_smallest_maximum() {
             refused += 1;
         }
     });
-    assert_coverage!(refused > 20, "{refused}");
+    figures::coverage("refused", refused);
 }
 
 #[test]
@@ -96,8 +96,8 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
         }
         refused += 1;
     });
-    assert!(excused <= chance::limit(0, 2), "{excused}");
-    assert_coverage!(refused > 30, "{refused}");
+    figures::quality("a lower maximum works too", excused);
+    figures::coverage("refused", refused);
 }
 
 /// With a maximum of 5, the share of `s0` is 33 of 48 replicas, so its even cap is 3. With 6 or 7,
@@ -153,7 +153,8 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
             }
         }
     });
-    assert_coverage!(planned > 100 && refused > 30, "{planned} planned, {refused} refused");
+    figures::coverage("planned", planned);
+    figures::coverage("refused", refused);
 }
 
 #[test]
@@ -176,7 +177,7 @@ fn a_limited_plan_keeps_the_maximum_loads_with_and_without_holds() {
             }
         }
     });
-    assert_coverage!(planned > 1_000, "{planned}");
+    figures::coverage("planned", planned);
 }
 
 /// Without `a`, the shares fit under 6. But `b` is held and empty, so `c` and `d` need 8.

@@ -7,6 +7,7 @@ use meta0::plans::VerifyError;
 use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, RebalanceOptions, Service, Topology};
 
 use super::STRATEGIES;
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, filled, mapping, rules, show, topology};
 
@@ -36,7 +37,7 @@ fn a_rebalance_holds_locked_services_unless_they_are_drained_by_name() {
         plan.verify(mapping, topology).unwrap();
         with_holds += u32::from(!held.is_empty());
     });
-    assert_coverage!(with_holds > 500, "{with_holds}");
+    figures::coverage("with holds", with_holds);
 }
 
 #[test]
@@ -70,7 +71,7 @@ fn a_decommission_gives_locked_services_nothing() {
             planned += 1;
         }
     });
-    assert_coverage!(planned > 500, "{planned}");
+    figures::coverage("planned", planned);
 }
 
 #[test]

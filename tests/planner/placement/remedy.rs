@@ -7,6 +7,7 @@ use meta0::reports::{Addition, Remedy};
 use meta0::{Level, Location, MinDist, Rules, Topology};
 
 use crate::bands::has_room;
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
 use crate::notation::topology;
 
@@ -94,7 +95,7 @@ fn each_remedy_works_and_no_smaller_one_of_its_kind_does() {
             judged += 1;
         }
     });
-    assert_coverage!(judged > 1_000, "{judged}");
+    figures::coverage("judged", judged);
 }
 
 #[test]

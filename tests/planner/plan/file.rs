@@ -13,6 +13,7 @@ use serde::Deserializer as _;
 use serde::de::{MapAccess, Visitor};
 use serde_json::{Map, Value, json};
 
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, mapping, rules, topology};
 
@@ -85,7 +86,7 @@ fn a_written_plan_is_read_back_unchanged() {
             compared += 1;
         }
     });
-    assert_coverage!(compared > 10_000, "{compared}");
+    figures::coverage("compared", compared);
 }
 
 #[test]
@@ -147,7 +148,9 @@ fn keys_are_written_in_a_fixed_order() {
             seen_keys.extend(keys);
         }
     });
-    assert_coverage!(seen_keys.len() == all_keys.len(), "{seen_keys:?}");
+    for key in all_keys {
+        figures::coverage(key, usize::from(seen_keys.contains(key)));
+    }
 }
 
 /// The file of a rebalance with a service ID, a tolerance, holds and a limit on moves.

@@ -9,6 +9,7 @@ use rand::{RngExt, SeedableRng};
 
 use super::plans;
 use super::waves::apply_to_row;
+use crate::figures;
 use crate::instance::{Size, for_all, satisfiable};
 
 /// A plan of which some changes are done.
@@ -61,7 +62,7 @@ pub(super) fn for_all_half_done(instances: u32, mut test: impl FnMut(&HalfDone<'
             }
         }
     });
-    assert_coverage!(cases > instances.into(), "{cases}");
+    figures::coverage("interrupted plans", cases);
 }
 
 /// Whether some base names a service twice.

@@ -3,6 +3,7 @@
 
 use meta0::{BootstrapOptions, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, topology};
 
@@ -43,7 +44,7 @@ fn a_prepared_mapping_gives_the_same_plans_as_a_rebalance() {
             }
         }
     });
-    assert_coverage!(plans_with_changes > 10_000, "{plans_with_changes}");
+    figures::coverage("plans with changes", plans_with_changes);
 }
 
 /// A prepared mapping looks only at the bases of the services that have changed.

@@ -6,6 +6,7 @@ use meta0::{Base, Plan, PrefixMapping};
 
 use super::half_done::{HalfDone, for_all_half_done, names_a_service_twice};
 use super::plans;
+use crate::figures;
 use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{mapping, show};
 
@@ -72,7 +73,7 @@ fn a_change_outside_the_plan_is_reported_and_prevents_the_rest_and_the_undo() {
             }
         }
     });
-    assert_coverage!(foreign_bases > 500, "{foreign_bases}");
+    figures::coverage("foreign bases", foreign_bases);
 }
 
 fn assert_only_foreign_base(base: Base, progress: &Progress, case: &HalfDone<'_>) {
@@ -106,7 +107,7 @@ fn each_completed_wave_is_found_although_a_base_names_a_service_twice() {
             }
         }
     });
-    assert_coverage!(states > 1_000, "{states}");
+    figures::coverage("states", states);
 }
 
 fn assert_resumes_after(waves: usize, plan: &Plan, start: &PrefixMapping) {

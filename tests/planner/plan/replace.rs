@@ -10,8 +10,8 @@ use meta0::{
 
 use super::assert_waves_are_safe;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge;
 use crate::notation::{filled, mapping, rules, topology};
+use crate::{figures, judge};
 
 /// A topology with a further service named `new`, and the address of the service that it replaces.
 struct Replacement {
@@ -67,8 +67,8 @@ fn a_replacement_ends_valid_and_balanced_after_safe_waves() {
         assert_waves_are_safe(&Instance { topology: drained, mapping: before, ..instance }, &plan);
         planned += 1;
     });
-    assert_coverage!(planned > 2_000, "{planned}");
-    assert_if_deep!(minimal > planned / 2, "{minimal} of {planned}");
+    figures::coverage("planned", planned);
+    figures::quality("minimal", minimal);
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn a_replacement_beside_held_services_verifies_and_keeps_the_maximum_loads() {
         judge::assert_max_loads_kept(mapping, &after, &topology);
         planned += 1;
     });
-    assert_coverage!(planned > 1_000, "{planned}");
+    figures::coverage("planned", planned);
 }
 
 /// In base 0, `b` shares a host with `c`, which is down. So `b` replaces `c` there, and not `a`.
@@ -225,7 +225,7 @@ fn the_option_only_moves_just_the_replicas_of_the_old_service() {
         assert!(read.verify(&before, &topology).unwrap().is_minimal());
         planned += 1;
     });
-    assert_coverage!(planned > 1_000, "{planned}");
+    figures::coverage("planned", planned);
 }
 
 /// Panics unless a base leaves the old service, keeps its other services, and doesn't grow.

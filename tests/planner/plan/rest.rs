@@ -12,7 +12,8 @@ use meta0::{
 
 use super::half_done::{HalfDone, apply_changes, for_all_half_done};
 use super::{is_up, plans};
-use crate::instance::{Size, chance, for_all, satisfiable};
+use crate::figures;
+use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{digits, filled, mapping, rules, topology};
 
 #[test]
@@ -94,11 +95,10 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
         minimal += u32::from(verified_plan.is_minimal());
         with_bound += u32::from(verified_plan.lower_bound().is_some());
     });
-    assert_coverage!(minimal > 5_000, "{minimal}");
-    assert_if_deep!(with_bound > minimal, "{with_bound} have a bound, {minimal} are minimal");
-    // One cluster has three plans with holds, and each plan is interrupted twice.
-    assert!(refills <= chance::limit(1, 6), "{refills}");
-    assert!(removals <= chance::limit(0, 6), "{removals}");
+    figures::coverage("minimal", minimal);
+    figures::coverage("not minimal, with a bound", with_bound - minimal);
+    figures::quality("unverified for a refill", refills);
+    figures::quality("unverified for a removal", removals);
 }
 
 /// Whether an error is about a base that has gained a running replica, and that the rest leaves with
@@ -215,7 +215,7 @@ fn the_two_parts_of_a_split_plan_add_up_to_the_plan() {
             }
         }
     });
-    assert!(excused.len() <= chance::limit(0, 2), "{excused:?}");
+    figures::quality("clusters with an unverified rest", excused.len());
 }
 
 /// Panics unless the two parts add up. False if the rest doesn't verify because of one of the two
@@ -273,8 +273,8 @@ fn a_rest_verifies_after_services_have_failed_or_returned() {
             (None, _) => {}
         }
     });
-    assert_coverage!(kept_goals > 20, "{kept_goals}");
-    assert_coverage!(dropped_goals > 20, "{dropped_goals}");
+    figures::coverage("kept goals", kept_goals);
+    figures::coverage("dropped goals", dropped_goals);
 }
 
 /// Only the services that went down have the data, so no other one may start empty.

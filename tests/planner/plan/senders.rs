@@ -11,9 +11,9 @@ use meta0::{Base, Change, Level, Plan, PrefixMapping, RebalanceOptions, Topology
 use serde_json::Value;
 
 use super::is_up;
-use crate::domains;
 use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{filled, topology};
+use crate::{domains, figures};
 
 /// The facts of a step that copies a base.
 pub(super) struct CopyStep {
@@ -133,8 +133,8 @@ fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiv
         }
         assert_eq!(plan.cross_site_copies(&before, cluster), cross_site_copies);
     });
-    assert_coverage!(local_copies > 100, "{local_copies}");
-    assert_coverage!(remote_copies > 100, "{remote_copies}");
+    figures::coverage("local copies", local_copies);
+    figures::coverage("remote copies", remote_copies);
 }
 
 /// Only the first copy of a base into a new site may lack a peer in this site.

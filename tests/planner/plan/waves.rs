@@ -7,6 +7,7 @@ use meta0::{Base, Change, Plan, PrefixMapping, RebalanceOptions, Rules, Topology
 
 use super::senders::copies;
 use super::{is_up, plans};
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
 use crate::notation::{filled, mapping, rules, topology};
@@ -125,7 +126,7 @@ fn bases_without_a_quorum_start_before_all_others() {
             }
         }
     });
-    assert_coverage!(missed_waves > 100, "{missed_waves}");
+    figures::coverage("missed waves", missed_waves);
 }
 
 /// The waves of a plan, reduced to the first change of each of these bases.

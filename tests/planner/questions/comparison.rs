@@ -8,8 +8,8 @@ use meta0::{
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge;
 use crate::notation::{digits, topology};
+use crate::{figures, judge};
 
 #[test]
 fn a_comparison_has_the_plans_of_both_rules() {
@@ -43,7 +43,8 @@ fn a_comparison_has_the_plans_of_both_rules() {
         }
         compared += 1;
     });
-    assert_coverage!(compared > 500 && refused > 100, "{compared} compared, {refused} refused");
+    figures::coverage("compared", compared);
+    figures::coverage("refused", refused);
 }
 
 /// A comparison has the plan for the old rules, unless the cluster can't satisfy them.
@@ -72,7 +73,8 @@ fn a_valid_mapping_survives_at_least_the_losses_that_its_rules_guarantee() {
             if guaranteed == survived { exact += 1 } else { more += 1 }
         }
     });
-    assert_if_deep!(exact > 5_000 && more > 500, "{exact} exact, {more} with more");
+    figures::coverage("exact", exact);
+    figures::coverage("with more", more);
 }
 
 #[test]

@@ -7,9 +7,9 @@ use meta0::questions::{Curve, CurvePoint};
 use meta0::{MinDist, RebalanceOptions, Rules, Topology};
 use serde_json::json;
 
-use crate::exhaustive;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, topology};
+use crate::{exhaustive, figures};
 
 /// The work that is left after a number of moves.
 #[derive(Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ fn a_curve_is_proven_and_ends_with_the_complete_plan() {
             }
         }
     });
-    assert_coverage!(proven > 4_000, "{proven}");
+    figures::coverage("proven", proven);
 }
 
 /// The last point has this number of moves, and leaves no work.
@@ -118,7 +118,7 @@ fn a_curve_has_the_best_result_for_each_number_of_moves() {
         }
         tried += 1;
     });
-    assert_coverage!(tried > 300, "{tried}");
+    figures::coverage("tried", tried);
 }
 
 #[test]
@@ -139,7 +139,8 @@ fn a_curve_starts_with_the_misplaced_replicas_of_the_current_loads() {
         tried += 1;
         with_invalid_bases += usize::from(start.to_mend() > 0);
     });
-    assert_coverage!(tried > 200 && with_invalid_bases > 80, "{tried}, {with_invalid_bases}");
+    figures::coverage("tried", tried);
+    figures::coverage("with invalid bases", with_invalid_bases);
 }
 
 #[test]

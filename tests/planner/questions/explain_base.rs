@@ -11,7 +11,7 @@ use meta0::{
 use crate::bands::Bands;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, mapping, topology};
-use crate::{domains, judge};
+use crate::{domains, figures, judge};
 
 /// The base that a seed selects.
 fn choose_base(mapping: &PrefixMapping, seed: u64) -> Base {
@@ -81,7 +81,8 @@ fn in_a_balanced_mapping_each_cost_is_that_of_forcing_the_base_onto_the_service(
             }
         }
     });
-    assert_coverage!(one_move > 500 && more_moves > 500, "{one_move} and {more_moves}");
+    figures::coverage("one move", one_move);
+    figures::coverage("more moves", more_moves);
 }
 
 #[test]

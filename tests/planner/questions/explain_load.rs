@@ -9,8 +9,8 @@ use meta0::questions::{ExplainedLoad, Portion};
 use meta0::reports::Shares;
 use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions};
 
-use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::{domains, figures};
 
 #[test]
 fn the_load_of_a_service_is_that_of_a_recount() {
@@ -105,5 +105,5 @@ fn the_load_of_a_domain_is_that_of_a_check() {
             unavailable += load.unavailable();
         }
     });
-    assert_coverage!(unavailable > 50, "{unavailable}");
+    figures::coverage("unavailable", unavailable);
 }

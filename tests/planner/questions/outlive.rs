@@ -6,6 +6,7 @@ use itertools::Itertools;
 use meta0::questions::Way;
 use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, rules, topology};
 
@@ -82,7 +83,8 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
             grown += usize::from(!way.additions().is_empty());
         }
     });
-    assert_coverage!(found > 1_000 && grown > 200, "{found} ways, {grown} with more services");
+    figures::coverage("found", found);
+    figures::coverage("grown", grown);
 }
 
 /// The plan of a way applies, and its rules guarantee that every base survives the loss. If the way
@@ -217,7 +219,8 @@ fn no_number_of_replicas_is_cheaper_than_the_first_way() {
             tried += 1;
         }
     });
-    assert_coverage!(tried > 500 && with_odd_replicas > 100, "{tried}, {with_odd_replicas}");
+    figures::coverage("tried", tried);
+    figures::coverage("with odd replicas", with_odd_replicas);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use rand::{RngExt, SeedableRng};
 
 use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{digits, filled, mapping, topology};
-use crate::{domains, judge};
+use crate::{domains, figures, judge};
 
 #[test]
 fn hundreds_of_random_rounds_keep_every_guarantee() {
@@ -38,7 +38,8 @@ fn hundreds_of_random_rounds_keep_every_guarantee() {
             }
         }
     });
-    assert_coverage!(played > 300 && refused > 0, "{played} played, {refused} refused");
+    figures::coverage("played", played);
+    figures::coverage("refused", refused);
 }
 
 /// A round in which a few services fail, are drained or return, and one may join. It ends with a

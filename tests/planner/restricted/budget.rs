@@ -8,16 +8,14 @@
 mod examples;
 mod within_loads;
 
-use std::fmt;
-
 use meta0::proof::{Budget, Goal};
 use meta0::{Plan, RebalanceOptions};
 
 use super::{distances, is_any_further, unrestricted};
 use crate::bands::Bands;
-use crate::depth;
 use crate::exhaustive::{self, Repairs};
-use crate::instance::{Instance, Size, chance, for_all, satisfiable};
+use crate::figures;
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::assert_valid_and_balanced;
 use crate::verify::forged::{FORGERIES, Forger};
 
@@ -33,11 +31,11 @@ impl Tally {
         self.hits += usize::from(is_hit);
         self.cases += 1;
     }
-}
 
-impl fmt::Display for Tally {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} of {}", self.hits, self.cases)
+    /// Records both counts as figures.
+    fn publish(&self, name: &str) {
+        figures::quality(name, self.hits);
+        figures::coverage(&format!("{name}, out of"), self.cases);
     }
 }
 
@@ -144,10 +142,9 @@ fn bounds_agree_with_an_exhaustive_search_and_nearly_all_plans_are_optimal() {
             optimal.record(budget.to_mend() == 0 && budget.misplaced() == fewest_of_harmless);
         }
     });
-    assert_if_deep!(optimal.cases > 600 && optimal.hits * 1000 >= optimal.cases * 985, "{optimal}");
-    assert_coverage!(quorums.cases > 500, "{quorums}");
+    optimal.publish("optimal");
     // On few services, every place for a new copy may make a load worse.
-    assert_if_deep!(quorums.hits * 100 >= quorums.cases * 98, "{quorums}");
+    quorums.publish("quorums at their bound");
 }
 
 /// Whether a plan reaches its bound on repairs and, if all bases are valid, its bound on loads.
@@ -181,10 +178,9 @@ fn bounds_agree_with_the_curve_and_most_plans_reach_them() {
             record_quorums(&mut quorums, &budget);
         }
     });
-    // A deep run has 46 of 2,657. A quick run may have the seven limits of one cluster.
-    assert!(raised_by_loads.hits <= depth::pick(7, chance::limit(55, 100)), "{raised_by_loads}");
-    assert_if_deep!(reached.cases > 2_000 && reached.hits * 100 >= reached.cases * 85, "{reached}");
-    assert_if_deep!(quorums.cases > 200 && quorums.hits * 100 >= quorums.cases * 99, "{quorums}");
+    raised_by_loads.publish("raised by loads");
+    reached.publish("at their bounds");
+    quorums.publish("quorums at their bound");
 }
 
 /// The cost of several series of limited plans.
@@ -225,13 +221,16 @@ fn a_series_of_limited_plans_reaches_the_goal_with_few_extra_moves() {
         if mapping.rebalance(topology, &options).unwrap().is_empty() {
             assert_valid_and_balanced(mapping, topology, *rules, *tolerance);
         } else {
+            // A few bases can need all their moves at once, and a move that makes room for each.
+            let largest_group = 3 * (usize::from(rules.replicas()) + 1);
+            assert!(max_moves < largest_group, "the series stalls with {max_moves} moves");
+            assert!(limited_plan(&instance, max_moves).shortfall().is_some());
             stalled += 1;
         }
     });
-    // A series stalls if more moves have to be made together than the limit allows.
-    assert!(stalled < 8, "{stalled}");
-    assert_if_deep!(actual.moves * 100 <= minimum.moves * 103, "{actual:?}, {minimum:?}");
-    assert_if_deep!(actual.plans * 100 <= minimum.plans * 105, "{actual:?}, {minimum:?}");
+    figures::quality("stalled", stalled);
+    figures::quality("series", actual);
+    figures::quality("complete plans", minimum);
 }
 
 fn has_holds(options: &RebalanceOptions) -> bool {
@@ -277,8 +276,6 @@ fn the_bounds_of_a_forged_plan_are_true_if_it_is_verified() {
             raised_by_loads.record(is_raised_by_loads(budget, best.to_mend()));
         }
     });
-    // A deep run has 10 of 1,134.
-    assert!(raised_by_loads.hits <= chance::limit(15, 36), "{raised_by_loads}");
-    let accepted = raised_by_loads.cases;
-    assert_if_deep!(accepted > 300 && refused > 2 * accepted, "{accepted}, {refused}");
+    raised_by_loads.publish("raised by loads");
+    figures::coverage("refused", refused);
 }

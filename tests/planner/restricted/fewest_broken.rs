@@ -22,7 +22,7 @@ use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Rule, Standing, crowded_by};
 use crate::notation::{filled, rules, topology};
 use crate::oracle::{self, Restrictions, takes_too_much};
-use crate::{bands, domains};
+use crate::{bands, domains, figures};
 
 /// The services of one base.
 type Row<'a> = BTreeSet<&'a str>;
@@ -125,8 +125,8 @@ fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves
         drained.retain(|name| !held.contains(name));
         assert_plan_is_optimal(&instance, &held, &drained, &mut coverage);
     });
-    assert_coverage!(coverage.breaches > 10_000, "{coverage:?}");
-    assert_coverage!(coverage.bases_without_room > 200, "{coverage:?}");
+    figures::coverage("breaches", coverage.breaches);
+    figures::coverage("bases without room", coverage.bases_without_room);
 }
 
 /// Without the drained `c`, the base would break one rule fewer, and have one of two replicas up.

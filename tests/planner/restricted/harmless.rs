@@ -7,6 +7,7 @@ use meta0::{Base, BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Servi
 
 use super::{is_any_further, moves_by_base, rebalanced, unrestricted};
 use crate::bands::Bands;
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps};
 use crate::notation::{digits, rules, topology};
@@ -114,7 +115,7 @@ fn a_plan_with_moves_to_spare_leaves_no_harmless_move() {
     for_all(2_800, satisfiable(Size::SMALL), |instance, seed| {
         judged += judge_series(instance, seed);
     });
-    assert_coverage!(judged > 300, "{judged}");
+    figures::coverage("judged", judged);
 }
 
 #[test]

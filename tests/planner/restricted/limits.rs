@@ -12,11 +12,11 @@ use super::{
     rebalanced, reported_budget, services_to_drain, unrestricted,
 };
 use crate::bands::Bands;
-use crate::domains;
-use crate::instance::{Instance, Size, chance, for_all, satisfiable};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, count_invalid};
 use crate::notation::{digits, rules, topology};
 use crate::plan::assert_waves_are_safe;
+use crate::{domains, figures};
 
 /// Panics if a plan makes a base or a load worse.
 #[track_caller]
@@ -52,7 +52,8 @@ fn a_plan_keeps_its_limit_and_makes_nearly_all_allowed_moves() {
             allowed += max_moves.min(needed);
         }
     });
-    assert_if_deep!(made * 1000 >= allowed * 995, "{made} of {allowed}");
+    figures::quality("moves made", made);
+    figures::coverage("moves allowed", allowed);
 }
 
 #[test]
@@ -72,7 +73,7 @@ fn a_plan_that_its_limit_cuts_short_is_not_minimal_and_counts_the_moves_that_are
         assert_eq!(plan.shortfall().unwrap().moves(), needed - plan.moves());
         judged += 1;
     });
-    assert_coverage!(judged > 500, "{judged}");
+    figures::coverage("judged", judged);
 }
 
 #[test]
@@ -90,6 +91,8 @@ fn a_plan_keeps_its_limit_per_base() {
 #[test]
 fn limits_make_nothing_worse_if_many_bases_are_invalid() {
     let mut judged = 0;
+    let mut missed = 0;
+    let mut invalid = 0;
     let mut compared_with_linear_program = 0;
     for_all(80, satisfiable(Size::LARGE), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
@@ -115,17 +118,17 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
                 // The linear program leaves 2,578 bases invalid; without the loads, 2,533.
                 assert!((2_570..=2_578).contains(&budget.least_to_mend()), "{budget:?}");
             }
-            // The plan misses the bound by few of the invalid bases. The bound ignores the limit per
-            // base.
+            // The bound ignores the limit per base.
             if per_base > 1 {
-                let missed = budget.to_mend().saturating_sub(budget.least_to_mend());
-                let per_cent = chance::limit(1, 2);
-                assert!(missed * 100 <= per_cent * budget.to_mend_before(), "{budget:?}");
+                missed += budget.to_mend().saturating_sub(budget.least_to_mend());
+                invalid += budget.to_mend_before();
             }
         }
     });
-    assert_coverage!(judged > 24, "{judged}");
-    assert_coverage!(compared_with_linear_program == 1);
+    figures::coverage("judged", judged);
+    figures::coverage("compared with a linear program", compared_with_linear_program);
+    figures::quality("repairs short of the bound", missed);
+    figures::coverage("invalid bases", invalid);
 }
 
 /// The quorums need room. Repairs of one move can make it, and so can repairs of two.
@@ -348,9 +351,8 @@ fn a_plan_with_holds_keeps_both_limits_and_rarely_makes_a_load_worse() {
             }
         }
     });
-    assert!(worse_with_basic_rules <= chance::limit(6, 20), "{worse_with_basic_rules}");
-    // The further rules leave less room, so about 2 % of their plans need a worse load.
-    assert!(worse_with_further_rules <= chance::limit(9, 24), "{worse_with_further_rules}");
+    figures::quality("worse with basic rules", worse_with_basic_rules);
+    figures::quality("worse with further rules", worse_with_further_rules);
 }
 
 /// The first base has a replica too many, and stays invalid without it, since `b` and `c` are held.

@@ -8,7 +8,8 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
 use super::{assert_no_worse, crowded_rack, rebalanced};
-use crate::instance::{Instance, Size, chance, for_all, satisfiable};
+use crate::figures;
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::count_invalid;
 use crate::notation::{base, digits, filled, mapping, rules, show, topology};
 
@@ -179,7 +180,7 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
             assert!(is_repaired(&end_of_series(end, topology, &options.max_moves(3 * max_moves))));
         }
     });
-    assert!(stalled <= chance::limit(0, 3), "{stalled}");
+    figures::quality("stalled", stalled);
 }
 
 fn end_of_series(

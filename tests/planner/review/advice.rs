@@ -10,6 +10,7 @@ use super::claim::Claim;
 use super::recount::{Loss, Replicas, Restores};
 use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews};
 use super::scene::{Operation, Outcome, Scene};
+use crate::figures;
 
 /// The mapping that remains if the operator ignores the advice.
 fn without_advice<'a>(scene: &'a Scene, outcome: &'a Outcome) -> &'a PrefixMapping {
@@ -68,7 +69,7 @@ fn a_remedy_for_a_bootstrap_has_a_risk_if_one_host_can_stop_bases() {
             }
         }
     });
-    assert_coverage!(seen > 0);
+    figures::coverage("seen", seen);
 }
 
 #[test]
@@ -194,5 +195,5 @@ fn a_plan_that_needs_a_change_of_the_cluster_is_not_approved() {
             seen += 1;
         }
     });
-    assert_coverage!(seen > 0);
+    figures::coverage("seen", seen);
 }

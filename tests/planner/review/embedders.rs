@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::recount::load;
 use super::sample::{advice_of, for_all_outcomes};
 use super::scene::{Operation, Outcome};
+use crate::figures;
 use crate::notation::{self, digits, filled, topology};
 
 const THREE_SITES: &str = "a1=a.r.h1.v a2=a.r.h2.v b1=b.r.h3.v b2=b.r.h4.v c1=c.r.h5.v c2=c.r.h6.v";
@@ -76,7 +77,7 @@ fn an_edited_setup_has_the_review_of_a_fresh_one() {
         assert_eq!(to_json(&edited.review(&scene.wish)), expected, "after new options");
         with_dead_bases += usize::from(!scene.mapping.dead_bases(&cluster).is_empty());
     });
-    assert_coverage!(with_dead_bases > 0);
+    figures::coverage("with dead bases", with_dead_bases);
 }
 
 #[test]
@@ -139,7 +140,7 @@ fn the_reviews_of_advice_have_the_mistakes_of_the_input() {
             seen += 1;
         }
     });
-    assert_coverage!(seen > 0);
+    figures::coverage("seen", seen);
 }
 
 #[test]

@@ -10,6 +10,7 @@ use super::draw;
 use super::recount::{LEVELS, Loss, Replicas, depth_of, load};
 use super::sample::{Tally, for_all_reviews};
 use super::scene::{Operation, Scene};
+use crate::figures;
 
 /// The drawbacks that a short report shows.
 fn shown(review: &Review) -> impl Iterator<Item = &Drawback> {
@@ -69,7 +70,7 @@ fn a_plan_shows_a_warning_if_a_loss_destroys_more_bases() {
             seen += 1;
         }
     });
-    assert_coverage!(seen > 0);
+    figures::coverage("seen", seen);
 }
 
 #[test]
@@ -134,7 +135,7 @@ fn the_main_drawback_counts_the_worst_site_unless_a_harmless_one_has_become_vita
             seen += 1;
         }
     });
-    assert_coverage!(seen > 0);
+    figures::coverage("seen", seen);
 }
 
 /// The site `dc1` is empty before the plan.

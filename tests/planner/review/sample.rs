@@ -9,8 +9,8 @@ use meta0::review::{Advice, Review};
 
 use super::draw;
 use super::scene::{Outcome, Scene};
-use crate::depth;
-use crate::instance::chance;
+use crate::instance::first_seed;
+use crate::{depth, figures};
 
 /// A scene, and its outcome as soon as a test has needed it.
 struct Entry {
@@ -19,7 +19,7 @@ struct Entry {
 }
 
 static SAMPLE: LazyLock<Vec<Entry>> = LazyLock::new(|| {
-    let first = chance::first_seed();
+    let first = first_seed();
     let seeds = first..first + depth::pick(200, 6000);
     seeds.map(|seed| Entry { scene: draw::scene(seed), outcome: OnceLock::new() }).collect()
 });
@@ -88,11 +88,11 @@ impl<K: Ord + Debug> Tally<K> {
         *self.counts.entry(kind).or_default() += 1;
     }
 
-    /// Asserts that a deep run has met each of these kinds.
+    /// Asserts that the fixed sample has each of these kinds.
     #[track_caller]
     pub(super) fn assert_has(&self, kinds: impl IntoIterator<Item = K>) {
         for kind in kinds {
-            assert_coverage!(self.counts.contains_key(&kind), "{kind:?} is not in {self:?}");
+            figures::coverage(&format!("{kind:?}"), self.counts.get(&kind).copied().unwrap_or(0));
         }
     }
 }

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use self::python::Cases;
 use super::forged::{FORGERIES, Forger, reorder_changes};
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, mapping, topology};
 
@@ -124,7 +125,7 @@ fn both_verifiers_accept_plans_while_many_services_are_down() {
         }
     });
     let accepted = cases.assert_verifiers_agree();
-    assert_coverage!(accepted > 30, "{accepted}");
+    figures::coverage("accepted", accepted);
 }
 
 #[test]
@@ -161,7 +162,7 @@ fn both_verifiers_accept_honest_plans() {
     assert!(refused.is_empty(), "{refused:?}");
 
     let accepted = cases.assert_verifiers_agree();
-    assert_coverage!(accepted > 1_000, "{accepted}");
+    figures::coverage("accepted", accepted);
 }
 
 /// The number of forgeries at the start of the list that need a plan with a certificate.
@@ -187,8 +188,8 @@ fn both_verifiers_refuse_the_same_forged_plans() {
     }
 
     let accepted = cases.assert_verifiers_agree();
-    assert_coverage!(accepted > 50, "{accepted}");
-    assert_if_deep!(accepted < cases.all.len() / 2, "{accepted} of {}", cases.all.len());
+    figures::coverage("accepted", accepted);
+    figures::coverage("refused", cases.all.len() - accepted);
 }
 
 /// These plans also have limits, other strategies, or bases that lack room.

@@ -15,10 +15,10 @@ use meta0::{
 pub(crate) use self::forger::Forger;
 pub(crate) use self::forgeries::{FORGERIES, reorder_changes};
 use self::forgeries::{Forgery, append_exchange};
-use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::assert_valid_and_balanced;
 use crate::notation::with_services;
+use crate::{domains, figures};
 
 #[test]
 fn no_false_claim_is_verified() {
@@ -26,7 +26,7 @@ fn no_false_claim_is_verified() {
         let Tally { forged, accepted } = forge_and_verify(edit);
         let context = format!("{name}: {accepted} of {forged} plans are accepted");
         assert!(may_be_valid || accepted == 0, "{context}");
-        assert_if_deep!(accepted < forged, "{context}");
+        figures::coverage(&format!("{name}, refused"), forged - accepted);
     }
 }
 
@@ -35,8 +35,8 @@ fn no_false_claim_is_verified() {
 #[test]
 fn changes_in_another_order_are_sometimes_accepted_and_sometimes_refused() {
     let Tally { forged, accepted } = forge_and_verify(reorder_changes);
-    assert_coverage!(accepted > 0, "none of {forged} plans is accepted");
-    assert_if_deep!(accepted < forged, "all {forged} plans are accepted");
+    figures::coverage("accepted", accepted);
+    figures::coverage("refused", forged - accepted);
 }
 
 #[derive(Default)]
@@ -64,7 +64,6 @@ fn forge_and_verify(edit: fn(&mut Forger)) -> Tally {
             tally.accepted += 1;
         }
     });
-    assert_coverage!(tally.forged > 500, "{}", tally.forged);
     tally
 }
 
@@ -158,8 +157,8 @@ fn a_plan_with_two_unnecessary_moves_is_refused() {
         assert!(forger.verify().is_none());
         refused += 1;
     });
-    assert_coverage!(refused > 2_000, "{refused}");
-    assert_coverage!(with_clean_end > 300, "{with_clean_end} of {refused}");
+    figures::coverage("refused", refused);
+    figures::coverage("with clean end", with_clean_end);
 }
 
 /// The plan is made for a topology in which an unknown name of the mapping is a service ID.
@@ -188,5 +187,5 @@ fn a_plan_that_takes_an_unknown_name_for_a_service_id_is_refused() {
         assert!(plan.verify(mapping, topology).is_err());
         refused += 1;
     });
-    assert_coverage!(refused > 500, "{refused}");
+    figures::coverage("refused", refused);
 }

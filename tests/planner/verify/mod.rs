@@ -8,6 +8,7 @@ pub(crate) mod forged;
 use meta0::plans::Verified;
 use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy};
 
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{digits, topology};
 
@@ -56,7 +57,7 @@ fn a_rebalance_with_holds_drains_or_limits_verifies() {
         let plan = mapping.rebalance(topology, &limited).unwrap();
         assert_verifies(&instance, &plan);
     });
-    assert_coverage!(planned > 3_000, "{planned}");
+    figures::coverage("planned", planned);
 }
 
 #[test]
@@ -76,7 +77,7 @@ fn a_decommission_verifies_as_minimal_with_every_strategy() {
             planned += 1;
         }
     });
-    assert_coverage!(planned > 3_000, "{planned}");
+    figures::coverage("planned", planned);
 }
 
 /// Every base has two replicas in one rack. A planner that took a cap of 2 for a cap of 1 would

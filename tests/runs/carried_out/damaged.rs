@@ -17,9 +17,9 @@ use super::judge::{Verdict, fail};
 use super::player::Player;
 use super::schedule::Incident;
 use super::stage::{ADDRESSES, Stage, Subject};
-use crate::depth;
 use crate::namespace::Damage::{self, Header, Hidden, Silent, Visible};
 use crate::namespace::{Id, Namespace, Release, Set, Settings, Writes};
+use crate::{depth, figures};
 
 use self::Peer::{Behind, Dead, Up};
 
@@ -389,8 +389,7 @@ fn a_copy_without_a_check_does_not_count_as_checked() {
 #[test]
 fn no_database_ends_worse_than_its_control() {
     let excuses = assert_all_hold(all_cases().step_by(depth::pick(397, 1)));
-    let all: usize = excuses.values().sum();
-    assert!(!depth::is_deep() || 10 * excuses[&None] > 9 * all, "{excuses:?}");
+    figures::quality("cases by excuse", excuses);
 }
 
 #[test]

@@ -233,7 +233,7 @@ fn lasting_faults_are_named_in_time_and_the_hints_end_in_health() {
 #[test]
 #[ignore = "takes many minutes"]
 fn many_schedules_with_lasting_faults_end_in_health() {
-    super::without_forks(&super::play_many(100_000, schedules));
+    super::play_many(100_000, schedules).assert_only(super::without_forks);
 }
 
 /// The report says `no_master` or `behind`, and not which fault has caused this. About one in a thousand

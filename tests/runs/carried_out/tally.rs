@@ -11,6 +11,7 @@ use super::number_in;
 use super::operator::Operator;
 use super::schedule::Schedule;
 use super::watch::Excuse;
+use crate::figures;
 
 /// The number of schedules between two lines of progress.
 const PROGRESS: u32 = 20_000;
@@ -32,7 +33,7 @@ pub(super) struct Excused {
 /// The result of one schedule.
 pub(super) struct Played {
     pub(super) verdict: Verdict<()>,
-    excused: BTreeMap<Excuse, u32>,
+    pub(super) excused: BTreeMap<Excuse, u32>,
     /// The requests of its last leg.
     pub(super) routes: Vec<String>,
 }
@@ -97,6 +98,19 @@ impl Tally {
             }
         });
         tally.into_inner().unwrap()
+    }
+
+    /// Records how many schedules have needed each excuse.
+    pub(super) fn publish(&self) {
+        let needed = self.excuses.iter().map(|(excuse, excused)| (excuse, excused.schedules));
+        figures::quality("excused", needed.collect::<BTreeMap<_, _>>());
+        figures::coverage("schedules", self.schedules);
+    }
+
+    /// No schedule has failed, or has needed another excuse than those that it `may_need`.
+    #[track_caller]
+    pub(super) fn assert_only(&self, may_need: fn(Excuse) -> bool) {
+        self.assert_at_most(|excuse| if may_need(excuse) { u64::MAX } else { 0 });
     }
 
     /// No schedule has failed. Of 1,000 schedules, at most `most` need each excuse.

@@ -15,7 +15,7 @@ use crate::bands::{self, Bands, Distance};
 use crate::instance::{Instance, Leavers, Size, for_all, instances, satisfiable};
 use crate::judge::{Caps, Standing};
 use crate::oracle::{self, DecommissionCost, Restrictions};
-use crate::{domains, notation};
+use crate::{domains, figures, notation};
 
 /// The best result of a rebalance. `None` if there is too much to try, or if the rules can't be
 /// satisfied.
@@ -105,7 +105,7 @@ fn the_oracle_finds_the_fewest_moves() {
         assert_eq!(oracle::least_moves(&mapping, &topology, rules, tolerance), best.moves);
         tried += 1;
     });
-    assert_coverage!(tried > 500, "{tried}");
+    figures::coverage("tried", tried);
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn the_oracle_finds_the_best_rebalance_under_restrictions() {
         }
         tried += 1;
     });
-    assert_coverage!(tried > 300, "{tried}");
+    figures::coverage("tried", tried);
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn the_oracle_finds_the_best_decommission() {
         assert_eq!(least, best);
         tried += 1;
     });
-    assert_coverage!(tried > 500, "{tried}");
+    figures::coverage("tried", tried);
 }
 
 #[test]
@@ -169,5 +169,5 @@ fn a_base_has_room_exactly_if_some_row_is_valid() {
         assert_eq!(has_valid_row, bands::has_room(topology, *rules, 1));
         unsatisfiable += u32::from(!instance.is_satisfiable());
     });
-    assert_coverage!(unsatisfiable > 300, "{unsatisfiable}");
+    figures::coverage("unsatisfiable", unsatisfiable);
 }

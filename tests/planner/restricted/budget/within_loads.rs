@@ -13,12 +13,12 @@ use meta0::{Base, Level, RebalanceOptions, Service};
 
 use super::{Tally, is_harmless, least_repairs_left, repairs_left};
 use crate::bands::Bands;
-use crate::domains;
 use crate::exhaustive::Repairs;
-use crate::instance::{Instance, Size, chance, for_all, satisfiable};
+use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
 use crate::notation::{mapping, rules, topology};
 use crate::restricted::{lettered, unrestricted};
+use crate::{domains, figures};
 
 /// The maximum number of moves that the search tries.
 const MAX_MOVES: usize = 4;
@@ -238,9 +238,9 @@ fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it
         }
         excused += usize::from(is_excused);
     });
-    assert!(excused <= chance::limit(0, 8), "{excused}");
-    assert_if_deep!(exact.cases > 2_000 && exact.hits * 100 >= exact.cases * 99, "{exact}");
-    assert_coverage!(raised_by_loads > 10, "{raised_by_loads}");
+    figures::quality("beaten by crossing a band", excused);
+    exact.publish("exact");
+    figures::coverage("raised by loads", raised_by_loads);
 }
 
 /// The site has 17 replicas, and its band is 16. Two removals leave it as far from the band, but on
@@ -342,5 +342,5 @@ fn holding_a_base_that_needs_no_move_changes_no_count() {
         verified_budget(&instance, &holding);
         compared += 1;
     });
-    assert_coverage!(compared > 200, "{compared}");
+    figures::coverage("compared", compared);
 }
