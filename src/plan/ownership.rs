@@ -7,8 +7,8 @@
 //! So without the digest, a base that has changes left belongs to the plan only if:
 //!
 //! 1. its number of services is right for its state;
-//! 2. no change takes this number away from the intended one;
-//! 3. no change puts its replicas closer together, or breaks a cap of the plan.
+//! 2. no change takes a replica away, or adds more than are intended;
+//! 3. no change breaks a cap of the plan, or one that a later plan may have set.
 //!
 //! Each other base is *foreign*.
 
@@ -63,13 +63,13 @@ impl Plan {
                 return true;
             }
             let is_no_worse = |later: &Peers| {
-                // A service that only gets a new address stays where it is.
-                let is_placed_well = !self.has_copies
-                    || later.is_subset(&way.start)
-                    || domains
-                        .as_ref()
-                        .is_some_and(|domains| domains.allow(&row, &way.start, later));
-                counts.allow(&row, later) && is_placed_well
+                let is_placed_well = if self.has_copies {
+                    domains.as_ref().is_some_and(|domains| domains.allow(&way.start, later))
+                } else {
+                    // If both addresses are in use, they can be two services with their own files.
+                    !later.difference(&way.start).any(|address| current.has_name(address))
+                };
+                counts.allow(&way.start, later) && is_placed_well
             };
             counts.fit(&row, &way) && way.within(intent.extent).iter().all(is_no_worse)
         };
@@ -82,7 +82,7 @@ impl Plan {
     /// The number of replicas that a base is meant to have in a mapping that others have changed.
     pub(crate) fn intended_replicas(&self, now: &PrefixMapping) -> usize {
         let current = now.renamed(&self.aliases);
-        ReplicaCounts::new(self, &current, &Position::by_names(self, &current)).intended
+        ReplicaCounts::new(self, &current, &Position::by_names(self, &current)).intended()
     }
 }
 
@@ -123,43 +123,42 @@ impl Way {
 
 /// The numbers of replicas by which a row is judged.
 struct ReplicaCounts {
-    /// That of most bases, without the missing ones and those that look half changed.
-    usual: Option<usize>,
-    /// That of the plan's rules, or else the usual one.
-    intended: usize,
-    has_rules: bool,
+    /// That of the plan's rules.
+    ruled: Option<usize>,
+    /// The highest among the bases that don't look half changed. A later plan may be raising all
+    /// bases to this number.
+    highest: Option<usize>,
 }
 
 impl ReplicaCounts {
     fn new(plan: &Plan, current: &PrefixMapping, position: &Position<'_>) -> Self {
         let joined: BTreeSet<u16> = position.joined_bases().collect();
-        let mut bases_by_count = BTreeMap::<usize, usize>::new();
-        for (base, services) in current.iter() {
-            if services.len() > 0 && !joined.contains(&base.number()) {
-                *bases_by_count.entry(services.len()).or_default() += 1;
-            }
+        let others = current.iter().filter(|(base, _)| !joined.contains(&base.number()));
+        Self {
+            ruled: plan.goal().map(|goal| goal.rules().replicas().into()),
+            highest: others.map(|(_, row)| row.len()).filter(|&count| count > 0).max(),
         }
-        // In a tie, the higher number of replicas counts.
-        let most_common = bases_by_count.into_iter().max_by_key(|&(count, bases)| (bases, count));
-        let usual = most_common.map(|(count, _)| count);
-        let ruled = plan.goal().map(|goal| usize::from(goal.rules().replicas()));
-        Self { usual, intended: ruled.or(usual).unwrap_or(0), has_rules: ruled.is_some() }
+    }
+
+    fn intended(&self) -> usize {
+        self.ruled.or(self.highest).unwrap_or(0)
+    }
+
+    /// Whether a row has more services than any base may need.
+    fn has_spare(&self, row: &Peers) -> bool {
+        self.highest.is_some_and(|highest| row.len() > highest.max(self.intended()))
     }
 
     /// Whether the number of services in a row is right for the state that its names suggest.
     fn fit(&self, row: &Peers, way: &Way) -> bool {
-        // Without rules, a base can have any number. Only a drop needs to know it.
-        if !self.has_rules && way.ahead.iter().all(|later| later.len() >= row.len()) {
-            return true;
-        }
-        // If a later plan has added a replica to all bases, this row has none to spare.
-        let has_spare = self.usual.is_some_and(|usual| row.len() > usual);
-        way.planned_count == self.intended && (has_spare || !way.is_joined)
+        let ends_as_ruled = self.ruled.is_none_or(|ruled| way.planned_count == ruled);
+        ends_as_ruled && (!way.is_joined || self.has_spare(row))
     }
 
-    /// Whether a later row has the present number of services, the intended one, or one between.
-    fn allow(&self, row: &Peers, later: &Peers) -> bool {
-        (row.len().min(self.intended)..=row.len().max(self.intended)).contains(&later.len())
+    /// Whether a later row has as many services as the `start` of its way, or more up to the
+    /// intended number.
+    fn allow(&self, start: &Peers, later: &Peers) -> bool {
+        (start.len()..=start.len().max(self.intended())).contains(&later.len())
     }
 }
 
@@ -168,6 +167,8 @@ struct Domains<'a> {
     topology: Cow<'a, Topology>,
     /// `None` if the caps are unknown.
     rules: Option<Rules>,
+    /// For each level, the most replicas that any base has in one domain.
+    fullest: [usize; 4],
 }
 
 impl<'a> Domains<'a> {
@@ -179,17 +180,27 @@ impl<'a> Domains<'a> {
         };
         // Even caps follow from the shares, which may have changed.
         let rules = plan.goal().map(Goal::rules).filter(|rules| !rules.is_spread());
-        Some(Self { topology, rules })
+        let mut fullest = [0; 4];
+        // The extra replica of a half-changed base says nothing about the rules.
+        let replicas = rules.map_or(0, |rules| rules.replicas().into());
+        for (_, row) in current.iter().filter(|(_, row)| row.len() <= replicas) {
+            for (level, most) in Level::ALL.into_iter().zip(&mut fullest) {
+                *most = replicas_by_domain(&topology, level, row.clone())
+                    .into_values()
+                    .fold(*most, usize::max);
+            }
+        }
+        Some(Self { topology, rules, fullest })
     }
 
-    /// Whether a later row is spread as well as the [start](Way::start) of the way from the present `row`.
-    fn allow(&self, row: &Peers, start: &Peers, later: &Peers) -> bool {
+    /// Whether a later row is spread as well as the [start](Way::start) of the way.
+    fn allow(&self, start: &Peers, later: &Peers) -> bool {
         if later.difference(start).any(|receiver| self.topology.find(receiver).is_none()) {
             return false;
         }
         let count_listed =
             |row: &Peers| row.iter().filter_map(|name| self.topology.find(name)).count();
-        let added = count_listed(later).saturating_sub(count_listed(row));
+        let added = count_listed(later).saturating_sub(count_listed(start));
         let mut levels = Level::ALL.into_iter();
         levels.all(|level| {
             !has_several(&self.topology, level) || self.allow_at(level, start, later, added)
@@ -198,10 +209,14 @@ impl<'a> Domains<'a> {
 
     /// `added` replicas may have to share a domain.
     fn allow_at(&self, level: Level, start: &Peers, later: &Peers, added: usize) -> bool {
-        let old_counts = self.replicas_by_domain(level, start);
-        let new_counts = self.replicas_by_domain(level, later);
-        // A later plan can have had stricter rules, which only the row shows.
-        let fullest = old_counts.values().copied().max().unwrap_or(0);
+        let old_counts = replicas_by_domain(&self.topology, level, start);
+        let new_counts = replicas_by_domain(&self.topology, level, later);
+        // A later plan can have had stricter rules, which only the mapping shows. Many bases are in
+        // different racks by chance, so a single row shows a rule only for hosts.
+        let fullest = match level {
+            Level::Site | Level::Rack => self.fullest[level.index()],
+            Level::Host | Level::Volume => old_counts.values().copied().max().unwrap_or(0),
+        };
         let cap = |domain: usize| match self.rules {
             Some(rules) => {
                 usize::from(self.topology.caps(rules, level)(domain)).min(fullest + added)
@@ -213,15 +228,19 @@ impl<'a> Domains<'a> {
             count <= cap(domain) || count <= old_counts.get(&domain).copied().unwrap_or(0)
         })
     }
+}
 
-    /// A service that the topology lacks is in no domain.
-    fn replicas_by_domain(&self, level: Level, row: &Peers) -> BTreeMap<usize, usize> {
-        let mut counts = BTreeMap::new();
-        for service in row.iter().filter_map(|name| self.topology.find(name)) {
-            *counts.entry(self.topology.domain_at(level, service)).or_default() += 1;
-        }
-        counts
+/// A service that the topology lacks is in no domain.
+fn replicas_by_domain(
+    topology: &Topology,
+    level: Level,
+    row: impl IntoIterator<Item: AsRef<str>>,
+) -> BTreeMap<usize, usize> {
+    let mut counts = BTreeMap::new();
+    for service in row.into_iter().filter_map(|name| topology.find(name.as_ref())) {
+        *counts.entry(topology.domain_at(level, service)).or_default() += 1;
     }
+    counts
 }
 
 fn has_several(topology: &Topology, level: Level) -> bool {

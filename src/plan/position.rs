@@ -41,7 +41,7 @@ pub(super) struct Position<'a> {
     changes: &'a [RawChange<PlanIndex>],
     /// The progress of each change of the plan; `None` if its base is foreign.
     pub(super) stages: Vec<Option<Stage>>,
-    /// The bases that are in none of their states; ascending.
+    /// The bases that don't belong to the plan any more; ascending.
     pub(super) foreign: Vec<u16>,
     /// Whether anything has changed that the plan doesn't change. `None` if a base is foreign,
     /// since the digest can't tell then.

@@ -88,12 +88,14 @@ impl Plan {
     /// Otherwise a base is foreign if it is in none of the plan's states, or if its changes could
     /// do harm:
     ///
-    /// - The plan doesn't end with the intended number of replicas, or a change leads away from this
-    ///   number. It is that of the plan's rules. Without a goal, it is that of most bases, and a
-    ///   base may keep another number.
-    /// - The base looks half changed, but has no more services than most bases.
-    /// - A change breaks a cap of the plan, or moves replicas closer together. Without a goal, or
-    ///   with [`Rules::spread`](crate::Rules::spread), no domain may get a second replica.
+    /// - The plan doesn't end with the number of replicas of its rules.
+    /// - The base looks half changed, but the rules or other bases have as many replicas.
+    /// - A change takes a replica away, or adds one beyond the rules. A plan without a goal may add
+    ///   as many as other bases have.
+    /// - A change breaks a cap of the plan, puts more replicas on one host, or more in one rack or site
+    ///   than any base has. Without a goal, or with [`Rules::spread`](crate::Rules::spread), no domain
+    ///   may get a second replica.
+    /// - A change [without a copy](Plan::has_copies) leads to an address that is in use.
     ///
     /// Without `locations`, the addresses show only the hosts. If the plan has rules for racks or
     /// sites, each base that would get a service is then foreign.
@@ -119,8 +121,6 @@ impl Plan {
 
     /// Like [`Plan::own_rest`], for the undo of the completed changes. It also leaves out the bases
     /// that [started empty](Plan::starting_empty).
-    ///
-    /// Once somebody else has changed the mapping, no change of the number of replicas is undone.
     ///
     /// # Errors
     ///
@@ -345,7 +345,7 @@ pub enum RestError {
         /// The digits of the mapping.
         mapping: Digits,
     },
-    /// Some bases are in none of the plan's states. There is at least one, and they ascend.
+    /// Some bases are [foreign](Plan::progress). There is at least one, and they ascend.
     #[error("{}: make a new plan from the current mapping", describe_foreign(bases))]
     Foreign {
         /// The bases.

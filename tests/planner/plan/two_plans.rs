@@ -119,12 +119,19 @@ fn assert_no_harm(now: &PrefixMapping, plan: &Plan, intended: u16, levels: &[Lev
     }
 }
 
-/// The number of replicas that an old plan can know to be intended.
-fn intended_replicas([start, first, second]: [Era; 3], old: &Plan, is_second_done: bool) -> u16 {
-    let is_reduction = first.replicas < start.replicas;
-    match (old.goal(), is_second_done) {
-        (Some(_), true) if !is_reduction => first.replicas.max(second.replicas),
-        (Some(_), _) => first.replicas,
+/// The number of replicas that an old plan has to keep. A raise shows once it has reached a base that the
+/// old plan doesn't change. Until then, its rows can be those of half-done moves.
+fn intended_replicas(
+    [start, first, second]: [Era; 3],
+    old: &Plan,
+    now: &PrefixMapping,
+    is_second_done: bool,
+) -> u16 {
+    let mut others = now.iter().filter(|(base, _)| !old.changed_bases().contains(base));
+    let shows_second = is_second_done || others.any(|(_, row)| row.len() >= second.replicas.into());
+    match (old.goal(), shows_second) {
+        (Some(_), true) => first.replicas.max(second.replicas),
+        (Some(_), false) => first.replicas,
         (None, true) => second.replicas,
         (None, false) => start.replicas.min(first.replicas).min(second.replicas),
     }
@@ -161,10 +168,17 @@ proptest! {
             return Ok(());
         }
 
-        let intended = intended_replicas(eras, &old, links[1].is_none());
+        let intended = intended_replicas(eras, &old, &now, links[1].is_none());
         // A cap of 1 is no rule for an added replica, unless the old plan has this rule.
         let adds_replicas = has_goal && first.replicas > start.replicas;
-        let levels = if adds_replicas { vec![first.apart] } else { vec![Level::Host, Level::Rack] };
+        let mut levels = vec![first.apart];
+        if !adds_replicas {
+            levels.push(Level::Host);
+            // A later rule for racks shows only when all bases keep it.
+            if !has_goal || links[1].is_none() {
+                levels.push(second.apart);
+            }
+        }
         let today = Era { hosts: MAX_HOSTS, ..second }.topology();
         for derived in [old.rest_on(&now, &today), old.undo_on(&now, &today)] {
             assert_no_harm(&now, &derived.unwrap().0, intended, &levels);
@@ -225,4 +239,14 @@ fn an_old_plan_keeps_the_caps_of_named_sites() {
     let (rest, left_out) = old.rest_on(&now, &listed).unwrap();
     assert!(rest.is_empty());
     assert_eq!(left_out.len(), 16);
+}
+
+#[test]
+fn a_real_move_is_not_undone_as_a_change_of_address() {
+    let before = filled(1, &["a", "b", "c"], "");
+    let old = before.readdress([("a", "d")]).unwrap();
+    let now = filled(1, &["a", "b", "c"], "0: b c d | 1: a c d");
+    let (undo, left_out) = old.undo_around(&now).unwrap();
+    assert!(undo.is_empty());
+    assert_eq!(left_out.len(), 2);
 }

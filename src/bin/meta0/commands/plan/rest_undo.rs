@@ -220,8 +220,8 @@ impl RestUndoArgs {
             let diff = diff_hint(old, self.file.mapping()?);
             notes.push(changed.hint(NEW_PLAN).hint(diff));
             if self.services.is_none() {
-                let text = "the racks and sites of the services are unknown";
-                let hint = "add --services FILE, which shows the changes that are safe";
+                let text = "without --services, racks and sites can't be checked";
+                let hint = "add --services FILE before you use the result";
                 notes.push(Note::with_hint(PLAN, text, hint));
             }
         }
