@@ -60,7 +60,7 @@ pub(crate) fn run_note(
     let subject = agree(larger_bases, "base has", "bases have");
     let text = format!("{subject} one replica more, as when a run is under way or was interrupted");
     let hint = if needs_repair {
-        format!("a service is down: {STOP_FOR_REPAIR}")
+        format!("a service is down, so don't wait if a run is under way: {STOP_FOR_REPAIR}")
     } else {
         format!("if so, {SETTLE}")
     };

@@ -77,11 +77,10 @@ impl Reporter<'_> {
                 nothing_changed(error).hint(format!("make a new plan with --digits {digits}"))
             }
             RunError::OtherMapping { foreign } => {
-                let mut hints = vec![
-                    NEW_PLAN,
-                    "if cron repeats this command, remove its line",
-                    "if a run of this plan was killed, repeat it with --settle before you plan",
-                ];
+                let new_plan = format!(
+                    "{NEW_PLAN}. Only if a run of this plan was killed, first add --settle to this command"
+                );
+                let mut hints = vec![&*new_plan, "if cron repeats this command, remove its line"];
                 if self.args.back {
                     hints.push("`meta0 plan undo` plans the part of the rollback that is safe");
                 }
@@ -322,8 +321,7 @@ impl Reporter<'_> {
         let half_changed = report.stuck.iter().filter(|stuck| stuck.half_changed);
         let bases: Vec<_> = half_changed.map(|stuck| stuck.base).collect();
         if let Some(text) = some_bases(&bases, "base is half changed", "bases are half changed") {
-            let hint =
-                "keep the plan file: a repeat finishes these bases. After a new plan, add --settle";
+            let hint = "keep the plan file: a repeat finishes these bases. If a service is gone for good, its repair does";
             notes.push(Note::with_hint("half_changed", text, hint));
         }
         notes.extend(unflushed_notes(self.namespace, report));
