@@ -202,6 +202,46 @@ fn no_night_has_a_fatal_loss_that_both_ends_of_a_spread_plan_lack() {
     figures::quality("extra moves of growths", extra_moves_of_growths);
 }
 
+/// The depth of each domain whose loss is fatal, and whether the loss destroys data.
+fn fatal_levels(mapping: &PrefixMapping) -> BTreeSet<(usize, bool)> {
+    fatal_losses(mapping)
+        .iter()
+        .map(|loss| (loss.domain.matches('.').count(), loss.destroys))
+        .collect()
+}
+
+#[test]
+fn each_series_ends_and_a_night_that_makes_a_level_fatal_warns() {
+    let mut warned = 0;
+    for change in [Change::Growth, Change::Drain, Change::Weights, Change::Renewal] {
+        for seed in (first_seed()..).take(depth::pick(2, 200)) {
+            let case = Case::draw(change, seed);
+            let complete = case.mapping.rebalance(&case.topology, &case.options).unwrap();
+            let nightly = case.options.clone().max_moves((complete.moves() / case.nights).max(3));
+            let mut mapping = case.mapping.clone();
+            for night in 1.. {
+                assert!(night <= 4 * case.nights, "{}: the series doesn't end", case.name);
+                let review = case.review(&mapping, &nightly);
+                if !fatal_levels(&review.after).is_subset(&fatal_levels(&mapping)) {
+                    let warns =
+                        |concern| review.find(concern).is_some_and(|drawback| drawback.is_warning);
+                    assert!(
+                        warns(Concern::QuorumLoss) || warns(Concern::DataLoss),
+                        "{}, night {night}",
+                        case.name
+                    );
+                    warned += 1;
+                }
+                if review.plan.shortfall().is_none() {
+                    break;
+                }
+                mapping = review.after;
+            }
+        }
+    }
+    figures::coverage("nights with a new fatal loss", warned);
+}
+
 #[test]
 fn a_program_that_follows_the_guide_finishes_each_approved_change() {
     let mut warnings = 0;
