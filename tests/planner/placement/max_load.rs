@@ -88,7 +88,7 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
         };
         let fits_under = |floor| fits(&raised(topology, floor));
         if rules.is_spread() && (1..needed).any(fits_under) {
-            // The known gap of the next test.
+            // The limit of the next test.
             assert!(fits_under(needed) && !fits_under(needed - 1));
             excused += 1;
         } else {
@@ -103,7 +103,7 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
 /// With a maximum of 5, the share of `s0` is 33 of 48 replicas, so its even cap is 3. With 6 or 7,
 /// the cap is 2, and the held `d` leaves too little room. The search for the maximum is binary.
 #[test]
-fn known_gap_with_spread_a_lower_maximum_than_the_named_one_can_work() {
+fn with_spread_a_lower_maximum_than_the_named_one_can_work() {
     let topology =
         topology("a=s0.r.h1.v b=s0.r.h2.v c=s0.r.h3.v<4 d=s1.r.h.v1<4 e=s1.r.h.v2<4 f=s2.r.h.v<4");
     let before = mapping(1, "");

@@ -144,7 +144,7 @@ fn room_for_quorums_wastes_few_moves() {
 
 /// The selection of repairs is a heuristic, and the bound need not be reachable.
 #[test]
-fn known_gap_a_plan_can_miss_its_bound_by_more_than_one_per_cent() {
+fn a_plan_can_miss_its_bound_by_more_than_one_per_cent() {
     let instance = Instance::satisfiable(34_359_738_397, Size::LARGE);
     let plan = instance.rebalance(&unrestricted(&instance).max_moves(321)).unwrap();
     let budget = reported_budget(&plan);

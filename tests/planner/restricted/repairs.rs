@@ -175,7 +175,7 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
         let max_moves = usize::from(rules.replicas()) + 1;
         let end = end_of_series(mapping.clone(), topology, &options.clone().max_moves(max_moves));
         if !is_repaired(&end) {
-            // The known gap below: several bases have to be repaired together.
+            // The limit below: several bases have to be repaired together.
             stalled += 1;
             assert!(is_repaired(&end_of_series(end, topology, &options.max_moves(3 * max_moves))));
         }
@@ -201,7 +201,7 @@ fn end_of_series(
 /// Each dead base needs 5 moves, and the room for it needs moves of another base. The limit doesn't
 /// allow this group, so a series ends here, and its report says so.
 #[test]
-fn known_gap_a_repair_can_need_two_more_moves_than_a_base_has_replicas() {
+fn a_repair_can_need_two_more_moves_than_a_base_has_replicas() {
     let topology = topology("a=v0 b=v0 c=v0 w=r0.h0.v0 x=s0.r0.h0.v0 y=s1.r0.h0.v0 z=h0.v0");
     let on =
         |name, bases: &str| bases.chars().map(|base| format!("{base}: {name} w x y z")).join("|");

@@ -298,7 +298,7 @@ fn a_partial_repair_replaces_the_service_of_the_same_site() {
 /// If every minimal plan crowds some bases, the first night makes these moves. But they can be too
 /// many, or less urgent than other repairs. A later night then chooses their domains anew.
 #[test]
-fn known_gap_a_series_can_crowd_other_domains_than_the_complete_plan() {
+fn a_series_can_crowd_other_domains_than_the_complete_plan() {
     let mut all = (45..500).map(|seed| Case::draw(Change::Drain, seed).play());
     assert!(all.any(|series| series.has_to_crowd && !series.is_as_safe));
 }
@@ -306,7 +306,7 @@ fn known_gap_a_series_can_crowd_other_domains_than_the_complete_plan() {
 /// The floors are only a preference. After the first night, the solver leaves two more bases below
 /// the floor of a site than the rest of the first plan does. So two more have their majority there.
 #[test]
-fn known_gap_the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
+fn the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
     let Case { mapping, topology, options, .. } = Case::draw(Change::Drain, 90_194_313_312);
     let end = rebalanced(&mapping, &topology, &options);
     let first_night = rebalanced(&mapping, &topology, &options.clone().max_moves(44));
@@ -318,7 +318,7 @@ fn known_gap_the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
 /// A night has one move to spare, but the rest of the complete plan is a path of two. A plan must
 /// not leave a harmless move that helps, so the night makes one that this plan doesn't have.
 #[test]
-fn known_gap_the_spare_move_of_a_night_can_add_a_move_to_a_growth() {
+fn the_spare_move_of_a_night_can_add_a_move_to_a_growth() {
     let series = Case::draw(Change::Growth, 77_309_411_568).play();
     assert!(series.is_as_safe);
     assert_eq!(series.extra_moves, 1);
@@ -327,7 +327,7 @@ fn known_gap_the_spare_move_of_a_night_can_add_a_move_to_a_growth() {
 /// A review of the whole change finds a cap for sites that costs no move. A night can't make the
 /// site harmless, so its review doesn't try this cap, and it is a portion of the plain plan.
 #[test]
-fn known_gap_a_series_misses_the_safer_plan_that_a_review_finds() {
+fn a_series_misses_the_safer_plan_that_a_review_finds() {
     let case = Case::draw(Change::Weights, 68_719_476_818);
     assert_eq!(worst_loss(&case.review(&case.mapping, &case.options).after), 0);
     assert!(!case.follow_the_guide().unwrap().ends_as_safe);
@@ -337,7 +337,7 @@ fn known_gap_a_series_misses_the_safer_plan_that_a_review_finds() {
 /// bases without crowding one, and can use up the moves that a later night needs. This happens
 /// if hosts join too.
 #[test]
-fn known_gap_a_drain_during_a_growth_can_end_less_safe() {
+fn a_drain_during_a_growth_can_end_less_safe() {
     let mut all = (272..800).map(|seed| Case::draw(Change::Renewal, seed).play());
     assert!(all.any(|series| !series.has_to_crowd && !series.is_as_safe));
 }

@@ -485,7 +485,7 @@ fn an_io_error_is_no_missing_file() {
 
 /// A rebuild only reads files, and a move doesn't visit the containers that have left.
 #[test]
-fn known_gap_a_slave_that_follows_a_former_master_is_not_found() {
+fn a_slave_that_follows_a_former_master_is_not_found() {
     let mut player = player(1);
     let namespace = &mut player.stage.namespace;
     namespace.settings.faults.split_slaves = 100;

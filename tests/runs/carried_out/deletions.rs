@@ -131,7 +131,7 @@ fn recreated_on(services: [usize; 3]) -> Sequel {
 
 #[test]
 fn a_container_that_is_created_again_does_not_get_its_old_data() {
-    // Later moments are a known gap, see below.
+    // Later moments are a limit of OpenIO, see below.
     let last_link = last_link();
     let in_time = moments().into_iter().filter(|requests| *requests <= last_link);
     for (requests, services) in iproduct!(in_time, [[0, 1, 2], [0, 4, 5]]) {
@@ -229,14 +229,14 @@ fn a_frozen_container_is_copied_only_if_no_deletion_follows() {
 
 /// No request is conditional, and the deletion doesn't reach the file of a dropped source.
 #[test]
-fn known_gap_a_container_that_is_created_again_after_the_last_link_gets_the_old_file() {
+fn a_container_that_is_created_again_after_the_last_link_gets_the_old_file() {
     let after_last_link = use_after(last_link() + 1, Duration::ZERO, recreated_on([0, 1, 2]));
     assert_eq!(after_last_link, InUse::WithDeletedData);
 }
 
 /// A deletion reaches only the services of the row, and the copy has to precede the link.
 #[test]
-fn known_gap_a_container_that_is_created_again_on_the_receiver_inherits_the_copy() {
+fn a_container_that_is_created_again_on_the_receiver_inherits_the_copy() {
     let after_copy =
         use_after(requests_before("admin/copy") + 1, Duration::ZERO, recreated_on([3, 4, 5]));
     assert_eq!(after_copy, InUse::WithDeletedData);

@@ -169,7 +169,7 @@ fn a_master_outside_the_row_keeps_its_file_if_most_of_the_row_lacks_the_writes()
 /// The file of `d` still has `a` among its peers, so `d` draws `a` into the election. Both then get the
 /// file of the new master. The manual says to save the kept copy first.
 #[test]
-fn known_gap_a_returning_peer_gets_the_kept_copy_of_a_dropped_master_overwritten() {
+fn a_returning_peer_gets_the_kept_copy_of_a_dropped_master_overwritten() {
     let (mut player, _) = after_an_election_without_files();
     player.calm_down(Faults::default()).unwrap();
     player.pass(CALM).unwrap();

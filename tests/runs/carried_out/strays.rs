@@ -296,7 +296,7 @@ fn a_file_that_the_read_renames_is_reported() {
 
 /// Versions only count writes.
 #[test]
-fn known_gap_later_writes_hide_a_newer_file() {
+fn later_writes_hide_a_newer_file() {
     let mut story = Story::of_base(Loss::Older, Release::Master);
     story.write(5);
     assert!(story.disturb(Command::Audit, &options(), &[]).is_err());
@@ -305,7 +305,7 @@ fn known_gap_later_writes_hide_a_newer_file() {
 
 /// These releases show no file outside an election.
 #[test]
-fn known_gap_older_releases_remove_a_newer_file_unread() {
+fn older_releases_remove_a_newer_file_unread() {
     let mut story = Story::of_base(Loss::Older, Release::V6);
     assert!(story.disturb(Command::Audit, &options(), &[]).is_err());
     assert!(!story.has_old_file());

@@ -225,7 +225,7 @@ fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it
                 repairs: budget.to_mend_before() - budget.least_to_mend(),
             };
             if best > bound {
-                // The known gap below.
+                // The limit below.
                 is_excused = true;
                 best = gains(stays_on_its_side)[max_moves];
             }
@@ -246,7 +246,7 @@ fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it
 /// The site has 17 replicas, and its band is 16. Two removals leave it as far from the band, but on
 /// the other side. Plans and their bound count this as a worse load, and the search doesn't.
 #[test]
-fn known_gap_the_bound_ignores_plans_in_which_a_load_crosses_its_band() {
+fn the_bound_ignores_plans_in_which_a_load_crosses_its_band() {
     let topology = topology("a=r0.h0.v1 b=r2.h0.v0 c=r0.h0.v0");
     let rows = "1: a | 3: a c | 4: b | 5: b | 6: a c | 7: a | 9: c | A: b c | B: b | D: b c | \
                 E: b c | F: b";
