@@ -61,9 +61,13 @@ jobs:
     runs-on: ubuntu-latest
     container: rust:1.95
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        # The seed 0 has the recorded figures. The other seed has new clusters and schedules.
+        seed: ["0", "${{ github.run_number }}"]
     env:
-      # Each run tests other clusters and schedules. The script prints the seed.
-      META0_SEED: ${{ github.run_number }}
+      META0_SEED: ${{ matrix.seed }}
     steps:
       - uses: actions/checkout@v7
       - run: .ci/deep
