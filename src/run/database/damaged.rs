@@ -43,8 +43,11 @@ pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
     let leaving = &survivors | &(&facts.holders() - next);
     let link = Link::restore(facts, goal, next)?;
     let mut actions = vec![Action::Leave(leaving), Action::Link(link)];
-    if !survivors.is_empty() {
-        actions.extend(view.favour_receiver(next));
+    // Only a new service can win this election, however often the job has waited before.
+    if !survivors.is_empty()
+        && let Some(receiver) = next.difference(row).next()
+    {
+        actions.extend(view.favour(receiver));
     }
     Ok(Step::of(actions))
 }

@@ -5,7 +5,7 @@ use meta0::proxy::StepKind;
 use meta0::run::Run;
 use meta0::{Base, PrefixMapping};
 
-use super::examples::{complete, mapping, options, player};
+use super::examples::{complete, mapping, moving, options, player};
 use super::moment::Moment;
 use super::player::{Outcome, Player};
 use super::schedule::Incident;
@@ -76,4 +76,18 @@ fn the_steps_of_a_plan_begin_with_the_endangered_bases() {
     let steps = plan.steps(&before, &cluster, "NS").unwrap();
     let copied = steps.filter(|step| step.kind() == StepKind::Copy).map(|step| step.base().index());
     assert_eq!(copied.collect_vec(), (10..16).chain(0..10).collect_vec());
+}
+
+/// A base at the start of a run first waits for its dead peers, and then for late requests.
+#[test]
+fn a_restoration_lets_its_receiver_join_first_whatever_it_has_waited_for() {
+    let mut player = moving("12: c d e", Settings::default());
+    player.stage.namespace.stop("a:1");
+    player.stage.namespace.stop("b:1");
+    player.sent = Some(Vec::new());
+    complete(&mut player, options(), false);
+
+    let mut paths = player.sent.unwrap().into_iter().map(|[_, path, _]| path);
+    let first_join = paths.find(|path| path.contains("admin/status?type=meta1")).unwrap();
+    assert!(first_join.contains("service_id=d"), "{first_join}");
 }
