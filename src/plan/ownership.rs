@@ -125,6 +125,8 @@ impl Way {
 struct ReplicaCounts {
     /// That of the plan's rules.
     ruled: Option<usize>,
+    /// Whether each base ends the plan with that number. A limit or a hold can prevent this.
+    is_exact: bool,
     /// The highest among the bases that don't look half changed. A later plan may be raising all
     /// bases to this number.
     highest: Option<usize>,
@@ -136,6 +138,9 @@ impl ReplicaCounts {
         let others = current.iter().filter(|(base, _)| !joined.contains(&base.number()));
         Self {
             ruled: plan.goal().map(|goal| goal.rules().replicas().into()),
+            is_exact: plan
+                .goal()
+                .is_some_and(|goal| !goal.limits_moves() && !goal.may_miss_bands()),
             highest: others.map(|(_, row)| row.len()).filter(|&count| count > 0).max(),
         }
     }
@@ -151,7 +156,7 @@ impl ReplicaCounts {
 
     /// Whether the number of services in a row is right for the state that its names suggest.
     fn fit(&self, row: &Peers, way: &Way) -> bool {
-        let ends_as_ruled = self.ruled.is_none_or(|ruled| way.planned_count == ruled);
+        let ends_as_ruled = !self.is_exact || way.planned_count == self.intended();
         ends_as_ruled && (!way.is_joined || self.has_spare(row))
     }
 

@@ -88,7 +88,7 @@ impl Plan {
     /// Otherwise a base is foreign if it is in none of the plan's states, or if its changes could
     /// do harm:
     ///
-    /// - The plan doesn't end with the number of replicas of its rules.
+    /// - A rebalance without limits and holds doesn't end with the number of replicas of its rules.
     /// - The base looks half changed, but the rules or other bases have as many replicas.
     /// - A change takes a replica away, or adds one beyond the rules. A plan without a goal may add
     ///   as many as other bases have.
