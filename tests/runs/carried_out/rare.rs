@@ -522,10 +522,9 @@ fn a_container_that_returns_before_its_killed_move_is_repeated_is_indexed() {
 fn known_gap_a_restoration_that_a_late_link_undoes_copies_to_a_voter() {
     let schedule = parse(
         r#"{"bases": [{"first": 2, "more_moves": 2, "past": "Written"}, {"more_moves": 2, "past":
-            "Unused", "surplus": -1}, {"first": 1, "more_moves": 1, "past": "Written"}], "batch": 1,
-            "digits": 1, "jobs": 8, "legs": [{"incidents": [["link, link, link, link", "LateLink"]],
-            "scope": "Whole"}], "release": "Master", "replicas": 3, "seed": 593, "state": {"Dead":
-            {"legs": 2, "services": [0, 2]}}, "writes": 20}"#,
+            "Unused", "surplus": -1}], "batch": 1, "digits": 1, "jobs": 8, "legs": [{"incidents":
+            [["link, link, link, link", "LateLink"]], "scope": "Whole"}], "release": "Master",
+            "replicas": 3, "seed": 48, "state": {"Dead": {"legs": 2, "services": [0, 2]}}, "writes": 5}"#,
     );
     assert_eq!(play(&schedule).broken_rule, Some(COPY_ON_VOTER));
 }
