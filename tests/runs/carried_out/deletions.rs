@@ -11,7 +11,7 @@ use super::draining::Runs;
 use super::player::Player;
 use super::schedule::Incident;
 use crate::depth;
-use crate::namespace::{Deletion, RDIRS, Release, Sequel, Set};
+use crate::namespace::{Deletion, Release, Sequel, Set};
 
 /// The numbers of requests after which a deletion begins. A quick run takes those around the links.
 fn moments() -> Vec<usize> {
@@ -19,12 +19,7 @@ fn moments() -> Vec<usize> {
     outcomes(&mut player, moving("a:1", Some("d:1")));
     let links = player.routes.iter().positions(|route| route == "reference/force");
     let near = links.flat_map(|link| link - 2..=link + 1).collect();
-    depth::pick(near, (0..removal()).collect())
-}
-
-/// The moment of the removal. The new entries of the indexes pass no proxy, so a deletion doesn't count them.
-fn removal() -> usize {
-    requests_before("admin/remove") - RDIRS
+    depth::pick(near, (0..requests_before("admin/remove")).collect())
 }
 
 /// Moves the first container while a client deletes it.
@@ -40,7 +35,11 @@ fn disturbed(
     let mut runs = Runs::of([moving("a:1", Some("d:1"))]);
     player.drive(&mut runs, incidents).unwrap();
     player.pass(Duration::from_secs(2 * 60)).unwrap();
-    player.stage.namespace.advance_deletions();
+    // A move on an older release has fewer requests, and can end before the deletion begins.
+    while player.stage.namespace.reference(base(0)).deletion.is_some() {
+        player.stage.namespace.advance_deletions();
+        player.pass(Duration::from_secs(1)).unwrap();
+    }
     (player, runs.handled.remove(0))
 }
 
@@ -162,7 +161,7 @@ fn a_container_that_is_created_again_before_its_claim_does_not_count_as_damaged(
 #[test]
 fn a_container_that_is_created_again_after_its_claim_does_not_count_as_damaged() {
     let sequel = Sequel::Recreated((0..3).collect());
-    assert_stays_in_use(removal() + 1, Duration::ZERO, sequel);
+    assert_stays_in_use(requests_before("admin/remove") + 1, Duration::ZERO, sequel);
 }
 
 #[test]
