@@ -32,9 +32,10 @@ pub(crate) fn mark_note(mark: &RunMark, needs_repair: bool) -> Note {
         Note::with_hint("running", format!("a run is under way: {mark}"), first)
             .hint(format!("if it was killed and left half-changed bases, {settle}"))
     } else {
+        let once = "settle only once. Then plan and run the repair, even if this note stays";
         Note::new("interrupted", format!("a run was interrupted: {mark}"))
             .hint(format!("some bases may be half changed: {settle}"))
-            .hints(needs_repair.then_some("then plan the repair again, even if bases are stuck"))
+            .hints(needs_repair.then_some(once))
             .hint("the next run of any plan clears this note")
     }
 }
