@@ -25,7 +25,7 @@ fn show(advice: &Advice) -> String {
 #[test]
 fn advice_that_makes_a_worst_loss_larger_names_it_as_a_risk() {
     let mut in_reviews = Tally::new();
-    let mut in_refusals = Tally::new();
+    let mut in_refusals = Tally::with_prefix("refused ");
     for_all_outcomes(|scene, outcome| {
         // The next test is for the case without any mapping to compare with.
         if scene.operation == Operation::Bootstrap && outcome.is_err() {
@@ -151,7 +151,7 @@ pub(super) fn followed(scene: &Scene, advice: &Advice) -> Option<Scene> {
 #[test]
 fn followed_advice_gives_the_promised_plan() {
     let mut in_reviews = Tally::new();
-    let mut in_refusals = Tally::new();
+    let mut in_refusals = Tally::with_prefix("refused ");
     for_all_outcomes(|scene, outcome| {
         let seen = if outcome.is_ok() { &mut in_reviews } else { &mut in_refusals };
         for advice in advice_of(outcome) {

@@ -65,7 +65,7 @@ fn no_change_waits_for_a_dead_peer_if_another_order_avoids_this() {
 #[test]
 fn a_stored_plan_verifies_with_the_topology_of_its_setup() {
     let mut with_weights = Tally::new();
-    let mut without_weights = Tally::new();
+    let mut without_weights = Tally::with_prefix("unweighted ");
     for_all_reviews(|scene, review| {
         let setup = scene.setup();
         let plan = Plan::from_json(review.plan.to_json()).unwrap();

@@ -76,12 +76,18 @@ pub(super) fn reviews_of(outcome: &Outcome) -> Vec<&Review> {
 /// How often each kind of case has occurred.
 #[derive(Debug)]
 pub(super) struct Tally<K> {
+    /// Tells its figures from those of another tally in the same test.
+    prefix: &'static str,
     counts: BTreeMap<K, usize>,
 }
 
 impl<K: Ord + Debug> Tally<K> {
     pub(super) const fn new() -> Self {
-        Self { counts: BTreeMap::new() }
+        Self::with_prefix("")
+    }
+
+    pub(super) const fn with_prefix(prefix: &'static str) -> Self {
+        Self { prefix, counts: BTreeMap::new() }
     }
 
     pub(super) fn add(&mut self, kind: K) {
@@ -92,7 +98,10 @@ impl<K: Ord + Debug> Tally<K> {
     #[track_caller]
     pub(super) fn assert_has(&self, kinds: impl IntoIterator<Item = K>) {
         for kind in kinds {
-            figures::coverage(&format!("{kind:?}"), self.counts.get(&kind).copied().unwrap_or(0));
+            figures::coverage(
+                &format!("{}{kind:?}", self.prefix),
+                self.counts.get(&kind).copied().unwrap_or(0),
+            );
         }
     }
 }
