@@ -21,8 +21,13 @@
 //! A plan with limited moves may not be part of a minimal plan. A completed move still lowers the
 //! minimum of its base by at most one, since no set gets cheaper by more. So the bound falls by at
 //! most the number of completed moves, and the bound that the rest claims is still true.
+//!
+//! A plan with limits or holds also claims that nothing ends worse than it was before the plan. Its
+//! rest would claim the same of the current state, which can be better than the end. Such a rest has
+//! only its changes.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 
 use thiserror::Error;
@@ -32,7 +37,7 @@ use super::position::Position;
 use super::progress::{CHANGED_ELSEWHERE, describe_foreign};
 use super::{ApplyError, Digests, Origin, Plan};
 use crate::cluster::{Base, Digits, Topology};
-use crate::mapping::{PrefixMapping, RawChange};
+use crate::mapping::{PrefixMapping, RawChange, distinct};
 use crate::proof::Goal;
 use crate::util::{Brief, PlanIndex, debug_struct, distinct_sorted, plural};
 
@@ -42,8 +47,8 @@ impl Plan {
     /// The [steps](Plan::steps) of a dead or missing base change all its services in the first
     /// wave. So a part that has only some of its waves has no steps for it.
     ///
-    /// The first part has no goal and no proof. The second part keeps those of the whole plan, as
-    /// in [`Plan::rest_on`]. Takes as long as [`PrefixMapping::apply_waves`].
+    /// The first part has no goal and no proof. The second part usually keeps those of the whole
+    /// plan, as in [`Plan::own_rest`]. Takes as long as [`PrefixMapping::apply_waves`].
     ///
     /// # Errors
     ///
@@ -53,20 +58,20 @@ impl Plan {
         mapping: &PrefixMapping,
         waves: usize,
     ) -> Result<(Self, Self), ApplyError> {
-        let middle = mapping.apply_waves(self, waves)?.digest();
+        let middle = mapping.apply_waves(self, waves)?;
         let end = self.end_of(waves);
         let if_early = |index: usize| (index < end).then_some(self.changes[index]);
         let if_late = |index: usize| (index >= end).then_some(self.changes[index]);
-        let digests = Digests { before: self.before, after: middle };
+        let digests = Digests { before: self.before, after: middle.digest() };
         let first_part = self.subset(if_early, digests, Origin::Part);
-        Ok((first_part, self.rest(if_late, middle)))
+        Ok((first_part, self.rest(if_late, &middle, None)))
     }
 
     /// The changes that are left. Fails if the mapping has changes that the plan lacks.
     pub(crate) fn exact_rest(&self, now: &PrefixMapping) -> Result<Self, RestError> {
         let (now, position) = self.position_in(now, Intent::LOOK)?;
         self.check_no_other_changes(&position)?;
-        Ok(self.rest(|index| position.left(index), now.digest()))
+        Ok(self.rest(|index| position.left(index), &now, None))
     }
 
     /// The undo of the completed changes. Fails if the mapping has changes that the plan lacks.
@@ -100,6 +105,10 @@ impl Plan {
     /// Without `locations`, the addresses show only the hosts. If the plan has rules for racks or
     /// sites, each base that would get a service is then foreign.
     ///
+    /// The rest has no goal and no proof if somebody else has changed the mapping. The same holds if a
+    /// plan with limits or holds has passed a state that may be better than its end: the rest fills a
+    /// service beyond its maximum load again, or takes a replica from a base that has got one.
+    ///
     /// # Errors
     ///
     /// [`RestError::OtherDigits`].
@@ -112,7 +121,7 @@ impl Plan {
         let (now, position) = self.position_in(now, intent)?;
         let left = |index| position.left(index);
         let rest = match position.is_elsewhere_changed {
-            Some(false) => self.rest(left, now.digest()),
+            Some(false) => self.rest(left, &now, locations),
             // The goal, the proof and the digests of the plan don't hold for this mapping.
             Some(true) | None => self.subset(left, Digests::UNKNOWN, Origin::Part).rebased_on(&now),
         };
@@ -207,11 +216,7 @@ impl Plan {
         if rest.goal().is_none() || rest.verify(now, topology).is_ok() {
             return Ok((rest, left_out));
         }
-
-        // With these services, the rest misses its goal. So it keeps only its changes.
-        let digests = Digests { before: rest.before, after: rest.after };
-        let without_goal = rest.subset(|index| Some(rest.changes[index]), digests, Origin::Part);
-        Ok((without_goal, left_out))
+        Ok((rest.without_goal(), left_out))
     }
 
     /// Returns the plan that undoes the completed changes, the last wave first, and the bases that
@@ -295,11 +300,16 @@ impl Plan {
         }
     }
 
-    /// The plan of the changes that `left` keeps, with the goal and the proof of the whole plan.
-    /// `before` is the digest of the mapping that it starts from.
-    fn rest(&self, left: impl Fn(usize) -> Option<RawChange<PlanIndex>>, before: u64) -> Self {
-        let mut rest =
-            self.subset(left, Digests { before, after: self.after }, self.origin.clone());
+    /// The plan of the changes that `left` keeps, for the mapping `now`. It has the goal and the
+    /// proof of the whole plan, unless these may not hold.
+    fn rest(
+        &self,
+        left: impl Fn(usize) -> Option<RawChange<PlanIndex>>,
+        now: &PrefixMapping,
+        topology: Option<&Topology>,
+    ) -> Self {
+        let digests = Digests { before: now.digest(), after: self.after };
+        let mut rest = self.subset(&left, digests, self.origin.clone());
         let moves_done = self.moves() - rest.moves();
         if let Origin::Goal(goal) = &self.origin {
             rest.origin = Origin::Goal(Box::new(rest.remaining_goal(goal, moves_done)));
@@ -311,7 +321,63 @@ impl Plan {
             proof.lower_bound = proof.lower_bound.saturating_sub(moves_done);
         }
         rest.shortfall.clone_from(&self.shortfall);
+
+        let is_in_doubt = rest.refills_a_service(now) || self.may_give_up_a_gain(&left, now);
+        if is_in_doubt && topology.is_none_or(|topology| rest.verify(now, topology).is_err()) {
+            return rest.without_goal();
+        }
         rest
+    }
+
+    fn without_goal(&self) -> Self {
+        let digests = Digests { before: self.before, after: self.after };
+        self.subset(|index| Some(self.changes[index]), digests, Origin::Part)
+    }
+
+    /// Whether a limited plan raises the load of a service to more than its maximum.
+    fn refills_a_service(&self, now: &PrefixMapping) -> bool {
+        if self.settings.max_loads.is_empty() || !self.goal().is_some_and(Goal::limits_moves) {
+            return false;
+        }
+        let Ok(end) = now.apply(self) else { return false };
+        let loads_now = loads_by_name(now);
+        let final_loads = loads_by_name(&end);
+        self.max_loads().any(|(service, max_load)| {
+            let final_load = final_loads.get(service);
+            final_load > loads_now.get(service) && final_load > Some(&max_load.get())
+        })
+    }
+
+    /// Whether a base has got a replica, has to lose one by the changes that are `left`, and may then
+    /// have fewer up than wanted. Only limits and holds can leave a base so few.
+    fn may_give_up_a_gain(
+        &self,
+        left: &dyn Fn(usize) -> Option<RawChange<PlanIndex>>,
+        now: &PrefixMapping,
+    ) -> bool {
+        let Some(goal @ Goal::Rebalance(options)) = self.goal() else { return false };
+        if !goal.limits_moves() && options.get_hold().is_empty() {
+            return false;
+        }
+        let mut has_gained = vec![false; self.digits.count()];
+        for (index, change) in self.changes.iter().enumerate() {
+            let base = usize::from(change.base);
+            let is_loss = match left(index) {
+                None => {
+                    has_gained[base] |= change.to.is_some();
+                    false
+                }
+                Some(_) if change.to.is_none() => has_gained[base],
+                // A run begins a move only if the peers that stay are up. So their number decides.
+                Some(half) => {
+                    half.to.is_none() && now.row(base).len() <= goal.rules().replicas().into()
+                }
+            };
+            if is_loss {
+                return true;
+            }
+        }
+        false
     }
 
     /// The goal of the whole plan, reduced by `moves_done`. `self` is the rest of that plan.
@@ -331,6 +397,14 @@ impl Plan {
             }
         }
     }
+}
+
+fn loads_by_name(mapping: &PrefixMapping) -> BTreeMap<&str, u32> {
+    let mut loads = vec![0; mapping.names().count()];
+    for name in mapping.rows().flat_map(distinct) {
+        loads[name.index()] += 1;
+    }
+    mapping.names().zip(loads).collect()
 }
 
 /// The reason why a plan can't be continued or undone from a mapping.

@@ -1,17 +1,14 @@
 //! Tests the rest and the undo of a plan that is half done: where they lead, what they prove, and
 //! how they adapt to services that have gone down.
 
-use std::collections::BTreeSet;
-
 use itertools::Itertools;
-use meta0::plans::VerifyError;
 use meta0::proof::Goal;
 use meta0::{
     Base, BootstrapOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Topology,
 };
 
 use super::half_done::{HalfDone, apply_changes, for_all_half_done};
-use super::{is_up, plans};
+use super::plans;
 use crate::figures;
 use crate::instance::{Size, for_all, satisfiable};
 use crate::notation::{digits, filled, mapping, rules, topology};
@@ -64,26 +61,17 @@ fn assert_leads_to_the_start(undo: &Plan, case: &HalfDone<'_>) {
 fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
     let mut minimal = 0;
     let mut with_bound = 0;
-    let mut refills = 0;
-    let mut removals = 0;
+    let mut without_goal = 0;
     for_all_half_done(1_500, |case| {
         let HalfDone { name, topology, before, plan, now, .. } = *case;
         let rest = plan.rest_from(now).unwrap();
         let verified_plan = plan.verify(before, topology).unwrap();
-        let verified_rest = match rest.verify(now, topology) {
-            Ok(verified) => verified,
-            // The known gap of the next test.
-            Err(error) if refills_a_service(&error, plan, before, now, topology) => {
-                refills += 1;
-                return;
-            }
-            // The known gap of the test after it.
-            Err(error) if gives_up_a_gained_replica(&error, plan, before, now, topology) => {
-                removals += 1;
-                return;
-            }
-            Err(error) => panic!("{name}: {error}"),
-        };
+        let verified_rest = rest.verify(now, topology).unwrap();
+        if rest.goal().is_none() {
+            assert!(may_have_passed_a_better_state(plan, &rest, now), "{name}");
+            without_goal += 1;
+            return;
+        }
         assert_eq!(verified_rest.is_minimal(), verified_plan.is_minimal(), "{name}");
         assert_eq!(verified_rest.lower_bound(), rest.lower_bound(), "{name}");
 
@@ -97,52 +85,32 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
     });
     figures::coverage("minimal", minimal);
     figures::coverage("not minimal, with a bound", with_bound - minimal);
-    figures::quality("unverified for a refill", refills);
-    figures::quality("unverified for a removal", removals);
+    figures::quality("without a goal", without_goal);
 }
 
-/// Whether an error is about a base that has gained a running replica, and that the rest leaves with
-/// fewer than wanted again.
-fn gives_up_a_gained_replica(
-    error: &VerifyError,
-    plan: &Plan,
-    before: &PrefixMapping,
-    now: &PrefixMapping,
-    topology: &Topology,
-) -> bool {
-    let (VerifyError::Remains { base }
-    | VerifyError::Lacking { base, .. }
-    | VerifyError::Unsafe { base }) = *error
-    else {
-        return false;
-    };
-    let running = |mapping: &PrefixMapping| {
-        mapping.services_of(base).filter(|name| is_up(topology, name)).count()
-    };
-    let at_the_end = running(&before.apply(plan).unwrap());
-    let wanted = usize::from(plan.goal().unwrap().rules().replicas());
-    running(before) <= at_the_end && at_the_end < running(now).min(wanted)
-}
+/// Whether the rest of a plan with limits or holds fills a service beyond its maximum load, or takes a
+/// replica from a base that has got one.
+fn may_have_passed_a_better_state(plan: &Plan, rest: &Plan, now: &PrefixMapping) -> bool {
+    let Some(Goal::Rebalance(options)) = plan.goal() else { return false };
+    let is_limited = options.get_max_moves().or(options.get_max_moves_per_base()).is_some();
 
-/// Whether an error is about a service whose load has fallen, and that the rest of an incomplete
-/// plan fills again to at most its first load.
-fn refills_a_service(
-    error: &VerifyError,
-    plan: &Plan,
-    before: &PrefixMapping,
-    now: &PrefixMapping,
-    topology: &Topology,
-) -> bool {
-    let VerifyError::Overloaded { service } = error else { return false };
-    let load = |mapping: &PrefixMapping| mapping.resolve(topology).managed_bases(service).count();
-    let final_load = load(&before.apply(plan).unwrap());
-    let is_minimal = plan.verify(before, topology).unwrap().is_minimal();
-    !is_minimal && load(now) < final_load && final_load <= load(before)
+    let end = now.apply(rest).unwrap();
+    let refills = plan.max_loads().any(|(service, max_load)| {
+        rest.changes().any(|change| change.to == Some(service))
+            && end.managed_bases(service).count() > max_load.get() as usize
+    });
+    let moves = |plan: &Plan, base| {
+        plan.changes().filter(|change| change.base == base && change.is_move()).count()
+    };
+    let mut removals = rest.changes().filter(|change| !change.is_move());
+    let takes_a_replica =
+        removals.any(|change| moves(rest, change.base) < moves(plan, change.base));
+    (is_limited || !options.get_hold().is_empty()) && (refills || takes_a_replica)
 }
 
 /// A rest doesn't know that the service had an even higher load before the whole plan.
 #[test]
-fn known_gap_a_rest_that_refills_an_overloaded_service_does_not_verify() {
+fn a_rest_that_refills_an_overloaded_service_has_no_goal() {
     let cluster = topology("a=s0.r0.h0.v0<5 c=s0.r0.h2.v0 d=r0.h1.v0 e=h0.v0");
     let rows = "0: d | 1: a | 3: d | 4: a d | 5: c | 7: a | 8: a | 9: a b | A: a c | B: c | C: c | \
                 D: c | F: a c";
@@ -155,14 +123,14 @@ fn known_gap_a_rest_that_refills_an_overloaded_service_does_not_verify() {
 
     let is_done = plan.changes().map(|change| change.from == Some("a")).collect_vec();
     let now = apply_changes(&before, &cluster, &plan, &is_done);
-    let result = plan.rest_from(&now).unwrap().verify(&now, &cluster);
-    assert!(matches!(result, Err(VerifyError::Overloaded { service }) if service == "a"));
+    let verified = plan.rest_from(&now).unwrap().verify(&now, &cluster).unwrap();
+    assert_eq!(verified.lower_bound(), None);
 }
 
 /// The base needs `e` for a quorum before it can drop `c` or `d`, which share a site. The held `a`
 /// leaves it no third site. A rest doesn't know that only two replicas were up before the plan.
 #[test]
-fn known_gap_a_rest_that_gives_up_a_gained_replica_does_not_verify() {
+fn a_rest_that_gives_up_a_gained_replica_has_no_goal() {
     let cluster = topology("a=s0.r.h.v c=s1.r.h1.v d=s1.r.h2.v e=s2.r.h.v");
     let before = filled(0, &["c", "d", "x", "y"], "");
     let options = RebalanceOptions::new(rules(3, 4)).hold(["a"]);
@@ -170,8 +138,9 @@ fn known_gap_a_rest_that_gives_up_a_gained_replica_does_not_verify() {
     plan.verify(&before, &cluster).unwrap();
 
     let now = before.apply_waves(&plan, 1).unwrap();
-    let result = plan.rest_from(&now).unwrap().verify(&now, &cluster);
-    assert!(matches!(result, Err(VerifyError::Remains { .. })), "{result:?}");
+    for rest in [plan.rest_from(&now).unwrap(), plan.split_at(&before, 1).unwrap().1] {
+        assert_eq!(rest.verify(&now, &cluster).unwrap().lower_bound(), None);
+    }
 }
 
 #[test]
@@ -179,7 +148,8 @@ fn the_goal_of_a_rest_has_only_the_remaining_moves_and_bases() {
     for_all_half_done(1_000, |case| {
         let HalfDone { name, plan, now, .. } = *case;
         let rest = plan.rest_from(now).unwrap();
-        match (plan.goal().unwrap(), rest.goal().unwrap()) {
+        let Some(goal_of_rest) = rest.goal() else { return };
+        match (plan.goal().unwrap(), goal_of_rest) {
             (Goal::Rebalance(of_plan), Goal::Rebalance(of_rest)) => {
                 let moves_done = plan.moves() - rest.moves();
                 let remaining_moves = of_plan.get_max_moves().map(|limit| limit - moves_done);
@@ -201,7 +171,6 @@ fn the_goal_of_a_rest_has_only_the_remaining_moves_and_bases() {
 
 #[test]
 fn the_two_parts_of_a_split_plan_add_up_to_the_plan() {
-    let mut excused = BTreeSet::new();
     for_all(500, satisfiable(Size::SMALL), |instance, seed| {
         let plans = plans(&instance, seed);
         let before = instance.mapping.resolve(&instance.topology);
@@ -209,23 +178,13 @@ fn the_two_parts_of_a_split_plan_add_up_to_the_plan() {
             let plan = plan.max_per_service(1);
             let waves = plan.waves().len();
             for wave in [0, 1, waves / 2, waves, usize::MAX] {
-                if !splits_with_proof(wave, &plan, &before, &instance.topology) {
-                    excused.insert(seed);
-                }
+                assert_parts_add_up(wave, &plan, &before, &instance.topology);
             }
         }
     });
-    figures::quality("clusters with an unverified rest", excused.len());
 }
 
-/// Panics unless the two parts add up. False if the rest doesn't verify because of one of the two
-/// known gaps above.
-fn splits_with_proof(
-    wave: usize,
-    plan: &Plan,
-    before: &PrefixMapping,
-    topology: &Topology,
-) -> bool {
+fn assert_parts_add_up(wave: usize, plan: &Plan, before: &PrefixMapping, topology: &Topology) {
     let (first, rest) = plan.split_at(before, wave).unwrap();
     assert!(first.changes().chain(rest.changes()).eq(plan.changes()));
     assert_eq!(first.waves().len(), wave.min(plan.waves().len()));
@@ -240,11 +199,8 @@ fn splits_with_proof(
     assert_eq!(first.goal(), None);
     assert_eq!(first.lower_bound(), None);
     plan.verify(before, topology).unwrap();
-    let Err(error) = rest.verify(&middle, topology) else { return true };
-    let is_known = refills_a_service(&error, plan, before, &middle, topology)
-        || gives_up_a_gained_replica(&error, plan, before, &middle, topology);
-    assert!(is_known, "{error}");
-    false
+    rest.verify(&middle, topology).unwrap();
+    assert!(rest.goal().is_some() || may_have_passed_a_better_state(plan, &rest, &middle));
 }
 
 /// A rest that misses its goal with the current services has to drop this goal.
