@@ -71,3 +71,12 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: .ci/deep
+
+  search:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    container: rust:1.95
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v7
+      - run: .ci/search

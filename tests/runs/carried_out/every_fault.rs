@@ -3,13 +3,14 @@
 //!
 //! A run can't be cloned, so each combination is a schedule that is played from its start.
 
-use itertools::Itertools;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
 
 use super::moment::Moment;
 use super::schedule::{Drain, Incident, Leg, Past, Schedule, Scope, Shape, State};
 use super::tally::{Played, Tally};
-use super::watch::Excuse;
-use crate::namespace::{Flaw, Release};
+use crate::depth;
+use crate::namespace::Release;
 
 /// The routes that change a database or its directory.
 const CHANGES: [&str; 9] = [
@@ -120,7 +121,12 @@ fn kinds(release: Release) -> [Schedule; 13] {
 
 /// Adds each fault at each request after the last fault of a schedule, and does so again for each
 /// further entry of `levels`. A schedule that fails gets no more faults.
-fn extend(schedule: &Schedule, levels: &[Faults], play: &dyn Fn(&Schedule) -> Played) {
+fn extend(
+    schedule: &Schedule,
+    levels: &[Faults],
+    is_tried: &mut dyn FnMut() -> bool,
+    play: &dyn Fn(&Schedule) -> Played,
+) {
     let played = play(schedule);
     let (Some((faults, deeper)), Ok(())) = (levels.split_first(), played.verdict) else { return };
     let last = schedule.legs.last().unwrap();
@@ -136,67 +142,65 @@ fn extend(schedule: &Schedule, levels: &[Faults], play: &dyn Fn(&Schedule) -> Pl
             continue;
         }
         for fault in faults(route) {
+            if !is_tried() {
+                continue;
+            }
             let mut next = schedule.clone();
             next.legs.last_mut().unwrap().incidents.push((Moment::After(gap), fault));
             // Further faults hit the run that continues.
             if matches!(fault, Incident::Kill) {
                 next.legs.push(Leg { is_back: last.is_back, scope: last.scope, ..Leg::default() });
             }
-            extend(&next, deeper, play);
+            extend(&next, deeper, is_tried, play);
         }
     }
 }
 
-#[track_caller]
-fn assert_all_hold(levels: &[Faults]) {
-    assert_hold(&starts().collect_vec(), levels);
+fn starts() -> Vec<Schedule> {
+    [Release::Master, Release::V6].into_iter().flat_map(kinds).collect()
 }
 
-fn starts() -> impl Iterator<Item = Schedule> {
-    [Release::Master, Release::V6].into_iter().flat_map(kinds)
-}
-
+/// Tries one in `one_in` of the faults at each level. The seed selects them.
 #[track_caller]
-fn assert_hold(starts: &[Schedule], levels: &[Faults]) {
-    let tally = Tally::of_parts(starts.len(), |part, play| extend(&starts[part], levels, play));
-    tally.print();
-    tally.assert_within(|excuse| match excuse {
-        // Three of the kinds lose writes by their definition.
-        Excuse::Fork(_) => 300,
-        Excuse::Flaw(Flaw::RolledBack | Flaw::StaleRow) => 1,
-        Excuse::Flaw(Flaw::ReturnedPeer) => 100,
+fn assert_hold(starts: &[Schedule], levels: &[Faults], one_in: u32) {
+    let seed = u64::from(depth::seed()) << 32;
+    let tally = Tally::of_parts(starts.len(), |part, play| {
+        let mut rng = StdRng::seed_from_u64(seed + part as u64);
+        extend(&starts[part], levels, &mut || rng.random_ratio(1, one_in), play);
     });
+    tally.print();
+    tally.assert_only(super::with_deaths);
+    tally.publish();
 }
 
 #[test]
 #[ignore = "takes minutes; `.ci/deep` runs it"]
 fn no_fault_at_any_request_loses_a_write() {
-    assert_all_hold(&[all_faults]);
+    assert_hold(&starts(), &[all_faults], 1);
 }
 
 #[test]
-#[ignore = "takes minutes; `.ci/deep` runs it"]
+#[ignore = "takes minutes; `.ci/search` runs it"]
 fn no_pair_of_the_main_faults_at_changes_loses_a_write() {
-    assert_all_hold(&[main_faults, main_faults]);
+    assert_hold(&starts(), &[main_faults, main_faults], 1);
 }
 
 #[test]
-#[ignore = "takes hours"]
+#[ignore = "takes minutes; `.ci/search` runs it"]
 fn no_pair_of_faults_loses_a_write() {
-    assert_all_hold(&[all_faults, all_faults]);
+    assert_hold(&starts(), &[all_faults, all_faults], 30);
 }
 
 #[test]
-#[ignore = "takes many minutes"]
+#[ignore = "takes minutes; `.ci/search` runs it"]
 fn no_triple_of_the_main_faults_at_changes_loses_a_write() {
-    assert_all_hold(&[main_faults, main_faults, main_faults]);
+    assert_hold(&starts(), &[main_faults, main_faults, main_faults], 4);
 }
 
 #[test]
-#[ignore = "takes many minutes"]
+#[ignore = "takes minutes; `.ci/search` runs it"]
 fn no_pair_of_faults_loses_a_write_of_a_single_replica() {
-    assert_hold(
-        &starts().filter(|it| it.replicas == 1).collect_vec(),
-        &[faults_at_changes, faults_at_changes],
-    );
+    let mut starts = starts();
+    starts.retain(|start| start.replicas == 1);
+    assert_hold(&starts, &[faults_at_changes, faults_at_changes], 4);
 }

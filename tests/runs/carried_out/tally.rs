@@ -113,13 +113,6 @@ impl Tally {
         self.assert_at_most(|excuse| if may_need(excuse) { u64::MAX } else { 0 });
     }
 
-    /// No schedule has failed. Of 1,000 schedules, at most `most` need each excuse.
-    #[track_caller]
-    pub(super) fn assert_within(&self, most: impl Fn(Excuse) -> u32) {
-        let schedules = u64::from(self.schedules);
-        self.assert_at_most(|excuse| (u64::from(most(excuse)) * schedules).div_ceil(1000));
-    }
-
     /// No schedule has failed. Each excuse is at most three standard deviations above its `rate`,
     /// which is in schedules of a million. One schedule may need any excuse whose rate is not 0.
     #[track_caller]

@@ -42,7 +42,7 @@ fn assert_all_hold(schedules: impl Iterator<Item = Schedule>) {
     let schedules = schedules.iter().step_by(step).collect_vec();
     let tally = Tally::of_parts(schedules.len(), |part, play| drop(play(schedules[part])));
     // Each restoration needs its excuse.
-    tally.assert_within(|excuse| if excuse.is_flaw() { 0 } else { 1000 });
+    tally.assert_only(|excuse| !excuse.is_flaw());
 }
 
 #[test]

@@ -123,13 +123,13 @@ fn permits_meet_the_conditions() {
 }
 
 #[test]
-#[ignore = "takes many minutes"]
-fn all_decisions_meet_the_conditions() {
-    check_decisions(1);
+#[ignore = "takes minutes; `.ci/search` runs it"]
+fn many_decisions_meet_the_conditions() {
+    check_decisions(11);
 }
 
 #[test]
-#[ignore = "takes hours"]
-fn all_permits_meet_the_conditions() {
-    check_permits(1);
+#[ignore = "takes minutes; `.ci/search` runs it"]
+fn many_permits_meet_the_conditions() {
+    check_permits(37);
 }
