@@ -130,7 +130,7 @@ impl Operator<'_> {
         self.judge_time(2 * self.player.stage.subjects.len() + 1, leg)?;
         for it in &runs.handled {
             if let Outcome::Stuck { reason, .. } = &it.outcome {
-                self.judge_cause(reason)?;
+                self.judge_cause(reason);
             }
             let kept = it.old_copies.iter().filter(|(_, reason)| **reason == Retention::Kept);
             self.keepers.extend(kept.map(|(service, _)| service.clone()));

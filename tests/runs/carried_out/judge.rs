@@ -13,9 +13,7 @@ use super::stage::{Kind, Subject};
 use super::watch::{Excuse, Watch};
 use crate::namespace::{Flaw, Id, Namespace, PROXIES, Release, Request, Set, Writes};
 
-/// The rules that a known gap breaks.
 pub(super) const LOST_WRITES: &str = "acknowledged writes are lost";
-pub(super) const COPY_ON_VOTER: &str = "a copy lands on a voter";
 
 /// A guarantee that doesn't hold.
 #[derive(Debug, Clone)]

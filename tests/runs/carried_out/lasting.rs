@@ -236,10 +236,10 @@ fn many_schedules_with_lasting_faults_end_in_health() {
     super::play_many(100_000, schedules).assert_only(super::without_forks);
 }
 
-/// The report says `no_master` or `behind`, and not which fault has caused this. About one in a thousand
-/// of the many schedules breaks this rule.
+/// In turn: a stopped service has no orphan node; the wait for a frozen service leaves a copy behind;
+/// and the election of a single replica still names its stopped peer.
 #[test]
-fn known_gap_a_report_can_name_only_the_effect_of_a_fault() {
+fn a_report_names_the_fault_behind_an_effect_or_the_service_to_restart() {
     let schedules = [
         r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
             "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs": [{"incidents": [[6,
@@ -257,7 +257,6 @@ fn known_gap_a_report_can_name_only_the_effect_of_a_fault() {
             749467, "state": "Healthy"}"#,
     ];
     for json in schedules {
-        let breach = tally::play(&serde_json::from_str(json).unwrap()).verdict.unwrap_err();
-        assert_eq!(breach.rule, "a report names no fault that was injected", "{json}");
+        assert_holds(&serde_json::from_str(json).unwrap());
     }
 }

@@ -2,8 +2,10 @@
 //!
 //! - Each run ends within the time that the manual gives.
 //! - Each problem in a report names a fault that was injected. The operator removes that fault.
+//!   A fault can also leave an election stuck. The report then names the service to restart.
 //! - Once the faults are over, three commands leave each database healthy, and nothing behind.
 
+use std::fmt::Display;
 use std::mem;
 use std::time::Duration;
 
@@ -15,13 +17,11 @@ use serde_json::{Value, json};
 
 use super::defect::Defect;
 use super::draining::Runs;
-use super::judge::{self, Verdict, Way, fail};
+use super::judge::{self, Breach, Verdict, Way, fail};
 use super::operator::{CALM, COMMANDS, Operator};
 use super::schedule::{Incident, Leg, Scope};
 use super::stage::{ADDRESSES, Stage};
 use crate::namespace::{CALLER_TIMEOUT, Id, Namespace, Release};
-
-const WRONG_CAUSE: &str = "a report names no fault that was injected";
 
 /// The maximum number of times that one run may send the same copy or link.
 const MAX_REPEATS: u32 = 3;
@@ -65,8 +65,9 @@ impl Operator<'_> {
         let mut wants_repeat = outcome.wants_repeat;
         // Each turn removes a fault, so the loop ends.
         loop {
-            self.remove_named_faults(&outcome)?;
-            if outcome.problems.is_empty() || self.player.defects.is_empty() {
+            let faults = self.player.defects.len();
+            self.remove_named_faults(&outcome);
+            if self.player.defects.is_empty() || self.player.defects.len() == faults {
                 break;
             }
             outcome = self.command(&repeat)?;
@@ -86,7 +87,7 @@ impl Operator<'_> {
     fn repeat_until_done(&mut self, leg: &Leg) -> Verdict<()> {
         for _ in 0..COMMANDS {
             let outcome = self.command(leg)?;
-            self.remove_named_faults(&outcome)?;
+            self.remove_named_faults(&outcome);
             if outcome.is_complete && !outcome.wants_repeat {
                 return Ok(());
             }
@@ -94,25 +95,36 @@ impl Operator<'_> {
         fail("three commands don't end in health", "")
     }
 
-    /// Removes the faults that a report names. Fails if one of its problems names no fault.
-    fn remove_named_faults(&mut self, outcome: &Outcome) -> Verdict<()> {
+    /// Removes the faults that a report names. Each of its problems has to name one.
+    fn remove_named_faults(&mut self, outcome: &Outcome) {
         // Only a pair may leave it in doubt which file is damaged: a third file would end the doubt.
         let may_doubt = self.player.stage.subjects.iter().all(|subject| subject.old.len() == 2);
-        let defects = &mut self.player.defects;
         for problem in &outcome.problems {
-            let names_a_fault = defects.iter().any(|&defect| problem.names(defect));
-            if !names_a_fault || (problem.doubts_files() && !may_doubt) {
-                return fail(WRONG_CAUSE, &problem.0);
+            let names_a_fault = self.player.defects.iter().any(|&defect| problem.names(defect));
+            if !names_a_fault && let Some(service) = self.stuck_in_election(problem) {
+                self.player.stage.namespace.restart(service);
+            } else if !names_a_fault || (problem.doubts_files() && !may_doubt) {
+                self.see_wrong_cause(&problem.0);
             }
         }
 
         let is_named =
             |defect: &mut Defect| outcome.problems.iter().any(|problem| problem.names(*defect));
-        for defect in defects.extract_if(.., is_named) {
+        for defect in self.player.defects.extract_if(.., is_named) {
             defect.end(&mut self.player.stage);
         }
         self.has_checked_files |= outcome.problems.iter().any(Problem::doubts_files);
-        Ok(())
+    }
+
+    /// The only service of a database, if a problem asks for its restart, and its former peer has
+    /// stopped. Its election can still name that peer.
+    fn stuck_in_election(&self, problem: &Problem) -> Option<Id> {
+        let subject = &self.player.stage.subjects[0];
+        let service = subject.new.iter().exactly_one().ok()?;
+        let has_stopped = |peer| self.player.defects.contains(&Defect::Stopped(peer));
+        let is_named =
+            problem.kind() == "no_master" && problem.0["restart"] == json!([ADDRESSES[service]]);
+        (is_named && subject.old.iter().any(has_stopped)).then_some(service)
     }
 
     fn patience(&self) -> Duration {
@@ -138,7 +150,7 @@ impl Operator<'_> {
 
     /// Judges the reason of a stuck base, in a schedule whose disks have no faults. Fails if the
     /// reason blames a disk, or a service that was never away.
-    pub(super) fn judge_cause(&mut self, reason: &Hindrance) -> Verdict<()> {
+    pub(super) fn judge_cause(&mut self, reason: &Hindrance) {
         let namespace = &mut self.player.stage.namespace;
         let is_true = match reason {
             // The names of the directory's services begin with an m. They are not judged.
@@ -152,7 +164,15 @@ impl Operator<'_> {
             | Hindrance::DiskHangs { .. } => false,
             _ => true,
         };
-        if is_true { Ok(()) } else { fail(WRONG_CAUSE, reason) }
+        if !is_true {
+            self.see_wrong_cause(reason);
+        }
+    }
+
+    /// The schedule goes on, so that its writes are counted. It fails at its end.
+    fn see_wrong_cause(&mut self, reason: impl Display) {
+        let rule = "a report names no fault that was injected";
+        self.player.watch.risk.get_or_insert_with(|| Breach { rule, details: reason.to_string() });
     }
 
     /// Runs one command. Fails if it takes too long, repeats a request too often, or doesn't begin.

@@ -3,31 +3,25 @@
 //! Each fault is placed at a [named request](Moment::At), so it stays there if other requests change.
 
 use super::assert_holds;
-use super::judge::{COPY_ON_VOTER, LOST_WRITES};
 use super::moment::Moment;
 use super::operator::Operator;
 use super::schedule::Schedule;
 use super::watch::Excuse;
 use crate::namespace::{Flaw, ForkKind};
 
-/// How a schedule has ended.
-struct Ending {
-    broken_rule: Option<&'static str>,
-    excuses: Vec<Excuse>,
-}
-
-/// Plays a schedule, and asserts that each of its faults has struck at a named request.
+/// Plays a schedule, and asserts that each of its faults has struck at a named request. Returns the
+/// excuses that it has needed.
 #[track_caller]
-fn play(schedule: &Schedule) -> Ending {
+fn play(schedule: &Schedule) -> Vec<Excuse> {
     let later_legs = schedule.sequel.iter().flat_map(|sequel| &sequel.legs);
     let incidents: Vec<_> =
         schedule.legs.iter().chain(later_legs).flat_map(|leg| &leg.incidents).collect();
     assert!(incidents.iter().all(|(moment, _)| matches!(moment, Moment::At(_))));
 
     let mut operator = Operator::new(schedule, false);
-    let broken_rule = operator.play().err().map(|breach| breach.rule);
+    operator.play().unwrap();
     assert_eq!(operator.player.struck, incidents.len(), "a fault has not struck");
-    Ending { broken_rule, excuses: operator.player.watch.excused().into_keys().collect() }
+    operator.player.watch.excused().into_keys().collect()
 }
 
 fn parse(json: &str) -> Schedule {
@@ -49,7 +43,7 @@ fn assert_all_need(excuse: Excuse, schedules: &[&str]) {
     for json in schedules {
         let schedule = parse(json);
         assert_holds(&schedule);
-        assert!(play(&schedule).excuses.contains(&excuse), "the limit is not reached");
+        assert!(play(&schedule).contains(&excuse), "the limit is not reached");
     }
 }
 
@@ -488,17 +482,16 @@ fn a_failed_read_beside_a_dropped_master_leaves_no_kept_copy() {
 }
 
 /// A meta0 misses the link, and the run is killed before it can update that meta0. No request can stop
-/// the dead service from returning. Its writes stay in a kept copy. The manual has this limit, but the
-/// judge excuses it only if the dead peer had a file.
+/// the dead service from returning. Its writes stay in a kept copy.
 #[test]
-fn known_gap_a_dead_peer_of_an_unused_base_takes_writes_after_a_killed_empty_start() {
-    let schedule = parse(
-        r#"{"bases": [{"past": "Unused"}], "batch": 200, "digits": 1, "jobs": 1, "legs":
+fn a_dead_peer_of_an_unused_base_takes_writes_after_a_killed_empty_start() {
+    assert_all_need(
+        Excuse::Flaw(Flaw::ReturnedPeer),
+        &[r#"{"bases": [{"past": "Unused"}], "batch": 200, "digits": 1, "jobs": 1, "legs":
             [{"incidents": [["link", {"PushLost": 0}], ["info", "Kill"]], "scope": "Whole"}],
             "release": "V6", "replicas": 1, "seed": 993, "state": {"Dead": {"legs": 1,
-            "services": [0]}}, "writes": 60}"#,
+            "services": [0]}}, "writes": 60}"#],
     );
-    assert_eq!(play(&schedule).broken_rule, Some(LOST_WRITES));
 }
 
 /// The run is killed after the removal. Instead of the same command, the operator starts a move that
@@ -516,15 +509,13 @@ fn a_container_that_returns_before_its_killed_move_is_repeated_is_indexed() {
 /// An unused base without a quorum is linked, and its receiver creates a file with the new row. The late
 /// link of another base then writes the old row back. The run starts over, and copies to a receiver whose
 /// own file makes it a voter. It can't refuse every such file: see
-/// `the_peers_in_the_old_file_of_a_receiver_do_not_block_a_restoration`. No write is lost here, since the
-/// judge would report a loss first.
+/// `the_peers_in_the_old_file_of_a_receiver_do_not_block_a_restoration`.
 #[test]
-fn known_gap_a_restoration_that_a_late_link_undoes_copies_to_a_voter() {
-    let schedule = parse(
+fn a_restoration_that_a_late_link_undoes_starts_again_and_loses_nothing() {
+    assert_all_hold(&[
         r#"{"bases": [{"first": 2, "more_moves": 2, "past": "Written"}, {"more_moves": 2, "past":
             "Unused", "surplus": -1}], "batch": 1, "digits": 1, "jobs": 8, "legs": [{"incidents":
             [["link, link, link, link", "LateLink"]], "scope": "Whole"}], "release": "Master",
             "replicas": 3, "seed": 48, "state": {"Dead": {"legs": 2, "services": [0, 2]}}, "writes": 5}"#,
-    );
-    assert_eq!(play(&schedule).broken_rule, Some(COPY_ON_VOTER));
+    ]);
 }

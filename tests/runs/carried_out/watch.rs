@@ -18,7 +18,7 @@ use std::time::Duration;
 use meta0::Base;
 use meta0::run::Preview;
 
-use super::judge::{Breach, COPY_ON_VOTER, Verdict, fail};
+use super::judge::{Breach, Verdict, fail};
 use super::stage::{Kind, Stage};
 use crate::namespace::{
     Destruction, Event, Fact, Flaw, Fork, ForkKind, Id, Means, Namespace, Set, Writes,
@@ -54,7 +54,7 @@ pub(super) struct Watch {
     announced: BTreeSet<(usize, Base, ForkKind)>,
     /// The writes that were acknowledged when meta0 stopped naming a service.
     owed: BTreeMap<(Base, Id), Writes>,
-    /// The first request that broke its condition. The schedule goes on, to show what it loses.
+    /// The first request that broke its condition, or the first wrong report. The schedule goes on, to show what it loses.
     pub(super) risk: Option<Breach>,
     /// When each copy began.
     pub(super) copies: Vec<Duration>,
@@ -164,8 +164,13 @@ impl Watch {
         let behind = (owed & &what.not_everywhere) - &self.excusable(base, |_| true);
         // No request shows that a list is replayed, so a run can't know the row then.
         let is_row_known = !namespace.is_list_replayed();
+        // A late link has undone the restoration of an unused base. The run starts it again.
+        let restores_again = self.was_endangered(base)
+            && !what.has_writes
+            && self.owed.contains_key(&(base, what.service))
+            && !what.row.has(what.service);
         let rule = match what.means {
-            Means::Copy if what.is_voter => COPY_ON_VOTER,
+            Means::Copy if what.is_voter && !restores_again => "a copy lands on a voter",
             Means::Removal if is_row_known && what.row.has(what.service) => {
                 "a file is removed while meta0 names its service"
             }

@@ -69,6 +69,10 @@ impl Namespace {
 
     /// A service leaves a node behind the present members of an election.
     pub(crate) fn add_orphan(&mut self, base: Base, service: Id) {
+        // A node ends with the session of its service.
+        if !self.up.has(service) {
+            return;
+        }
         let database = &mut self.databases[base.index()];
         database.orphan = Some(Orphan { service, ahead: database.queue.iter().copied().collect() });
         self.defects.orphaned.insert(service);

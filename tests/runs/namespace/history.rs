@@ -102,6 +102,8 @@ pub(crate) struct Destruction {
     pub(crate) holders: Set,
     /// Whether the service counts in a majority.
     pub(crate) is_voter: bool,
+    /// Whether the base has any acknowledged write.
+    pub(crate) has_writes: bool,
     /// The acknowledged writes that the service loses, and that no service of the row has.
     pub(crate) off_the_row: Writes,
     /// Those of them that no service has.
@@ -276,7 +278,7 @@ impl Namespace {
             }
         }
         // A peer that a fork left behind has returned, and a proxy still sends clients there.
-        if branch != 0
+        if (branch != 0 || database.left.has(master))
             && !database.row.has(master)
             && (database.on_disks(database.row) & write).is_empty()
         {
@@ -342,6 +344,7 @@ impl Namespace {
             row,
             holders,
             is_voter: voters.has(service),
+            has_writes: !database.acknowledged.is_empty(),
             off_the_row: gone.clone() - &database.on_disks(row),
             last: gone.clone() - &database.on_disks(holders),
             not_everywhere: row.iter().fold(Writes::NONE, |all, peer| all | &lacks(peer)),
