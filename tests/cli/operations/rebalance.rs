@@ -146,8 +146,14 @@ fn the_plan_and_the_partial_mapping_lead_to_the_whole_one() {
 #[test]
 fn a_location_drains_all_that_is_there() {
     let cluster = "--services @services-96-with-ids.openio.json";
-    let mapping = "--mapping @mapping-96-slices-proxy-order.digits4.json";
-    let report = report_of(&format!("{cluster} {mapping} --drain par1.r01 --drain oio-meta1-096"));
+    let folder = tempfile::tempdir().unwrap();
+    let run = |command: &str| {
+        answer(meta0(&format!("{command} {cluster} --digits 2")).current_dir(&folder), 0)
+    };
+    run("bootstrap -o m.json");
+    let json =
+        run("rebalance --mapping m.json --drain par1.r01 --drain oio-meta1-096 --format json");
+    let report: Value = serde_json::from_str(&json).unwrap();
     let (before, after) = (services(&report["before"]), services(&report["after"]));
     let emptied = after.values().filter(|service| service["ceil"] == 0);
     let emptied: Vec<_> = emptied.map(|service| service["location"].as_str().unwrap()).collect();
