@@ -5,7 +5,7 @@
 use itertools::Itertools;
 use meta0::{Base, BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Service, Topology};
 
-use super::{is_any_further, moves_by_base, rebalanced, unrestricted};
+use super::{is_any_further, kept, moves_by_base, rebalanced, unrestricted};
 use crate::bands::Bands;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
@@ -81,18 +81,18 @@ fn has_moves_to_spare(plan: &Plan, max_moves: usize, complete: &Plan) -> bool {
 }
 
 /// Judges the first plans of a series, and returns how many of them had moves to spare.
-fn judge_series(mut instance: Instance, seed: u64) -> usize {
-    let held = if seed.is_multiple_of(4) { Vec::new() } else { instance.some_services() };
-    let held_bases = if seed.is_multiple_of(3) { instance.some_bases() } else { Vec::new() };
-    let unlimited = unrestricted(&instance).hold(held).hold_bases(held_bases);
-    let max_moves = 1 + instance.picks.max_moves;
-    let per_base = if seed.is_multiple_of(5) { 1 } else { usize::MAX };
+fn judge_series(
+    mut instance: Instance,
+    unlimited: &RebalanceOptions,
+    max_moves: usize,
+    per_base: usize,
+) -> usize {
     let limited = unlimited.clone().max_moves(max_moves).max_moves_per_base(per_base);
 
     let mut judged = 0;
     // Plans stall late in a series.
     for _ in 0..4 {
-        let Some(complete) = instance.rebalance(&unlimited) else { break };
+        let Some(complete) = instance.rebalance(unlimited) else { break };
         let plan = instance.rebalance(&limited).unwrap();
         instance.mapping = instance.mapping.apply(&plan).unwrap();
         if !has_moves_to_spare(&plan, max_moves, &complete) {
@@ -102,7 +102,7 @@ fn judge_series(mut instance: Instance, seed: u64) -> usize {
         let moves = moves_by_base(&plan);
         let may_move = |base: &Base| moves.get(base).is_none_or(|&moves| moves < per_base);
         let bases = instance.mapping.digits().bases().filter(may_move);
-        let judge = Judge::new(&instance.mapping, &instance.topology, &unlimited);
+        let judge = Judge::new(&instance.mapping, &instance.topology, unlimited);
         assert_eq!(judge.harmless_move(bases), None);
         judged += 1;
     }
@@ -113,27 +113,39 @@ fn judge_series(mut instance: Instance, seed: u64) -> usize {
 fn a_plan_with_moves_to_spare_leaves_no_harmless_move() {
     let mut judged = 0;
     for_all(2_800, satisfiable(Size::SMALL), |instance, seed| {
-        judged += judge_series(instance, seed);
+        let held = if seed.is_multiple_of(4) { Vec::new() } else { instance.some_services() };
+        let held_bases = if seed.is_multiple_of(3) { instance.some_bases() } else { Vec::new() };
+        let unlimited = unrestricted(&instance).hold(held).hold_bases(held_bases);
+        let max_moves = 1 + instance.picks.max_moves;
+        let per_base = if seed.is_multiple_of(5) { 1 } else { usize::MAX };
+        judged += judge_series(instance, &unlimited, max_moves, per_base);
     });
     figures::coverage("judged", judged);
 }
 
 #[test]
 fn a_partly_repaired_base_gets_its_last_move() {
-    let seed = 12_884_902_804;
-    judge_series(Instance::satisfiable(seed, Size::SMALL), seed);
+    let instance = kept(include_str!("kept/last-move.txt"));
+    let options = unrestricted(&instance);
+    judge_series(instance, &options, 25, usize::MAX);
 }
 
 #[test]
 fn a_move_that_a_path_has_saved_is_spent_again() {
-    let seed = 4_294_968_294;
-    judge_series(Instance::satisfiable(seed, Size::SMALL), seed);
+    let instance = kept(include_str!("kept/saved-move.txt"));
+    let options = unrestricted(&instance)
+        .hold(["e", "f", "i"])
+        .hold_bases([0, 12].map(|index| digits(1).base(index).unwrap()));
+    judge_series(instance, &options, 35, usize::MAX);
 }
 
 #[test]
 fn a_repair_pays_again_for_a_move_that_a_path_has_saved() {
-    let seed = 68_719_479_003;
-    judge_series(Instance::satisfiable(seed, Size::SMALL), seed);
+    let instance = kept(include_str!("kept/repaid-move.txt"));
+    let options = unrestricted(&instance)
+        .hold(["b", "d", "f"])
+        .hold_bases([5, 15].map(|index| digits(1).base(index).unwrap()));
+    judge_series(instance, &options, 24, usize::MAX);
 }
 
 /// The complete plan takes `h` far above its band, to make up for the held `g` in its rack.

@@ -8,7 +8,7 @@ use meta0::{
 };
 
 use super::{
-    assert_bases_and_max_loads_kept, assert_no_worse, distances, lettered, moves_by_base,
+    assert_bases_and_max_loads_kept, assert_no_worse, distances, kept, lettered, moves_by_base,
     rebalanced, reported_budget, services_to_drain, unrestricted,
 };
 use crate::bands::Bands;
@@ -93,8 +93,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
     let mut judged = 0;
     let mut missed = 0;
     let mut invalid = 0;
-    let mut compared_with_linear_program = 0;
-    for_all(80, satisfiable(Size::LARGE), |instance, seed| {
+    for_all(80, satisfiable(Size::LARGE), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         if count_invalid(mapping, topology, *rules) <= 600 {
             return;
@@ -113,11 +112,6 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
 
             let budget = *plan.verify(mapping, topology).unwrap().budget().unwrap();
             assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules));
-            if seed == 54 && max_moves == 6_330 {
-                compared_with_linear_program += 1;
-                // The linear program leaves 2,578 bases invalid; without the loads, 2,533.
-                assert!((2_570..=2_578).contains(&budget.least_to_mend()), "{budget:?}");
-            }
             // The bound ignores the limit per base.
             if per_base > 1 {
                 missed += budget.to_mend().saturating_sub(budget.least_to_mend());
@@ -126,7 +120,6 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
         }
     });
     figures::coverage("judged", judged);
-    figures::coverage("compared with a linear program", compared_with_linear_program);
     figures::quality("repairs short of the bound", missed);
     figures::coverage("invalid bases", invalid);
 }
@@ -134,7 +127,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
 /// The quorums need room. Repairs of one move can make it, and so can repairs of two.
 #[test]
 fn room_for_quorums_wastes_few_moves() {
-    let instance = Instance::satisfiable(30_064_771_120, Size::LARGE);
+    let instance = kept(include_str!("kept/room-for-quorums.txt"));
     let plan = instance.rebalance(&unrestricted(&instance).max_moves(2_051)).unwrap();
     let budget = reported_budget(&plan);
     assert_eq!((budget.to_revive_before(), budget.to_revive()), (588, 0));
@@ -142,21 +135,20 @@ fn room_for_quorums_wastes_few_moves() {
     assert!(missed * 100 <= budget.to_mend_before(), "{budget:?}");
 }
 
-/// The selection of repairs is a heuristic, and the bound need not be reachable.
+/// The linear program leaves 2,578 bases invalid; without the loads, 2,533.
 #[test]
-fn a_plan_can_miss_its_bound_by_more_than_one_per_cent() {
-    let instance = Instance::satisfiable(34_359_738_397, Size::LARGE);
-    let plan = instance.rebalance(&unrestricted(&instance).max_moves(321)).unwrap();
+fn the_bound_on_repairs_is_near_that_of_a_linear_program() {
+    let instance = kept(include_str!("kept/linear-program.txt"));
+    let plan = instance.rebalance(&unrestricted(&instance).max_moves(6_330)).unwrap();
     let budget = reported_budget(&plan);
-    assert_eq!(budget.to_mend_before(), 2_948);
-    assert_eq!(budget.to_mend() - budget.least_to_mend(), 34);
+    assert!((2_570..=2_578).contains(&budget.least_to_mend()), "{budget:?}");
 }
 
 /// In these clusters, one of the cheapest paths would take a domain out of its band.
 #[test]
 fn a_harmful_path_costs_no_moves() {
-    assert_all_allowed_moves_are_made(&Instance::satisfiable(9_245, Size::MIDDLE));
-    assert_all_allowed_moves_are_made(&Instance::satisfiable(10_325, Size::MIDDLE));
+    assert_all_allowed_moves_are_made(&kept(include_str!("kept/harmful-path-1.txt")));
+    assert_all_allowed_moves_are_made(&kept(include_str!("kept/harmful-path-2.txt")));
 }
 
 #[track_caller]

@@ -36,15 +36,26 @@ pub(crate) fn crowded_rack() -> (Topology, PrefixMapping, Rules) {
     (topology, filled(1, &["a", "b", "c"], ""), rules)
 }
 
-/// A mapping of 16 bases. Each word is a base, and each letter a service. `-` is a missing base.
+/// Each word is a base, and each letter a service. `-` is a missing base.
 fn lettered(words: &str) -> PrefixMapping {
+    let digits = words.split_whitespace().count().ilog(16) as usize;
     let mut rows = Vec::new();
-    for (base, word) in words.split(' ').enumerate() {
+    for (base, word) in words.split_whitespace().enumerate() {
         if word != "-" {
-            rows.push(format!("{base:X}: {}", word.chars().join(" ")));
+            rows.push(format!("{base:0digits$X}: {}", word.chars().join(" ")));
         }
     }
-    mapping(1, &rows.join(" | "))
+    mapping(digits.try_into().unwrap(), &rows.join(" | "))
+}
+
+/// Reads a counterexample of the folder `kept`. Its paragraphs are the [`topology`], the rules, the
+/// tolerance and the [`lettered`] mapping.
+fn kept(text: &str) -> Instance {
+    let text = text.replace('\r', "");
+    let [services, rules, tolerance, rows] = text.split("\n\n").collect_array().unwrap();
+    let rules = serde_json::from_str(rules).unwrap();
+    let tolerance = tolerance.parse().unwrap();
+    Instance { tolerance, ..Instance::new(topology(services), lettered(rows), rules) }
 }
 
 fn read_fixture(name: &str) -> String {

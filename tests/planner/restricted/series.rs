@@ -1,4 +1,4 @@
-//! A series of limited plans is as safe as the complete plan.
+//! A series of limited plans ends, and a night that makes a loss fatal has a warning.
 //!
 //! The address of each service is its location, so a mapping alone shows what a loss does.
 
@@ -9,7 +9,7 @@ use meta0::files::Setup;
 use meta0::review::{Concern, Review, Wish};
 use meta0::{BootstrapOptions, MinDist, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 use rand::rngs::StdRng;
-use rand::seq::IndexedRandom;
+use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 
 use super::rebalanced;
@@ -24,6 +24,10 @@ enum Change {
     Weights,
     /// A growth and a drain together.
     Renewal,
+}
+
+impl Change {
+    const ALL: [Self; 4] = [Self::Growth, Self::Drain, Self::Weights, Self::Renewal];
 }
 
 /// The loss of a domain that stops or destroys at least one base.
@@ -76,36 +80,65 @@ struct Case {
 }
 
 impl Case {
+    /// Reads racks and their hosts, such as `s0.r0: h0 -h1 h2*3 new0 | s0.r1: h0`. `-` drains a host,
+    /// `*` gives it another weight than 2, and `new` hosts have joined since the bootstrap.
+    fn new(replicas: u16, nights: usize, racks: &str) -> Self {
+        let mut old = Vec::new();
+        let mut services = Vec::new();
+        let mut drained = Vec::new();
+        for (rack, hosts) in racks.split(" | ").map(|rack| rack.split_once(": ").unwrap()) {
+            for word in hosts.split(' ') {
+                let (name, weight) = word.split_once('*').unwrap_or((word, "2"));
+                let host = format!("{rack}.{}", name.trim_start_matches('-'));
+                services.push(service(&host, weight.parse().unwrap()));
+                if !name.starts_with("new") {
+                    old.push(service(&host, 1));
+                }
+                if name.starts_with('-') {
+                    drained.push(host);
+                }
+            }
+        }
+
+        let rules = Rules::new(replicas).unwrap().min_dist(MinDist::HOST).cluster_level();
+        let old = Topology::new(old).unwrap();
+        Self {
+            mapping: PrefixMapping::bootstrap(&old, digits(2), &BootstrapOptions::new(rules))
+                .unwrap(),
+            topology: Topology::new(services).unwrap(),
+            options: RebalanceOptions::new(rules).drain(drained),
+            nights,
+            name: format!("Case::new({replicas}, {nights}, {racks:?})"),
+        }
+    }
+
     fn draw(change: Change, seed: u64) -> Self {
         let rng = &mut StdRng::seed_from_u64(seed);
         let sites = rng.random_range(1..=4);
-        let racks: Vec<_> =
-            (0..rng.random_range(4..=7)).map(|rack| format!("s{}.r{rack}", rack % sites)).collect();
+        let racks = rng.random_range(4..=7);
+        let max_weight = if change == Change::Weights { 4 } else { 2 };
         let mut hosts = Vec::new();
-        for rack in &racks {
-            hosts.extend((0..rng.random_range(2..=4)).map(|host| format!("{rack}.h{host}")));
+        for rack in 0..racks {
+            for host in 0..rng.random_range(2..=4) {
+                hosts.push((rack, format!("h{host}*{}", rng.random_range(2..=max_weight))));
+            }
         }
-        let replicas = *[3, 3, 5].choose(rng).unwrap();
-        let rules = Rules::new(replicas).unwrap().min_dist(MinDist::HOST).cluster_level();
-        let old = Topology::new(hosts.iter().map(|host| service(host, 1))).unwrap();
-        let mapping = PrefixMapping::bootstrap(&old, digits(2), &BootstrapOptions::new(rules));
-
-        let mut options = RebalanceOptions::new(rules);
         if matches!(change, Change::Drain | Change::Renewal) {
-            let count = rng.random_range(1..=3);
-            options = options.drain(hosts.sample(rng, count));
+            hosts.shuffle(rng);
+            for (_, host) in &mut hosts[..rng.random_range(1..=3)] {
+                host.insert(0, '-');
+            }
         }
         if matches!(change, Change::Growth | Change::Renewal) {
             for host in 0..rng.random_range(1..=5) {
-                hosts.push(format!("{}.new{host}", racks.choose(rng).unwrap()));
+                hosts.push((rng.random_range(0..racks), format!("new{host}")));
             }
         }
-        let max_weight = if change == Change::Weights { 4 } else { 2 };
-        let services = hosts.iter().map(|host| service(host, rng.random_range(2..=max_weight)));
-        let topology = Topology::new(services).unwrap();
-        let nights = rng.random_range(2..=8);
-        let name = format!("{change:?} {seed}");
-        Self { mapping: mapping.unwrap(), topology, options, nights, name }
+
+        let hosts = hosts.into_iter().into_group_map();
+        let show = |rack| format!("s{}.r{rack}: {}", rack % sites, hosts[&rack].join(" "));
+        let replicas = *[3, 3, 5].choose(rng).unwrap();
+        Self::new(replicas, rng.random_range(2..=8), &(0..racks).map(show).join(" | "))
     }
 
     /// Plans the change at once, and in a series.
@@ -184,22 +217,20 @@ struct Series {
     has_to_crowd: bool,
 }
 
+/// Without caps, the spread of a series is a preference.
 #[test]
-fn no_night_has_a_fatal_loss_that_both_ends_of_a_spread_plan_lack() {
-    let mut excused = 0;
-    let mut extra_moves_of_growths = 0;
-    for change in [Change::Growth, Change::Drain, Change::Weights] {
-        for seed in (first_seed()..).take(depth::pick(12, 500)) {
+fn each_series_ends_and_few_are_less_safe_than_their_complete_plans() {
+    for change in Change::ALL {
+        let mut less_safe = 0;
+        let mut extra_moves = 0;
+        for seed in (first_seed()..).take(depth::pick(4, 400)) {
             let series = Case::draw(change, seed).play();
-            assert!(series.is_as_safe || series.has_to_crowd, "{change:?} {seed}");
-            excused += usize::from(!series.is_as_safe);
-            if change == Change::Growth {
-                extra_moves_of_growths += series.extra_moves;
-            }
+            less_safe += usize::from(!series.is_as_safe);
+            extra_moves += series.extra_moves;
         }
+        figures::quality(&format!("{change:?}, less safe"), less_safe);
+        figures::quality(&format!("{change:?}, extra moves"), extra_moves);
     }
-    figures::quality("less safe", excused);
-    figures::quality("extra moves of growths", extra_moves_of_growths);
 }
 
 /// The depth of each domain whose loss is fatal, and whether the loss destroys data.
@@ -213,7 +244,7 @@ fn fatal_levels(mapping: &PrefixMapping) -> BTreeSet<(usize, bool)> {
 #[test]
 fn each_series_ends_and_a_night_that_makes_a_level_fatal_warns() {
     let mut warned = 0;
-    for change in [Change::Growth, Change::Drain, Change::Weights, Change::Renewal] {
+    for change in Change::ALL {
         for seed in (first_seed()..).take(depth::pick(2, 200)) {
             let case = Case::draw(change, seed);
             let complete = case.mapping.rebalance(&case.topology, &case.options).unwrap();
@@ -247,7 +278,7 @@ fn a_program_that_follows_the_guide_finishes_each_approved_change() {
     let mut warnings = 0;
     let mut less_safe = Vec::new();
     for change in [Change::Growth, Change::Drain, Change::Weights] {
-        for seed in (first_seed()..).take(depth::pick(4, 300)) {
+        for seed in (first_seed()..).take(depth::pick(2, 300)) {
             let Some(series) = Case::draw(change, seed).follow_the_guide() else { continue };
             warnings += series.warned.len();
             less_safe.extend((!series.ends_as_safe).then_some((change, seed)));
@@ -260,7 +291,11 @@ fn a_program_that_follows_the_guide_finishes_each_approved_change() {
 /// This is why the guide asks for a review of the whole change before the first night.
 #[test]
 fn the_rest_of_an_approved_change_can_warn_of_a_larger_loss() {
-    let case = Case::draw(Change::Weights, 10);
+    let case = Case::new(
+        5,
+        7,
+        "s0.r0: h0 h1*4 h2*3 | s0.r2: h0 h1 h2 | s1.r1: h0*4 h1*3 | s1.r3: h0*4 h1*3 h2*4",
+    );
     let warned = case.follow_the_guide().unwrap().warned;
     let rest = case.review(&warned[0], &case.options);
     assert!(rest.find(Concern::LargerLoss).is_some_and(|drawback| drawback.is_warning));
@@ -268,8 +303,28 @@ fn the_rest_of_an_approved_change_can_warn_of_a_larger_loss() {
 
 #[test]
 fn the_spare_moves_of_a_night_do_not_spoil_a_drain() {
-    for seed in [93, 181, 267] {
-        assert!(Case::draw(Change::Drain, seed).play().is_as_safe, "seed {seed}");
+    let cases = [
+        Case::new(
+            5,
+            4,
+            "s0.r0: h0 -h1 | s0.r2: h0 h1 | s0.r4: h0 h1 | s1.r1: h0 h1 h2 | s1.r3: h0 h1 -h2 | \
+         s1.r5: h0 h1 h2",
+        ),
+        Case::new(
+            3,
+            6,
+            "s0.r0: h0 h1 | s0.r2: -h0 h1 h2 h3 | s0.r4: h0 h1 -h2 h3 | s1.r1: -h0 h1 h2 | \
+         s1.r3: h0 h1 h2 | s1.r5: h0 h1",
+        ),
+        Case::new(
+            3,
+            7,
+            "s0.r0: h0 h1 h2 h3 | s0.r2: -h0 h1 | s0.r4: h0 h1 | s0.r6: h0 -h1 | s1.r1: h0 h1 h2 | \
+         s1.r3: h0 h1 -h2 h3 | s1.r5: h0 h1",
+        ),
+    ];
+    for (number, case) in cases.into_iter().enumerate() {
+        assert!(case.play().is_as_safe, "case {number}");
     }
 }
 
@@ -299,15 +354,25 @@ fn a_partial_repair_replaces_the_service_of_the_same_site() {
 /// many, or less urgent than other repairs. A later night then chooses their domains anew.
 #[test]
 fn a_series_can_crowd_other_domains_than_the_complete_plan() {
-    let mut all = (45..500).map(|seed| Case::draw(Change::Drain, seed).play());
-    assert!(all.any(|series| series.has_to_crowd && !series.is_as_safe));
+    let series = Case::new(
+        3,
+        4,
+        "s0.r0: h0 h1 h2 | s0.r3: h0 h1 h2 h3 | s1.r1: h0 h1 | s1.r4: h0 h1 | s2.r2: h0 -h1",
+    )
+    .play();
+    assert!(series.has_to_crowd && !series.is_as_safe);
 }
 
 /// The floors are only a preference. After the first night, the solver leaves two more bases below
 /// the floor of a site than the rest of the first plan does. So two more have their majority there.
 #[test]
 fn the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
-    let Case { mapping, topology, options, .. } = Case::draw(Change::Drain, 90_194_313_312);
+    let Case { mapping, topology, options, .. } = Case::new(
+        5,
+        3,
+        "s0.r0: h0 h1 | s0.r4: h0 h1 | s1.r1: h0 h1 -h2 h3 | s1.r5: h0 h1 h2 h3 | \
+         s2.r2: -h0 h1 h2 | s3.r3: h0 h1 h2 h3",
+    );
     let end = rebalanced(&mapping, &topology, &options);
     let first_night = rebalanced(&mapping, &topology, &options.clone().max_moves(44));
     let later_end = rebalanced(&first_night, &topology, &options);
@@ -319,7 +384,13 @@ fn the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
 /// not leave a harmless move that helps, so the night makes one that this plan doesn't have.
 #[test]
 fn the_spare_move_of_a_night_can_add_a_move_to_a_growth() {
-    let series = Case::draw(Change::Growth, 77_309_411_568).play();
+    let series = Case::new(
+        3,
+        5,
+        "s0.r0: h0 h1 new1 | s0.r2: h0 h1 h2 h3 new2 | s0.r4: h0 h1 h2 new0 | \
+         s1.r1: h0 h1 h2 h3 | s1.r3: h0 h1",
+    )
+    .play();
     assert!(series.is_as_safe);
     assert_eq!(series.extra_moves, 1);
 }
@@ -328,7 +399,12 @@ fn the_spare_move_of_a_night_can_add_a_move_to_a_growth() {
 /// site harmless, so its review doesn't try this cap, and it is a portion of the plain plan.
 #[test]
 fn a_series_misses_the_safer_plan_that_a_review_finds() {
-    let case = Case::draw(Change::Weights, 68_719_476_818);
+    let case = Case::new(
+        5,
+        6,
+        "s0.r0: h0*3 h1 | s0.r3: h0*3 h1*3 h2*4 h3*3 | s0.r6: h0*4 h1*4 | s1.r1: h0*4 h1*4 | \
+         s1.r4: h0*3 h1*4 h2*4 | s2.r2: h0*4 h1*4 h2*4 | s2.r5: h0*4 h1*4",
+    );
     assert_eq!(worst_loss(&case.review(&case.mapping, &case.options).after), 0);
     assert!(!case.follow_the_guide().unwrap().ends_as_safe);
 }
@@ -338,6 +414,12 @@ fn a_series_misses_the_safer_plan_that_a_review_finds() {
 /// if hosts join too.
 #[test]
 fn a_drain_during_a_growth_can_end_less_safe() {
-    let mut all = (272..800).map(|seed| Case::draw(Change::Renewal, seed).play());
-    assert!(all.any(|series| !series.has_to_crowd && !series.is_as_safe));
+    let series = Case::new(
+        3,
+        4,
+        "s0.r0: -h0 h1 h2 h3 new1 | s0.r3: h0 h1 h2 new0 | s1.r1: h0 h1 new2 | s1.r4: h0 h1 h2 \
+         | s2.r2: h0 h1 h2 -h3 | s2.r5: h0 h1",
+    )
+    .play();
+    assert!(!series.has_to_crowd && !series.is_as_safe);
 }

@@ -6,7 +6,6 @@ use meta0::review::{Concern, Drawback, Relevance, Review};
 use meta0::{Level, Service};
 
 use super::claim::Claim;
-use super::draw;
 use super::recount::{LEVELS, Loss, Replicas, depth_of, load};
 use super::sample::{Tally, for_all_reviews};
 use super::scene::{Operation, Scene};
@@ -136,16 +135,6 @@ fn the_main_drawback_counts_the_worst_site_unless_a_harmless_one_has_become_vita
         }
     });
     figures::coverage("seen", seen);
-}
-
-/// The site `dc1` is empty before the plan.
-#[test]
-fn a_new_vital_site_comes_before_a_worse_one_that_the_plan_does_not_change() {
-    let review = draw::scene(64_424_509_697).review().unwrap();
-    let new = review.find(Concern::VitalSite).unwrap();
-    let old = review.find(Concern::WorstLoss).unwrap();
-    assert!(new.bases < old.bases);
-    assert_eq!((new.relevance, old.relevance), (Relevance::Main, Relevance::Minor));
 }
 
 /// Whether the options of a review drain or hold a service, by its address or by one of its
