@@ -89,6 +89,9 @@ impl Round {
     }
 
     /// Rebalances the mapping.
+    ///
+    /// As on a real namespace, a base without a quorum stays as it is, unless one new replica restores
+    /// the quorum. So it can keep extra replicas.
     pub fn rebalance(mut self) -> Self {
         self.operations.push(Operation::Rebalance { max_moves: None });
         self

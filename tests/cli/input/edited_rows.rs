@@ -134,6 +134,17 @@ impl List {
     }
 }
 
+/// Whether an edit of this line can leave a file that has to be rejected.
+fn may_damage(edit: &Edit, line: &Line) -> bool {
+    let is_row = !line.intact.is_empty();
+    match edit {
+        Edit::Insert(_) => false,
+        Edit::Remove | Edit::CommentOut => !is_row,
+        Edit::Placeholder(_) => is_row,
+        _ => true,
+    }
+}
+
 fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
     let line = lines[place].clone();
     match edit {
@@ -201,8 +212,10 @@ proptest! {
         for list in &lists {
             lines.extend(list.lines(10 + lines.len()));
         }
+        let mut is_damaged = false;
         for (edit, place) in &edits {
             let place = place.index(lines.len());
+            is_damaged |= may_damage(edit, &lines[place]);
             apply(edit, &mut lines, place);
         }
         let text = lines.iter().map(|line| &line.text).join("\n");
@@ -212,7 +225,8 @@ proptest! {
         let output = command.write_stdin(text.clone()).output().unwrap();
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         if output.status.code() == Some(2) {
-            prop_assert!(!edits.is_empty(), "{report}\n{text}");
+            let has_rows = lines.iter().any(|line| !line.intact.is_empty());
+            prop_assert!(is_damaged || !has_rows, "{report}\n{text}");
             return Ok(());
         }
 

@@ -37,6 +37,17 @@ fn assert_smallest(topology: &Topology, needed: u64, fits: impl Fn(&Topology) ->
     assert_eq!(smallest, Some(needed));
 }
 
+/// The caps of the domains around each service. With `spread`, they depend on the maximum loads.
+fn caps(instance: &Instance, cluster: &Topology, drained: &[&str]) -> Vec<[usize; 4]> {
+    let digits = instance.mapping.digits();
+    let caps = judge::Caps::draining(cluster, digits, instance.rules, drained.iter().copied());
+    cluster
+        .services()
+        .iter()
+        .map(|service| Level::ALL.map(|level| caps.of(level, service)))
+        .collect()
+}
+
 #[test]
 fn shares_that_do_not_fit_name_the_smallest_maximum() {
     let mut refused = 0;
@@ -87,8 +98,10 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
             }
         };
         let fits_under = |floor| fits(&raised(topology, floor));
-        if rules.is_spread() && (1..needed).any(fits_under) {
+        if let Some(lower) = (1..needed).find(|&floor| fits_under(floor)) {
             // The limit of the next test.
+            let caps_under = |floor| caps(&instance, &raised(topology, floor), &drained);
+            assert_ne!(caps_under(lower), caps_under(needed - 1), "{lower} fits too");
             assert!(fits_under(needed) && !fits_under(needed - 1));
             excused += 1;
         } else {

@@ -71,15 +71,15 @@ fn assert_keeps_guarantees(scenario: &Scenario, outcome: &Outcome) {
     let dead = mapping.dead_bases(scenario.topology());
     assert_eq!(outcome.report().dead(), dead.len() as u64);
 
-    // A base without a quorum has no master, so it can't lose its extra replicas. Nor can it be
-    // restored if one more replica makes no quorum.
+    // A base without a quorum has no master, so it can't only lose its extra replicas. Nor can it
+    // be restored if one more replica makes no quorum.
     let mut excused = mapping.bases_without_quorum(scenario.topology());
     excused.retain(|&base| {
         let row = mapping.services_of(base);
         let replicas = row.len();
         let known = row.filter_map(|name| domains::find(scenario.topology(), name));
         let up = known.filter(|service| service.is_up()).count();
-        replicas > scenario.rules().replicas().into() || up < replicas / 2
+        up >= scenario.rules().replicas().into() || up < replicas / 2
     });
     // A dead base keeps its services.
     excused.extend(dead);
@@ -113,7 +113,7 @@ fn assert_breaches_only_in(excused: &[Base], scenario: &Scenario, outcome: &Outc
 
 /// The case that [`assert_keeps_guarantees`] excuses.
 #[test]
-fn known_gap_a_round_leaves_the_extra_replicas_of_a_base_without_a_quorum() {
+fn a_round_leaves_the_extra_replicas_of_a_base_without_a_quorum() {
     let cluster = topology("a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v");
     let row = r#"{"0000": ["a", "b", "c", "d", "e"]}"#;
     let mapping = PrefixMapping::from_json(row, digits(0)).unwrap();

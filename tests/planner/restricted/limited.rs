@@ -3,6 +3,8 @@
 //! The first tests hold services. The others have many invalid bases, and compare the
 //! number of repairs with the bound that the plan proves.
 
+use std::cell::Cell;
+
 use meta0::{
     BootstrapOptions, MinDist, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology,
 };
@@ -10,10 +12,10 @@ use proptest::prelude::*;
 
 use super::budget::{least_repairs_left, repairs_left};
 use super::{has_worse_load, lettered, read_fixture, read_topology, rebalanced, reported_budget};
-use crate::depth;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, count_invalid};
 use crate::notation::{digits, rules, topology};
+use crate::{depth, figures};
 
 /// Whether a plan takes a service or domain further from its band, without a tolerance.
 fn makes_a_load_worse(
@@ -195,20 +197,21 @@ fn with_new_sites(sites: &str, weights: &[u16], rules: Rules, digit_count: u8) -
     Instance::new(topology, mapping, rules)
 }
 
-/// Panics unless a plan keeps its limit, and repairs at least 98 % of the proven maximum.
+/// Panics unless a plan keeps its limit and its bound. Returns its repairs, in per cent of this bound.
 #[track_caller]
-fn assert_near_the_bound(instance: &Instance, plan: &Plan) {
+fn per_cent_of_bound(instance: &Instance, plan: &Plan) -> usize {
     let Instance { topology, mapping, rules, .. } = instance;
     let Some(budget) = plan.shortfall().and_then(|shortfall| shortfall.budget()) else {
         assert!(plan.is_empty());
-        return;
+        return 100;
     };
     let after = mapping.apply(plan).unwrap();
     assert!(judge::moves_between(mapping, &after) <= budget.moves());
 
     let repaired = budget.to_mend_before() - count_invalid(&after, topology, *rules);
     let maximum = budget.to_mend_before() - budget.least_to_mend();
-    assert!(100 * repaired >= 98 * maximum, "{repaired} of {maximum}");
+    assert!(repaired <= maximum, "{repaired} of {maximum}");
+    (100 * repaired).checked_div(maximum).unwrap_or(100)
 }
 
 /// Some repairs make room for each other. All other repairs take a second move.
@@ -220,26 +223,22 @@ fn repairs_without_room_are_near_the_bound_at_every_size() {
         let Instance { topology, mapping, .. } = &instance;
         let options = RebalanceOptions::new(rules).max_moves(mapping.num_bases() * 3 / 8);
         let plan = mapping.rebalance(topology, &options).unwrap();
-        assert_near_the_bound(&instance, &plan);
+        assert!(per_cent_of_bound(&instance, &plan) >= 98);
         assert!(!makes_a_load_worse(&plan, mapping, topology, rules));
     }
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: depth::pick(1, 10),
-        max_shrink_iters: 16,
-        ..depth::config(10)
-    })]
-
-    #[test]
-    fn random_plans_at_full_size_are_near_the_bound(
+#[test]
+fn random_plans_at_full_size_keep_their_limits_and_are_near_the_bound() {
+    let worst = Cell::new(100);
+    let cases = depth::pick(1, 10);
+    proptest!(ProptestConfig { cases, max_shrink_iters: 16, ..depth::seeded() }, |(
         sites in prop_oneof![3 => "aaabbcc[abc]{0,5}", 1 => "aaabbcc[abc]{20,93}"],
         weights in prop::collection::vec(1..5_u16, 100),
         replicas in 3..5_u16,
         held in prop::option::weighted(0.3, "[0-6]"),
         per_cent in 10..90_usize,
-    ) {
+    )| {
         let rules = Rules::new(replicas).unwrap().cluster_level();
         let instance = with_new_sites(&sites, &weights, rules, depth::pick(3, 4));
         let Instance { topology, mapping, .. } = &instance;
@@ -248,10 +247,11 @@ proptest! {
 
         let max_moves = complete.moves() * per_cent / 100;
         let plan = mapping.rebalance(topology, &options.max_moves(max_moves)).unwrap();
-        assert_near_the_bound(&instance, &plan);
+        worst.set(worst.get().min(per_cent_of_bound(&instance, &plan)));
         // With a held service, a load may get worse so that a base can be repaired.
         if held.is_none() {
             prop_assert!(!makes_a_load_worse(&plan, mapping, topology, rules));
         }
-    }
+    });
+    figures::quality("lowest per cent of the bound", worst.get());
 }

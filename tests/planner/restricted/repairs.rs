@@ -177,6 +177,8 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
         if !is_repaired(&end) {
             // The limit below: several bases have to be repaired together.
             stalled += 1;
+            let last = end.rebalance(topology, &options.clone().max_moves(max_moves)).unwrap();
+            assert!(last.is_empty() && last.shortfall().is_some());
             assert!(is_repaired(&end_of_series(end, topology, &options.max_moves(3 * max_moves))));
         }
     });
