@@ -35,6 +35,7 @@ mod flow;
 mod limited;
 mod load_nodes;
 mod names;
+mod pairing;
 mod roles;
 mod room;
 mod sequence;

@@ -129,7 +129,7 @@ impl Task<'_> {
     /// an order that breaks no rule that a base keeps.
     pub(crate) fn changes_to(&self, after: &PrefixMapping) -> Vec<RawChange<TaskIndex>> {
         let after_ids: Vec<TaskIndex> = after.names().map(|name| self.id(name)).collect();
-        let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
+        let mut sequencer = Sequencer::new(&self.caps, &self.topology);
         let mut changes = Vec::new();
         let mut has = Vec::new();
         let mut wants = Vec::new();
@@ -149,7 +149,7 @@ impl Task<'_> {
 
     /// The changes of all bases, in an order that breaks no rule that a base keeps.
     pub(crate) fn changes(&self, bases: &Bases<'_>) -> Vec<RawChange<TaskIndex>> {
-        let mut sequencer = Sequencer::new(&self.caps, self.even(), self.replicas.into());
+        let mut sequencer = Sequencer::new(&self.caps, &self.topology);
         let mut changes = Vec::new();
         let mut has = Vec::new();
         let mut wants = Vec::new();

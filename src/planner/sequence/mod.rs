@@ -1,117 +1,75 @@
-//! Puts the changes of one base in an order in which no step undoes the gain of an earlier one.
+//! Puts the changes of one base in an order in which the way is as safe as its ends.
 //!
-//! A base goes from a set of services `S` to a set `T`. If one service is added and one is removed,
-//! that is one step. Otherwise, the steps are these:
+//! 0. If the base has too many replicas and no quorum, a new service replaces one that is down. In
+//!    `OpenIO`, only a master can remove a service, and the base needs this copy to elect a master.
+//! 1. While the base has too many replicas, it loses those that are down. They don't help to reach a
+//!    quorum, but they make the quorum larger.
+//! 2. The remaining services are [paired](super::pairing), and the pairs take their [`Turn`].
 //!
-//! 0. If the base has no quorum, a new service replaces one that is down. In `OpenIO`, only a
-//!    master can remove a service, and the base needs this new copy to elect a master.
-//! 1. While the base has more replicas than `T`, it loses those that are down. They don't help to
-//!    reach a quorum, but they make the quorum larger.
-//! 2. Each new service replaces a removed one, or is added.
-//! 3. The remaining services are removed.
+//! Services that are down are replaced first. That ends the danger soonest. And while a peer is down, a
+//! run can't drop a service that is up: the peer could return, and elect a second master with it.
 //!
-//! A domain is *full* if the base has its cap there, or more, and loses a replica there. In step 2,
-//! the new service in the finest full domain is next. It replaces
+//! A service that is up sends its own file, and any peer can send that of the others. So those that are
+//! up choose their partners first. **No domain gets more replicas than it has at both ends**, although
+//! there are two rounds: a new service is left for the second round only if no pair of the first round
+//! leaves one of its domains. And the exchanges of the second round are made first.
 //!
-//! 1. if it is in a full domain: a removed service in the finest one. One that is down comes first,
-//!    then one that may not stay;
-//! 2. otherwise, one that is down, so that the base regains its quorum earlier, or else one that
-//!    may not stay because it is unavailable or drained;
-//! 3. otherwise none, if the base lacks replicas;
-//! 4. otherwise any removed service.
-//!
-//! While a peer is down, a run can't drop a service that is up: the peer could return, and elect a
-//! second master with this service. So if the next step would do so, and a new service can replace
-//! a removed one that is down, this exchange comes first. A matroid has such an exchange for each
-//! removed service, if `T` keeps the caps.
-//!
-//! Traffic between sites is slow or paid, and a removed service that is up sends its own file. So
-//! among the exchanges that these cases allow, one with the least [`Traffic`] is next.
-//!
-//! **No step breaks a rule that the base keeps.** There are two cases for a domain:
-//!
-//! - `T` keeps its cap. Suppose that the base has reached the cap when a new service joins the
-//!   domain. Then it must lose a replica there, so the domain is full. Full domains around the new
-//!   service are nested, so removing a replica from the finest one makes room in all.
-//! - `T` exceeds its cap. Then the base had at least as many replicas there before. A service that
-//!   is down leaves this domain only for a new one in it. Otherwise, the new services of this
-//!   domain come before those of coarser ones. So each finds a replica to replace there.
-//!
-//! **After step 0, the number of replicas that are up doesn't rise and fall again.** New services
-//! are up. So the number can only fall in step 3, and only if the base started with more replicas
-//! than `T`. In this case, step 1 has removed those that were down. So each new service replaced
-//! one that was up, and the number didn't rise.
-//!
-//! Most bases with several changes only exchange services that are up, and all for the same reason.
-//! They take the [`fast_path`].
+//! A domain that ends above its cap must not lose a replica and get one again, since the rest of the
+//! plan would then break a rule. So all its services take part in the first round.
 //!
 //! If a service is listed twice, its second entry is removed first, since no replica is lost with
 //! it.
 
-mod fast_path;
-
 use super::caps::{Caps, Tier};
+use super::pairing::{Exchange, Pairing};
+use crate::cluster::Topology;
 use crate::mapping::{RawChange, can_restore_quorum};
-use crate::placement::crosses_sites;
 use crate::util::{Place, TaskIndex};
 
 /// Puts the changes of bases in order, one base after the other.
 #[derive(Debug)]
 pub(crate) struct Sequencer<'a> {
     caps: &'a Caps,
-    even: &'a Caps,
-    replicas: usize,
-    /// The services after the steps so far, in any order.
+    pairing: Pairing<'a>,
+    /// The services after the steps so far, ascending.
     held: Vec<TaskIndex>,
     /// The services after all changes, ascending.
     wanted: Vec<TaskIndex>,
-    /// The services that are still to be removed, ascending.
+    /// The services to remove and to add that have no partner yet.
     to_remove: Vec<TaskIndex>,
-    /// The services to add, ascending.
     to_add: Vec<TaskIndex>,
+    /// The services to remove that wait for the second round.
+    down: Vec<TaskIndex>,
+    /// The exchanges that are still to be made.
+    pairs: Vec<Exchange>,
+    /// A buffer for the services after a possible step.
+    trial: Vec<TaskIndex>,
 }
 
-/// The turn of a new service in step 2. The lowest turn is next, and an earlier field outweighs all
-/// later fields.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Turn {
-    /// The result of [`Sequencer::finest_full`], or `usize::MAX`. The finest full domain has the
-    /// fewest replicas to replace, so it chooses first.
-    finest_full: usize,
-    traffic: Traffic,
-    /// The index of the service in `to_add`.
-    index: usize,
-    /// The index in `to_remove` of the service that it replaces.
-    replaced: Option<usize>,
-}
-
-/// The effect of a step on the copies between sites, the best first.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Traffic {
-    /// The number of its two services that a local exchange would need.
-    spoiled_exchanges: u8,
-    /// Whether it removes the last service that can send a local copy to a new one.
-    removes_last_sender: bool,
-    crosses_sites: bool,
-}
-
-/// A new service in place of a removed one.
-#[derive(Debug, Clone, Copy)]
-struct Exchange {
-    old: TaskIndex,
-    new: TaskIndex,
+/// The kinds of exchanges, in their order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Turn {
+    Down,
+    /// The old service may not stay.
+    Drain,
+    Addition,
+    Balance,
+    /// These replicas can send copies until the end.
+    Removal,
 }
 
 impl<'a> Sequencer<'a> {
-    pub(crate) const fn new(caps: &'a Caps, even: &'a Caps, replicas: usize) -> Self {
+    pub(crate) fn new(caps: &'a Caps, topology: &'a Topology) -> Self {
         Self {
             caps,
-            even,
-            replicas,
+            pairing: Pairing::new(topology),
             held: Vec::new(),
             wanted: Vec::new(),
             to_remove: Vec::new(),
             to_add: Vec::new(),
+            down: Vec::new(),
+            pairs: Vec::new(),
+            trial: Vec::new(),
         }
     }
 
@@ -127,35 +85,48 @@ impl<'a> Sequencer<'a> {
         may_stay: impl Fn(TaskIndex) -> bool,
         changes: &mut Vec<RawChange<TaskIndex>>,
     ) {
-        let len_before = changes.len();
-        let push = |from, to| changes.push(RawChange { base, from, to });
-        if fast_path::exchange_all(self.caps, self.even, has, wants, &may_stay, push) {
-            return;
-        }
-        changes.truncate(len_before);
-
         let mut push = |from, to| changes.push(RawChange { base, from, to });
         self.start(has, wants, &mut push);
-        // A single exchange has only one order.
-        let had_repeats = self.held.len() != has.len();
-        if !had_repeats && let ([old], [new]) = (&self.to_remove[..], &self.to_add[..]) {
+        if let ([old], [new]) = (&self.to_remove[..], &self.to_add[..]) {
             push(*old, *new);
             return;
         }
 
-        // Step 0: without a master, no later step can remove a service.
-        if let Some(Exchange { old, new }) = self.restore_quorum() {
+        if self.held.len() > self.wanted.len() {
+            self.restore_quorum(&mut push);
+            self.drop_surplus(&mut push);
+        }
+        self.pair();
+        let caps = self.caps;
+        let turn = |&Exchange { old, new }: &Exchange| {
+            if old.is_none() {
+                Turn::Addition
+            } else if !caps.is_up(old) {
+                Turn::Down
+            } else if new.is_none() {
+                Turn::Removal
+            } else if may_stay(old) {
+                Turn::Balance
+            } else {
+                Turn::Drain
+            }
+        };
+        self.pairs.sort_by_key(turn);
+
+        // The quorum changes with the number of replicas. Until that is final, the order matters.
+        while self.held.len() != self.wanted.len() && self.pairs.len() > 1 {
+            let choices = match turn(&self.pairs[0]) {
+                Turn::Down => 0,
+                Turn::Removal => self.pairs.len(),
+                _ => self.pairs.partition_point(|pair| pair.new.is_some()),
+            };
+            let safe = (0..choices).find(|&index| !self.weakens(self.pairs[index], has));
+            let next = self.pairs.remove(safe.unwrap_or(0));
+            exchange(&mut self.held, next);
+            push(next.old, next.new);
+        }
+        for Exchange { old, new } in self.pairs.drain(..) {
             push(old, new);
-        }
-        // Step 1: extra replicas that are down only make the quorum larger.
-        self.drop_surplus(&mut push);
-        // Step 2
-        while let Some(turn) = (0..self.to_add.len()).map(|new| self.turn(new, &may_stay)).min() {
-            self.add_service(&turn, &mut push);
-        }
-        // Step 3: the other removals come last, so that these replicas can send copies until then.
-        for &old in &self.to_remove {
-            push(old, TaskIndex::NONE);
         }
     }
 
@@ -186,13 +157,24 @@ impl<'a> Sequencer<'a> {
         find_difference(&self.wanted, &self.held, &mut self.to_add);
     }
 
-    /// Replaces a service that is down, if the base has no quorum. `None` if the rules forbid it.
-    fn restore_quorum(&mut self) -> Option<Exchange> {
+    /// Replaces a service that is down, if the base has no quorum and the rules allow an exchange.
+    fn restore_quorum(&mut self, push: &mut impl FnMut(TaskIndex, TaskIndex)) {
         let up = self.held.iter().filter(|&&id| self.caps.is_up(id)).count();
         if !can_restore_quorum(self.held.len(), up) {
-            return None;
+            return;
         }
-        self.replace_down_service()
+        let down = self.to_remove.iter().copied().filter(|&old| !self.caps.is_up(old));
+        let exchanges =
+            down.flat_map(|old| self.to_add.iter().map(move |&new| Exchange { old, new }));
+        let allowed = exchanges.filter(|&exchange| self.allows(exchange));
+        let Some(best) = allowed.min_by_key(|exchange| !self.has_local_sender(exchange.new)) else {
+            return;
+        };
+
+        self.to_add.retain(|&id| id != best.new);
+        self.to_remove.retain(|&id| id != best.old);
+        exchange(&mut self.held, best);
+        push(best.old, best.new);
     }
 
     /// Removes services that are down, while the base has more replicas than wanted.
@@ -208,50 +190,54 @@ impl<'a> Sequencer<'a> {
         }
     }
 
-    /// The turn of the new service with this index in `to_add`.
-    fn turn(&self, index: usize, may_stay: impl Fn(TaskIndex) -> bool) -> Turn {
-        let new = self.to_add[index];
-        let finest_full = self.finest_full(new);
-        let full_tier = finest_full.map(|finest| &self.caps.by_rule[finest].tier);
-        let replaced = self.choose_replaced(new, full_tier, may_stay);
-        let old = replaced.map_or(TaskIndex::NONE, |old| self.to_remove[old]);
-        let traffic = self.traffic(Exchange { old, new });
-        Turn { finest_full: finest_full.unwrap_or(usize::MAX), traffic, index, replaced }
-    }
-
-    /// Adds one new service, usually the one whose turn it is.
-    fn add_service(&mut self, turn: &Turn, push: &mut impl FnMut(TaskIndex, TaskIndex)) {
-        let replaced = turn.replaced;
-        // While a peer is down, a run can't drop a service that is up.
-        let drops_running = replaced.is_some_and(|index| self.caps.is_up(self.to_remove[index]));
-        if drops_running && let Some(Exchange { old, new }) = self.replace_down_service() {
-            push(old, new);
-            return;
+    /// Pairs all services that are left. The pairs of the second round come first.
+    fn pair(&mut self) {
+        let mut to_remove = std::mem::take(&mut self.to_remove);
+        let mut down = std::mem::take(&mut self.down);
+        down.extend(to_remove.extract_if(.., |&mut old| self.can_wait(old)));
+        self.pairing.pair_nearest(&mut to_remove, &mut self.to_add, &mut self.pairs);
+        // The other services that are up send across sites anyway. They take the receivers that no peer
+        // can serve better.
+        while self.to_add.len() > to_remove.len()
+            && let Some(old) = to_remove.pop()
+        {
+            let far = self.to_add.iter().position(|&new| !self.has_local_sender(new));
+            self.pairs.push(Exchange { old, new: self.to_add.remove(far.unwrap_or(0)) });
+        }
+        if !to_remove.is_empty() {
+            self.pairing.pair_all(&mut to_remove, &mut self.to_add, &mut self.pairs);
         }
 
-        let new = self.to_add.remove(turn.index);
-        let old = replaced.map(|index| self.to_remove.remove(index));
-        match self.held.iter_mut().find(|id| Some(**id) == old) {
-            Some(id) => *id = new,
-            None => self.held.push(new),
-        }
-        push(old.unwrap_or(TaskIndex::NONE), new);
+        let first_round = self.pairs.len();
+        self.pairing.pair_all(&mut down, &mut self.to_add, &mut self.pairs);
+        self.pairs.rotate_left(first_round);
+        self.to_remove = to_remove;
+        self.down = down;
     }
 
-    /// Replaces a removed service that is down. `None` if there is no such service, or if the rules
-    /// forbid each exchange.
-    fn replace_down_service(&mut self) -> Option<Exchange> {
-        let down = self.to_remove.iter().copied().filter(|&old| !self.caps.is_up(old));
-        let exchanges =
-            down.flat_map(|old| self.to_add.iter().map(move |&new| Exchange { old, new }));
-        let allowed = exchanges.filter(|&exchange| self.allows(exchange));
-        let best = allowed.min_by_key(|&exchange| self.traffic(exchange))?;
+    /// Whether a removed service is paired in the second round.
+    fn can_wait(&self, old: TaskIndex) -> bool {
+        !self.caps.is_up(old)
+            && self.tiers().all(|tier| count(tier, &self.wanted, old) <= cap(tier, old))
+    }
 
-        self.to_add.retain(|&id| id != best.new);
-        self.to_remove.retain(|&id| id != best.old);
-        self.held.retain(|&id| id != best.old);
-        self.held.push(best.new);
-        Some(best)
+    fn has_local_sender(&self, new: TaskIndex) -> bool {
+        self.held.iter().any(|&peer| self.caps.is_up(peer) && self.pairing.is_local(peer, new))
+    }
+
+    /// Whether a step lets the loss of a domain stop the base, which survives it `before` and at the end.
+    fn weakens(&mut self, step: Exchange, before: &[TaskIndex]) -> bool {
+        let Self { pairing, held, wanted, trial, .. } = self;
+        trial.clone_from(held);
+        exchange(trial, step);
+        // The services of a domain are adjacent. If they are half of all, one of them is in the middle.
+        let middle = &trial[trial.len().saturating_sub(1) / 2..];
+        middle.iter().take(2).any(|&around| {
+            let fatal = pairing.fatal_domains(trial, around);
+            fatal > 0
+                && fatal > pairing.fatal_domains(before, around)
+                && fatal > pairing.fatal_domains(wanted, around)
+        })
     }
 
     /// Whether an exchange can be next, so that all later steps can still keep the rules.
@@ -261,67 +247,8 @@ impl<'a> Sequencer<'a> {
         full_tier.is_none_or(stays_in_domain) && self.tiers_over_cap(old).all(stays_in_domain)
     }
 
-    /// Chooses the service that `new` replaces, as an index into `to_remove`. `full_tier` has the
-    /// finest full domain around `new`. The documentation of the module lists the cases.
-    fn choose_replaced(
-        &self,
-        new: TaskIndex,
-        full_tier: Option<&Tier>,
-        may_stay: impl Fn(TaskIndex) -> bool,
-    ) -> Option<usize> {
-        if let Some(index) = self.best_replaceable(new, full_tier, |old| !self.caps.is_up(old)) {
-            return Some(index);
-        }
-        if let Some(index) = self.best_replaceable(new, full_tier, |old| !may_stay(old)) {
-            return Some(index);
-        }
-        let lacks_replicas = self.held.len() < self.replicas.min(self.wanted.len());
-        if lacks_replicas && full_tier.is_none() {
-            return None;
-        }
-        self.best_replaceable(new, full_tier, |_| true)
-    }
-
-    /// The index of the best removed service that `new` may replace, and that passes a test.
-    fn best_replaceable(
-        &self,
-        new: TaskIndex,
-        full_tier: Option<&Tier>,
-        is_wanted: impl Fn(TaskIndex) -> bool,
-    ) -> Option<usize> {
-        let makes_room = |old| full_tier.is_none_or(|tier| domain(tier, old) == domain(tier, new));
-        let removed = self.to_remove.iter().copied().enumerate();
-        let candidates = removed.filter(|&(_, old)| makes_room(old) && is_wanted(old));
-        let best = candidates.min_by_key(|&(_, old)| self.traffic(Exchange { old, new }));
-        best.map(|(index, _)| index)
-    }
-
-    /// The effect of an exchange on the copies between sites. `old` is none for an addition.
-    fn traffic(&self, Exchange { old, new }: Exchange) -> Traffic {
-        let is_sender = self.caps.is_up(old);
-        let leaver = is_sender.then(|| self.site(old));
-        if leaver == Some(self.site(new)) {
-            return Traffic {
-                spoiled_exchanges: 0,
-                removes_last_sender: false,
-                crosses_sites: false,
-            };
-        }
-
-        let up_near = |ids: &[TaskIndex], near: TaskIndex| {
-            let is_near = |id: TaskIndex| self.site(id) == self.site(near);
-            ids.iter().filter(|&&id| self.caps.is_up(id) && is_near(id)).count()
-        };
-        let needs_new = up_near(&self.to_remove, new) >= up_near(&self.to_add, new);
-        let needs_old = is_sender && up_near(&self.to_add, old) >= up_near(&self.to_remove, old);
-        Traffic {
-            spoiled_exchanges: u8::from(needs_new) + u8::from(needs_old),
-            removes_last_sender: needs_old && up_near(&self.held, old) == 1,
-            crosses_sites: crosses_sites(leaver, self.site(new), || up_near(&self.held, new) > 0),
-        }
-    }
-
-    /// The index in `by_rule` of the finest tier whose domain around a new service is full.
+    /// The index in `by_rule` of the finest tier whose domain around a new service is *full*:
+    /// the base has its cap there, or more, and loses a replica there.
     fn finest_full(&self, new: TaskIndex) -> Option<usize> {
         self.tiers().position(|tier| {
             let new_domain = domain(tier, new);
@@ -348,9 +275,13 @@ impl<'a> Sequencer<'a> {
     fn tiers(&self) -> impl Iterator<Item = &Tier> {
         self.caps.by_rule.iter().map(|rule| &rule.tier)
     }
+}
 
-    fn site(&self, id: TaskIndex) -> Option<Place> {
-        domain(&self.caps.sites, id)
+/// Makes an exchange in an ascending row.
+fn exchange(row: &mut Vec<TaskIndex>, Exchange { old, new }: Exchange) {
+    row.retain(|&id| id != old);
+    if new.is_some() {
+        row.insert(row.partition_point(|&id| id < new), new);
     }
 }
 

@@ -19,12 +19,13 @@ fn steps(
     leaving: &[usize],
 ) -> Vec<(Option<usize>, Option<usize>)> {
     assert!(locations.is_sorted(), "so that ids are places in this list");
-    let caps = caps_in(&cluster(locations), rules);
+    let topology = cluster(locations);
+    let caps = caps_in(&topology, rules);
     let ids =
         |list: &[usize]| -> Vec<TaskIndex> { list.iter().map(|&id| TaskIndex::new(id)).collect() };
     let may_stay = |id: TaskIndex| !leaving.contains(&id.index()) && id.index() < locations.len();
     let mut changes = Vec::new();
-    let mut sequencer = Sequencer::new(&caps, &caps, rules.replicas().into());
+    let mut sequencer = Sequencer::new(&caps, &topology);
     sequencer.add(0, &ids(has), &ids(wants), may_stay, &mut changes);
     let shown = |id: TaskIndex| id.is_some().then_some(id.index());
     changes.iter().map(|change| (shown(change.from), shown(change.to))).collect()
@@ -38,13 +39,13 @@ fn three_replicas() -> Rules {
 
 #[test]
 fn a_repeated_service_loses_its_second_entry_first() {
-    let wanted = [(Some(0), None), (None, Some(2)), (Some(1), Some(3))];
+    let wanted = [(Some(0), None), (None, Some(3)), (Some(1), Some(2))];
     assert_eq!(steps(&[0, 1, 0], &[0, 2, 3], &APART, three_replicas(), &[]), wanted);
 }
 
 #[test]
 fn a_base_that_lacks_replicas_is_filled_before_it_loses_one_that_may_stay() {
-    let wanted = [(Some(0), Some(2)), (None, Some(3)), (Some(1), Some(4))];
+    let wanted = [(None, Some(4)), (Some(0), Some(3)), (Some(1), Some(2))];
     assert_eq!(steps(&[0, 1], &[2, 3, 4], &APART, three_replicas(), &[0]), wanted);
 }
 
@@ -74,13 +75,12 @@ const SERVICES: usize = 16;
 /// The services from this one on are down.
 const DOWN: usize = 13;
 
-fn sixteen(rules: Rules) -> Caps {
+fn sixteen() -> Topology {
     let service = |n: usize| {
         let location = format!("s{}.r{}.h{}.v{}", n / 8, n / 4 % 2, n / 2 % 2, n % 2);
         Service::new(format!("a{n:02}"), location.parse().unwrap()).with_up(n < DOWN)
     };
-    let topology = Topology::new((0..SERVICES).map(service)).unwrap();
-    caps_in(&topology, rules)
+    Topology::new((0..SERVICES).map(service)).unwrap()
 }
 
 fn is_known(id: TaskIndex) -> bool {
@@ -112,6 +112,15 @@ fn is_worse(caps: &Caps, before: &Row, after: &Row) -> bool {
     })
 }
 
+/// Whether a base has more replicas on a host, in a rack or in a site than at both ends.
+fn has_fuller_domain(row: &Row, ends: [&Row; 2]) -> bool {
+    itertools::iproduct!([2, 4, 8], known_places(row)).any(|(size, around)| {
+        let count =
+            |row: &Row| row.iter().filter(|id| id.index() / size == around.index() / size).count();
+        ends.iter().all(|end| count(row) > count(end))
+    })
+}
+
 /// Whether a wanted service can replace a removed one that is down, such that all caps are kept.
 fn can_replace_down_service(caps: &Caps, row: &Row, wants: &Row) -> bool {
     let mut down = row.difference(wants).filter(|&&old| !is_up(old));
@@ -138,7 +147,7 @@ fn wanted_row(caps: &Caps, replicas: usize, had: &Row, stay: &Row, come: &[usize
 }
 
 proptest! {
-    #![proptest_config(depth::config(2048))]
+    #![proptest_config(depth::config(100_000))]
     #[test]
     fn no_step_undoes_the_gain_of_an_earlier_one(
         rules in rules(),
@@ -147,7 +156,8 @@ proptest! {
         come in prop::sample::subsequence((0..DOWN).collect::<Vec<_>>(), 0..6).prop_shuffle(),
         leaving in btree_set(0..SERVICES, 0..8),
     ) {
-        let caps = sixteen(rules);
+        let topology = sixteen();
+        let caps = caps_in(&topology, rules);
         let replicas = usize::from(rules.replicas());
         let had: Row = had.into_iter().map(TaskIndex::new).collect();
         let stay: Row = stay.into_iter().map(TaskIndex::new).collect();
@@ -157,7 +167,7 @@ proptest! {
 
         let descending = |row: &Row| row.iter().rev().copied().collect::<Vec<_>>();
         let mut changes = Vec::new();
-        let mut sequencer = Sequencer::new(&caps, &caps, replicas);
+        let mut sequencer = Sequencer::new(&caps, &topology);
         sequencer.add(7, &descending(&had), &descending(&wants), may_stay, &mut changes);
 
         let mut held = had.clone();
@@ -173,6 +183,9 @@ proptest! {
             prop_assert!(change.to.is_none() || held.insert(change.to));
             prop_assert!(!is_worse(&caps, &before, &held), "{:?}", changes);
             prop_assert!(held.len() >= had.len().min(wants.len()));
+            if had.len() <= wants.len() {
+                prop_assert!(!has_fuller_domain(&held, [&had, &wants]), "{:?}", changes);
+            }
             up_counts.push(count_up(&held));
         }
         prop_assert_eq!(&held, &wants);

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::check::{BreachKind, CheckOptions, ServiceLoad};
+use crate::check::{BreachKind, ServiceLoad};
 use crate::cluster::{Base, Level};
 use crate::plan::WithoutSteps;
 use crate::review::case::Case;
-use crate::review::guards::CROWDED;
+use crate::review::guards::{CROWDED, Exposure};
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, first_few, grouped, plural};
 
@@ -203,34 +203,23 @@ impl Case<'_> {
     }
 
     /// Warns if the cluster survives fewer losses between two waves than before and after the plan.
-    /// This can happen while bases get more replicas: 4 replicas survive no more losses than 3.
     fn waves(&self, review: &Review) -> Option<Drawback> {
-        let Review { plan, safety, .. } = review;
-        let tolerated_at_both_ends =
-            |level| safety.check_before.tolerated(level).min(safety.check_after.tolerated(level));
-        let survives_any = Level::ALL
-            .into_iter()
-            .any(|level| tolerated_at_both_ends(level).is_some_and(|losses| losses > 0));
-        if !survives_any {
-            return None;
-        }
-        let adds_replicas = plan.changes().any(|change| change.from.is_none());
-        if !adds_replicas {
+        let plan = &review.plan;
+        // Exchanges keep the count of each domain between its ends. That is enough, unless the quorum
+        // changes, or a base can spare both a domain with two replicas and a further one.
+        let is_resized =
+            || plan.changes().any(|change| change.from.is_none() || change.to.is_none());
+        if plan.waves().len() < 2 || (self.options.rules.replicas() < 7 && !is_resized()) {
             return None;
         }
 
-        let options = CheckOptions::new(self.options.rules);
-        for waves in 1..plan.waves().len().min(WAVES) {
-            let Ok(between) = self.mapping.apply_waves(plan, waves) else { continue };
-            let check = between.check(&self.topology, &options);
-            let is_weaker = |&level: &Level| check.tolerated(level) < tolerated_at_both_ends(level);
-            if let Some(level) = Level::ALL.into_iter().find(is_weaker) {
-                let text =
-                    format!("between two waves, the cluster survives the loss of fewer {level}s");
-                return Some(Drawback::warning(Concern::Waves, text));
-            }
-        }
-        None
+        let level = (1..plan.waves().len().min(WAVES)).find_map(|waves| {
+            let between = self.mapping.apply_waves(plan, waves).ok()?;
+            Exposure::new(&between, &self.topology)
+                .weaker_level([self.exposure(), &review.exposure])
+        })?;
+        let text = format!("between two waves, the cluster survives the loss of fewer {level}s");
+        Some(Drawback::warning(Concern::Waves, text))
     }
 }
 

@@ -90,6 +90,25 @@ impl Exposure {
         Some(pair.loss(worst, harm))
     }
 
+    /// The coarsest level at which a loss stops bases in this state, and in neither of the `ends`.
+    pub(crate) fn weaker_level(&self, ends: [&Self; 2]) -> Option<Level> {
+        const HARM: Harm = Harm::WithoutQuorum;
+        Level::ALL.into_iter().find(|&level| {
+            let at_ends = ends.iter().flat_map(|end| &end.at(level).domains);
+            let vital: BTreeSet<_> =
+                at_ends.filter(|domain| domain.all(HARM) > 0).map(|domain| &domain.name).collect();
+            let is_newly_vital = |domain: &DomainExposure| {
+                domain.intact.by(HARM) > 0 && !vital.contains(&domain.name)
+            };
+            let tolerates_more = |end: &&Self| {
+                end.at(level).damaged.by(HARM) == 0 && end.tolerated(level) > self.tolerated(level)
+            };
+            let has_intact_bases = ends.iter().all(|end| end.tolerated(level).is_some());
+            ends.iter().all(tolerates_more)
+                || (has_intact_bases && self.at(level).domains.iter().any(is_newly_vital))
+        })
+    }
+
     /// The number of bases that the worst loss of one domain of a level harms. With a name, only
     /// this domain and its parts count.
     pub(crate) fn harmed(&self, level: Level, harm: Harm, name: Option<&str>) -> u32 {

@@ -1,9 +1,6 @@
 //! Divides the complete plan into steps, of which a limited plan can take any.
 //!
-//! Each new service of a base is paired with the nearest service that the base loses. So the swaps
-//! of one base never both enter and leave a domain. Whichever of them are made, the base has a
-//! number of replicas in each domain that lies between the numbers before and after the complete
-//! plan. So it keeps each cap, and survives each loss, that it does at both ends.
+//! The swaps of a base are its [pairs](crate::planner::pairing), so it is safe after any of them.
 //!
 //! If the complete plan has to crowd bases, these come first among equally urgent ones. A later
 //! plan would choose anew, and could crowd bases in other domains too. And the operator gets the
@@ -11,13 +8,13 @@
 
 use std::ops::Range;
 
-use crate::cluster::Level;
 use crate::planner::flow::{Bases, Changed};
 use crate::planner::limited::draft::{Draft, Repair};
 use crate::planner::limited::invalid::{are_valid_together, narrow};
+use crate::planner::pairing::{Exchange, Pairing};
 use crate::planner::task::Task;
 use crate::proof::Role;
-use crate::util::{Place, sort_by_key};
+use crate::util::{Place, TaskIndex, sort_by_key};
 
 /// A base gets one service in place of another. There can be a swap and a step for each replica of
 /// the mapping, so both are small.
@@ -79,7 +76,7 @@ impl Steps {
     pub(super) fn new(task: &Task<'_>, draft: &mut Draft<'_>, complete: &Bases<'_>) -> Self {
         let mut steps = Self::default();
         let mut turns = [const { Vec::new() }; 4];
-        let mut pairing = Pairing { task, complete, lost: Vec::new(), gained: Vec::new() };
+        let mut finder = SwapFinder::new(task, complete);
 
         let is_crowding = complete.crowding(task.even());
         let rank = |repair: &Repair| {
@@ -91,8 +88,8 @@ impl Steps {
         for repair in repairs {
             let base = usize::from(draft.base_of(repair).base);
             let start = steps.swaps.len();
-            pairing.add_swaps(base, &mut steps.swaps);
-            let end = start + pairing.sort_repair_first(&mut steps.swaps[start..], repair);
+            finder.add_swaps(base, &mut steps.swaps);
+            let end = start + finder.sort_repair_first(&mut steps.swaps[start..], repair);
             steps.push(base, start..end, Some(repair), rank(&repair));
             turns[Turn::Further as usize].extend(end..steps.swaps.len());
         }
@@ -105,7 +102,7 @@ impl Steps {
                 continue;
             }
             let start = steps.swaps.len();
-            pairing.add_swaps(base, &mut steps.swaps);
+            finder.add_swaps(base, &mut steps.swaps);
             let first = start + solver.random.below(steps.swaps.len() - start);
             for (index, &Swap { from, to, .. }) in steps.swaps.iter().enumerate().skip(start) {
                 let is_crowded = solver.even.is_some_and(|even| even.is_crowded(row, from));
@@ -159,17 +156,24 @@ impl Steps {
 }
 
 /// Finds the swaps of one base after the other.
-struct Pairing<'a> {
+struct SwapFinder<'a> {
     task: &'a Task<'a>,
     complete: &'a Bases<'a>,
+    pairing: Pairing<'a>,
     /// The services of the current base that have no partner yet.
-    lost: Vec<Place>,
-    gained: Vec<Place>,
+    lost: Vec<TaskIndex>,
+    gained: Vec<TaskIndex>,
+    pairs: Vec<Exchange>,
 }
 
-impl Pairing<'_> {
+impl<'a> SwapFinder<'a> {
+    fn new(task: &'a Task<'a>, complete: &'a Bases<'a>) -> Self {
+        let pairing = Pairing::new(&task.topology);
+        Self { task, complete, pairing, lost: Vec::new(), gained: Vec::new(), pairs: Vec::new() }
+    }
+
     fn add_swaps(&mut self, base: usize, swaps: &mut Vec<Swap>) {
-        let Self { task, complete, lost, gained } = self;
+        let Self { task, complete, pairing, lost, gained, pairs } = self;
         let row = complete.row(base);
         let mut add = |from: Place, to: Place| {
             let is_own = from.is_some() && task.roles.role(from.into()) == Role::Own;
@@ -188,20 +192,12 @@ impl Pairing<'_> {
         }
 
         let known = complete.before.places(base).filter(|old| old.index() < task.caps.places());
-        lost.extend(known.filter(|old| !row.contains(old)));
-        gained.extend(row.iter().filter(|&&new| new.is_some() && complete.cost(base, new) == 1));
-        for level in Level::ALL.into_iter().rev() {
-            let domain = |place| task.topology.domain_of(level, task.topology.index_at(place)?);
-            gained.retain(|&new| {
-                let partner = lost.iter().position(|&old| domain(old) == domain(new));
-                if let Some(partner) = partner {
-                    add(lost.swap_remove(partner), new);
-                }
-                partner.is_none()
-            });
-        }
-        while !lost.is_empty() || !gained.is_empty() {
-            add(lost.pop().unwrap_or(Place::NONE), gained.pop().unwrap_or(Place::NONE));
+        lost.extend(known.filter(|old| !row.contains(old)).map(TaskIndex::from));
+        let new = row.iter().filter(|&&new| new.is_some() && complete.cost(base, new) == 1);
+        gained.extend(new.copied().map(TaskIndex::from));
+        pairing.pair_all(lost, gained, pairs);
+        for Exchange { old, new } in pairs.drain(..) {
+            add(task.ids.place(old), task.ids.place(new));
         }
     }
 
