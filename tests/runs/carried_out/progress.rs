@@ -2,7 +2,7 @@
 //!
 //! - Each run ends within the time that the manual gives.
 //! - Each problem in a report names a fault that was injected. The operator removes that fault.
-//!   A fault can also leave an election stuck. The report then names the service to restart.
+//!   The manual has two exceptions, in which a run sees only a failing election.
 //! - Once the faults are over, three commands leave each database healthy, and nothing behind.
 
 use std::fmt::Display;
@@ -100,6 +100,9 @@ impl Operator<'_> {
         // Only a pair may leave it in doubt which file is damaged: a third file would end the doubt.
         let may_doubt = self.player.stage.subjects.iter().all(|subject| subject.old.len() == 2);
         for problem in &outcome.problems {
+            if self.is_unreadable_without_quorum(problem) {
+                continue;
+            }
             let names_a_fault = self.player.defects.iter().any(|&defect| problem.names(defect));
             if !names_a_fault && let Some(service) = self.stuck_in_election(problem) {
                 self.player.stage.namespace.restart(service);
@@ -114,6 +117,22 @@ impl Operator<'_> {
             defect.end(&mut self.player.stage);
         }
         self.has_checked_files |= outcome.problems.iter().any(Problem::doubts_files);
+    }
+
+    /// Up to OpenIO 7, a read needs an election. If faults have taken the quorum, a run can see only
+    /// that a read fails, or that it can't compare the old file of a receiver.
+    fn is_unreadable_without_quorum(&self, problem: &Problem) -> bool {
+        let is_away = |&peer: &Id| {
+            let faults =
+                [Defect::Stopped, Defect::Frozen, Defect::HungDisk, Defect::ReadOnlyVolume];
+            faults.iter().any(|fault| self.player.defects.contains(&fault(peer)))
+        };
+        let peers = self.player.stage.subjects[0].old;
+        let is_about_a_read =
+            problem.kind() == "kept" || problem.0.to_string().contains("no election");
+        self.schedule.release < Release::Master
+            && 2 * peers.iter().filter(is_away).count() >= peers.len()
+            && is_about_a_read
     }
 
     /// The only service of a database, if a problem asks for its restart, and its former peer has
