@@ -20,6 +20,8 @@
 //! If a service is listed twice, its second entry is removed first, since no replica is lost with
 //! it.
 
+use itertools::Itertools;
+
 use super::caps::{Caps, Tier};
 use super::pairing::{Exchange, Pairing};
 use crate::cluster::Topology;
@@ -96,6 +98,9 @@ impl<'a> Sequencer<'a> {
             self.restore_quorum(&mut push);
             self.drop_surplus(&mut push);
         }
+        // Otherwise the same receivers would get all urgent copies.
+        let first = usize::from(base) % self.to_add.len().max(1);
+        self.to_add.rotate_left(first);
         self.pair();
         let caps = self.caps;
         let turn = |&Exchange { old, new }: &Exchange| {
@@ -201,7 +206,11 @@ impl<'a> Sequencer<'a> {
         while self.to_add.len() > to_remove.len()
             && let Some(old) = to_remove.pop()
         {
-            let far = self.to_add.iter().position(|&new| !self.has_local_sender(new));
+            let far = self.to_add.iter().position_min_by_key(|&&new| {
+                let neighbours =
+                    self.to_add.iter().filter(|&&other| self.pairing.is_local(new, other));
+                (self.has_local_sender(new), neighbours.count())
+            });
             self.pairs.push(Exchange { old, new: self.to_add.remove(far.unwrap_or(0)) });
         }
         if !to_remove.is_empty() {

@@ -103,9 +103,13 @@ impl Exposure {
             let tolerates_more = |end: &&Self| {
                 end.at(level).damaged.by(HARM) == 0 && end.tolerated(level) > self.tolerated(level)
             };
-            let has_intact_bases = ends.iter().all(|end| end.tolerated(level).is_some());
+            // Beside a missing base, no loss is harmless, not even that of an empty domain.
+            let is_comparable = |end: &&Self| {
+                end.at(level).domains.iter().any(|domain| domain.damaged.by(HARM) == 0)
+            };
             ends.iter().all(tolerates_more)
-                || (has_intact_bases && self.at(level).domains.iter().any(is_newly_vital))
+                || (ends.iter().all(is_comparable)
+                    && self.at(level).domains.iter().any(is_newly_vital))
         })
     }
 
