@@ -4,6 +4,47 @@ use super::{PrefixMapping, distinct};
 use crate::cluster::{Base, Topology};
 use crate::util::MappingIndex;
 
+/// How urgently a base needs a copy. The most urgent sorts first. Limited plans, divided waves and
+/// runs follow this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Danger {
+    NoQuorum {
+        up: usize,
+    },
+    /// It has no data left to lose. So a limited plan treats it as any invalid base.
+    NoReplicaUp,
+    /// Some replicas are on services that are down or unknown.
+    ReplicasDown {
+        up: usize,
+    },
+    None,
+}
+
+impl Danger {
+    pub(crate) const fn of(replicas: usize, up: usize) -> Self {
+        if up == 0 {
+            Self::NoReplicaUp
+        } else if up <= replicas / 2 {
+            Self::NoQuorum { up }
+        } else if up < replicas {
+            Self::ReplicasDown { up }
+        } else {
+            Self::None
+        }
+    }
+}
+
+/// The number of replicas that are down, and that a copy can replace. Those beyond the `wanted`
+/// number only have to be removed, and `held_down` have to stay.
+pub(crate) fn replicas_to_replace(
+    replicas: usize,
+    up: usize,
+    held_down: usize,
+    wanted: usize,
+) -> usize {
+    if up == 0 { 0 } else { replicas.min(wanted).saturating_sub(up + held_down) }
+}
+
 /// Whether a base has no quorum, but still has a replica up from which the others can be copied.
 pub(crate) const fn can_restore_quorum(replicas: usize, up: usize) -> bool {
     up > 0 && up <= replicas / 2

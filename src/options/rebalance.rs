@@ -149,7 +149,8 @@ impl RebalanceOptions {
     /// Sets the maximum number of moves. Defaults to no limit.
     ///
     /// The plan first restores the quorum of bases that still have a replica on a service that is
-    /// up. Then it makes bases valid, and then it balances the loads.
+    /// up. Then it replaces the replicas that are down or unknown, in the bases with the fewest replicas
+    /// up first. Then it makes bases valid, and then it balances the loads.
     ///
     /// No base and no load ends up worse than before, since the cluster may stay in this state.
     /// There is one exception: if services or bases are held, a load may get further from its band

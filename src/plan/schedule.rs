@@ -19,8 +19,8 @@ pub(super) struct Schedule {
 /// Divides changes into waves. A wave has at most one change per base, and the limits of
 /// `capacity`. Changes of a base stay in order. Each change takes the first wave with room for it.
 ///
-/// The changes of a base must be adjacent, except for the `urgent` ones at the start, which are of
-/// different bases. Within a wave, changes keep their given order.
+/// The changes of a base must be adjacent, except for the `urgent` ones at the start. Within a wave,
+/// changes keep their given order.
 ///
 /// # Complexity
 ///

@@ -13,8 +13,8 @@ use super::Plan;
 use super::schedule::{Capacity, arrange};
 use super::senders::{Candidates, Senders};
 use crate::cluster::{Base, Topology};
-use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{PlanIndex, Shown, padded};
+use crate::mapping::{Danger, PrefixMapping, RawChange, can_restore_quorum};
+use crate::util::{MappingIndex, PlanIndex, Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.
 ///
@@ -54,10 +54,12 @@ impl fmt::Display for Change<'_> {
 /// After each wave of a rebalance or a decommission, whatever its restrictions, no base
 ///
 /// - breaks a rule that it kept before the plan,
-/// - has fewer replicas up than before, up to the wanted number, or
-/// - lacks a quorum that it had.
+/// - has fewer replicas up than before, up to the wanted number,
+/// - lacks a quorum that it had, or
+/// - depends on a domain whose loss it survives before and after the plan, unless its number of
+///   replicas changes.
 ///
-/// [`Plan::waves`] returns the waves. [`Plan::max_per_live_service`] and [`Plan::max_per_wave`]
+/// [`Plan::waves`] returns the waves. [`Plan::max_per_live_service`] and [`Plan::max_per_wave_on`]
 /// make them smaller.
 #[derive(Debug, Clone, Copy)]
 pub struct Wave<'a> {
@@ -133,7 +135,7 @@ impl Plan {
 
     /// Limits the waves as if the service that loses a replica always sent its copy.
     pub(crate) fn max_per_leaving_service(self, most: usize) -> Self {
-        self.in_waves(most, Senders::leaving, &[])
+        self.in_waves(most, Senders::leaving, None)
     }
 
     /// Returns the same changes in waves with at most `most` changes to and from each service.
@@ -145,9 +147,8 @@ impl Plan {
     /// - If the service that loses a replica is down, a peer [sends the copy](Plan::steps), from
     ///   the site of the receiver if one is there. The copies are divided evenly among these peers.
     ///   So the repair of a dead service can take far fewer waves.
-    /// - The first changes of [bases without a quorum](PrefixMapping::bases_to_revive) that still
-    ///   have a replica up are placed first. So they get the first waves with room. Other changes
-    ///   share these waves.
+    /// - The changes that replace a service that is down or unknown are placed first, in the order of
+    ///   [`Plan::max_per_wave_on`]. So they get the first waves with room. Other changes share these waves.
     ///
     /// `mapping` is the one that the plan is for. If it has other digits, no base is placed first.
     /// Takes as long as [`Plan::max_per_service`], and a pass over the mapping.
@@ -184,19 +185,14 @@ impl Plan {
             let mapping = mapping.renamed(&plan.aliases);
             Senders::balanced(Candidates::in_cluster(plan, changes, &mapping, topology))
         };
-        let has_same_digits = mapping.digits() == self.digits;
-        let urgent_bases =
-            if has_same_digits { mapping.bases_to_revive(topology) } else { Vec::new() };
-        self.in_waves(most, senders, &urgent_bases)
+        self.in_waves(most, senders, Some((mapping, topology)))
     }
 
     /// Returns the same changes in waves of at most `most` changes each. Larger waves are divided.
     /// `0` counts as 1.
     ///
-    /// A wave is divided in the order of its bases, so one without a quorum can come late. To make
-    /// some moves now and the rest later, use
-    /// [`RebalanceOptions::max_moves`](crate::RebalanceOptions::max_moves): it restores quorums
-    /// first.
+    /// A wave is divided in the order of its bases, so one without a quorum can come late. Prefer
+    /// [`Plan::max_per_wave_on`] if you know the services.
     ///
     /// Limits per service still hold. Set them first, since [`Plan::max_per_service`] and
     /// [`Plan::max_per_live_service`] make all waves again. Takes `O(waves)`.
@@ -214,67 +210,128 @@ impl Plan {
         self
     }
 
-    /// Divides the changes into new waves, with at most `limit` changes for each service.
+    /// Like [`Plan::max_per_wave`], but the changes that replace a service that is down or unknown get
+    /// the first waves: those of bases without a quorum, and then of those with the fewest replicas up.
     ///
-    /// The first change of each of the `urgent_bases`, which ascend, is placed before all others.
+    /// `mapping` is the one that the plan is for. Takes a sort of the changes.
+    pub fn max_per_wave_on(
+        mut self,
+        most: usize,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Self {
+        if self.waves().all(|wave| wave.len() <= most) {
+            return self;
+        }
+        let order = most_urgent_first(&self.dangers(&self.changes, mapping, topology));
+        // Each new wave is a part of an old one, so it keeps the limits per service.
+        let wave_of = |index: usize| self.ends.partition_point(|&end| end <= index);
+        let mut end = 0;
+        let mut ends = Vec::new();
+        for part in order.chunk_by(|&a, &b| wave_of(a) == wave_of(b)) {
+            end += part.len();
+            ends.push(end);
+        }
+        self.changes = reordered(&self.changes, &order);
+        self.ends = ends;
+        self.max_per_wave(most).with_sorted_waves()
+    }
+
+    /// The danger that each change lessens, or that a later change of its base does. The changes of a
+    /// base must be in their order.
+    fn dangers(
+        &self,
+        changes: &[RawChange<PlanIndex>],
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Vec<Danger> {
+        let mut dangers = vec![Danger::None; changes.len()];
+        let mapping = mapping.renamed(&self.aliases);
+        let is_up_in_mapping = topology.are_up(&topology.locate(mapping.boxed_names()));
+        if mapping.digits() != self.digits || !is_up_in_mapping.contains(&false) {
+            return dangers;
+        }
+
+        let is_up = topology.are_up(&topology.locate(&self.names));
+        let count = |row: &[MappingIndex]| {
+            (row.len(), row.iter().filter(|name| is_up_in_mapping[name.index()]).count())
+        };
+        let mut counts: Vec<_> = mapping.rows().map(count).collect();
+        for (change, danger) in changes.iter().zip(&mut dangers) {
+            let (replicas, up) = &mut counts[usize::from(change.base)];
+            let is_old_up = is_up.get(change.from.index()).copied();
+            let is_new_up = is_up.get(change.to.index()).copied();
+            if is_old_up == Some(false) || can_restore_quorum(*replicas, *up) {
+                *danger = Danger::of(*replicas, *up);
+            }
+            // A caller can give another mapping than that of the plan.
+            *replicas = (*replicas + usize::from(is_new_up.is_some()))
+                .saturating_sub(is_old_up.is_some().into());
+            *up = (*up + usize::from(is_new_up == Some(true)))
+                .saturating_sub((is_old_up == Some(true)).into());
+        }
+
+        let mut worst_later = vec![Danger::None; counts.len()];
+        for (change, danger) in changes.iter().zip(&mut dangers).rev() {
+            let worst = &mut worst_later[usize::from(change.base)];
+            *worst = (*worst).min(*danger);
+            *danger = *worst;
+        }
+        dangers
+    }
+
+    /// Divides the changes into new waves, with at most `limit` changes for each service. If the
+    /// `cluster` is known, the urgent changes are placed before all others.
     fn in_waves(
         mut self,
         limit: usize,
         choose_senders: impl FnOnce(&Self, &[RawChange<PlanIndex>]) -> Senders,
-        urgent_bases: &[Base],
+        cluster: Option<(&PrefixMapping, &Topology)>,
     ) -> Self {
         let mut changes = std::mem::take(&mut self.changes);
         // The changes are in wave order, so a stable sort keeps the order within a base.
         sort_by_base(&mut changes);
-        // Senders matter only for a limit. They are chosen while the changes still ascend by base.
-        let mut senders = (limit != usize::MAX).then(|| choose_senders(&self, &changes));
 
-        let mut urgent_count = 0;
-        if !urgent_bases.is_empty() {
-            let are_urgent = mark_first_changes(&changes, urgent_bases);
-            urgent_count = are_urgent.iter().filter(|is_urgent| **is_urgent).count();
-            changes = marked_first(&changes, &are_urgent);
-            if let Some(senders) = &mut senders {
-                senders.by_change = marked_first(&senders.by_change, &are_urgent);
+        let mut urgent = 0;
+        let mut capacity = Capacity::unlimited();
+        if limit != usize::MAX {
+            // The senders are chosen while the changes still ascend by base.
+            let mut senders = choose_senders(&self, &changes);
+            if let Some((mapping, topology)) = cluster {
+                let dangers = self.dangers(&changes, mapping, topology);
+                urgent = dangers.iter().filter(|&&danger| danger != Danger::None).count();
+                let order = most_urgent_first(&dangers);
+                changes = reordered(&changes, &order);
+                senders.by_change = reordered(&senders.by_change, &order);
             }
+            capacity = Capacity::new(senders, self.names.len(), limit.max(1));
         }
 
-        let capacity = match senders {
-            None => Capacity::unlimited(),
-            Some(senders) => Capacity::new(senders, self.names.len(), limit.max(1)),
-        };
-        let schedule = arrange(changes, urgent_count, capacity);
+        let schedule = arrange(changes, urgent, capacity);
         self.changes = schedule.changes;
         self.ends = schedule.ends;
+        self.with_sorted_waves()
+    }
 
-        // Urgent changes are at the start of their waves, but a wave has to ascend by base.
-        if !urgent_bases.is_empty() {
-            for wave in 0..self.ends.len() {
-                let range = self.wave_range(wave);
-                sort_by_base(&mut self.changes[range]);
-            }
+    /// Urgent changes are placed first, but a wave has to ascend by base.
+    fn with_sorted_waves(mut self) -> Self {
+        for wave in 0..self.ends.len() {
+            let range = self.wave_range(wave);
+            sort_by_base(&mut self.changes[range]);
         }
         self
     }
 }
 
-/// For each change, whether it is the first change of one of the `bases`. Both ascend by base.
-fn mark_first_changes(changes: &[RawChange<PlanIndex>], bases: &[Base]) -> Vec<bool> {
-    let mut previous_base = None;
-    let is_marked = |change: &RawChange<PlanIndex>| {
-        let is_first = previous_base != Some(change.base);
-        previous_base = Some(change.base);
-        is_first
-            && bases.binary_search_by_key(&usize::from(change.base), |base| base.index()).is_ok()
-    };
-    changes.iter().map(is_marked).collect()
+/// The indices of the changes with these dangers. Equally urgent ones keep their order.
+fn most_urgent_first(dangers: &[Danger]) -> Vec<usize> {
+    let mut order: Vec<_> = (0..dangers.len()).collect();
+    order.sort_by_key(|&index| dangers[index]);
+    order
 }
 
-/// The marked items, followed by the others.
-fn marked_first<T: Copy>(items: &[T], marks: &[bool]) -> Vec<T> {
-    let marked = items.iter().zip(marks).filter(|(_, is_marked)| **is_marked);
-    let others = items.iter().zip(marks).filter(|(_, is_marked)| !**is_marked);
-    marked.chain(others).map(|(item, _)| *item).collect()
+fn reordered<T: Copy>(items: &[T], order: &[usize]) -> Vec<T> {
+    order.iter().map(|&index| items[index]).collect()
 }
 
 /// A stable sort. In a generic function, it would be compiled for each caller.

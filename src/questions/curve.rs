@@ -27,8 +27,8 @@ const LONGEST_BAR: usize = 40;
 /// replicas: those that still have to move before all loads are in their bands, if each could go to
 /// any service.
 ///
-/// A plan with a maximum number of moves first restores the quorum of bases that still have a
-/// replica on a service that is up. So while there are invalid bases, it may leave more of them
+/// A plan with a maximum number of moves first restores quorums, and replaces the replicas that
+/// are down. So while there are invalid bases, it may leave more of them
 /// than the curve shows.
 ///
 /// Prints as a table with a bar for the misplaced replicas. Serializes as an object with the keys

@@ -3,14 +3,14 @@
 //! An invalid base needs a fixed number of moves, whatever other bases do: the number of replicas
 //! that it lacks beside the own ones that the rules let it keep.
 
-use crate::mapping::moves_to_quorum;
+use crate::mapping::{Danger, moves_to_quorum, replicas_to_replace};
 use crate::planner::flow::{Bases, Solver};
 use crate::planner::task::Task;
 use crate::proof::Role;
 use crate::util::{Lists, Place};
 
 /// The rank of a base tells this many numbers of running replicas apart. Larger numbers are equal.
-const UP_RANKS: usize = 16;
+pub(super) const UP_RANKS: usize = 16;
 
 /// A base that breaks rules before the plan.
 #[derive(Debug, Clone, Copy)]
@@ -26,6 +26,8 @@ pub(super) struct InvalidBase {
     pub(super) up: u16,
     /// The number of moves that restore its quorum; `None` if it has one, or has no replica up.
     pub(super) for_quorum: Option<u16>,
+    /// The number of moves that replace its replicas that are down. A repair makes these first.
+    pub(super) down: u16,
     /// The number of moves that its repair has made; `None` until that starts.
     pub(super) moves: Option<u16>,
 }
@@ -67,6 +69,12 @@ impl InvalidBase {
         let for_quorum = moves_to_quorum(replicas, up, task.replicas.into());
 
         let is_any_fixed = !task.roles.fixed_place.is_empty();
+        let held_down = if is_any_fixed && up < replicas {
+            task.ids_with(base, Role::Fixed).filter(|&id| !task.caps.is_up(id)).count()
+        } else {
+            0
+        };
+        let down = replicas_to_replace(replicas, up, held_down, task.replicas.into());
         let can_be_valid = !bases.waivers.contains_key(&base)
             && (!is_any_fixed || can_be_valid_beside_fixed(task, bases, base, needed));
         Self {
@@ -76,6 +84,7 @@ impl InvalidBase {
             replicas: narrow(replicas),
             up: narrow(up),
             for_quorum: for_quorum.map(|moves| narrow(moves).min(needed)),
+            down: narrow(down).min(needed),
             moves: None,
         }
     }
@@ -95,8 +104,21 @@ impl InvalidBase {
     }
 
     /// Whether the plan could restore the quorum of the base, and has not done so yet.
-    pub(super) fn awaits_quorum(&self) -> bool {
+    fn awaits_quorum(&self) -> bool {
         self.for_quorum.is_some_and(|moves| !self.has_moves(moves))
+    }
+
+    /// The danger that further moves would lessen.
+    #[inline]
+    pub(super) fn danger(&self) -> Danger {
+        let moves = self.moves.unwrap_or(0);
+        if self.awaits_quorum() {
+            Danger::NoQuorum { up: (self.up + moves).into() }
+        } else if moves < self.down {
+            Danger::ReplicasDown { up: (self.up + moves).into() }
+        } else {
+            Danger::None
+        }
     }
 
     /// Whether the base has replicas, but none that is up.

@@ -1,7 +1,8 @@
 //! Limited plans: rebalances with a maximum number of moves, in total or for each base.
 //!
-//! A limited plan restores quorums first, then makes bases valid, then balances the loads. The
-//! cluster may stay in the resulting state, so each load has to stay between its band and its value
+//! A limited plan ends the [`Danger`](crate::mapping::Danger) of bases first, then makes them valid,
+//! then balances the loads. The cluster
+//! may stay in the resulting state, so each load has to stay between its band and its value
 //! before the plan ([`loads`]).
 //!
 //! The result is not always the best one, and a larger limit can give a worse one.
@@ -83,6 +84,8 @@ enum LoadBound {
 impl LoadBound {
     /// The undone repairs that are a reason to accept this bound. The other counts become 0.
     fn reasons(self, unrepaired: Unrepaired) -> Unrepaired {
+        // For replicas that are down, the operator decides this: a decommission ignores the bounds.
+        let unrepaired = Unrepaired { endangered: Default::default(), ..unrepaired };
         if self == Self::AsComplete {
             return Unrepaired { moves: 0, ..unrepaired };
         }
@@ -346,8 +349,16 @@ impl<'a> Problem<'a> {
     fn portion(&self, limits: MoveLimits, optimum: &Optimum<'a>) -> Attempt<'a> {
         let complete = &optimum.bases;
         let fewer_moves = limits.at_most(optimum.moves - 1);
-        let mut draft = self.draft(fewer_moves, self.loads(LoadBound::AsBefore));
-        let wastes_nothing = portion::take_portion(self.task, &mut draft, complete);
+        let new_draft = || self.draft(fewer_moves, self.loads(LoadBound::AsBefore));
+        let mut draft = new_draft();
+        let mut wastes_nothing = portion::take_portion(self.task, &mut draft, complete);
+        // A portion has only complete repairs, which can move healthy replicas too.
+        if draft.has_passed_over_danger() {
+            draft = new_draft();
+            repair::end_danger_towards(&mut draft, complete);
+            wastes_nothing = false;
+        }
+
         let unrepaired = draft.unrepaired();
         let is_spent = draft.max_moves - draft.moves_left == limits.total(complete.changed.len());
         let is_best = wastes_nothing && is_spent && unrepaired.without_quorum == 0;

@@ -28,7 +28,7 @@ const PARTIAL_PRECISION: usize = 16;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum PartialRepairs {
     Allowed,
-    OnlyForQuorum,
+    OnlyAgainstDanger,
 }
 
 /// The purpose of a kind of repairs.
@@ -36,6 +36,8 @@ pub(super) enum PartialRepairs {
 enum Aim {
     /// Restore quorums.
     Quorum,
+    /// Replace replicas that are down, until bases have this many up.
+    Up { replicas: u16 },
     /// Make bases valid.
     Validity,
     /// Repair the bases that stay invalid beside held services, as the complete plan does.
@@ -46,13 +48,29 @@ enum Aim {
 
 impl Aim {
     /// The aims that every limited plan has, the most important first.
-    const MAIN: [Self; 3] = [Self::Quorum, Self::Validity, Self::FewerBrokenRules];
+    fn main(draft: &Draft<'_>) -> Vec<Self> {
+        let mut aims = Self::against_danger(draft);
+        aims.extend([Self::Validity, Self::FewerBrokenRules]);
+        aims
+    }
+
+    /// The first aims, in the order of [`Danger`](crate::mapping::Danger).
+    fn against_danger(draft: &Draft<'_>) -> Vec<Self> {
+        let Some(fewest) = draft.endangered().map(|base| base.up).min() else { return Vec::new() };
+        let most = draft.endangered().map(|base| base.up + base.down).max().unwrap_or(0);
+        let mut aims = vec![Self::Quorum];
+        aims.extend((fewest..most).map(|up| Self::Up { replicas: up + 1 }));
+        aims
+    }
 
     /// The number of moves that a base should have; `None` if the aim is not about this base.
     #[inline]
     fn wanted_moves(self, base: &InvalidBase) -> Option<u16> {
         match self {
             Self::Quorum => base.for_quorum,
+            Self::Up { replicas } if base.up < replicas && replicas <= base.up + base.down => {
+                Some(replicas - base.up)
+            }
             Self::Validity if base.can_be_valid => Some(base.needed),
             Self::FewerBrokenRules if !base.can_be_valid => Some(base.needed),
             // A dead base is left out, since it has to start on all its services at once.
@@ -63,7 +81,10 @@ impl Aim {
 
     /// The pending repairs of this aim that the limits allow, the cheapest first.
     fn pending(self, draft: &Draft<'_>) -> Vec<Repair> {
-        draft.pending(|base| self.wanted_moves(base))
+        let is_partial = matches!(self, Self::Partial { .. });
+        draft.pending(|base| {
+            if is_partial && draft.grows_later(base) { None } else { self.wanted_moves(base) }
+        })
     }
 }
 
@@ -86,7 +107,8 @@ impl Progress {
 /// or a complete repair.
 pub(super) fn repair(draft: &mut Draft<'_>, partial_repairs: PartialRepairs) -> bool {
     let mut lacks_room = false;
-    for aim in Aim::MAIN {
+    let aims = Aim::main(draft);
+    for &aim in &aims {
         let had_room = repair_most(draft, aim);
         lacks_room |= !had_room;
     }
@@ -98,7 +120,7 @@ pub(super) fn repair(draft: &mut Draft<'_>, partial_repairs: PartialRepairs) -> 
     }
 
     // Later repairs may have made room for earlier ones.
-    for aim in Aim::MAIN {
+    for aim in aims {
         repair_singly(draft, aim);
     }
     lacks_room
@@ -166,17 +188,32 @@ fn repair_partly(draft: &mut Draft<'_>, moves: u16) {
     }
 }
 
+/// Replaces the replicas that are down, by services of the `complete` flow if these have room. The
+/// remaining moves make bases valid.
+pub(super) fn end_danger_towards(draft: &mut Draft<'_>, complete: &Bases<'_>) {
+    for aim in Aim::against_danger(draft) {
+        repair_towards(draft, aim, complete);
+        repair_most(draft, aim);
+    }
+    repair_towards(draft, Aim::Validity, complete);
+}
+
 /// Gives the bases that are still invalid some of their services of the `complete` flow.
 pub(super) fn repair_partly_towards(draft: &mut Draft<'_>, complete: &Bases<'_>) {
-    draft.find_candidates();
     for moves in partial_moves(draft) {
-        for repair in (Aim::Partial { moves }).pending(draft) {
-            let goal = complete.row(draft.base_of(repair).base.into());
-            if let Some(former) = draft.repair_towards(repair, Some(goal))
-                && !draft.loads.are_within_bounds()
-            {
-                draft.swap_state(repair, former);
-            }
+        repair_towards(draft, Aim::Partial { moves }, complete);
+    }
+}
+
+/// Like [`repair_singly`], with the services of the `complete` flow.
+fn repair_towards(draft: &mut Draft<'_>, aim: Aim, complete: &Bases<'_>) {
+    draft.find_candidates();
+    for repair in aim.pending(draft) {
+        let goal = complete.row(draft.base_of(repair).base.into());
+        if let Some(former) = draft.repair_towards(repair, Some(goal))
+            && !draft.loads.are_within_bounds()
+        {
+            draft.swap_state(repair, former);
         }
     }
 }

@@ -74,7 +74,7 @@ impl<'a> Problem<'a> {
             // Any move of a repair beats an empty plan, which the next run would only repeat.
             let is_empty = best.moves == 0 && self.task.changes(&best.bases).is_empty();
             let partial_repairs = if bound == LoadBound::UpToMaximum && !is_empty {
-                PartialRepairs::OnlyForQuorum
+                PartialRepairs::OnlyAgainstDanger
             } else {
                 PartialRepairs::Allowed
             };

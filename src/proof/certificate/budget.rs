@@ -46,7 +46,7 @@ use std::fmt;
 
 use super::Numbers;
 use super::census::Censuses;
-use super::repairs::{Backlog, next_price};
+use super::repairs::{Backlog, count_down, max_repairs_beside_replacements, next_price};
 use super::terms::{Node, Terms};
 use crate::mapping::PrefixMapping;
 use crate::util::{grouped, plural};
@@ -63,6 +63,8 @@ pub struct Budget {
     to_revive_before: usize,
     to_revive: usize,
     least_to_revive: usize,
+    down_before: usize,
+    down: usize,
     to_mend_before: usize,
     to_mend: usize,
     least_to_mend: usize,
@@ -73,6 +75,9 @@ pub struct Budget {
     /// Whether the minimums of bases hold only for plans that make no load worse.
     #[serde(skip)]
     depends_on_loads: bool,
+    /// Like `least_to_mend`, for the plans that replace as many replicas that are down.
+    #[serde(skip)]
+    least_to_mend_as_safely: usize,
 }
 
 impl Terms<'_> {
@@ -109,8 +114,17 @@ impl Terms<'_> {
         // A move reduces the number of misplaced replicas by at most 1.
         let least_misplaced = misplaced_before.saturating_sub(moves).max(unavoidable);
 
+        let down_before = count_down(&before.invalid);
+        let down = count_down(&after.invalid);
+        let other_moves = moves.saturating_sub(down_before.saturating_sub(down));
+        let unrepaired =
+            backlog_before.repairs - max_repairs_beside_replacements(&before.invalid, other_moves);
+
         Some(Budget {
             moves,
+            down_before,
+            down,
+            least_to_mend_as_safely: unrepaired.max(min_backlog.repairs),
             to_revive_before: backlog_before.quorums,
             to_revive: backlog.quorums,
             least_to_revive: min_backlog.quorums,
@@ -254,6 +268,20 @@ impl Budget {
         self.least_to_revive
     }
 
+    /// The number of replicas on services that are down or unknown after the plan, and that a copy
+    /// could replace.
+    #[must_use]
+    pub const fn down(&self) -> usize {
+        self.down
+    }
+
+    /// The minimum of [`Budget::down`] with as many moves, if loads may get worse. A
+    /// [decommission](PrefixMapping::decommission) replaces the replicas that the loads hold back.
+    #[must_use]
+    pub const fn least_down(&self) -> usize {
+        self.down_before.saturating_sub(self.moves)
+    }
+
     /// The number of bases that break rules before the plan. This includes those that stay invalid
     /// because of held services or bases.
     #[must_use]
@@ -268,7 +296,8 @@ impl Budget {
     }
 
     /// A proven minimum of [`Budget::to_mend`], for all plans with as many moves that make no load
-    /// worse and leave [`Budget::least_to_revive`] bases without a quorum.
+    /// worse and leave [`Budget::least_to_revive`] bases without a quorum. A plan can miss it because
+    /// it replaces the replicas that are [down](Budget::down) first.
     #[must_use]
     pub const fn least_to_mend(&self) -> usize {
         self.least_to_mend
@@ -296,8 +325,9 @@ impl Budget {
 
     /// The number of moves that the next improvement takes if loads may get worse.
     ///
-    /// The next improvement restores a quorum. If there is none to restore, it repairs a base, or
-    /// else moves a misplaced replica. The price of a misplaced replica is unknown if services are
+    /// The next improvement restores a quorum. If there is none to restore, it replaces a replica that
+    /// is down, repairs a base, or else moves a misplaced replica.
+    /// The price of a misplaced replica is unknown if services are
     /// held, or if held bases keep loads outside their bands. The result is then 0.
     #[must_use]
     pub const fn price(&self) -> usize {
@@ -311,9 +341,11 @@ impl Budget {
         self.repairs_most() && self.misplaced == self.least_misplaced
     }
 
-    /// Whether no plan with as many moves restores more quorums, or else repairs more bases.
+    /// Whether no plan with as many moves restores more quorums, replicas or valid bases.
     const fn repairs_most(&self) -> bool {
-        self.to_revive == self.least_to_revive && self.to_mend == self.least_to_mend
+        self.to_revive == self.least_to_revive
+            && self.down == self.least_down()
+            && self.to_mend == self.least_to_mend
     }
 
     /// What the plan does, such as `repair 2 of 5 invalid bases`. It leaves out each kind of work
@@ -326,6 +358,16 @@ impl Budget {
             let restored = self.to_revive_before - self.to_revive;
             let bases = part_of(restored, self.to_revive_before, "base");
             results.push(format!("restore{ending} the quorum of {bases}"));
+        }
+        // If only one host is dead, its replicas and the invalid bases are the same numbers.
+        if self.down_before > 0
+            && (self.down_before, self.down) != (self.to_mend_before, self.to_mend)
+        {
+            let replaced = self.down_before.saturating_sub(self.down);
+            results.push(format!(
+                "replace{ending} {}",
+                part_of(replaced, self.down_before, "lost replica")
+            ));
         }
         if self.to_mend_before > 0 {
             // A plan from a file may give extra replicas to a base that needed no repair.
@@ -359,8 +401,15 @@ impl Budget {
         } else if self.to_revive > self.least_to_revive {
             let bases = counted(self.to_revive_before - self.least_to_revive, "base");
             format!("other plans may restore the quorum of {bases}, {caveat}")
+        } else if self.down > self.least_down() {
+            let replicas = counted(self.down_before - self.least_down(), "lost replica");
+            format!("other plans may replace {replicas}, {caveat}")
+        } else if self.down > 0 {
+            format!("no plan replaces more{assumption}")
+        } else if self.to_mend > 0 && self.to_mend <= self.least_to_mend_as_safely {
+            format!("no plan that replaces as many repairs more{assumption}")
         } else if self.to_mend > 0 {
-            let bases = counted(self.to_mend_before - self.least_to_mend, "base");
+            let bases = counted(self.to_mend_before - self.least_to_mend_as_safely, "base");
             format!("other plans may repair {bases}, {caveat}")
         } else {
             let replicas = counted(self.least_misplaced, "replica");

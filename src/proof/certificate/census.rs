@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use super::greedy::{Caps, DomainCounts, Greedy};
 use super::terms::{Counts, NameRoles, Replicas, Role, Terms};
-use crate::mapping::{PrefixMapping, by_width, distinct, moves_to_quorum};
+use crate::mapping::{PrefixMapping, by_width, distinct, moves_to_quorum, replicas_to_replace};
 use crate::util::{MappingIndex, Place};
 
 /// The number of invalid bases, by the moves that they need.
@@ -25,6 +25,8 @@ pub(super) struct RepairCost {
     pub(super) price: usize,
     /// The number of these moves that restore its quorum; `None` if no quorum is to be restored.
     pub(super) quorum_moves: Option<usize>,
+    /// The number of these moves that replace replicas that are down.
+    pub(super) down: usize,
 }
 
 /// The invalid bases and the loads of a mapping, or of some of its bases.
@@ -71,13 +73,7 @@ impl Terms<'_> {
     /// The number of moves that restore the quorum of a base. `None` if it has one, or if no
     /// replica is up.
     pub(super) fn quorum_moves(&self, row: &[MappingIndex], names: &NameRoles) -> Option<usize> {
-        let mut replicas = 0;
-        let mut up = 0;
-        for name in distinct(row) {
-            replicas += 1;
-            // This runs for each replica, so it has no branch.
-            up += usize::from(names.up[name.index()]);
-        }
+        let (replicas, up) = count_up(row, names);
         moves_to_quorum(replicas, up, self.replicas)
     }
 
@@ -127,7 +123,9 @@ impl Terms<'_> {
                 continue;
             }
 
-            let mut cost = RepairCost { price, quorum_moves: None };
+            let Counts { all, up, fixed, fixed_up, .. } = replicas.counts;
+            let down = replicas_to_replace(all, up, fixed - fixed_up, self.replicas).min(price);
+            let mut cost = RepairCost { price, quorum_moves: None, down };
             if !is_frozen
                 && self.is_restorable(base, replicas.counts)
                 && let Some(moves) = self.quorum_moves(row, names)
@@ -168,26 +166,31 @@ impl Terms<'_> {
         let mut counter = Counter::new(&self.caps, names, self.replicas);
         let invalid = counter.find_invalid(mapping, bases);
 
-        // Most invalid bases have a quorum. A list counts them faster than the map would.
+        // Most invalid bases have all replicas up. A list counts them faster than the map would.
         let mut by_price = vec![0; self.replicas + 1];
         let is_any_down = self.names.up.contains(&false);
         for InvalidBase { base, price } in invalid {
             let price = usize::from(price);
+            let (replicas, up) =
+                if is_any_down { count_up(mapping.row(base.into()), names) } else { (0, 0) };
+            if up == replicas {
+                by_price[price] += 1;
+                continue;
+            }
+            let down = replicas_to_replace(replicas, up, 0, self.replicas).min(price);
+            let mut cost = RepairCost { price, quorum_moves: None, down };
             // A dead base can get a replica that is up. It still doesn't count as a base whose
             // quorum is to be restored, so the mapping before the plan decides too.
-            if is_any_down
-                && let Some(moves) = self.quorum_moves(mapping.row(base.into()), names)
+            if let Some(moves) = moves_to_quorum(replicas, up, self.replicas)
                 && self.needs_quorum(base.into())
             {
-                let cost = RepairCost { price, quorum_moves: Some(moves.min(price)) };
-                *census.invalid.entry(cost).or_default() += 1;
-            } else {
-                by_price[price] += 1;
+                cost.quorum_moves = Some(moves.min(price));
             }
+            *census.invalid.entry(cost).or_default() += 1;
         }
         for (price, count) in by_price.into_iter().enumerate() {
             if count > 0 {
-                let cost = RepairCost { price, quorum_moves: None };
+                let cost = RepairCost { price, quorum_moves: None, down: 0 };
                 *census.invalid.entry(cost).or_default() += count;
             }
         }
@@ -199,6 +202,18 @@ impl Terms<'_> {
             }
         }
     }
+}
+
+/// The number of replicas of a base, and of those that are up.
+fn count_up(row: &[MappingIndex], names: &NameRoles) -> (usize, usize) {
+    let mut replicas = 0;
+    let mut up = 0;
+    for name in distinct(row) {
+        replicas += 1;
+        // This runs for each replica, so it has no branch.
+        up += usize::from(names.up[name.index()]);
+    }
+    (replicas, up)
 }
 
 /// The bases that a plan leaves as they are, and those that it changes. Both are ascending.

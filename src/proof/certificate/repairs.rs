@@ -109,12 +109,24 @@ impl Terms<'_> {
 }
 
 /// The number of moves that restore the cheapest quorum. If there is none to restore, the number
-/// that the cheapest repair with moves takes.
+/// that the next replacement or the cheapest repair with moves takes.
 pub(super) fn next_price(bases: &Invalid) -> Option<usize> {
     let cheapest_quorum = bases.keys().filter_map(|cost| cost.quorum_moves).min();
     // The keys ascend by price, so the first match is the cheapest.
     let mut prices = bases.keys().map(|cost| cost.price);
-    cheapest_quorum.or_else(|| prices.find(|price| (1..NEVER).contains(price)))
+    let replacement = (count_down(bases) > 0).then_some(1);
+    cheapest_quorum.or(replacement).or_else(|| prices.find(|price| (1..NEVER).contains(price)))
+}
+
+/// The number of replicas that are down, and that moves can replace.
+pub(super) fn count_down(bases: &Invalid) -> usize {
+    bases.iter().map(|(cost, count)| cost.down * count).sum()
+}
+
+/// The maximum number of bases that a plan repairs if only `other_moves` of its moves replace no
+/// replica that is down.
+pub(super) fn max_repairs_beside_replacements(bases: &Invalid, other_moves: usize) -> usize {
+    spend(bases, other_moves, |cost| Some(cost.price - cost.down)).bases
 }
 
 /// The number of bases whose cost matches.

@@ -4,6 +4,7 @@
 mod apply;
 mod file;
 mod half_done;
+mod life;
 mod partial;
 mod prepared;
 mod progress;

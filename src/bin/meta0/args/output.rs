@@ -124,7 +124,7 @@ impl WaveArgs {
             plan = plan.max_per_live_service(max_copies, before, cluster);
         }
         if let Some(max_changes) = self.max_per_wave {
-            plan = plan.max_per_wave(max_changes);
+            plan = plan.max_per_wave_on(max_changes, before, cluster);
         }
         plan
     }

@@ -6,13 +6,15 @@ use std::net::{IpAddr, SocketAddr};
 use std::{env, fmt};
 
 use clap::{Arg, Args, Command};
+use itertools::Itertools;
 use meta0::parts::ServiceIndex;
 use meta0::reports::ServiceLoad;
-use meta0::review::{Advice, Setting};
+use meta0::review::{Advice, Review, Setting};
 use meta0::{CheckReport, Level, Service, Topology};
 
 use crate::args::InputArgs;
-use crate::failure::advice::risk_lines;
+use crate::cluster::topology::take_domains;
+use crate::failure::advice::{SAME_INPUT, risk_lines};
 use crate::report::Checks;
 use crate::text::note::{Hint, Note};
 use crate::text::words::{first_names, joined_caps, plural, quoted, sorted_names};
@@ -105,6 +107,22 @@ impl fmt::Display for Outage {
         let sentences: Vec<_> = self.notes().iter().map(Note::sentence).collect();
         f.write_str(&sentences.join("; "))
     }
+}
+
+/// The hint for the lost replicas that a limited plan leaves although it has the moves for them.
+pub(super) fn decommission_hint(checks: Checks<'_>, review: &Review) -> Option<Hint> {
+    let held: BTreeSet<_> = review.plan.held().collect();
+    let is_lost =
+        |load: &&ServiceLoad| !load.is_up() && load.load() > 0 && !held.contains(load.name());
+    let lost = checks.state.loads().iter().filter(is_lost);
+    let mut listed = lost.clone().filter_map(ServiceLoad::service).collect();
+    let domains = take_domains(checks.topology, &mut listed, |_| true, 2);
+    let single = lost.filter(|load| load.service().is_none_or(|service| listed.contains(&service)));
+    let names =
+        domains.into_iter().map(quoted).chain(single.map(|load| quoted(load.name()))).join(" ");
+    (!names.is_empty()).then(|| {
+        format!("`meta0 decommission {names}` replaces the lost replicas first, even if loads get worse{SAME_INPUT}").into()
+    })
 }
 
 fn sentence(names: &[String], state: &str) -> String {

@@ -16,8 +16,9 @@ use std::collections::BTreeMap;
 
 use self::candidates::Candidates;
 use super::MoveLimits;
-use super::invalid::InvalidBase;
+use super::invalid::{InvalidBase, UP_RANKS};
 use super::loads::Loads;
+use crate::mapping::Danger;
 use crate::planner::flow::{Bases, CapKind, Changed, Solver, Swap};
 use crate::planner::room::Waiver;
 use crate::planner::task::Task;
@@ -55,6 +56,8 @@ pub(super) struct Repair {
 pub(super) struct Unrepaired {
     /// The number of bases whose quorum is not restored.
     pub(super) without_quorum: usize,
+    /// The number of other bases with replicas that are down, by their number of replicas up.
+    pub(super) endangered: [usize; UP_RANKS],
     /// The number of invalid bases that the complete plan makes valid.
     pub(super) invalid: usize,
     /// The number of bases that are not completely repaired.
@@ -135,8 +138,10 @@ impl<'a> Draft<'a> {
             if base.moves == Some(base.needed) {
                 continue;
             }
-            if base.awaits_quorum() {
-                unrepaired.without_quorum += 1;
+            match base.danger() {
+                Danger::NoQuorum { .. } => unrepaired.without_quorum += 1,
+                Danger::ReplicasDown { up } => unrepaired.endangered[up.min(UP_RANKS - 1)] += 1,
+                Danger::NoReplicaUp | Danger::None => {}
             }
             if base.can_be_valid {
                 unrepaired.invalid += 1;
@@ -145,6 +150,29 @@ impl<'a> Draft<'a> {
             unrepaired.moves += usize::from(base.needed - base.moves.unwrap_or(0));
         }
         unrepaired
+    }
+
+    /// The bases that further moves would make safer.
+    pub(super) fn endangered(&self) -> impl Iterator<Item = &InvalidBase> + Clone {
+        self.invalid.iter().filter(|base| base.danger() != Danger::None)
+    }
+
+    /// Whether a base is still in danger, although not all moves went to bases in as much danger.
+    pub(super) fn has_passed_over_danger(&self) -> bool {
+        let Some(worst) = self.endangered().map(InvalidBase::danger).min() else { return false };
+        let urgent_moves = |base: &InvalidBase| {
+            let danger_after = |moves| InvalidBase { moves: Some(moves), ..*base }.danger();
+            (0..base.moves.unwrap_or(0)).filter(|&moves| danger_after(moves) <= worst).count()
+        };
+        self.invalid.iter().map(urgent_moves).sum::<usize>() < self.max_moves
+    }
+
+    /// Whether a base that needs more replicas should get all of them in the next plan, and none of the
+    /// last moves of this one. With 4 replicas, it can survive fewer losses than with 3 or 5.
+    pub(super) fn grows_later(&self, base: &InvalidBase) -> bool {
+        let needed = usize::from(base.needed);
+        let fits_a_plan = needed <= self.max_moves.min(self.solver.max_moves_per_base);
+        base.replicas < self.task.replicas && fits_a_plan && self.moves_left < self.max_moves
     }
 
     /// Whether each base that is still invalid has the wanted number of replicas up.

@@ -231,17 +231,28 @@ impl Draft<'_> {
         solver.find_full_domains(base, Place::NONE, CapKind::Rules);
         let before = known_places(task, task.ids_of(base));
         let current = [solver.bases.row(base), solver.bases.stays(base)].concat();
-        let may_grow = |level: Level, around: Place| {
+        let count = |row: &[Place], level: Level, around: Place| {
             let domain = |place| task.topology.domain_of(level, task.topology.index_at(place)?);
-            let count = |row: &[Place]| {
-                row.iter().filter(|&&place| domain(place) == domain(around)).count()
-            };
-            count(&current) < count(&before).max(count(goal))
+            row.iter().filter(|&&place| domain(place) == domain(around)).count()
         };
-        goal.iter().copied().filter(|place| place.is_some()).find(|&place| {
-            solver.full_domains.allows(place)
+        let may_grow = |level, around| {
+            count(&current, level, around)
+                < count(&before, level, around).max(count(goal, level, around))
+        };
+        // While a base has fewer replicas than its goal, fewer in one domain are half of them.
+        let replicas = before.len().max(current.iter().filter(|place| place.is_some()).count() + 1);
+        let becomes_fatal = |level, around| {
+            2 * (count(&current, level, around) + 1) >= replicas
+                && 2 * count(&before, level, around) < before.len()
+        };
+        let allowed = goal.iter().copied().filter(|&place| {
+            place.is_some()
+                && solver.full_domains.allows(place)
                 && loads.has_room(place)
                 && Level::ALL.into_iter().all(|level| may_grow(level, place))
+        });
+        allowed.min_by_key(|&place| {
+            Level::ALL.into_iter().filter(|&level| becomes_fatal(level, place)).count()
         })
     }
 

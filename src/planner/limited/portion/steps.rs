@@ -6,6 +6,7 @@
 //! plan would choose anew, and could crowd bases in other domains too. And the operator gets the
 //! warning at the start of a series, not at its end.
 
+use std::iter;
 use std::ops::Range;
 
 use crate::planner::flow::{Bases, Changed};
@@ -33,7 +34,7 @@ pub(super) struct Step {
     swaps: Range<u32>,
     moves: u16,
     pub(super) repair: Option<Repair>,
-    /// From the rank of the invalid base, or else the [`Turn`]. Equal ranks are equally urgent.
+    /// Steps of one rank are equally urgent.
     pub(super) rank: u32,
 }
 
@@ -55,7 +56,7 @@ pub(super) fn compact(number: usize) -> u32 {
 /// The steps of the complete plan.
 #[derive(Debug, Default)]
 pub(super) struct Steps {
-    /// The repairs by rank, and then the other steps by [`Turn`].
+    /// The repairs by danger and by rank, and then the other steps by [`Turn`].
     pub(super) list: Vec<Step>,
     /// A service whose load doesn't count, such as a drained one, is [`Place::NONE`] here.
     pub(super) swaps: Vec<Swap>,
@@ -79,18 +80,19 @@ impl Steps {
         let mut finder = SwapFinder::new(task, complete);
 
         let is_crowding = complete.crowding(task.even());
-        let rank = |repair: &Repair| {
+        let urgency = |repair: &Repair| {
             let invalid = draft.base_of(*repair);
-            2 * invalid.rank() + usize::from(!is_crowding[usize::from(invalid.base)])
+            (invalid.danger(), invalid.rank(), !is_crowding[usize::from(invalid.base)])
         };
         let mut repairs = draft.pending(|base| Some(base.needed));
-        repairs.sort_by_key(rank);
-        for repair in repairs {
+        repairs.sort_by_key(urgency);
+        let ranks = repairs.chunk_by(|a, b| urgency(a) == urgency(b)).enumerate();
+        for (rank, &repair) in ranks.flat_map(|(rank, equals)| iter::repeat(rank).zip(equals)) {
             let base = usize::from(draft.base_of(repair).base);
             let start = steps.swaps.len();
             finder.add_swaps(base, &mut steps.swaps);
             let end = start + finder.sort_repair_first(&mut steps.swaps[start..], repair);
-            steps.push(base, start..end, Some(repair), rank(&repair));
+            steps.push(base, start..end, Some(repair), rank);
             turns[Turn::Further as usize].extend(end..steps.swaps.len());
         }
 

@@ -1,12 +1,13 @@
 //! The order in which a run takes the changes of a plan.
 
 use crate::cluster::Base;
+use crate::mapping::Danger;
 use crate::plan::Peers;
 
 /// The order of the bases within a wave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Order {
-    /// The bases with the fewest replicas up come first.
+    /// The bases in the greatest [`Danger`] come first.
     ByDanger,
     /// The order of runs and stored steps up to 0.7.0, and of a run that has begun before a service died.
     ByNumber,
@@ -18,17 +19,17 @@ impl Order {
 
     /// The turn of a base that has this row before its change, while the `dead` services are down.
     pub(super) fn turn(self, base: Base, row: &Peers, dead: &Peers) -> Turn {
-        let replicas_up = match self {
-            Self::ByDanger => row.difference(dead).count(),
-            Self::ByNumber => 0,
+        let danger = match self {
+            Self::ByDanger => Danger::of(row.len(), row.difference(dead).count()),
+            Self::ByNumber => Danger::None,
         };
-        Turn { replicas_up, base }
+        Turn { danger, base }
     }
 }
 
 /// The place of a base in its wave. The latest is the greatest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Turn {
-    replicas_up: usize,
+    danger: Danger,
     pub(super) base: Base,
 }

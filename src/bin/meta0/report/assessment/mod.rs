@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
 use meta0::parts::Naming;
+use meta0::plans::Shortfall;
 use meta0::reports::Spread;
 use meta0::review::{Concern, Drawback, Relevance, Review};
 use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Tolerance};
@@ -19,7 +20,7 @@ use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
-use crate::report::outage::Outage;
+use crate::report::outage::{Outage, decommission_hint};
 use crate::report::problems::Problems;
 use crate::report::review::{ReviewKeys, advice_against};
 use crate::report::verdict::Verdict;
@@ -316,6 +317,11 @@ impl<'a> Assessment<'a> {
         let mut hints = self.other_rules_hints();
         if let Some(repair) = repair {
             hints.push(self.wording().hint(repair));
+        }
+        if let Some(budget) = self.plan().and_then(Plan::shortfall).and_then(Shortfall::budget)
+            && budget.down() > budget.least_down()
+        {
+            hints.extend(decommission_hint(self.checks(), self.review));
         }
         if let Some(plan) = self.plan()
             && let Some(shortfall) = plan.shortfall()
