@@ -3,12 +3,15 @@
 //! Each line and each column is used, named as skipped, or rejected with its number. Only titles,
 //! empty rows, borders and the columns of `openio` need no word.
 //!
-//! [`sections`] divides the lines among their headers. Each row with an address then becomes the
+//! [`divider`] divides the lines among their headers. Each row with an address then becomes the
 //! JSON object that means the same, and the library reads these.
 
 mod address;
 mod columns;
+mod divider;
 mod findings;
+mod frame;
+mod header;
 mod lines;
 mod location;
 mod names;
@@ -24,12 +27,12 @@ use serde_json::{Map, Value};
 use self::address::{has_address, may_be_service};
 use self::columns::Columns;
 use self::findings::Findings;
+pub(super) use self::header::has_header;
 pub(super) use self::lines::RowsError;
 use self::lines::{Line, Row, is_comment};
 use self::names::Meaning;
 use self::numbers::Numbers;
 use self::sections::Section;
-pub(super) use self::sections::has_header;
 use self::syntax::Splitter;
 use crate::text::note::Note;
 use crate::text::words::grouped;
@@ -58,7 +61,7 @@ pub(super) fn read(
     options: ListOptions<'_>,
     max_bytes: usize,
 ) -> Result<Option<List>, RowsError> {
-    let Some(page) = sections::divide(text, max_bytes)? else { return Ok(None) };
+    let Some(page) = divider::divide(text, max_bytes)? else { return Ok(None) };
     let mut findings = Findings::default();
     let mut tables = Vec::new();
     for section in &page.sections {
