@@ -215,6 +215,10 @@ impl Location {
         Ok(Self { tokens: Arc::new(by_level) })
     }
 
+    /// The rack for a cluster that has sites but no racks, as in `paris.all.host1.disk1`. Reviews
+    /// don't mention such a rack, and [names](crate::parts::Naming) can leave it out.
+    pub const ONLY_RACK: &'static str = "all";
+
     /// Makes a location from an address: its host part is the host, and its port is the volume.
     ///
     /// Dots become dashes, since a dot separates two levels.

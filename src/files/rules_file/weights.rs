@@ -108,7 +108,15 @@ impl Naming<'_> {
             .map_err(|error| error.under("weight"))?;
 
         if let Err(error) = check_complete(tag, self.cluster, &numbers, &listed) {
-            let tag_hint = if listed.is_empty() { unlisted_tag_hint(list, tag) } else { None };
+            let tag_hint = if listed.is_empty() {
+                unlisted_tag_hint(list, tag)
+            } else if listed.values().any(Result::is_err) {
+                Some(format!(
+                    "convert all values to plain numbers in one unit, or {OWN_WEIGHTS_HINT}"
+                ))
+            } else {
+                None
+            };
             return Err(error.with_hint(tag_hint.unwrap_or_else(|| OWN_WEIGHTS_HINT.to_owned())));
         }
         Ok(numbers)

@@ -13,6 +13,7 @@ mod problems;
 mod purpose;
 mod review;
 mod sentences;
+mod summary;
 mod table;
 mod verdict;
 mod worst;
@@ -35,6 +36,7 @@ pub(crate) use self::review::{ReviewKeys, advice_against};
 pub(crate) use self::sentences::{
     Risk, max_load_text, minimum, rules_lines, survived_losses, weights_text,
 };
+pub(crate) use self::summary::{Fact, Medium};
 pub(crate) use self::table::{Cell, Table};
 pub(crate) use self::verdict::Verdict;
 pub(crate) use self::worst::{Worst, losses_table, outlive_hint};
@@ -42,8 +44,8 @@ use crate::args::{Format, PageArgs};
 use crate::failure::Failure;
 use crate::notes::plan::first_line_text;
 use crate::output::{SOURCE, Staged, is_quiet, print_text};
-use crate::system::terminal::{STRONG, wrap};
-use crate::text::note::{Note, Severity};
+use crate::system::terminal::wrap;
+use crate::text::note::{Note, Role, Severity};
 use crate::text::selection::{Detail, Selection};
 use crate::text::words::escaped;
 
@@ -151,12 +153,12 @@ impl Report<'_> {
         }
 
         // The outcome has no paragraph of its own: it ends that of the notes, or else the head.
-        let selection = Selection::new(&self.notes, self.detail);
+        let selection = Selection::new(&self.findings(), self.detail);
         let ending = selection.text() + &outcome;
         let head = self.with_objection(&self.head);
         let mut paragraphs =
             if selection.notes.is_empty() { vec![head + &ending] } else { vec![head, ending] };
-        let facts = self.facts_for(Medium::Text).map(|fact| fact.to_string() + "\n");
+        let facts = self.facts_for(Medium::Text).into_iter().map(|fact| fact.to_string() + "\n");
         paragraphs.push(facts.collect());
         paragraphs.extend(self.sections.iter().map(Section::to_text));
         if let Some(cluster) = &self.cluster {
@@ -167,8 +169,12 @@ impl Report<'_> {
         paragraphs.join("\n")
     }
 
-    fn facts_for(&self, medium: Medium) -> impl Iterator<Item = &Fact> {
-        self.facts.iter().filter(move |fact| fact.only.is_none_or(|only| only == medium))
+    fn findings(&self) -> Vec<Note> {
+        self.notes.iter().filter(|note| note.role != Role::Fact).cloned().collect()
+    }
+
+    fn facts_for(&self, medium: Medium) -> Vec<Fact> {
+        summary::summary(&self.facts, &self.notes, medium)
     }
 
     /// The report as one line of JSON. `keys` is an object with the keys of the command.
@@ -275,54 +281,6 @@ impl Report<'_> {
 /// An object as one line of JSON.
 pub(crate) fn to_line(object: &impl Serialize) -> String {
     serde_json::to_string(object).expect("numbers and strings under known keys") + "\n"
-}
-
-/// Where a report is shown.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Medium {
-    Text,
-    Page,
-}
-
-/// A line with a title.
-#[derive(Debug)]
-pub(crate) struct Fact {
-    /// Empty if the title is that of the line above.
-    title: String,
-    text: String,
-    /// `None` if both the text and the page show the fact.
-    only: Option<Medium>,
-}
-
-impl Fact {
-    pub(crate) fn new(title: impl Into<String>, text: impl fmt::Display) -> Self {
-        Self { title: title.into(), text: text.to_string(), only: None }
-    }
-
-    /// A line for each text. Only the first has the title.
-    pub(crate) fn list(title: &str, texts: impl IntoIterator<Item: fmt::Display>) -> Vec<Self> {
-        let titles = iter::once(title).chain(iter::repeat(""));
-        titles.zip(texts).map(|(title, text)| Self::new(title, text)).collect()
-    }
-
-    pub(crate) fn title(&self) -> &str {
-        &self.title
-    }
-
-    /// Shows the fact only in the text, or only on the page.
-    pub(crate) fn only(self, medium: Medium) -> Self {
-        Self { only: Some(medium), ..self }
-    }
-}
-
-impl fmt::Display for Fact {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        /// The width of the column of titles.
-        const TITLE_WIDTH: usize = 9;
-        let Self { title, text, .. } = self;
-        let gap = TITLE_WIDTH.saturating_sub(title.len());
-        write!(f, "{STRONG}{title}{STRONG:#}{:gap$} {text}", "")
-    }
 }
 
 /// A part of a report below its facts. The text shows its tables. A page also shows its title, its

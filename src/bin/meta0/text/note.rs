@@ -16,6 +16,7 @@ const MAX_SENTENCE_LENGTH: usize = 125;
 #[derive(Debug, Clone)]
 pub(crate) struct Note {
     pub(crate) severity: Severity,
+    pub(crate) role: Role,
     /// A short report leaves out minor notes.
     pub(crate) relevance: Relevance,
     /// The subject, for programs. A note about breaches has the name of their kind.
@@ -28,6 +29,17 @@ pub(crate) struct Note {
     pub(crate) reason: Option<String>,
     /// What to do: alternatives, or steps in their order.
     pub(crate) hints: Vec<Hint>,
+}
+
+/// Where the text of a report has a note. The JSON has all notes in one list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// Among the findings, and in the first line if it speaks against an `OK`.
+    Finding,
+    /// Only among the findings: it is about a later step, and not about the question.
+    FollowUp,
+    /// In the summary, with its subject as the title.
+    Fact,
 }
 
 /// The label of a note.
@@ -90,6 +102,7 @@ impl Note {
     pub(crate) fn new(about: &'static str, text: impl Into<String>) -> Self {
         Self {
             severity: Severity::Note,
+            role: Role::Finding,
             relevance: Relevance::Normal,
             about,
             implies: None,
@@ -97,6 +110,11 @@ impl Note {
             reason: None,
             hints: Vec::new(),
         }
+    }
+
+    /// What a command has assumed about its input.
+    pub(crate) fn fact(about: &'static str, text: impl Into<String>) -> Self {
+        Self { role: Role::Fact, ..Self::new(about, text) }
     }
 
     pub(crate) fn with_hint(

@@ -14,7 +14,7 @@ use crate::failure::Failure;
 use crate::notes::plan::plain_note;
 use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
-use crate::text::note::Note;
+use crate::text::note::{Hint, Note, Role};
 use crate::text::selection::Detail;
 use crate::text::words::{grouped, if_any};
 
@@ -78,7 +78,8 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
         reject_other_cluster(&plan, file, service_names(topology))?;
     }
 
-    let verified = plan.verify(&mapping, topology).map_err(|error| not_verified(&error))?;
+    let verified =
+        plan.verify(&mapping, topology).map_err(|error| not_verified(&error, &cluster.notes))?;
     let steps = verify_steps(&plan, plan_text, &mapping, topology)?;
     let options = RebalanceOptions::new(plan.goal().map(Goal::rules).unwrap_or_default());
     let losses = plan.safety(&mapping, topology, &options)?.losses;
@@ -107,7 +108,7 @@ fn service_names(topology: &Topology) -> impl Iterator<Item = &str> {
 }
 
 /// The failure for a claim that is not true. Its hint names the input that may have changed.
-fn not_verified(error: &VerifyError) -> Failure {
+fn not_verified(error: &VerifyError, list_notes: &[Note]) -> Failure {
     let failure = Failure::impossible("not verified", error);
     match error {
         VerifyError::Weight { .. } => {
@@ -119,6 +120,14 @@ fn not_verified(error: &VerifyError) -> Failure {
         | VerifyError::NotReached { .. }
         | VerifyError::NotClosest => {
             failure.hint("use the list of services that the plan was made for")
+        }
+        VerifyError::Certificate { .. } => {
+            let columns = list_notes.iter().filter(|note| note.about == "columns");
+            let hints = columns.filter(|note| note.role == Role::Fact).take(1).map(|note| {
+                Hint::from("if the plan was made without one of these columns, remove it")
+                    .with_remark(&note.text)
+            });
+            failure.hint("use the locations that the plan was made for").hints(hints)
         }
         _ => failure,
     }

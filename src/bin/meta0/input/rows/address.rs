@@ -126,6 +126,12 @@ pub(super) fn may_be_service(text: &str) -> bool {
     has_address(text) || cells.any(|cell| starts_with_port(cell.trim()))
 }
 
+/// Whether a text has a usual port, or any port after a host.
+pub(super) fn has_port(text: &str) -> bool {
+    text.split(|letter: char| !letter.is_ascii_digit()).any(starts_with_port)
+        || text.split([' ', ',', ';', '\t']).any(|word| is_address(word) && split(word).1.is_some())
+}
+
 /// Whether a cell may have a row with other separators. A sentence about a service is none.
 pub(super) fn has_row(cell: &str) -> bool {
     let is_sentence = cell.contains(' ') && cell.matches(BARS).count() < 3;

@@ -11,7 +11,7 @@ use super::names::{Meaning, address_column, normalized};
 use super::sections::Section;
 use super::syntax::{DITTO_HINT, start_of};
 use crate::input::not_json::shortened;
-use crate::text::words::{first_names, plural};
+use crate::text::words::plural;
 
 const INCOMPLETE_HINT: &str = "complete the line, or remove it if it is no service";
 
@@ -36,7 +36,7 @@ pub(super) struct Columns<'s> {
     pub(super) width: usize,
     /// Whether some address has a port in its cell. All need a port then.
     has_ports: bool,
-    /// Whether most hosts are IP addresses or have a domain. A plain word is no host then.
+    /// Whether most hosts are IP addresses or have a domain. A plain word needs a port then.
     has_full_hosts: bool,
 }
 
@@ -62,7 +62,7 @@ impl<'s> Columns<'s> {
         columns.known.retain(|&meaning, index| meaning != Meaning::Location || is_filled(*index));
         columns.add_synonyms(is_filled);
         columns.choose_address(rows)?;
-        columns.choose_parts(without_location, is_filled)?;
+        columns.choose_parts(without_location, is_filled);
 
         let full_rows = rows.iter().filter(|row| row.cells.len() >= columns.width);
         let mut addresses: Vec<_> =
@@ -145,17 +145,23 @@ impl<'s> Columns<'s> {
         &mut self,
         without_location: MissingLocation,
         is_filled: impl Fn(usize) -> bool,
-    ) -> Result<(), RowsError> {
+    ) {
         let header = self.header;
         self.known
             .retain(|meaning, index| !matches!(meaning, Meaning::Part(_)) || is_filled(*index));
-        // Synonyms make a location only if they name the host, and if nothing else makes one.
+        // Synonyms don't count beside a location, and replace the address only if they say more.
         let has_domains = self.levels().any(|level| level < Level::Host);
         let has_volumes = self.has(Meaning::Part(Level::Volume)) && !self.is_from_openio;
         let uses_address = without_location == MissingLocation::UseHost;
-        if self.has(Meaning::Location)
-            || (uses_address && !(self.has(HOST) && (has_domains || has_volumes)))
-        {
+        let is_domain = |&index: &usize| {
+            matches!(
+                Meaning::of(header.cell(index)),
+                Some(Meaning::Part(Level::Site | Level::Rack))
+            )
+        };
+        let has_parts =
+            self.known.values().any(is_domain) || (self.has(HOST) && (has_domains || has_volumes));
+        if self.has(Meaning::Location) || (uses_address && !has_parts) {
             self.known.retain(|meaning, index| {
                 !matches!(meaning, Meaning::Part(_)) || Meaning::of(header.cell(*index)).is_some()
             });
@@ -164,19 +170,6 @@ impl<'s> Columns<'s> {
         if self.is_from_openio && !self.has(HOST) {
             self.known.remove(&Meaning::Part(Level::Volume));
         }
-
-        if self.has(Meaning::Location) || self.has(HOST) || self.levels().next().is_none() {
-            return Ok(());
-        }
-        let mut error = header.line.error("has parts of a location, but no column host with names");
-        let ignored = self.ignored().filter(|&index| is_filled(index));
-        let names = first_names(ignored.map(|index| self.label(index)).collect_vec());
-        if !names.is_empty() {
-            error = error.hint(format!(
-                "if one of these columns names the servers, rename it to host: {names}"
-            ));
-        }
-        Err(error.hint("give each row the name of its server, in a column host"))
     }
 
     pub(super) fn has(&self, meaning: Meaning) -> bool {
@@ -295,10 +288,10 @@ impl<'s> Columns<'s> {
         Err(error.hint("name each column in the header, and put a value like \"3,5\" in quotes"))
     }
 
-    /// Whether the first or the last cell may have a row of another list, after a lost line break.
-    pub(super) fn may_hide_row(&self, row: &Row<'_>) -> bool {
+    /// The first or the last cell, if it may have a row of another list after a lost line break.
+    pub(super) fn hidden_row<'r>(&self, row: &'r Row<'_>) -> Option<&'r str> {
         let ends = [row.cell(0), row.cell(self.header.cells.len() - 1)];
-        ends.into_iter().any(|cell| has_row(cell) && self.stated_address(row) != Some(cell))
+        ends.into_iter().find(|cell| has_row(cell) && self.stated_address(row) != Some(cell))
     }
 
     fn stated_address<'r>(&self, row: &'r Row<'_>) -> Option<&'r str> {
@@ -339,17 +332,18 @@ impl<'s> Columns<'s> {
         let (host, stated_port) = address::split(stated);
         let is_word =
             !stated.contains(|letter: char| letter.is_ascii_digit() || ".:".contains(letter));
+        let port = self.cell(row, Meaning::Port);
+        let has_port = port.and_then(address::port).is_some();
         if !is_host(host)
             || stated_port.is_some_and(|port| port.parse::<u16>().is_err())
             || (is_word && row.filled().any(|cell| Meaning::of(cell) == Some(Meaning::Address)))
-            || (is_word && self.has_full_hosts && host != "localhost")
+            || (is_word && self.has_full_hosts && !has_port && host != "localhost")
         {
             return Err(self.no_address(row, stated));
         }
 
         self.check_order(row, stated)?;
 
-        let port = self.cell(row, Meaning::Port);
         let contradicts =
             self.cell(row, Meaning::Ip).is_some_and(|ip| address::split(ip).0 != host)
                 || port.zip(stated_port).is_some_and(|(port, stated)| port != stated);

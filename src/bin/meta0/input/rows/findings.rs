@@ -1,24 +1,23 @@
 //! What a report says about the lines and columns of a list.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use itertools::Itertools;
+use meta0::{Level, Location};
 
-use super::address::{is_placeholder, may_be_service};
+use super::address::{is_address, is_placeholder, may_be_service};
 use super::columns::Columns;
-use super::lines::{Line, Row, is_comment, is_one_of};
+use super::ignored::{DomainSizes, Ignored};
+use super::lines::{Line, Row, is_comment};
 use super::location;
-use super::names::{Topic, normalized};
+use super::names::normalized;
 use crate::input::not_json::shortened;
 use crate::text::note::Note;
-use crate::text::words::{first_n, first_names};
+use crate::text::words::first_n;
 
 /// The maximum number of columns, or of ranges of lines, that a note names. It counts the others.
 const MAX_NAMES: usize = 100;
-
-/// States that make a warning even if all services have the same.
-const BAD_STATES: [&str; 7] =
-    ["offline", "down", "failed", "inactive", "maintenance", "retired", "decommissioned"];
 
 #[derive(Default)]
 pub(super) struct Findings<'a> {
@@ -34,19 +33,10 @@ pub(super) struct Findings<'a> {
     unplaced: Vec<usize>,
     /// The lines that may have a second row.
     doubled: Vec<usize>,
+    /// Whether one of these lines has more than a plain second address.
+    has_second_row: bool,
+    sizes: DomainSizes,
     services: usize,
-}
-
-/// A column that has no meaning.
-struct Ignored {
-    name: String,
-    label: String,
-    topic: Topic,
-    /// Its first few values, in lower case.
-    values: BTreeSet<String>,
-    /// Whether it says something that the locations don't.
-    adds_to_location: bool,
-    has_meta1: bool,
 }
 
 impl<'a> Findings<'a> {
@@ -66,13 +56,21 @@ impl<'a> Findings<'a> {
         &mut self,
         columns: &Columns<'_>,
         row: &Row<'_>,
+        address: &str,
         location: Option<&str>,
     ) {
         self.services += 1;
-        if columns.may_hide_row(row) {
+        if let Some(cell) = columns.hidden_row(row) {
+            self.has_second_row |= !is_address(cell);
             self.doubled.push(row.line.number);
         }
-        let parts = location.map_or_else(Vec::new, |text| text.split('.').collect());
+        let parts: Rc<[String]> = match location {
+            Some(text) => text.splitn(Level::ALL.len(), '.').map(str::to_owned).collect(),
+            None => Location::of_host(address).tokens().map(str::to_owned).collect(),
+        };
+        for length in 0..parts.len() {
+            *self.sizes.entry(parts[..length].to_vec()).or_default() += 1;
+        }
         if location.is_some() {
             self.origins.extend(location::origin(columns, row));
         }
@@ -103,7 +101,8 @@ impl<'a> Findings<'a> {
             let text =
                 format!("{} of the list: a second address is skipped", named_lines(&self.doubled));
             let hint = "put each row on a line of its own, or remove the second address";
-            notes.push(Note::with_hint("cells", text, hint).warning());
+            let note = Note::new("cells", text);
+            notes.push(if self.has_second_row { note.hint(hint).warning() } else { note });
         }
         if (1..self.services).contains(&self.unplaced.len()) {
             let lines = named_lines(&self.unplaced);
@@ -114,7 +113,7 @@ impl<'a> Findings<'a> {
         let weight_from = weight_from.map(normalized);
         let mut labels = Vec::new();
         for column in self.ignored.values() {
-            match column.warning() {
+            match column.warning(&self.sizes) {
                 _ if weight_from == Some(normalized(&column.name)) => {}
                 Some(warning) => notes.push(warning),
                 None => labels.push(&column.label),
@@ -122,68 +121,13 @@ impl<'a> Findings<'a> {
         }
         notes.extend(skipped_text(self.remarks, "").map(|text| Note::new("lines", text)));
         for origin in &self.origins {
-            notes.push(Note::new("columns", format!("locations are from the columns {origin}")));
+            notes.push(Note::fact("columns", format!("locations from {origin}")));
         }
         if !labels.is_empty() {
             let labels = first_n(MAX_NAMES, labels.iter());
-            notes.push(Note::new("columns", format!("ignored columns of the list: {labels}")));
+            notes.push(Note::fact("columns", format!("ignored: {labels}")));
         }
         notes
-    }
-}
-
-impl Ignored {
-    const MAX_VALUES: usize = 4;
-
-    fn new(name: &str, label: String) -> Self {
-        Self {
-            name: name.to_owned(),
-            label,
-            topic: Topic::of(name),
-            values: BTreeSet::new(),
-            adds_to_location: false,
-            has_meta1: false,
-        }
-    }
-
-    /// Adds the cell of a service whose location has these parts.
-    fn add(&mut self, cell: &str, parts: &[&str]) {
-        if self.values.len() < Self::MAX_VALUES {
-            self.values.insert(shortened(cell).to_lowercase());
-        }
-        self.has_meta1 |= cell.eq_ignore_ascii_case("meta1");
-        // A location with two parts has a host, whatever it calls it. So has that of an address.
-        let has_host = self.topic == Topic::Host && parts.len() != 1;
-        self.adds_to_location |= !has_host && !cell.is_empty() && !is_one_of(cell, parts);
-    }
-
-    /// A warning if the column may tell services apart in a way that matters.
-    fn warning(&self) -> Option<Note> {
-        let differs = self.values.len() > 1;
-        let has_bad_state = self.values.iter().any(|value| is_one_of(value, &BAD_STATES));
-        let (subject, hint) = match self.topic {
-            Topic::Domain | Topic::Host if differs && self.adds_to_location => (
-                "a location",
-                "if its services can fail together, move its values into the location: \
-                 the columns site, rack and host, or the column location",
-            ),
-            _ if has_bad_state || (differs && self.topic == Topic::State) => (
-                "a state",
-                "replace it with a column up, which is false for services that are down",
-            ),
-            _ if differs && self.has_meta1 => {
-                ("a type of service", "rename it to type, so that only its rows with meta1 count")
-            }
-            _ => return None,
-        };
-        let values = first_names(self.values.iter().map(|value| format!("{value:?}")));
-        let text = format!("the column {} is ignored, but looks like {subject}", self.label);
-        Some(
-            Note::with_hint("columns", text, hint)
-                .because(values)
-                .hint("if it doesn't matter, remove it")
-                .warning(),
-        )
     }
 }
 

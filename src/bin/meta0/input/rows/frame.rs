@@ -42,9 +42,11 @@ pub(super) fn check_frame(
         let error = line.error(format!("doesn't have the table's {width} cells"));
         let is_joined = cells.len() > 2 * width
             || ["+|", "|+", "┤│", "│└"].iter().any(|seam| line.text.contains(seam));
+        let is_last = next.is_none_or(|next| !next.has_bars() && next.border().is_none());
         return Err(match next {
             _ if is_joined => error.hint("put each row and each border on a line of its own"),
             Some(next) if is_continued(*line, next) => next.wrapped(),
+            _ if is_last && cells.len() < width => error.hint(INCOMPLETE_HINT),
             _ => error.hint("give the line the bars of the header, and no text outside them"),
         });
     }

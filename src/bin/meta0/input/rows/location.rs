@@ -8,9 +8,6 @@ use super::lines::{Row, RowsError};
 use super::names::Meaning;
 use crate::input::not_json::shortened;
 
-/// The name of the rack of each site, in a list that has sites but no racks.
-const ONLY_RACK: &str = "all";
-
 /// `None` if the row has no location.
 pub(super) fn of_row(
     columns: &Columns<'_>,
@@ -45,6 +42,7 @@ pub(super) fn origin(columns: &Columns<'_>, row: &Row<'_>) -> Option<String> {
             Some(label) if label.eq_ignore_ascii_case(&format!("\"{level}\"")) => parts.push(label),
             Some(label) => parts.push(format!("{label} as {level}")),
             None if level == Level::Volume => parts.push("and the port as volume".to_owned()),
+            None if level == Level::Host => parts.push("the IP as host".to_owned()),
             None if parts.is_empty() => {}
             None => parts.push("with one rack each".to_owned()),
         }
@@ -71,14 +69,12 @@ fn part(
             let error = row.line.error(format!("has no {level}"));
             Err(error.hint("fill in every row: a merged cell has its text only in the first"))
         }
-        (None, Level::Rack) => Ok(ONLY_RACK.to_owned()),
-        // Each service has a volume of its own, as with --location-from-address.
-        (None, Level::Volume) => {
-            Ok(Location::of_host(address).token(level).unwrap_or_default().to_owned())
-        }
-        (None, _) => {
+        (None, Level::Rack) => Ok(Location::ONLY_RACK.to_owned()),
+        (None, Level::Site | Level::Host) if columns.has(Meaning::Location) => {
             Err(row.line.error("has no location").hint("fill in the location").hint(RENAME_HINT))
         }
+        // The address names the host and the volume, as with --location-from-address.
+        (None, _) => Ok(Location::of_host(address).token(level).unwrap_or_default().to_owned()),
     }
 }
 

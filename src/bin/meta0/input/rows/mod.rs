@@ -12,19 +12,21 @@ mod divider;
 mod findings;
 mod frame;
 mod header;
+mod ignored;
 mod lines;
 mod location;
 mod names;
 mod numbers;
 mod sections;
 mod syntax;
+mod units;
 
 use std::collections::BTreeMap;
 
 use meta0::MissingLocation;
 use serde_json::{Map, Value};
 
-use self::address::{has_address, may_be_service};
+use self::address::{has_address, has_port, may_be_service};
 use self::columns::Columns;
 use self::findings::Findings;
 pub(super) use self::header::has_header;
@@ -83,6 +85,7 @@ pub(super) fn read(
     }
     list.json.push(']');
     list.notes = findings.into_notes(options.weight_from);
+    list.notes.extend(numbers.unit_note());
     Ok(Some(list))
 }
 
@@ -96,6 +99,13 @@ fn skip_outside<'a>(
     let Section { header, syntax, top, .. } = first;
     let mut splitter = Splitter::new();
     for &line in outside {
+        // The prompt of a shell can name a host. Outside of borders, that is no row.
+        let is_prompt = line.text.split_whitespace().count() > 2
+            && (line.text.contains("openio ") || !(has_port(line.text) || line.has_bars()));
+        if top.is_some() && is_prompt && has_address(line.text) {
+            findings.skip_as(line, false);
+            continue;
+        }
         if line.number > header.line.number {
             findings.skip(line);
             continue;
@@ -123,7 +133,7 @@ fn service_rows<'s, 'a>(
     columns: &Columns<'_>,
     findings: &mut Findings<'a>,
 ) -> Result<Vec<&'s Row<'a>>, RowsError> {
-    let is_numbered = section.is_numbered();
+    let is_numbered = section.is_numbered(!columns.is_used(0));
     let mut rows = Vec::new();
     for row in &section.rows {
         // A semicolon is in the first cell only if it is no separator.
@@ -178,7 +188,7 @@ impl List {
             return Err(row.line.error(what).hint(hint));
         }
         let location = location::of_row(columns, row, &address)?;
-        findings.add_service(columns, row, location.as_deref());
+        findings.add_service(columns, row, &address, location.as_deref());
         object.insert("location".to_owned(), location.into());
         let key = if columns.is_from_openio { "Addr" } else { "address" };
         object.insert(key.to_owned(), address.into());

@@ -119,8 +119,9 @@ impl Topic {
         const STATES: &str = "status state health active inactive enabled disabled online offline \
             up down alive available maintenance retired decommissioned drain drained lifecycle \
             statut état zustand";
-        // `Rack Unit` and `Status Date` are details.
-        const DETAILS: &str = "unit units u position face date time";
+        // `Rack Unit` and `Warranty Status` are details, whose values can look like any others.
+        const DETAILS: &str =
+            "unit units u position face slot date time since contact warranty contract";
 
         let plain_name = normalized(name);
         let has_word = |list: &str| {

@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 use super::address::is_digits;
 use super::columns::Columns;
 use super::lines::{Line, Row, RowsError};
-use super::names::normalized;
+use super::names::{Meaning, normalized};
+use super::units::Unit;
 use crate::input::not_json::shortened;
+use crate::text::note::Note;
 
 /// About the square root of 1000. A number that is this many times larger than 1.92 is nearer to
 /// 1920.
@@ -34,12 +36,20 @@ struct Evidence {
     largest_clear: u64,
     /// The smallest whole part of the numbers with two readings.
     smallest_unclear: Option<u64>,
+    /// The common unit of the numbers that have one.
+    unit: Option<Unit>,
+    has_bare_number: bool,
 }
 
 impl Evidence {
     fn add(&mut self, cell: &str) {
+        let (cell, unit) = Unit::split(cell);
         let Readings { with_point, with_comma } = Readings::of(cell);
         let Some(number) = with_point.as_ref().or(with_comma.as_ref()) else { return };
+        match unit {
+            Some(unit) => self.unit = Some(unit.common(self.unit.unwrap_or(unit))),
+            None => self.has_bare_number = true,
+        }
         self.needs_point |= with_comma.is_none();
         self.needs_comma |= with_point.is_none();
         if with_point.is_some() && with_comma.is_some() && with_point != with_comma {
@@ -74,8 +84,28 @@ impl Numbers {
         Self { columns, weight_from: weight_from.map(normalized) }
     }
 
+    /// The unit of a column of sizes. A number without a unit could have any.
+    fn unit_of(&self, key: &str) -> Option<Unit> {
+        let column = self.columns.get(key)?;
+        column.unit.filter(|_| !column.has_bare_number && Meaning::of(key).is_none())
+    }
+
+    /// Names the unit of the weights, if their column has units.
+    pub(super) fn unit_note(&self) -> Option<Note> {
+        let unit = self.unit_of(self.weight_from.as_ref()?)?;
+        Some(Note::fact("weights", format!("the unit of --weight is {}", unit.name())))
+    }
+
     /// A cell as the library reads it. A text that is no number stays as it is.
     pub(super) fn plain(&self, key: &str, cell: &str, line: Line<'_>) -> Result<String, RowsError> {
+        let ((number, Some(unit)), Some(common)) = (Unit::split(cell), self.unit_of(key)) else {
+            return self.plain_number(key, cell, line);
+        };
+        let size = unit.convert(&self.plain_number(key, number, line)?, common);
+        Ok(size.unwrap_or_else(|| cell.to_owned()))
+    }
+
+    fn plain_number(&self, key: &str, cell: &str, line: Line<'_>) -> Result<String, RowsError> {
         let Some(column) = self.columns.get(key).filter(|_| key != "id") else {
             return Ok(cell.to_owned());
         };

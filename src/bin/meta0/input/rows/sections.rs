@@ -37,11 +37,14 @@ pub(super) struct Section<'a> {
 }
 
 impl Section<'_> {
-    /// Whether all rows begin with a number such as `#1`, which is no comment then.
-    pub(super) fn is_numbered(&self) -> bool {
+    /// Whether all rows begin with a number such as `#1`, which is no comment then. A column of free
+    /// text can also have tags such as `#A1`.
+    pub(super) fn is_numbered(&self, is_free_text: bool) -> bool {
+        let is_tag =
+            |tag: &str| is_digits(tag) || (is_free_text && tag.starts_with(char::is_alphanumeric));
         let mut services = self.rows.iter().filter(|row| may_be_service(row.line.text)).peekable();
         services.peek().is_some()
-            && services.all(|row| row.cell(0).strip_prefix('#').is_some_and(is_digits))
+            && services.all(|row| row.cell(0).strip_prefix('#').is_some_and(is_tag))
     }
 
     /// Whether a line that is no service is a heading or a sentence, rather than a damaged row.

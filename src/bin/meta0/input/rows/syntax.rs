@@ -99,7 +99,10 @@ impl<'a> Splitter<'a> {
         let (record, text) = self.record(start_of(line.onward, MAX_ROW_BYTES), separator);
         let further_lines = Lines::new(text).skip(1).count();
         let is_open = text.matches('"').count() % 2 == 1;
-        let has_rows = |cell| has_swallowed_rows(cell, separator, width);
+        // If the row has no space after its separators, a comma with a space is that of a sentence.
+        let pause = if record.iter().any(|cell| cell.starts_with(' ')) { ", " } else { " " };
+        let has_rows =
+            |cell: &str| has_swallowed_rows(&cell.replace(", ", pause), separator, width);
         if (further_lines > 0 && is_open) || record.iter().any(has_rows) {
             let is_ditto = line.text.split(separator).any(|cell| cell.trim() == "\"");
             let hint = if is_ditto { DITTO_HINT } else { "remove or close the quote" };

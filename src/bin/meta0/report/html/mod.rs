@@ -51,20 +51,20 @@ impl<'a> Page<'a> {
     }
 
     /// The titles and texts of the findings with their hints, and of the facts.
-    fn facts(&self) -> Vec<(&str, String)> {
+    fn facts(&self) -> Vec<(String, String)> {
         let mut facts = Vec::new();
-        for note in &self.report.notes {
+        for note in self.report.findings() {
             let is_in_head = self.head.iter().any(|line| line.contains(&note.sentence()));
             if !is_in_head || !note.hints.is_empty() {
-                facts.push((note.severity.label(), note.sentence()));
+                facts.push((note.severity.label().to_owned(), note.sentence()));
             }
             for hint in &note.hints {
-                facts.push(("  hint", hint.text.clone()));
-                facts.extend(hint.caveats().map(|caveat| ("", caveat.clone())));
+                facts.push(("  hint".to_owned(), hint.text.clone()));
+                facts.extend(hint.caveats().map(|caveat| (String::new(), caveat.clone())));
             }
         }
         for fact in self.report.facts_for(Medium::Page) {
-            facts.push((fact.title(), strip_str(&fact.text).to_string()));
+            facts.push((fact.title, strip_str(&fact.text).to_string()));
         }
         facts
     }
