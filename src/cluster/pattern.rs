@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 
 use crate::cluster::input_error::InputError;
-use crate::cluster::location::Location;
+use crate::cluster::location::{Level, Location};
 use crate::cluster::service::ServiceIndex;
 
 /// The maximum number of groups in or after each other. It bounds the recursion.
@@ -43,7 +43,13 @@ impl Location {
                 "{fault}: expected locations like par1.r09.h{{1..4}}.d{{1,2}}"
             )),
         })?;
-        texts.iter().map(|text| text.parse::<Self>().map_err(InputError::new)).collect()
+        let parse = |text: &String| {
+            let is_long = text.split('.').count() > Level::ALL.len();
+            let advice =
+                if is_long { ", with dashes for the dots in the name of a host" } else { "" };
+            text.parse::<Self>().map_err(|error| InputError::new(format!("{error}{advice}")))
+        };
+        texts.iter().map(parse).collect()
     }
 }
 
@@ -67,7 +73,7 @@ enum Fault {
     Unclosed,
     #[error("a brace is not opened")]
     Unopened,
-    #[error("a range or a list needs braces")]
+    #[error("a range or a list needs braces, and a comma in a name needs a backslash")]
     NoBraces,
     #[error("no location: ranges have to ascend")]
     Empty,
@@ -90,11 +96,11 @@ fn texts_of(pattern: &str) -> Result<Vec<String>, Fault> {
         return Err(Fault::Unopened);
     }
     if !reader.has_groups {
-        // A plain location has no escapes.
-        texts = vec![pattern.to_owned()];
+        // A plain location has no escapes, except for a comma.
+        texts = vec![pattern.replace(r"\,", ",")];
     }
     // The reader stops early at a comma outside of braces.
-    let is_other_syntax = |text: &String| text.contains([',', ';', '[', ']', '*']);
+    let is_other_syntax = |text: &String| text.contains([';', '[', ']', '*']);
     if !reader.rest.is_empty() || texts.iter().any(is_other_syntax) {
         return Err(Fault::NoBraces);
     }

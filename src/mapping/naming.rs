@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
 use super::PrefixMapping;
-use crate::cluster::{Domain, InputError, Level, Service, ServiceIndex, Topology, names_of};
+use crate::cluster::{
+    Domain, InputError, Level, Location, Service, ServiceIndex, Topology, names_of,
+};
 use crate::util::{first_few, plural};
 
 /// The maximum number of locations that are listed for an ambiguous name.
@@ -27,7 +29,8 @@ const MAX_SURPLUS_NAMES: usize = 1000;
 ///
 /// Operations take *exact* names: addresses, service IDs and whole locations. People also give an
 /// IP address, the end of one location (`r01`), the end of all (`*.d2`), or a slot (`meta1-ssd`).
-/// Braces stand for [several names](Naming::expand): `h{1..4}`.
+/// Braces stand for [several names](Naming::expand): `h{1..4}`. The host `h1-example-net` is also
+/// found as `h1.example.net`.
 ///
 /// # Examples
 ///
@@ -119,6 +122,11 @@ impl<'a> Naming<'a> {
             let has_same_serials =
                 |location: &&str| serials(&location.to_lowercase()).eq(serials(&lower_name));
             similar = self.locations_within_typo(name).filter(has_same_serials).collect();
+        }
+        if similar.is_empty() {
+            let hosts = self.cluster.domains(Level::Host).iter().map(Domain::name);
+            similar =
+                hosts.filter(|host| differs_by_domain(&host.to_lowercase(), &lower_name)).collect();
         }
         similar.dedup();
         similar
@@ -225,7 +233,20 @@ impl<'a> Naming<'a> {
         if !padded_locations.is_empty() {
             return Ok(padded_locations);
         }
-        Ok(self.services_in_slot(name))
+        let services = self.services_in_slot(name);
+        if !services.is_empty() {
+            return Ok(services);
+        }
+        self.locations_as_listed(name)
+    }
+
+    /// The location that ends with a name as a list with a column for each level has it.
+    pub(crate) fn locations_as_listed(self, name: &str) -> Result<Vec<String>, InputError> {
+        let suffix = name.strip_prefix("*.").unwrap_or(name);
+        let domains =
+            [Level::Host, Level::Volume].into_iter().flat_map(|level| self.cluster.domains(level));
+        let found = domains.filter(|domain| suffix.contains('.') && ends_as_listed(domain, suffix));
+        unambiguous(name, found.map(Domain::name).collect())
     }
 
     /// Whether a name is that of a service or of a whole location. Fails if it has both meanings.
@@ -262,20 +283,11 @@ impl<'a> Naming<'a> {
 
     /// The location that ends with a name. Fails if there are several, unless `*.` asks for all.
     fn locations_ending_with(self, name: &str) -> Result<Vec<String>, InputError> {
-        let wants_all = name.starts_with("*.");
         let suffix = name.strip_prefix("*.").unwrap_or(name);
         let has_suffix = |location: &&str| {
             location.strip_suffix(suffix).is_some_and(|coarser| coarser.ends_with('.'))
         };
-        let found: BTreeSet<_> = self.locations().filter(has_suffix).collect();
-        if wants_all || found.len() <= 1 {
-            return Ok(found.into_iter().map(str::to_owned).collect());
-        }
-
-        let list = first_few(found.iter(), MAX_LISTED_LOCATIONS);
-        let reason = format!("{} locations end with {suffix:?}: {list}", found.len());
-        let hint = "name one of them by all of its parts, or put *. before the name for all";
-        Err(InputError::new(reason).with_hint(hint))
+        unambiguous(name, self.locations().filter(has_suffix).collect())
     }
 
     /// The locations that are a name with blanks around it. Options and files trim their names, so
@@ -295,6 +307,45 @@ impl<'a> Naming<'a> {
     fn locations(self) -> impl Iterator<Item = &'a str> {
         Level::ALL.into_iter().flat_map(move |level| self.cluster.domains(level)).map(Domain::name)
     }
+}
+
+/// The locations that end with a name. Fails if there are several, unless `*.` asks for all.
+fn unambiguous(name: &str, found: BTreeSet<&str>) -> Result<Vec<String>, InputError> {
+    if name.starts_with("*.") || found.len() <= 1 {
+        return Ok(found.into_iter().map(str::to_owned).collect());
+    }
+    let list = first_few(found.iter(), MAX_LISTED_LOCATIONS);
+    let reason = format!("{} locations end with {name:?}: {list}", found.len());
+    let hint = "name one of them by all of its parts, or put *. before the name for all";
+    Err(InputError::new(reason).with_hint(hint))
+}
+
+/// Whether a domain ends with a name that has dots in its host, or lacks [`Location::ONLY_RACK`].
+fn ends_as_listed(domain: &Domain, name: &str) -> bool {
+    let mut rest = name;
+    let levels = Level::ALL[..=domain.level().index()].iter().rev();
+    for (part, &level) in domain.name().rsplit('.').zip(levels) {
+        let pieces = rest.split_at_checked(rest.len().saturating_sub(part.len()));
+        let is_part =
+            |end: &str| end == part || (level == Level::Host && end.replace('.', "-") == part);
+        match pieces.filter(|(_, end)| is_part(end)) {
+            Some(("", _)) => return true,
+            Some((start, _)) if start.ends_with('.') => rest = &start[..start.len() - 1],
+            _ if level == Level::Rack && part == Location::ONLY_RACK => {}
+            _ => return false,
+        }
+    }
+    false
+}
+
+/// Whether a host and a name are the same, except that only one has a domain such as `example.net`.
+fn differs_by_domain(host: &str, name: &str) -> bool {
+    let host = host.rsplit('.').next().unwrap_or(host);
+    let extends = |long: &str, short: &str, dot: char| {
+        long.strip_prefix(short)
+            .is_some_and(|rest| rest.starts_with(dot) && rest.matches(dot).count() > 1)
+    };
+    extends(host, name, '-') || extends(name, host, '.')
 }
 
 /// Whether a name looks like a list or a range, such as `h1,h2` or `h[1-3]`.

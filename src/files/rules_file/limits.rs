@@ -224,7 +224,15 @@ impl Naming<'_> {
     ) -> Result<BTreeMap<Box<str>, NonZeroU16>, InputError> {
         let mut caps = BTreeMap::<_, NonZeroU16>::new();
         for (name, &cap) in &file.at_most_in {
-            for exact_name in self.all("at_most", slice::from_ref(name))? {
+            let mut exact_names = self.all("at_most", slice::from_ref(name))?;
+            // An IP address stands for services, but can be the name of their host too.
+            if exact_names.iter().all(|exact| self.cluster.in_location(exact).is_empty())
+                && let Ok(hosts) = self.locations_as_listed(name)
+                && !hosts.is_empty()
+            {
+                exact_names = hosts;
+            }
+            for exact_name in exact_names {
                 if self.cluster.in_location(&exact_name).is_empty() {
                     let error = InputError::new(format!("{name:?} is not a location"));
                     return Err(error.with_hint("name a site, a rack or a host").under("at_most"));

@@ -61,8 +61,9 @@ impl Decline {
         let mut levels = Vec::new();
         for level in Level::ALL {
             let pair = Pair { level, before: before.at(level), after: after.exposure.at(level) };
+            let repeats_sites = before.repeats_sites(level) && after.exposure.repeats_sites(level);
             // A mapping without an intact base has nothing to lose.
-            if pair.before.tolerated.is_some() {
+            if pair.before.tolerated.is_some() && !repeats_sites {
                 levels.push(pair);
             }
         }
@@ -84,7 +85,7 @@ impl Exposure {
     pub(crate) fn worst_loss(&self, before: &Self, level: Level, harm: Harm) -> Option<WorstLoss> {
         let pair = Pair { level, before: before.at(level), after: self.at(level) };
         let worst = pair.after.worst(harm)?;
-        if !worst.is_named() || pair.after.domains.len() <= 1 {
+        if !worst.is_named() || pair.after.domains.len() <= 1 || self.repeats_sites(level) {
             return None;
         }
         Some(pair.loss(worst, harm))

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use itertools::Itertools;
 
 use crate::check::withstands;
-use crate::cluster::{Level, Topology};
+use crate::cluster::{Level, Location, Topology};
 use crate::impact::Harm;
 use crate::mapping::{PrefixMapping, distinct};
 use crate::util::MappingIndex;
@@ -150,6 +150,17 @@ impl Exposure {
             }
         }
         Self(Level::ALL.map(|level| tallies[level.index()].finish(topology, level, &used)))
+    }
+
+    /// Whether a level is that of the racks in a cluster without any: each site is one rack then.
+    pub(super) fn repeats_sites(&self, level: Level) -> bool {
+        let racks = &self.at(Level::Rack).domains;
+        let is_filler = |rack: &DomainExposure| {
+            rack.name.split_once('.').is_some_and(|(_, name)| name == Location::ONLY_RACK)
+        };
+        level == Level::Rack
+            && racks.len() == self.at(Level::Site).domains.len()
+            && racks.iter().any(is_filler)
     }
 
     pub(super) const fn at(&self, level: Level) -> &LevelExposure {

@@ -17,6 +17,7 @@ use crate::cluster::locations::location_mistakes;
 use crate::cluster::planned::short_location_note;
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, FileKind, Input};
+use crate::notes::added::{added_and_drained, added_text};
 use crate::output::{Named, Output, reject_shared_stdin};
 use crate::system::parallel::both;
 use crate::text::note::Note;
@@ -95,7 +96,10 @@ impl InputArgs {
 
     /// Like [`Self::setup`], with the [warnings](Self::warnings) of a question in the cluster.
     pub(crate) fn setup_for_question(&self) -> Result<(Cluster, Setup), Failure> {
-        let (cluster, setup) = self.setup()?;
+        let (mut cluster, setup) = self.setup()?;
+        cluster
+            .notes
+            .extend(added_text(&cluster.topology, None).map(|text| Note::fact("added", text)));
         let warnings = self.warnings(&cluster, &setup);
         Ok((Cluster { warnings, ..cluster }, setup))
     }
@@ -105,6 +109,7 @@ impl InputArgs {
     /// `--location-from-address`.
     pub(crate) fn warnings(&self, cluster: &Cluster, setup: &Setup) -> Vec<Note> {
         let mut warnings = cluster.warnings.clone();
+        warnings.extend(added_and_drained(&cluster.topology, setup.options.get_drain()));
         warnings.extend(location_mistakes(&cluster.topology));
         warnings.extend(self.confirm.inspect(setup));
         warnings.extend(cluster.obsolete.clone());

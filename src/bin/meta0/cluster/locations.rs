@@ -16,13 +16,19 @@ use crate::text::words::{first_names, if_any, plural};
 /// A site needs this many hosts before a similar name counts as its misspelling.
 const MANY_HOSTS: usize = 3;
 
-/// A shorter name counts as a misspelling only if it differs in letter case.
+/// Shorter names are similar by chance.
 const LONG_NAME: usize = 3;
 
 /// All likely mistakes in the locations, each with its remedy.
 pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<Note> {
-    let checks =
-        [machine_in_several_hosts, shared_location, missing_volume, missing_level, misspelled_site];
+    let checks = [
+        two_spellings,
+        machine_in_several_hosts,
+        shared_location,
+        missing_volume,
+        missing_level,
+        misspelled_site,
+    ];
     checks.iter().filter_map(|check| check(cluster)).collect()
 }
 
@@ -101,20 +107,49 @@ pub(crate) fn are_all_locked(cluster: &Topology) -> bool {
     !services.is_empty() && are_all_up(cluster) && !services.iter().any(takes_replicas)
 }
 
+/// Finds domains whose names differ only in letter case, quotes or blanks around them. A base can
+/// have more replicas in such a domain than the rules allow, so this is a warning.
+pub(crate) fn two_spellings(cluster: &Topology) -> Option<Note> {
+    let mut siblings = BTreeMap::<_, Vec<_>>::new();
+    for domain in Level::ALL.into_iter().flat_map(|level| cluster.domains(level)) {
+        let name = domain.name();
+        let (parent, own_part) = name.rsplit_once('.').unwrap_or(("", name));
+        siblings.entry((domain.level(), parent, folded(own_part))).or_default().push(name);
+    }
+    siblings.retain(|_, names| names.len() > 1);
+
+    let listed = |names: &Vec<&str>| first_names(names.iter().map(|name| format!("{name:?}")));
+    let ((level, ..), names) = siblings.pop_first()?;
+    let text =
+        format!("{} differ only in their spelling: {}", plural(names.len(), level), listed(&names));
+    let mut hint =
+        Hint::from(format!("if this is one {level}, write its name in one way everywhere"));
+    if !siblings.is_empty() {
+        hint = hint.with_remark(format!(
+            "the same applies to {}",
+            first_names(siblings.values().map(listed))
+        ));
+    }
+    Some(location_note(text, hint).warning())
+}
+
+/// What the spellings of a name have in common.
+fn folded(name: &str) -> String {
+    name.replace(['\'', '"', '`', '´', '‘', '’', '“', '”', '„'], "").trim().to_lowercase()
+}
+
 /// Finds an IP address in several hosts. Replicas on different hosts can then be on one machine.
 fn machine_in_several_hosts(cluster: &Topology) -> Option<Note> {
-    let mut hosts_by_machine = BTreeMap::<_, BTreeSet<_>>::new();
+    // Two spellings of one host have their own warning.
+    let mut hosts_by_machine = BTreeMap::<_, BTreeMap<_, _>>::new();
     for (host, machine) in machines(cluster, Level::Host) {
-        hosts_by_machine.entry(machine).or_default().insert(host);
+        let name = cluster.domains(Level::Host)[host].name();
+        hosts_by_machine.entry(machine).or_default().insert(folded(name), name);
     }
     let mut split_machines = hosts_by_machine.iter().filter(|(_, hosts)| hosts.len() > 1);
     let (machine, hosts) = split_machines.next()?;
 
-    let names: Vec<_> =
-        hosts.iter().map(|&host| cluster.domains(Level::Host)[host].name()).collect();
-    let spellings: BTreeSet<_> = names.iter().map(|name| name.to_lowercase()).collect();
-    let case = if spellings.len() == 1 { " that differ only in letter case" } else { "" };
-    let text = format!("{machine} is in {} hosts{case}: {}", names.len(), first_names(&names));
+    let text = format!("{machine} is in {} hosts: {}", hosts.len(), first_names(hosts.values()));
     let remedy =
         "give all services of a machine the same host, or it can get several replicas of a base";
     let remark = match split_machines.count() {
@@ -221,14 +256,11 @@ fn host_count(cluster: &Topology, site: &Domain) -> usize {
     hosts.len()
 }
 
-/// Whether two names differ only in letter case, in one character, or in the order of two. Names
+/// Whether two names differ only in one character, or in the order of two. Names
 /// that differ only in a counter are no misspelling.
 fn is_misspelled(name: &str, other: &str) -> bool {
-    let name = name.to_lowercase();
-    let other = other.to_lowercase();
-    if name == other {
-        return true;
-    }
+    let name = folded(name);
+    let other = folded(other);
     name.len().min(other.len()) >= LONG_NAME
         && without_counters(&name) != without_counters(&other)
         && strsim::damerau_levenshtein(&name, &other) == 1
@@ -329,8 +361,8 @@ mod tests {
     fn a_machine_in_two_hosts_is_found() {
         assert_found(
             "1:1=DC1.R1.Node1.0 1:2=dc1.r1.node1.1 2:1=dc1.r1.node2.0",
-            machine_in_several_hosts,
-            "10.0.0.1 is in 2 hosts that differ only in letter case: DC1.R1.Node1, dc1.r1.node1",
+            two_spellings,
+            r#"2 sites differ only in their spelling: "DC1", "dc1""#,
         );
         assert_found(
             "1:1=h1.0 1:2=h2.0 2:1=h3.0 2:2=h4.0",
@@ -379,7 +411,7 @@ mod tests {
     #[test]
     fn a_misspelled_site_is_found() {
         let large = "1:1=lille.r.h1.0 2:1=lille.r.h2.0 3:1=lille.r.h3.0";
-        for site in ["Lille", "lile", "lillle", "li1le"] {
+        for site in ["Lile", "lile", "lillle", "li1le"] {
             let wanted = format!("site {site} has 1 host: is it a misspelling of site lille, ");
             assert_found(&format!("{large} 4:1={site}.r.h4.0"), misspelled_site, &wanted);
         }
@@ -400,7 +432,6 @@ mod tests {
         assert!(!is_misspelled("dc1", "dc1a"));
         assert!(!is_misspelled("dc-b", "dc-a"));
         assert!(is_misspelled("us-wset-1a", "us-west-1a"));
-        assert!(is_misspelled("us-west-1A", "us-west-1a"));
     }
 
     #[test]

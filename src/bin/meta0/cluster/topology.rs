@@ -37,7 +37,13 @@ pub(crate) fn has_level(cluster: &Topology, level: Level) -> bool {
 
 /// The levels that the locations have, the coarsest first.
 pub(crate) fn named_levels(cluster: &Topology) -> impl Iterator<Item = Level> {
-    Level::ALL.into_iter().filter(|&level| has_level(cluster, level))
+    let levels = Level::ALL.into_iter().filter(|&level| has_level(cluster, level));
+    levels.filter(|&level| level != Level::Rack || !has_sites_without_racks(cluster))
+}
+
+pub(crate) fn has_sites_without_racks(cluster: &Topology) -> bool {
+    let mut racks = cluster.services().iter().map(|service| service.location().token(Level::Rack));
+    racks.all(|rack| rack == Some(Location::ONLY_RACK))
 }
 
 /// The coarsest level that has a domain with this name.

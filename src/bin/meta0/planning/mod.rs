@@ -20,6 +20,7 @@ use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::live::running::run_note;
 use crate::live::unix_time;
+use crate::notes::added::added_and_drained;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
 use crate::report::{Assessment, Verdict};
@@ -78,6 +79,9 @@ impl<'a> PlanContext<'a> {
 
         self.warnings.clone_from(&self.cluster.warnings);
         self.warnings.extend(input.confirm.warnings(setup, &harmless));
+        if let Ok(review) = &result {
+            self.warnings.extend(added_and_drained(&review.topology, review.options.get_drain()));
+        }
         result.map_err(|refusal| {
             Failure::refused(&refusal, setup, leavers, &input.rules.max_load)
                 .with_list_warnings(&self.cluster.notes)

@@ -6,7 +6,9 @@ use meta0::reports::BreachKind;
 use meta0::review::Review;
 
 use crate::args::RuleArgs;
+use crate::notes::added::added_text;
 use crate::report::copies::Copies;
+use crate::report::price::highest_load;
 use crate::report::sentences::{kept_data, rules_lines, survived_losses, weights_text};
 use crate::report::{Checks, Fact, Medium};
 use crate::text::words::{agree, first_bases, first_names, grouped, if_any, plural};
@@ -37,12 +39,14 @@ impl Facts<'_> {
             // The readers of a page can't open the rules file.
             facts.push(Fact::new("file", file).only(Medium::Text));
         }
+        facts.extend(Fact::list("added", added_text(topology, Some(self.checks.state))));
         if !self.drained.is_empty() {
             facts.push(Fact::new("drained", first_names(self.drained)));
         }
         facts.extend(Fact::list("held", self.held()));
         if let Some(weights) = weights_text(topology, rule_args) {
             facts.push(Fact::new("weights", weights));
+            facts.extend(Fact::list("highest", highest_load(self.checks)));
         }
 
         facts.extend(self.survived_losses());

@@ -1,8 +1,10 @@
-//! What a suggested change does to the loads, in words.
+//! What a plan or a suggested change does to the loads, in words.
 
+use itertools::Itertools;
 use meta0::reports::{Band, ServiceLoad};
-use meta0::{CheckReport, Location};
+use meta0::{CheckReport, Location, Service};
 
+use crate::report::Checks;
 use crate::text::words::grouped;
 
 /// Says how the highest load changes between two checks, and compares it with the lowest one.
@@ -17,6 +19,32 @@ pub(crate) fn load_change(before: &CheckReport, after: &CheckReport) -> Option<S
     let weighted = if highest.weight().is_some() { " for their weight" } else { "" };
     let least_loaded = Group::around(lowest, &available, before).name;
     Some(format!("{change},{weighted} {ratio} times the load of {least_loaded}"))
+}
+
+/// The highest load for its weight after a plan and before it, each compared with the lowest:
+/// `32.0 bases per weight 1, 4.5 times the lowest load; before: 26.0, 3.6 times`.
+pub(super) fn highest_load(checks: Checks<'_>) -> Option<String> {
+    let Checks { topology, before, state } = checks;
+    // Weights can be bytes. Added services don't change the unit, so purchases can be compared.
+    let listed = topology.services().iter().filter(|service| !service.is_imagined());
+    let smallest = listed.map(Service::unscaled_weight).min()?.to_string();
+    let zeros = smallest.split('.').next()?.len() - 1;
+    let unit = 10_u64.checked_pow(zeros.try_into().ok()?)?;
+
+    let figures = |check: &CheckReport| {
+        let loads = check.loads().iter().filter(|load| load.service().is_some() && load.load() > 0);
+        let (lowest, highest) = loads.minmax_by_key(|load| relative_load(load)).into_option()?;
+        let weight = topology.service(highest.service()?)?.unscaled_weight();
+        let units: f64 = format!("{weight}e-{zeros}").parse().ok()?;
+        let bases = f64::from(u32::try_from(highest.load()).ok()?) / units;
+        Some((bases, ratio_text(highest, lowest).unwrap_or_else(|| "1".to_owned())))
+    };
+    let (old_bases, old_ratio) = figures(before?)?;
+    let (bases, ratio) = figures(state)?;
+    Some(format!(
+        "{bases:.1} bases per weight {}, {ratio} times the lowest load; before: {old_bases:.1}, {old_ratio} times",
+        grouped(unit)
+    ))
 }
 
 /// The ratio of two loads, rounded to a tenth: `1.5` or `2`. `None` if the lowest load is 0, or if

@@ -7,6 +7,7 @@ use itertools::Itertools;
 use meta0::reports::Addition;
 use meta0::{Level, Location, Service, Topology};
 
+use crate::cluster::topology::has_sites_without_racks;
 use crate::text::words::{first_names, grouped, natural_key, plural, repeated_option};
 
 /// What to buy, and where: `6 hosts with 3 volumes each, one in each rack`.
@@ -64,7 +65,11 @@ impl Kind {
     fn clause(&self, additions: &[&Addition], cluster: &Topology) -> String {
         let mut counts = BTreeMap::<_, usize>::new();
         for addition in additions {
-            *counts.entry(addition.domain.as_deref()).or_default() += addition.count;
+            let mut place = addition.domain.as_deref();
+            if has_sites_without_racks(cluster) {
+                place = place.and_then(|name| name.split('.').next());
+            }
+            *counts.entry(place).or_default() += addition.count;
         }
         let count = counts.values().sum();
         let domains = plural(count, self.level);
@@ -102,7 +107,8 @@ fn places(counts: &BTreeMap<Option<&str>, usize>, new_level: Level, cluster: &To
         (fewest, most) if fewest == most => grouped(most),
         (fewest, most) => format!("{} to {}", grouped(fewest), grouped(most)),
     };
-    let level = if new_level == Level::Host { Level::Rack } else { Level::Site };
+    let are_in_racks = new_level == Level::Host && !has_sites_without_racks(cluster);
+    let level = if are_in_racks { Level::Rack } else { Level::Site };
     if counts.len() == cluster.domains(level).len() {
         return format!("{count} in each {level}");
     }

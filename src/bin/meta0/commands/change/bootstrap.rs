@@ -9,6 +9,7 @@ use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::live::Namespace;
+use crate::notes::added::added_and_drained;
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
 use crate::report::{Assessment, Snapshot, Verdict};
@@ -88,6 +89,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), setup.options.get_rules());
     notes.extend(ignored);
+    notes.extend(added_and_drained(topology, setup.options.get_drain()));
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));
     let assessment = Assessment::of_mapping("bootstrap", review, subject, &args.rules);
     let assessment = Assessment { notes, warnings: &cluster.warnings, ..assessment };

@@ -18,8 +18,9 @@ use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
 use crate::failure::advice::KEEP_OPTIONS;
 use crate::input::Cluster;
+use crate::notes::added::added_text;
 use crate::notes::plan::{first_line_text, plain_note};
-use crate::report::{Cell, Miniature, Report, Section, Snapshot, Table, Verdict};
+use crate::report::{Cell, Fact, Miniature, Report, Section, Snapshot, Table, Verdict};
 use crate::text::note::Note;
 use crate::text::selection::Detail;
 use crate::text::words::{escaped, fitting, plural, repeated_option};
@@ -209,6 +210,8 @@ impl PlayedRounds {
         if self.verdict().is_ok() && at_end.is_some() {
             report.outcome.push(self.end_line());
         }
+        let last_check = self.rounds.last().map(|last| last.outcome.report());
+        report.facts.extend(Fact::list("added", added_text(end.topology(), last_check)));
         report.sections.push(self.section());
         report.cluster = self.rounds.last().map(|last| {
             let placement = (end.mapping(), end.topology());

@@ -10,6 +10,7 @@ use meta0::questions::{FilePart, Scenario, ScenarioFile};
 use crate::args::{
     ConfirmArgs, Hidden, Locations, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
 };
+use crate::cluster::locations::two_spellings;
 use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
 use crate::failure::Failure;
 use crate::input::{FileKind, Input};
@@ -83,6 +84,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     let location_warnings =
         added.iter().filter_map(|locations| locations.warning(scenario.topology(), &rules));
     warnings.splice(..0, location_warnings);
+    warnings.extend(two_spellings(scenario.topology()));
     // The rules can name services that join in a round.
     let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
     warnings.extend(rules.obsolete_note(naming));
