@@ -1,6 +1,6 @@
 //! New hardware that is like the hardware of a cluster.
 //!
-//! A new host is a copy of the most common host around it. A new rack or site is as large as its
+//! A new host is a copy of the largest host of its site. A new rack or site is as large as its
 //! neighbours, and consists of the kind of host that has most of their weight. Domains of equal size
 //! get equal shares, so the new services carry a usual load.
 
@@ -56,8 +56,13 @@ impl<'a> Models<'a> {
             let volumes = usual_volumes(topology, services, level, max_load);
             Design { level, racks: 1, hosts: 1, replicas: volumes.len() as u64, volumes }
         };
-        if level >= Level::Host {
-            return like(around);
+        match (level, parent) {
+            (Level::Host, Some(_)) => {
+                let site = topology.domain_at(Level::Site, around[0]);
+                return like(topology.members(&topology.domains(Level::Site)[site]));
+            }
+            (Level::Host | Level::Volume, _) => return like(around),
+            _ => {}
         }
 
         let room_of =
@@ -83,12 +88,13 @@ impl<'a> Models<'a> {
 }
 
 impl Design {
-    /// The design with as many racks and hosts as some services have, and at least their weight.
+    /// The design with about the weight of some services, and as many racks if its hosts suffice.
     fn with_size_of(self, topology: &Topology, services: &[ServiceIndex]) -> Self {
-        let count = |level| domains_of(topology, services, level).count().max(1) as u64;
         let models: Vec<_> = self.volumes.iter().filter_map(|volume| volume.model).collect();
-        let by_weight = weight_of(topology, services).div_ceil(weight_of(topology, &models).max(1));
-        Self { racks: count(Level::Rack), hosts: count(Level::Host).max(by_weight), ..self }
+        let of_host = weight_of(topology, &models).max(1);
+        let hosts = ((weight_of(topology, services) + of_host / 2) / of_host).max(1);
+        let racks = domains_of(topology, services, Level::Rack).count() as u64;
+        Self { racks: racks.clamp(1, hosts), hosts, ..self }
     }
 
     /// Shrinks a rack or a site to at most so many services, or to one host.
@@ -198,8 +204,7 @@ struct Capacity {
     max_load: NonZeroU32,
 }
 
-/// The volumes of the usual host among some services, for a new domain of `level`. Of equally
-/// usual hosts, the largest counts.
+/// The volumes of the host among some services that a new domain of `level` copies.
 fn usual_volumes(
     topology: &Topology,
     services: &[ServiceIndex],
@@ -220,8 +225,13 @@ fn usual_volumes(
     let rank = |hosts: &Vec<Vec<ServiceIndex>>| {
         let weight = weight_of(topology, &hosts[0]);
         let count = hosts.len() as u64;
-        // To match the weight of a site would take dozens of its smallest hosts.
-        (if level < Level::Host { count * weight } else { count }, weight)
+        match level {
+            // To match the weight of a site would take dozens of its smallest hosts.
+            Level::Site | Level::Rack => (count * weight, weight),
+            // Nobody buys the disks of an older generation.
+            Level::Host => (weight, count),
+            Level::Volume => (count, weight),
+        }
     };
     let Some(hosts) = hosts_by_kind.into_values().max_by_key(rank) else {
         return vec![Volume { model: None, max_load: default_max_load }];

@@ -21,6 +21,7 @@
 //!    replicas, fewer new services may be enough: 4 replicas need four sites to survive the loss of
 //!    one, and 3 or 5 replicas need three. If step 1 has added replicas, the caps may grow with
 //!    them: one of 3 replicas in a site becomes two of 5, which survives the loss of a site too.
+//!    So may the caps of named domains.
 //! 5. If the replicas of a way don't fit under the maximum loads, it gets new hosts that make room.
 //! 6. The cost of each way is that of a rebalance with its rules, on the cluster with its new
 //!    services. If these fit into several places, the safest place is taken.
@@ -60,7 +61,8 @@ impl Way {
         &self.additions
     }
 
-    /// The rules, the plan to a mapping that keeps them, and this mapping.
+    /// The rules, the plan to a mapping that keeps them, and this mapping. With more replicas, the
+    /// plan can have higher [caps of named domains](crate::Plan::at_most) than the topology.
     #[must_use]
     pub const fn outlook(&self) -> &Outlook {
         &self.outlook
@@ -201,9 +203,9 @@ impl PrefixMapping {
         let target = topology.drained(&drained);
 
         let mut ways = Vec::new();
-        for Candidate { rules, must_save_moves, .. } in
-            candidates(&target, options.get_rules(), failure)
-        {
+        for (candidate, target) in candidates_with_caps(&target, options.get_rules(), failure) {
+            let Candidate { rules, must_save_moves, .. } = candidate;
+            let topology = &topology.clone().with_named_caps(target.named_caps().clone());
             let mut placed = Vec::new();
             for additions in target.placements(rules, self.digits()) {
                 // A lower bound can rule out the candidate without the time of a plan.
@@ -294,6 +296,29 @@ impl Candidate {
     fn enlarged(topology: &Topology, rules: Rules) -> Self {
         Self { new_services: Addition::total(&topology.additions(rules)), ..Self::new(rules) }
     }
+}
+
+/// The candidates, each with the cluster that has its named caps. These caps grow with the replicas
+/// only if that saves new services.
+fn candidates_with_caps(
+    topology: &Topology,
+    rules: Rules,
+    failure: Failure,
+) -> Vec<(Candidate, Topology)> {
+    let plain = candidates(topology, rules, failure);
+    let fewest = plain.iter().map(|candidate| candidate.new_services).min().unwrap_or(0);
+    let mut all: Vec<_> =
+        plain.into_iter().map(|candidate| (candidate, topology.clone())).collect();
+
+    let replicas = failure.losses.saturating_mul(2).saturating_add(1);
+    if let Some(grown) = topology.with_grown_caps(rules.replicas(), replicas) {
+        for candidate in candidates(&grown, rules, failure) {
+            if candidate.rules.replicas() == replicas && candidate.new_services < fewest {
+                all.push((candidate, grown.clone()));
+            }
+        }
+    }
+    all
 }
 
 /// The rules and new services to try, by steps 1 to 4 of the algorithm.

@@ -44,6 +44,12 @@ pub struct Portion {
     full: Option<FullDomain>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     at_max_load: bool,
+    /// The domain that limits the lowest part. What it can't hold raises the other parts.
+    #[serde(skip)]
+    full_elsewhere: Option<FullDomain>,
+    /// The domain that these raised parts fill, and its replicas.
+    #[serde(skip)]
+    filled: Option<(FullDomain, Ratio)>,
 }
 
 impl Portion {
@@ -103,8 +109,12 @@ impl Portion {
         let share = share_of(service);
         let is_limited = share < water;
         let levels = Level::ALL.into_iter().filter(|&other| other <= level);
-        let full =
-            if is_limited { limiting_domain(context, service, levels, share_of) } else { None };
+        let limit_of = |member| limiting_domain(context, member, levels.clone(), share_of);
+        let full = if is_limited { limit_of(service) } else { None };
+        let services = context.topology.by_location().iter().copied();
+        let lowest = services
+            .filter(|&member| share_of(member) > Ratio::ZERO)
+            .min_by_key(|&member| share_of(member));
 
         Self {
             replicas: Ratio::whole(all_replicas(context)),
@@ -117,6 +127,8 @@ impl Portion {
             share,
             at_max_load: is_limited && full.is_none() && context.topology.has_max_loads(),
             full,
+            full_elsewhere: lowest.and_then(limit_of),
+            filled: None,
         }
     }
 
@@ -137,8 +149,13 @@ impl Portion {
         let is_in_pool =
             |&level: &Level| context.rules.is_cluster_level() || level > context.rules.get_level();
         let levels = Level::ALL.into_iter().filter(is_in_pool);
-        let full =
-            if is_limited { limiting_domain(context, service, levels, height_of) } else { None };
+        let limit_of = |member| limiting_domain(context, member, levels.clone(), height_of);
+        let full = if is_limited { limit_of(service) } else { None };
+        let lowest = services.iter().copied().min_by_key(|&member| height_of(member));
+        let filled = limit_of(service).map(|domain| {
+            let replicas = context.domain_share(domain.level, service);
+            (domain, replicas)
+        });
 
         Self {
             replicas,
@@ -151,6 +168,8 @@ impl Portion {
             share: context.share(service),
             at_max_load: is_limited && full.is_none() && topology.at(service).max_load().is_some(),
             full,
+            full_elsewhere: lowest.and_then(limit_of),
+            filled,
         }
     }
 
@@ -335,7 +354,15 @@ impl fmt::Display for Portion {
                 write!(f, "{share} here, at the maximum load; up to {water} {each} elsewhere")
             }
             None if self.water == self.proportional_part() => write!(f, "{water} {each}"),
-            None => write!(f, "{water} {each}, less where the rules allow less"),
+            None => {
+                write!(f, "{water} {each} instead of {}", MixedNumber(self.proportional_part()))?;
+                match &self.full_elsewhere {
+                    Some(domain) => write!(f, ", because of at most {domain}")?,
+                    None => f.write_str(", because others are full")?,
+                }
+                let Some((domain, replicas)) = &self.filled else { return Ok(()) };
+                write!(f, "; at most {domain} makes {} there", MixedNumber(*replicas))
+            }
         }
     }
 }

@@ -76,6 +76,19 @@ fn higher_load(old: &Review, new: &Review) -> Option<String> {
     higher_share(&Share::reached(old_check), &Share::reached(new_check))
 }
 
+/// A sentence if a plan raises the highest load for a weight by more than rounding does.
+pub(super) fn higher_load_than_now(review: &Review) -> Option<String> {
+    if !review.wish.has_moves() || !review.target.has_weights() {
+        return None;
+    }
+    let mut now = Share::reached(&review.safety.check_before);
+    now.retain(|share| share.service.service().is_some());
+    let planned = Share::reached(&review.safety.check_after);
+    let one_less =
+        planned.iter().map(|share| Share { bases: share.bases.saturating_sub(1), ..*share });
+    higher_share(&now, &one_less.collect::<Vec<_>>()).and(higher_share(&now, &planned))
+}
+
 /// A sentence if the highest share for a weight rises.
 fn higher_share(old: &[Share<'_>], new: &[Share<'_>]) -> Option<String> {
     let old_highest = old.iter().max_by_key(|share| share.by_weight())?;

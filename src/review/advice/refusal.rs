@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 
 use serde::{Serialize, Serializer};
 
-use super::{Advice, Trial, risks};
-use crate::cluster::InputError;
+use super::{Advice, Trial, price, risks};
+use crate::cluster::{InputError, Level};
 use crate::operations::ReplaceError;
 use crate::review::case::Case;
 use crate::review::guards::Mistake;
@@ -198,7 +198,7 @@ impl<'a> Found<'a> {
     }
 }
 
-impl Case<'_> {
+impl<'a> Case<'a> {
     /// The refusal for an error, with the remedies that give a plan.
     pub(super) fn refuse(&self, mut error: ReviewError) -> Box<Refusal> {
         // The caps that keep the tolerance are blamed only if there is a plan without them.
@@ -210,7 +210,10 @@ impl Case<'_> {
         let remedies = self.try_remedies(&error).into_best();
 
         let mut refusal = Refusal::new(error);
-        for advice in remedies {
+        for mut advice in remedies {
+            if Kind::of(&advice.proposal.settings) == Kind::NewServices {
+                advice.side_effect = price::higher_load_than_now(&advice.review);
+            }
             if changes_cluster(&advice.proposal.settings) {
                 refusal.cluster_changes.push(advice);
             } else {
@@ -241,9 +244,8 @@ impl Case<'_> {
             tries += 1;
             match case.assess() {
                 Ok(review) if case.is_way_out(&settings, &review) => {
-                    let risks = risks::of_remedy(self.options.rules, self.mapping.width(), &review);
-                    let proposal = Proposal::new(settings, "gives a plan");
-                    found.0.push(Trial { case, proposal, review, risks });
+                    let trial = self.way_out(case, settings, review);
+                    found.0.push(self.with_finer_cap(&trial).unwrap_or(trial));
                 }
                 Ok(_) => {}
                 Err(next_error) => {
@@ -256,6 +258,36 @@ impl Case<'_> {
             }
         }
         found
+    }
+
+    fn way_out(&self, case: Self, settings: Vec<Setting>, review: Review) -> Trial<'a> {
+        let risks = risks::of_remedy(self.options.rules, self.mapping.width(), &review);
+        Trial { case, proposal: Proposal::new(settings, "gives a plan"), review, risks }
+    }
+
+    /// A remedy that loosens a cap, with a further cap that keeps the loss of a rack or a host
+    /// harmless. `None` if the remedy needs none, or if none gives a plan.
+    fn with_finer_cap(&self, trial: &Trial<'a>) -> Option<Trial<'a>> {
+        let loosens =
+            |setting: &Setting| matches!(setting, Setting::AtMost(..) | Setting::Degradation(_));
+        if !trial.proposal.settings.iter().any(loosens) {
+            return None;
+        }
+        [Level::Rack, Level::Host].into_iter().find_map(|level| {
+            let was_harmless = self.options.rules.tolerated(level) > 0
+                || self.exposure().tolerated(level) > Some(0);
+            if !was_harmless || trial.review.exposure.tolerated(level) != Some(0) {
+                return None;
+            }
+            let rules = trial.case.options.rules.tolerating(level, 1).ok()?;
+            let caps = Setting::caps(rules, &trial.case.topology);
+            let settings = Setting::merged(&trial.proposal.settings, &[caps]);
+            let case = self.with(&settings)?;
+            let review = case.assess().ok()?;
+            let helps =
+                review.exposure.tolerated(level) > Some(0) && case.is_way_out(&settings, &review);
+            helps.then(|| self.way_out(case, settings, review))
+        })
     }
 
     /// Whether some settings name only domains of this case. Those of advised services have

@@ -57,9 +57,18 @@ impl Case<'_> {
         if let Some(load) = proof.max_load {
             remedies.push(vec![Setting::MaxLoad(load)]);
         }
+        remedies.extend(singles(self.grown_caps()));
         remedies.extend(looser_rules(&self.open_topology(), self.options.rules));
         remedies.extend(singles(self.additions()));
         remedies
+    }
+
+    /// The named caps in their proportions, if the rules have more replicas than the mapping.
+    fn grown_caps(&self) -> Option<Setting> {
+        let rules = self.options.rules;
+        let old_replicas = self.mapping.width().try_into().ok()?;
+        let grown = self.open_topology().with_grown_caps(old_replicas, rules.replicas())?;
+        grown.can_keep(rules).then(|| Setting::caps(rules, &grown))
     }
 
     /// The services to unlock: the new ones of a replacement, all with the score 0, or the

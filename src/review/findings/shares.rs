@@ -201,7 +201,7 @@ fn limiting_cap(
 ) -> String {
     for level in Level::ALL {
         let Some(domain) = cluster.domain_of(level, service) else { continue };
-        let cap = rules.cap(level);
+        let cap = cluster.caps(rules, level)(domain);
         let capacity = Ratio::whole(digits.count() as u64 * u64::from(cap));
         let is_full = cap < rules.replicas() && shares.domains(level)[domain] == capacity;
         if is_full {

@@ -102,7 +102,8 @@ impl Wording<'_> {
         }
         let services = advice.review.topology.services().iter();
         let added = services.filter(|service| self.cluster.find(service.address()).is_none());
-        Hint { remark: trial(added, self.cluster), ..Hint::from(text).with_prices(prices(advice)) }
+        let remark = trial(added, self.cluster, &instructions.options);
+        Hint { remark, ..Hint::from(text).with_prices(prices(advice)) }
     }
 
     fn instructions(self, advice: &Advice) -> Instructions {

@@ -116,11 +116,12 @@ fn places(counts: &BTreeMap<Option<&str>, usize>, new_level: Level, cluster: &To
     format!("{count} in each of {}", first_names(names))
 }
 
-/// The line below a hint with the options that add planned services to a cluster. `None` if there
-/// are no services, or if `--add` can't spell their locations.
+/// The line below a hint with the options that add planned services to a cluster, and the
+/// `other_options` of the hint. `None` if there are no services, or if `--add` can't spell their locations.
 pub(crate) fn trial<'a>(
     services: impl IntoIterator<Item = &'a Service>,
     cluster: &Topology,
+    other_options: &str,
 ) -> Option<String> {
     let services = services.into_iter().collect_vec();
     if services.is_empty() {
@@ -148,6 +149,9 @@ pub(crate) fn trial<'a>(
     for ((option, value), locations) in by_setting {
         let values = patterns(&locations)?.into_iter().map(|name| format!("{name}={value}"));
         options.push(repeated_option(option, values));
+    }
+    if !other_options.is_empty() {
+        options.push(other_options.to_owned());
     }
     Some(format!("to try it first: {}", options.join(" ")))
 }

@@ -167,11 +167,14 @@ impl Outlived<'_> {
         let plan = outlook.plan();
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
-        let changes = changes_as_options(way, rules, self.cluster);
+        let options = changed_options(way, rules, self.cluster);
+        let changes =
+            with_additions(way, self.cluster, (!options.is_empty()).then(|| options.clone()));
         let mut prices = risk_lines(outlook.warnings());
         prices.extend(load_change(current, outlook.report()));
         let text = format!("{changes}, with {}{removals}", plural(plan.moves(), "move"));
-        let remark = trial(way.additions().iter().flat_map(Addition::planned), self.cluster);
+        let remark =
+            trial(way.additions().iter().flat_map(Addition::planned), self.cluster, &options);
         Hint { remark, ..Hint::from(text).with_prices(prices) }
     }
 
@@ -195,16 +198,18 @@ impl Outlived<'_> {
     }
 }
 
-/// The new services of a way, and the options that differ from the current rules.
-fn changes_as_options(way: &Way, old: Rules, cluster: &Topology) -> String {
+/// The options of a way that differ from the current rules.
+fn changed_options(way: &Way, old: Rules, cluster: &Topology) -> String {
     let new = way.outlook().rules();
+    let named_caps = way.outlook().plan().at_most();
     // Each key of the JSON of the rules is the name of an option.
     let old_keys = json!(old);
     let new_keys = json!(new);
     let mut options = Vec::new();
     for (key, value) in new_keys.as_object().into_iter().flatten().rev() {
+        let has_other_named_caps = key == "at_most" && named_caps.clone().ne(cluster.at_most());
         // A way never changes the level, but its default depends on the minimum distance.
-        if key == "level" || old_keys.get(key) == Some(value) {
+        if key == "level" || (old_keys.get(key) == Some(value) && !has_other_named_caps) {
             continue;
         }
         let argument = match value {
@@ -212,15 +217,15 @@ fn changes_as_options(way: &Way, old: Rules, cluster: &Topology) -> String {
             Value::Object(caps) if caps.is_empty() && cluster.at_most().next().is_none() => {
                 format!("{}={}", Level::Site, new.replicas())
             }
-            Value::Object(_) => caps_text(new, cluster.at_most()),
+            Value::Object(_) => caps_text(new, named_caps.clone()),
             value => value.to_string(),
         };
         options.push(format!("--{} {argument}", key.replace('_', "-")));
     }
-    with_additions(way, cluster, (!options.is_empty()).then(|| options.join(" ")))
+    options.join(" ")
 }
 
-/// Like [`changes_as_options`], for readers who don't know the options.
+/// The changes of a way, for readers who don't know the options.
 fn changes_in_words(way: &Way, old: Rules, cluster: &Topology) -> String {
     let new = way.outlook().rules();
     let mut changes = Vec::new();
@@ -242,6 +247,11 @@ fn changes_in_words(way: &Way, old: Rules, cluster: &Topology) -> String {
                 Some(cap) => format!("at most {} of a base in a {level}", plural(cap, "replica")),
                 None => format!("any number of replicas of a base in a {level}"),
             });
+        }
+    }
+    for ((name, cap), (_, old_cap)) in way.outlook().plan().at_most().zip(cluster.at_most()) {
+        if cap != old_cap {
+            changes.push(format!("at most {} of a base in {name}", plural(cap.get(), "replica")));
         }
     }
     with_additions(way, cluster, changes)
