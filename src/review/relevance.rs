@@ -4,9 +4,23 @@
 
 use std::cmp::Reverse;
 
-use super::{Concern, Drawback, Relevance, Review};
+use super::{Advice, Concern, Drawback, Relevance, Review};
 
 impl Review {
+    /// A note that the reader of the verdict `Ok` doesn't expect, and that advice cures: the loss of
+    /// one domain harms bases, or weights have no effect.
+    #[must_use]
+    pub fn preventable_surprise(&self) -> Option<&Drawback> {
+        let is_curable =
+            |note: &Drawback| self.advice_against(note).is_some_and(Advice::is_advised);
+        let mut places: Vec<_> = (0..self.drawbacks.len()).collect();
+        places.retain(|&place| {
+            let note = &self.drawbacks[place];
+            !note.is_warning && note.relevance != Relevance::Minor && is_curable(note)
+        });
+        Some(&self.drawbacks[self.main_note(&places)?])
+    }
+
     /// Sets the relevance of the drawbacks, also in the advice against them.
     pub(super) fn ranked(mut self) -> Self {
         let shown = self.shown();

@@ -70,10 +70,10 @@ fn the_readme_shows_what_its_commands_print() {
 #[test]
 fn the_picture_of_the_readme_is_what_the_program_draws() {
     let folder = crate::program::folder_with_fixtures();
-    let command = "rebalance --services fixtures/services-12.conscience.json \
-        --mapping fixtures/mapping-12-slices.digits2.json --digits 2 --min-dist 3 \
-        --add par1.r04.h{01,02}.d{1,2} --svg growth.svg";
-    print_of(folder.path(), command);
+    let input = "--services fixtures/services-12.conscience.json --digits 2 --min-dist 3";
+    let growth = "--mapping first.json --add par1.r04.h{01,02}.d{1,2} --svg growth.svg";
+    print_of(folder.path(), &format!("bootstrap {input} -o first.json"));
+    print_of(folder.path(), &format!("rebalance {input} {growth}"));
     let drawn = fs::read_to_string(folder.path().join("growth.svg")).unwrap();
     if std::env::var_os("UPDATE_REPORTS").is_some() {
         fs::write(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/growth.svg"), &drawn).unwrap();

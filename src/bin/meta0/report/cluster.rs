@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use meta0::reports::BreachKind;
-use meta0::{CheckReport, Level, Plan, Topology};
+use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Topology};
 
 use crate::input::Placement;
 use crate::report::html::{Flow, LossEffects, Moved, Picture, Waves};
@@ -52,8 +52,7 @@ pub(crate) struct ClusterView<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Details<'a> {
     pub(super) plan: Option<&'a Plan>,
-    /// The finest level whose loads and moves `--all` shows.
-    pub(super) level: Level,
+    pub(super) options: &'a RebalanceOptions,
     pub(crate) tables: Tables,
 }
 
@@ -85,11 +84,11 @@ impl<'a> ClusterView<'a> {
 
     /// The paragraphs of the text: one table, or with `--all` every breach, move and load.
     pub(super) fn paragraphs(&self) -> Vec<String> {
-        let Some(Details { level, tables, .. }) = self.details else { return Vec::new() };
+        let Some(Details { options, tables, .. }) = self.details else { return Vec::new() };
         let mut paragraphs = match tables {
             Tables::None => Vec::new(),
             Tables::Short => vec![short_loads(self.checks())],
-            Tables::All => self.all_paragraphs(level),
+            Tables::All => self.all_paragraphs(options.get_rules().get_level()),
         };
 
         // Bars of full blocks alone need no legend.
@@ -116,6 +115,18 @@ impl<'a> ClusterView<'a> {
         paragraphs
     }
 
+    /// The check before a plan that empties services, with the bands that the plan aims at. Its
+    /// numbers are then the replicas that move.
+    fn start_with_planned_bands(&self) -> Option<CheckReport> {
+        let [Snapshot { placement: (mapping, topology), .. }] = self.earlier[..] else {
+            return None;
+        };
+        let Details { plan, options, .. } = self.details?;
+        let plan = plan.filter(|plan| plan.drained().next().is_some())?;
+        let options = CheckOptions::new(options.get_rules()).tolerance(options.get_tolerance());
+        Some(mapping.check(&plan.target(topology), &options))
+    }
+
     /// The sections of the page.
     pub(super) fn sections(&self) -> Vec<Section> {
         let mut pictures = Section::new(
@@ -125,7 +136,10 @@ impl<'a> ClusterView<'a> {
              means 2 too few.",
         );
         let mut effects = Vec::new();
+        let mut start = self.start_with_planned_bands();
         for &Snapshot { caption, check, placement } in self.earlier.iter().chain([&self.latest]) {
+            let start = start.take();
+            let check = start.as_ref().unwrap_or(check);
             let effect = LossEffects::new(placement);
             pictures.pictures.push(Picture::new(caption, check, &effect));
             effects.push(effect);
@@ -154,7 +168,7 @@ impl<'a> ClusterView<'a> {
         }
         let checks = self.checks();
         let level = distinct_levels(checks.state)
-            .find(|&level| level <= details.level)
+            .find(|&level| level <= details.options.get_rules().get_level())
             .unwrap_or(Level::Volume);
         Some(Moves { plan, level, pairs: move_pairs(plan, checks.topology, level) })
     }

@@ -1,7 +1,7 @@
 //! The first lines of an assessment: the verdict with the fact that matters most, and the plan.
 
 use meta0::Plan;
-use meta0::review::{self, Concern, Relevance};
+use meta0::review::{self, Concern};
 
 use super::Assessment;
 use crate::notes::plan::first_line_text;
@@ -31,9 +31,9 @@ impl Assessment<'_> {
     /// The first lines: the verdict with the fact that matters most, and the plan with its proof.
     pub(super) fn head(&self, findings: &[Note]) -> Head {
         let verdict = self.verdict;
-        if let Some(loss) = self.preventable_data_loss() {
-            let headline = format!("{} {}", verdict.with_but(), escaped(loss.fact()));
-            return Head { headline, detail: Some(CLEAN.to_owned()) };
+        if let Some(caveat) = self.caveat(findings) {
+            let headline = format!("{} {caveat}", verdict.with_but());
+            return Head { headline, detail: self.plan_line().or_else(|| Some(CLEAN.to_owned())) };
         }
         if let Some(worst) = findings.first()
             && worst.is_warning()
@@ -46,12 +46,6 @@ impl Assessment<'_> {
                 headline: format!("{verdict}{colon} {warning}"),
                 detail: self.plan_line(),
             };
-        }
-        if verdict.is_plain_ok()
-            && let Some(caveat) = self.caveat()
-        {
-            let headline = format!("{verdict}: every base is valid, but {caveat}");
-            return Head { headline, detail: self.plan_line() };
         }
         match self.plan() {
             Some(plan) => self.plan_head(plan),
@@ -68,16 +62,24 @@ impl Assessment<'_> {
         concerns.any(|concern| concern.is_grave() && concern.name() == warning.about)
     }
 
-    /// What the reader of a plain `OK` wouldn't expect.
-    fn caveat(&self) -> Option<String> {
+    /// What turns a plain `OK` into `OK, BUT`, although it is no warning: the user can cure it.
+    pub(super) fn caveat(&self, findings: &[Note]) -> Option<String> {
+        if !self.verdict.is_plain_ok() {
+            return None;
+        }
+        if let Some(loss) = self.review.preventable_data_loss() {
+            return Some(escaped(loss.fact()));
+        }
+        // A mistake in the input takes the first line, since it may be the cause of the rest.
+        if !self.warnings.is_empty() || findings.iter().any(Note::is_warning) {
+            return None;
+        }
         let unmatched = self.drains().unmatched;
         if !unmatched.is_empty() {
             let names = first_n(2, unmatched.iter());
             return Some(format!("the drain of {names} matches no service"));
         }
-        let main =
-            self.review.drawbacks.iter().find(|drawback| drawback.relevance == Relevance::Main)?;
-        Some(escaped(main.fact()))
+        Some(escaped(self.review.preventable_surprise()?.fact()))
     }
 
     /// The head of a report without a plan: the worst problem, after its cause if both fit.

@@ -119,15 +119,10 @@ impl<'a> Assessment<'a> {
         self.subject.checks_since(self.before)
     }
 
-    /// The loss that keeps a mapping without problems from a plain `OK`.
-    fn preventable_data_loss(&self) -> Option<&'a Drawback> {
-        if self.verdict.is_plain_ok() { self.review.preventable_data_loss() } else { None }
-    }
-
     /// The report. With `all`, its text has all findings and tables.
     pub(crate) fn report(&self, all: bool) -> Report<'a> {
         let findings = self.findings();
-        let has_but = self.preventable_data_loss().is_some();
+        let has_but = self.caveat(&findings).is_some();
         let verdict = if has_but { self.verdict.with_but() } else { self.verdict };
         let mut report = Report::new(self.command, verdict, self.head(&findings).into_text());
         let facts = Facts {
@@ -143,7 +138,7 @@ impl<'a> Assessment<'a> {
         report.cluster = Some(ClusterView {
             earlier: self.before.into_iter().collect(),
             latest: self.subject,
-            details: Some(Details { plan: self.plan(), level: self.rules().get_level(), tables }),
+            details: Some(Details { plan: self.plan(), options: &self.review.options, tables }),
         });
         report.notes(findings).warnings(self.warnings).detail(Detail::by_option(all))
     }

@@ -250,6 +250,18 @@ impl<'a> SvgFile<'a> {
         file
     }
 
+    /// The style of the page's pictures with plain colours, since only browsers know CSS variables.
+    fn style() -> String {
+        let mut style = include_str!("templates/picture.css").to_owned();
+        // The light colours come first, and leave no variable for the dark ones.
+        for declaration in include_str!("templates/palette.css").split(';') {
+            if let Some((name, colour)) = declaration.trim().split_once(": ") {
+                style = style.replace(&format!("var({name})"), colour);
+            }
+        }
+        style
+    }
+
     fn add_line(&mut self, class: &'static str, text: &str) {
         self.height += LINE_HEIGHT;
         self.lines.push(Line { class, y: self.height - 4, text: text.to_owned() });

@@ -82,11 +82,11 @@ impl Shape {
         depth: usize,
         origin: Position,
     ) -> Self {
-        let Block { content, width, height, .. } = *block;
+        let Block { width, height, .. } = *block;
         let position = block.position_from(origin);
         let Position { x, y } = position;
 
-        let mut lines = lines(content, scale, depth, width);
+        let mut lines = lines(block, scale, depth, width);
         for line in &mut lines {
             line.x += x;
             line.y += y;
@@ -97,7 +97,7 @@ impl Shape {
             .map(|part| Self::new(part, effects, scale, depth + 1, position))
             .collect();
         let class = css_class(block, effects, depth);
-        Self { class, title: title(content, effects), x, y, width, height, lines, parts }
+        Self { class, title: title(block, effects), x, y, width, height, lines, parts }
     }
 }
 
@@ -117,15 +117,23 @@ fn css_class(block: &Block<'_>, effects: &LossEffects, depth: usize) -> String {
 const MARGIN: u32 = 6;
 
 /// The text of a block, with positions from its upper left corner.
-fn lines(content: Content<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
+fn lines(block: &Block<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
     let heading = |text: &str| Line { class: "name", x: MARGIN, y: 19, text: text.to_owned() };
-    match content {
+    match block.content {
         Content::Service(load) => service_lines(load, scale.cells, width),
         // At this depth, the scale has no room for a name.
         _ if scale.name_height(depth) == 0 => Vec::new(),
-        Content::Domain(domain) => domain_lines(domain, scale, depth, width),
+        Content::Domain(domain) => domain_lines(domain, running_load(block), scale, depth, width),
         Content::Cluster => vec![heading("services")],
         Content::Unknown => vec![heading("not in the list")],
+    }
+}
+
+/// The replicas on the services of a block that are up. Those of drained services have to move too.
+fn running_load(block: &Block<'_>) -> u64 {
+    match block.content {
+        Content::Service(load) if load.is_up() => load.load(),
+        _ => block.parts.iter().map(running_load).sum(),
     }
 }
 
@@ -168,7 +176,13 @@ fn service_name(address: &str) -> String {
 }
 
 /// The name of a domain, and its load if the block is wide enough.
-fn domain_lines(domain: &DomainLoad, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
+fn domain_lines(
+    domain: &DomainLoad,
+    load: u64,
+    scale: Scale,
+    depth: usize,
+    width: u32,
+) -> Vec<Line> {
     // The blocks around an inner domain show the beginning of its name.
     let full_name = domain.name();
     let name =
@@ -179,7 +193,7 @@ fn domain_lines(domain: &DomainLoad, scale: Scale, depth: usize, width: u32) -> 
 
     let mut lines = vec![Line { class, x: MARGIN, y, text: clipped(name, max_letters) }];
     if width > 100 {
-        let text = load_label(domain.load(), domain.band());
+        let text = load_label(load, domain.band());
         lines.push(Line { class: "soft end", x: width - MARGIN, y, text });
     }
     lines
@@ -219,9 +233,10 @@ pub(crate) fn colour(load: &ServiceLoad) -> &'static str {
 }
 
 /// The tooltip of a block: its load, and the effect of its loss.
-fn title(content: Content<'_>, effects: &LossEffects) -> String {
+fn title(block: &Block<'_>, effects: &LossEffects) -> String {
+    let content = block.content;
     let title = match content {
-        Content::Domain(domain) => domain_title(domain),
+        Content::Domain(domain) => domain_title(domain, running_load(block)),
         Content::Service(load) => service_title(load),
         Content::Cluster => return "all services".to_owned(),
         Content::Unknown => return "services that are not in the list".to_owned(),
@@ -234,12 +249,12 @@ fn title(content: Content<'_>, effects: &LossEffects) -> String {
     format!("{title}. {}", loss_text(effect))
 }
 
-fn domain_title(domain: &DomainLoad) -> String {
-    let holds = holds_text(domain.load(), "replica", domain.band());
+fn domain_title(domain: &DomainLoad, load: u64) -> String {
+    let holds = holds_text(load, "replica", domain.band());
     let title = format!("{} {} {holds}", domain.level(), domain.name());
-    match domain.unavailable() {
+    match domain.load() + domain.unavailable() - load {
         0 => title,
-        replicas => format!("{title}; {replicas} more on unavailable services"),
+        replicas => format!("{title}; {replicas} more on services that are down"),
     }
 }
 
