@@ -1,5 +1,6 @@
 //! Queries on a list of services, and the mistakes in its locations.
 
+pub(crate) mod added;
 pub(crate) mod locations;
 pub(crate) mod planned;
 pub(crate) mod topology;

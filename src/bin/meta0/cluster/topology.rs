@@ -6,6 +6,8 @@ use std::iter;
 use meta0::parts::ServiceIndex;
 use meta0::{Level, Location, Service, Topology};
 
+use crate::text::words::has_sites_without_racks;
+
 /// The service with this address or ID.
 pub(crate) fn find_service<'a>(cluster: &'a Topology, name: &str) -> Option<&'a Service> {
     cluster.service(cluster.find(name)?)
@@ -39,11 +41,6 @@ pub(crate) fn has_level(cluster: &Topology, level: Level) -> bool {
 pub(crate) fn named_levels(cluster: &Topology) -> impl Iterator<Item = Level> {
     let levels = Level::ALL.into_iter().filter(|&level| has_level(cluster, level));
     levels.filter(|&level| level != Level::Rack || !has_sites_without_racks(cluster))
-}
-
-pub(crate) fn has_sites_without_racks(cluster: &Topology) -> bool {
-    let mut racks = cluster.services().iter().map(|service| service.location().token(Level::Rack));
-    racks.all(|rack| rack == Some(Location::ONLY_RACK))
 }
 
 /// The coarsest level that has a domain with this name.

@@ -1,5 +1,4 @@
 //! The notes that reports have about the services and about a plan.
 
-pub(crate) mod added;
 pub(crate) mod plan;
 pub(crate) mod services;

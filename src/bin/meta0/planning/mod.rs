@@ -16,11 +16,11 @@ pub(crate) use self::files::{
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::{InputArgs, PlanArgs, Unknown, reject};
+use crate::cluster::added::added_and_drained;
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::live::running::run_note;
 use crate::live::unix_time;
-use crate::notes::added::added_and_drained;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
 use crate::report::{Assessment, Verdict};

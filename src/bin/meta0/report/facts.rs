@@ -6,7 +6,7 @@ use meta0::reports::BreachKind;
 use meta0::review::Review;
 
 use crate::args::RuleArgs;
-use crate::notes::added::added_text;
+use crate::cluster::added::added_text;
 use crate::report::copies::Copies;
 use crate::report::price::highest_load;
 use crate::report::sentences::{kept_data, rules_lines, survived_losses, weights_text};

@@ -114,9 +114,10 @@ impl Report<'_> {
         Self { detail, ..self }
     }
 
-    /// For `--strict`: only a plain `OK` has exit status 0. Call this after the last note is added.
+    /// For `--strict`: a warning or a problem gives exit status 1. Call this after the last note is added.
     pub(crate) fn strict(mut self) -> Self {
-        if !self.verdict().is_plain_ok() {
+        let is_serious = |note: &Note| note.severity != Severity::Note;
+        if !self.verdict.is_named_ok() || self.notes.iter().any(is_serious) {
             self.verdict = self.verdict.failing();
         }
         self
@@ -127,10 +128,10 @@ impl Report<'_> {
         if !self.verdict.is_plain_ok() {
             return None;
         }
-        self.notes.iter().find(|note| note.severity != Severity::Note)
+        self.notes.iter().find(|note| note.role == Role::Finding && note.severity != Severity::Note)
     }
 
-    /// The verdict, which is never a plain `OK` above a problem or a warning.
+    /// The verdict, which is no plain `OK` if there is an objection.
     fn verdict(&self) -> Verdict {
         if self.objection().is_some() { self.verdict.with_but() } else { self.verdict }
     }

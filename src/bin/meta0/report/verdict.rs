@@ -100,6 +100,11 @@ impl Verdict {
         self.finding == Self::OK.finding
     }
 
+    /// Whether the JSON has the `verdict` `ok`, whatever the first word is.
+    pub(crate) fn is_named_ok(self) -> bool {
+        self.name == Self::OK.name
+    }
+
     /// The first word `OK, BUT`, with the same `verdict` and exit status.
     pub(crate) const fn with_but(self) -> Self {
         Self { ok: self.ok, name: self.name, status: self.status, ..Self::OK_BUT }

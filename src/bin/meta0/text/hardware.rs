@@ -7,8 +7,9 @@ use itertools::Itertools;
 use meta0::reports::Addition;
 use meta0::{Level, Location, Service, Topology};
 
-use crate::cluster::topology::has_sites_without_racks;
-use crate::text::words::{first_names, grouped, natural_key, plural, repeated_option};
+use crate::text::words::{
+    first_names, grouped, has_sites_without_racks, natural_key, plural, repeated_option,
+};
 
 /// What to buy, and where: `6 hosts with 3 volumes each, one in each rack`.
 pub(crate) fn purchase(additions: &[Addition], cluster: &Topology) -> String {

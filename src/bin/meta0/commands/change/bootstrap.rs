@@ -6,10 +6,10 @@ use meta0::review::Wish;
 
 use crate::args::no_effect::ignored_note;
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
+use crate::cluster::added::added_and_drained;
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::live::Namespace;
-use crate::notes::added::added_and_drained;
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
 use crate::report::{Assessment, Snapshot, Verdict};

@@ -127,7 +127,7 @@ fn not_verified(error: &VerifyError, list_notes: &[Note]) -> Failure {
                 Hint::from("if the plan was made without one of these columns, remove it")
                     .with_remark(&note.text)
             });
-            failure.hint("use the locations that the plan was made for").hints(hints)
+            failure.hints(hints.chain(["use the locations that the plan was made for".into()]))
         }
         _ => failure,
     }

@@ -14,11 +14,11 @@ use meta0::{Level, PrefixMapping};
 use serde::Serialize;
 
 use crate::args::{Dead, Locations, PageArgs, ReportArgs};
+use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
 use crate::failure::advice::KEEP_OPTIONS;
 use crate::input::Cluster;
-use crate::notes::added::added_text;
 use crate::notes::plan::{first_line_text, plain_note};
 use crate::report::{Cell, Fact, Miniature, Report, Section, Snapshot, Table, Verdict};
 use crate::text::note::Note;

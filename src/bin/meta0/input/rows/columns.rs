@@ -19,6 +19,10 @@ const DITTO_MARKS: [&str; 14] = [
     "\"", "”", "“", "„", "〃", "''", "-\"-", "^", "↑", "ditto", "dito", "idem", "same", "as above",
 ];
 
+/// Among IP addresses, these words stand for a service that has none.
+const VACANCIES: [&str; 8] =
+    ["spare", "reserved", "free", "new", "unused", "offline", "removed", "retired"];
+
 /// More than a message shows of a name.
 const MAX_LABEL_BYTES: usize = 256;
 
@@ -333,11 +337,11 @@ impl<'s> Columns<'s> {
         let is_word =
             !stated.contains(|letter: char| letter.is_ascii_digit() || ".:".contains(letter));
         let port = self.cell(row, Meaning::Port);
-        let has_port = port.and_then(address::port).is_some();
+        let is_name = port.and_then(address::port).is_some() && !is_one_of(host, &VACANCIES);
         if !is_host(host)
             || stated_port.is_some_and(|port| port.parse::<u16>().is_err())
             || (is_word && row.filled().any(|cell| Meaning::of(cell) == Some(Meaning::Address)))
-            || (is_word && self.has_full_hosts && !has_port && host != "localhost")
+            || (is_word && self.has_full_hosts && !is_name && host != "localhost")
         {
             return Err(self.no_address(row, stated));
         }

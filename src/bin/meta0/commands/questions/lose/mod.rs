@@ -22,7 +22,7 @@ use crate::report::{
     ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section, Snapshot, Verdict,
     Worst, advice_against, outlive_hint, survived_losses,
 };
-use crate::text::note::{Hint, Note};
+use crate::text::note::{Hint, Note, Role};
 use crate::text::selection::Detail;
 use crate::text::words::{agree, first_names, fitting, if_any, plural};
 
@@ -230,7 +230,8 @@ impl LoseArgs {
                 let note = Note::new("repair", format!("without {names}, no repair is possible"))
                     .because(refusal.to_string());
                 let shown = if do_all_work { 2 } else { 1 };
-                report.notes.push(note.hints(hints).with_best_hints(shown).problem());
+                let note = note.hints(hints).with_best_hints(shown).problem();
+                report.notes.push(Note { role: Role::FollowUp, ..note });
                 let json = Json { loss: Some(loss), ..Json::default() };
                 report.publish(&json, self.report.format, &self.page)
             }

@@ -11,7 +11,7 @@ use crate::report::{
     Assessment, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Snapshot, Tables, Verdict,
     survived_losses,
 };
-use crate::text::note::{Note, Severity};
+use crate::text::note::{Note, Role, Severity};
 use crate::text::words::repeated_option;
 
 impl LoseArgs {
@@ -70,7 +70,8 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: Str
     let mut repair_report = repair.report(all);
     let mut command = Some(command);
     for note in repair_report.notes {
-        let mut note = Note { text: format!("with the repair, {}", note.text), ..note };
+        let mut note =
+            Note { text: format!("with the repair, {}", note.text), role: Role::FollowUp, ..note };
         let is_serious = note.severity != Severity::Note;
         if let Some(command) = command.take_if(|_| is_serious) {
             note.hints.insert(0, command.into());
@@ -89,10 +90,10 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: Str
     }
 
     if all {
-        // The loss has its own lines about what the cluster survives, and about the traffic.
+        // The loss has its own lines for these.
         repair_report
             .facts
-            .retain(|fact| !["survives", "  before", "traffic"].contains(&fact.title()));
+            .retain(|fact| !["added", "survives", "  before", "traffic"].contains(&fact.title()));
         report.facts.extend(repair_report.facts.into_iter().map(|fact| fact.only(Medium::Text)));
     }
     if let (Some(lost), Some(repaired)) = (&mut report.cluster, repair_report.cluster) {
