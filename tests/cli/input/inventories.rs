@@ -81,6 +81,11 @@ fn usual_names_of_columns_make_the_address_and_the_location() {
         ),
         ("dc,host,port\ns,h.example.org,1", "", "h.example.org:1", "s.all.h-example-org.1"),
         ("address,location,host\na:1,,h", "", "a:1", "h.1"),
+        ("site,rack,ip,port\ns,r,10.0.0.1,1", "", "10.0.0.1:1", "s.r.10-0-0-1.1"),
+        ("dc,rack,address\ns,r,a:1", "--location-from-address", "a:1", "s.r.a.1"),
+        ("ip,port,host\n10.0.0.1,1,a\nzeus,1,b", "", "zeus:1", "b.1"),
+        ("tag,address,host\n#X1,a:1,a\n#X2,b:1,b", "", "b:1", "b.1"),
+        ("address,host,note\na:1,a,\"moved\nwas 10.0.0.8, 10.0.0.9\"\nb:1,b,", "", "b:1", "b.1"),
         // Synonyms replace nothing.
         ("address,ipv4,location,dc,server\na:1,10.0.0.1,h.d,s,i", "", "a:1", "h.d"),
         ("address,site,dc,rack,host\na:1,s,t,r,h", "", "a:1", "s.r.h.1"),
@@ -93,17 +98,25 @@ fn usual_names_of_columns_make_the_address_and_the_location() {
 
 #[test]
 fn an_ignored_column_is_a_warning_if_it_may_matter() {
-    for (name, first, second, severity) in [
-        ("Zone", "z1", "z2", "warning"),
-        ("Zone", "z1", "z1", "note"),
-        ("dc", "east", "west", "note"),
-        ("status", "active", "offline", "warning"),
-        ("status", "active", "Active", "note"),
-        ("role", "meta1", "rawx", "warning"),
-        ("model", "x", "y", "note"),
+    let services = ["a:1,east.r.a.d", "b:1,east.r.b.d", "c:1,west.r.c.d", "d:1,west.r.d.d"];
+    for (name, values, severity) in [
+        ("Zone", "z1 z2 z1 z2", "warning"),
+        ("Zone", "z1 z1 z1 z2", "warning"),
+        ("Zone", "z1 z1 z1 z1", "note"),
+        ("City", "Metz Metz Brest Brest", "note"),
+        ("Chassis Serial", "k l m n", "note"),
+        ("Rack Slot", "1 2 1 2", "note"),
+        ("status", "active active active offline", "warning"),
+        ("status", "active active Active Active", "note"),
+        ("Available", "1 1 0 1", "warning"),
+        ("Available GB", "1 20 0 300", "note"),
+        ("Retired", "- - - 2020-01-01", "warning"),
+        ("role", "meta1 meta1 meta1 rawx", "warning"),
+        ("model", "x y x y", "note"),
     ] {
-        let list =
-            format!("address,location,{name}\na:1,east.r.a.d,{first}\nb:1,west.r.b.d,{second}");
+        let mut rows =
+            services.iter().zip(values.split(' ')).map(|(row, value)| format!("{row},{value}"));
+        let list = format!("address,location,{name}\n{}", rows.join("\n"));
         assert_eq!(severities(&report_of(&list, ""), name), [severity], "{list}");
     }
     let own = "Addr,Volume,Location,Score,Locked,tb\na:1,/srv,h.d,9,False,4";
@@ -126,11 +139,15 @@ fn the_whole_column_decides_what_a_number_means() {
         ["0.96", "1.920"],
         ["1.500", "3"],
         ["1.819", "3.638"],
+        ["960 GB", "1.92 TB"],
+        ["960Go", "1,92 To"],
+        ["512 GiB", "1 TiB"],
     ] {
         assert!(mapping(sizes) == wanted, "{sizes:?}");
     }
     assert_rejected(list(["960", "1.920"]), "--weight-from gb", "1.92 or 1920");
     assert_rejected("address;host;max_load\na:1;a;5.000", "", "5 or 5000");
+    assert_rejected(list(["960", "1.92 TB"]), "--weight-from gb", "in one unit");
     // Nothing reads the column.
     report_of(&list(["960", "1.920"]), "");
 }
@@ -145,7 +162,7 @@ fn a_rejection_names_its_cause() {
         ("location,address\na:1,h.d", "in another column"),
         ("host,address\na,a:6110\nb,b:61", "line 3 looks truncated"),
         ("host,address\na,a:1\nb,a:1", r#"line 3 repeats the address "a:1" of line 2"#),
-        ("Name,Location,Rack,address\na,,r,a:1", r#"rename it to host: "Name""#),
+        (TABLE.split_once("| b |").unwrap().0, "copy the whole table"),
         ("address,tcp,host\n10.0.0.1,1,a\n10.0.0.1,2,a", "in a column named port"),
         ("host,port,mgmt\na,1,10.0.0.1", r#"rename the column "mgmt" to address"#),
         ("host,Type,address\na,X200,a:1", "such as a model, rename it"),
@@ -208,8 +225,30 @@ fn every_command_shows_the_findings_of_its_list() {
 
 #[test]
 fn a_refusal_names_the_ignored_column_that_may_be_its_cause() {
-    let list = "address,host,zone\n10.0.0.1:6111,h1,a\n10.0.0.2:6111,h2,b\n10.0.0.3:6111,h3,c\n";
+    let list = "address,host,zone\n10.0.0.1:6111,h1,a\n10.0.0.2:6111,h2,b\n10.0.0.3:6111,h3,b\n";
     let mut command = meta0("bootstrap --services - --digits 0 --at-most site=1");
     let error = complaint(command.write_stdin(list), 1);
     assert!(error.contains("warning: the column \"zone\" is ignored"), "{error}");
+}
+
+#[test]
+fn the_summary_names_the_columns_and_the_unit() {
+    let list = "address,host,size,model\na:1,a,500 GB,x\nb:1,b,2 TB,y\n";
+    let mut command =
+        meta0("bootstrap --services - --digits 1 --replicas 1 --level cluster --weight-from size");
+    let text = answer(command.write_stdin(list), 0);
+    let line = |title| text.lines().find(|line| line.starts_with(title)).unwrap_or_default();
+    assert!(line("weights").contains("0.5 to 2") && line("weights").ends_with("TB"), "{text}");
+    assert!(line("columns").contains("model") && text.matches("model").count() == 1, "{text}");
+}
+
+#[test]
+fn an_address_that_is_no_service_is_only_a_note() {
+    let pasted = format!(
+        "$ ssh 10.0.0.9 openio cluster list meta1\n{TABLE}Connection to 10.0.0.9 closed.\n"
+    );
+    let with_meta0 = "address,host,meta0\na:1,a,10.0.0.1:6000\nb:1,b,\nc:1,c,\n";
+    for list in [&pasted, with_meta0] {
+        assert_eq!(severities(&report_of(list, ""), "skipped"), ["note"], "{list}");
+    }
 }

@@ -271,7 +271,6 @@ fn rows_that_are_in_doubt_are_rejected() {
         ("address,location,rack\na:1,r1.h.d,r2\n", r#"contradicts its rack "r2""#),
         ("address,port,location\na:1,2,h.d\n", "line 2 has the address \"a:1\", which contradicts"),
         ("address,rack,host\na:1,r.1,h\n", "line 2 has a dot in the rack"),
-        ("address,site,rack\na:1,s,r\n", "no column host"),
         ("address,rack,host\na:1,r,h\nb:1,,i\n", "line 3 has no rack"),
         ("ip,location\n10.0.0.1,h.d\n", "line 2 has no port"),
         ("ip,port,location\na,61100000,h.d\n", "line 2 has the port"),

@@ -1,5 +1,6 @@
 //! The commands that answer questions.
 
+mod assumptions;
 mod compare_outlive;
 mod explain;
 mod lose;

@@ -103,7 +103,8 @@ fn a_bootstrap_keeps_within_the_caps() {
     let output = run("bootstrap", "--at-most site=1 -o none.json", 1);
     let text = String::from_utf8(output.stderr).unwrap();
     assert!(text.starts_with("error: "), "{text}");
-    let (safe, looser) = text.split_once("hint: --at-most site=2 gives a plan\n").expect(&text);
+    let (safe, looser) =
+        text.split_once("hint: --at-most site=2,host=1 gives a plan\n").expect(&text);
     assert!(
         safe.contains("hint: add 1 site with 3 hosts, 1 volume per host\n")
             && looser.starts_with("    less safe: "),

@@ -50,9 +50,8 @@ impl Cluster {
         let hints = findings.filter_map(|note| note["hint"].as_str()).flat_map(split_hints);
         let mut followed = Vec::new();
         for hint in hints.filter(|hint| bought_services(hint) > 0) {
-            let words = hint.split(' ').map(|word| word.trim_end_matches([',', ';']));
-            let pairs = words.tuple_windows().filter(|(word, _)| word.starts_with("--"));
-            let options = pairs.map(|(option, value)| format!("{option} {value}")).join(" ");
+            let (_, line) = hint.split_once("to try it first: ").unwrap();
+            let options = first_line(line).to_owned();
             let is_question = command.starts_with("outlive");
             let plan = run(if is_question { "rebalance" } else { command }, &options);
             assert!(plan["error"].is_null(), "{command} {}: {hint}\n{plan}", self.input);
@@ -86,8 +85,12 @@ fn bought_services(hint: &str) -> usize {
     services
 }
 
+/// The highest load for a weight, in fixed point.
 fn highest_load(services: &[Value]) -> u64 {
-    services.iter().map(|service| service["load"].as_u64().unwrap()).max().unwrap()
+    let for_weight = |service: &Value| {
+        (service["load"].as_u64().unwrap() << 32) / service["weight"].as_u64().unwrap_or(1)
+    };
+    services.iter().map(for_weight).max().unwrap()
 }
 
 /// The different kinds of hosts, each as the weights of its volumes.
@@ -100,7 +103,20 @@ fn kinds_of_hosts(services: &[Value]) -> Vec<Vec<Option<u64>>> {
     hosts.into_values().map(|weights| weights.into_iter().sorted().collect()).unique().collect()
 }
 
-/// Equal hosts in sites and racks of unequal sizes.
+/// Whether the new hosts in old racks have the largest disks of their sites.
+fn are_like_the_largest(new: &[Value], old: &[Value]) -> bool {
+    let largest = |services: &[Value], start: &str| {
+        let within = services
+            .iter()
+            .filter(|service| service["location"].as_str().unwrap().starts_with(start));
+        within.map(|service| service["weight"].as_u64()).max()
+    };
+    ["s0.r", "s1.r", "s2.r"]
+        .into_iter()
+        .all(|start| largest(new, start).is_none() || largest(new, start) == largest(old, start))
+}
+
+/// Hosts in sites and racks of unequal sizes.
 fn draw_hosts(rng: &mut StdRng) -> Vec<String> {
     let mut hosts = Vec::new();
     for site in 0..rng.random_range(1..=3) {
@@ -113,7 +129,7 @@ fn draw_hosts(rng: &mut StdRng) -> Vec<String> {
     hosts
 }
 
-const RULES: [&str; 8] = [
+const RULES: [&str; 11] = [
     "",
     "--min-dist 2",
     "--min-dist 3",
@@ -122,6 +138,9 @@ const RULES: [&str; 8] = [
     "--at-most site=2,rack=1",
     "--at-most s0=1,site=2",
     "--at-most site=2 --level cluster --weight *.d0=3.64",
+    "--min-dist 2 --level cluster --at-most s0=2,s1=1",
+    "--min-dist 2 --level cluster --at-most s0=2,s1=1 --weight s0.r0=4",
+    "--min-dist 2 --level cluster --at-most site=1 --weight *.h0=8",
 ];
 
 #[test]
@@ -146,7 +165,9 @@ fn advised_hosts_are_like_the_old_hosts_and_get_a_usual_load() {
             for Followed { hint, old, new } in cluster.follow(command) {
                 let case = format!("seed {seed}: {command} {rules}: {hint}\n{hosts:?}");
                 assert_eq!(new.len(), bought_services(&hint), "{case}");
-                assert_eq!(kinds_of_hosts(&new), kinds_of_hosts(&old), "{case}");
+                let old_kinds = kinds_of_hosts(&old);
+                assert!(kinds_of_hosts(&new).iter().all(|kind| old_kinds.contains(kind)), "{case}");
+                assert!(are_like_the_largest(&new, &old), "{case}");
                 assert!(2 * highest_load(&new) <= 3 * highest_load(&old), "{case}");
                 followed += 1;
             }
@@ -191,8 +212,9 @@ fn a_successor_has_the_size_of_the_lost_site_or_of_the_smallest_other_site() {
 
 #[test]
 fn a_successor_of_mixed_hosts_has_those_with_most_of_the_weight() {
-    let cluster = three_sites("--level cluster --weight a.r1.h1=8");
+    let cluster = three_sites("--level cluster --weight a.r1.h1=8 --weight a.r2=3");
     let Followed { new, .. } = cluster.follow("rebalance --down a").remove(0);
     assert_eq!(kinds_of_hosts(&new), [[Some(8); 3]]);
-    assert_eq!(new.len(), 12);
+    // The site had the weight 45.
+    assert_eq!(new.len(), 6);
 }
