@@ -11,7 +11,7 @@ use super::inspection::{Findings, UnknownName};
 use super::load::{DomainLoad, ServiceLoad};
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::placement::{Band, Shares, Unsatisfiable};
-use crate::util::{Brief, debug_struct, each_brief, map_of, plural, serialize_object};
+use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 
 /// The result of [`PrefixMapping::check`](crate::PrefixMapping::check).
 ///
@@ -267,10 +267,10 @@ impl CheckReport {
     pub fn summary(&self) -> CheckSummary {
         CheckSummary {
             clean: self.is_clean(),
-            breaches: map_of(BreachKind::ALL.map(|kind| (kind, self.count(kind)))),
+            breaches: BTreeMap::from(BreachKind::ALL.map(|kind| (kind, self.count(kind)))),
             outside_band: self.outside_band(),
             domains_outside_band: self.domains_outside_band(),
-            tolerated: map_of(Level::ALL.map(|level| (level, self.tolerated(level)))),
+            tolerated: BTreeMap::from(Level::ALL.map(|level| (level, self.tolerated(level)))),
         }
     }
 
@@ -359,7 +359,7 @@ fn load_domains(
 impl Serialize for CheckReport {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let summary = self.summary();
-        let mut examples = map_of(BreachKind::ALL.map(|kind| (kind, self.examples(kind))));
+        let mut examples = BTreeMap::from(BreachKind::ALL.map(|kind| (kind, self.examples(kind))));
         examples.retain(|_, breaches| !breaches.is_empty());
         let domains = Level::ALL.map(|level| (level, self.domain_loads(level)));
         serialize_object!(serializer, {
@@ -370,7 +370,7 @@ impl Serialize for CheckReport {
             domains_outside_band: summary.domains_outside_band,
             tolerated: summary.tolerated,
             services: self.loads(),
-            domains: map_of(domains),
+            domains: BTreeMap::from(domains),
         })
     }
 }

@@ -34,7 +34,7 @@ use super::exposure::{Exposure, SharedBase, Units};
 use super::{DomainsLost, Harm};
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::util::{Lists, Shown, Unit, sort_by_key};
+use crate::util::{Lists, Shown, Unit};
 
 /// The rounds in which services can restart while every base keeps its quorum.
 ///
@@ -344,7 +344,7 @@ fn largest_clique(exposure: &Exposure, units: &[Unit]) -> usize {
         ours <= spare && theirs <= spare && ours + theirs > spare
     });
     let mut seeds = units.to_vec();
-    sort_by_key(&mut seeds, |&unit| CliqueRank::of(&conflicts, unit));
+    seeds.sort_by_key(|&unit| CliqueRank::of(&conflicts, unit));
     seeds.truncate(SEEDS);
     seeds.into_iter().map(|seed| grow_clique(&conflicts, units, seed)).max().unwrap_or(0)
 }

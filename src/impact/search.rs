@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 use super::bound::{Gain, ONE_BASE, Pairs};
 use super::exposure::{Exposure, UnitReplicas};
 use super::ranking::{Ranking, UnitsLost};
-use crate::util::{Unit, sort_by_key};
+use crate::util::Unit;
 
 /// The default limit of the search. A step is a visit to a unit, or to one unit of a base.
 pub(super) const DEFAULT_STEPS: u64 = 400_000_000;
@@ -49,7 +49,7 @@ fn harmful_loss(exposure: &Exposure, count: usize) -> Option<Vec<Unit>> {
     let mut largest = Vec::new();
     for base in 0..exposure.bases() {
         exposure.units_of(base).clone_into(&mut largest);
-        sort_by_key(&mut largest, |holding| Reverse(holding.replicas));
+        largest.sort_by_key(|holding| Reverse(holding.replicas));
         largest.truncate(count);
         let lost: u16 = largest.iter().map(|holding| holding.replicas).sum();
         if lost > exposure.spare(base) {

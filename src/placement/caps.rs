@@ -8,7 +8,6 @@ use std::ops::Range;
 
 use super::share::{NO_CAP, Shares};
 use crate::cluster::{CapRule, Level, Rules, Topology};
-use crate::util::sort_by_key;
 
 /// The caps that one rule sets at one level.
 #[derive(Debug, Clone)]
@@ -95,7 +94,7 @@ impl DomainCaps {
                 exclusive.extend(domains.filter(|tile| tile.most == 1));
             }
         }
-        sort_by_key(&mut exclusive, |tile| tile.places.start);
+        exclusive.sort_by_key(|tile| tile.places.start);
         exclusive
     }
 }

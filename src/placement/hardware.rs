@@ -12,7 +12,6 @@ use super::room::Room;
 use crate::cluster::{
     Domain, JoiningRules, Level, Location, Rules, Service, ServiceIndex, Topology,
 };
-use crate::util::sort_by_key;
 
 /// A new volume, host, rack or site. Its hosts are equal, and are dealt to its racks in turn.
 #[derive(Clone, PartialEq, Eq)]
@@ -218,7 +217,7 @@ fn usual_volumes(
     let mut hosts_by_kind = BTreeMap::<Vec<_>, Vec<_>>::new();
     for members in domains_of(topology, services, level.max(Level::Host)) {
         let mut host = if level == Level::Volume { vec![members[0]] } else { members.to_vec() };
-        sort_by_key(&mut host, capacity);
+        host.sort_by_key(capacity);
         hosts_by_kind.entry(host.iter().map(capacity).collect()).or_default().push(host);
     }
 

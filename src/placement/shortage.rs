@@ -12,7 +12,6 @@ use super::addition::{Addition, Crowd, SpareRoom};
 use super::hardware::{Models, Purchase};
 use super::room::{Room, UNNAMED};
 use crate::cluster::{Digits, Domain, Level, Rules, ServiceIndex, Topology};
-use crate::util::sort_by_key;
 
 /// The maximum number of placements. Each costs a plan.
 const MAX_PLACEMENTS: usize = 4;
@@ -148,7 +147,7 @@ impl<'a> Shortage<'a> {
             *turn += 1;
             ranked.push(((distance, *turn), domain));
         }
-        sort_by_key(&mut ranked, |&(rank, _)| rank);
+        ranked.sort_by_key(|&(rank, _)| rank);
         ranked.into_iter().map(|(_, domain)| Some(domain)).collect()
     }
 }

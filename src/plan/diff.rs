@@ -12,7 +12,7 @@ use thiserror::Error;
 use super::{Origin, Plan};
 use crate::cluster::{Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered, sort_by_key};
+use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
 
 impl PrefixMapping {
     /// Returns the plan that changes this mapping into another.
@@ -135,7 +135,7 @@ fn places(names: &[Box<str>], merged_names: &[&str]) -> Vec<PlanIndex> {
 fn down_first(changes: &mut [RawChange<PlanIndex>], is_up: &[bool]) {
     let is_down = |name: PlanIndex| is_up.get(name.index()) == Some(&false);
     let mut leavers: Vec<_> = changes.iter().map(|change| change.from).collect();
-    sort_by_key(&mut leavers, |&name| Reverse(is_down(name)));
+    leavers.sort_by_key(|&name| Reverse(is_down(name)));
     for (change, leaver) in changes.iter_mut().zip(leavers) {
         change.from = leaver;
     }

@@ -8,7 +8,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 
 use super::Plan;
 use crate::cluster::{Service, Topology};
-use crate::util::{Brief, debug_struct, map_of};
+use crate::util::{Brief, debug_struct};
 
 /// The settings of the topology that a plan was made for.
 #[derive(Clone, PartialEq, Eq)]
@@ -45,9 +45,9 @@ impl Settings {
             Some((service.address().into(), max_load))
         };
         Self {
-            weights: map_of(topology.services().iter().filter_map(weight_entry)),
-            max_loads: map_of(topology.services().iter().filter_map(max_load_entry)),
-            caps: map_of(topology.at_most().map(|(name, cap)| (name.into(), cap))),
+            weights: topology.services().iter().filter_map(weight_entry).collect(),
+            max_loads: topology.services().iter().filter_map(max_load_entry).collect(),
+            caps: topology.at_most().map(|(name, cap)| (name.into(), cap)).collect(),
         }
     }
 

@@ -12,7 +12,7 @@ use std::cmp::{Ordering, Reverse};
 
 use crate::cluster::{CapRule, Level, Service, Topology};
 use crate::placement::{DomainCaps, Shares, Tile};
-use crate::util::{Place, TaskIndex, sort_by_key};
+use crate::util::{Place, TaskIndex};
 
 /// A domain, as an interval of places with a cap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -151,7 +151,7 @@ impl Caps {
         let tiers = binding.map(|tiles| Tier::new(tiles, num_places)).collect();
 
         let mut finest_first: Vec<_> = caps.by_rule.iter().collect();
-        sort_by_key(&mut finest_first, |rule_caps| Reverse(rule_caps.level));
+        finest_first.sort_by_key(|rule_caps| Reverse(rule_caps.level));
         let mut by_rule = Vec::with_capacity(finest_first.len());
         for rule_caps in finest_first {
             let tier = Tier::new(rule_caps.tiles(topology), num_places);

@@ -12,7 +12,7 @@ use crate::cluster::Tolerance;
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::plan::Proof;
 use crate::proof::{Certificate, Numbers, Role};
-use crate::util::{MappingIndex, TaskIndex, sort_by_key};
+use crate::util::{MappingIndex, TaskIndex};
 
 /// The number of bases on which the random numbers of a plan depend.
 const SAMPLE: usize = 256;
@@ -216,7 +216,7 @@ impl Task<'_> {
 
         let is_chosen = |id: TaskIndex| bases.stays(base).contains(&self.ids.place(id));
         let mut leaving: Vec<_> = self.ids_with(base, Role::Leaving).collect();
-        sort_by_key(&mut leaving, |&id| KeepOrder {
+        leaving.sort_by_key(|&id| KeepOrder {
             is_unchosen: !is_chosen(id),
             is_down: !self.caps.is_up(id),
             id,

@@ -11,7 +11,7 @@ use crate::cluster::{Base, Service, ServiceIndex};
 use crate::mapping::RawChange;
 use crate::placement::Band;
 use crate::proof::Role;
-use crate::util::{Place, TaskIndex, sort_by_key};
+use crate::util::{Place, TaskIndex};
 
 /// A service that can take a freed replica.
 #[derive(Debug, Clone, Copy)]
@@ -137,7 +137,7 @@ struct Rank {
 impl<'a> Replacement<'a> {
     pub(crate) fn new(task: &'a Task<'a>, survey: Survey<'a>) -> Self {
         let mut places: Vec<Place> = task.caps.open().collect();
-        sort_by_key(&mut places, |&place| task.name(place.into()));
+        places.sort_by_key(|&place| task.name(place.into()));
         let bands = task.shares.service_bands().collect();
         Self { task, survey, bands, places }
     }

@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 
 use super::PEERS_KEY;
 use super::route::{Database, Form, Query, Route};
-use crate::util::map_of;
 
 /// A request that administers a database, a service or a proxy. Send it as a
 /// [`Request`](crate::Request).
@@ -246,8 +245,8 @@ impl AdminRequest {
     pub(super) fn body(&self) -> Option<Value> {
         Some(match self {
             Self::SetProperties { user, system, .. } => {
-                let system =
-                    map_of(system.iter().map(|(key, value)| (system_key(key), value.clone())));
+                let system: BTreeMap<_, _> =
+                    system.iter().map(|(key, value)| (system_key(key), value.clone())).collect();
                 json!({"properties": user, "system": system})
             }
             Self::SetPeers { peers, .. } => {

@@ -15,7 +15,6 @@ use super::route::Form;
 use super::status::{NO_CONTAINER, OK, SLAVE};
 use crate::cluster::{ServiceList, read_services};
 use crate::mapping::PrefixMapping;
-use crate::util::map_of;
 
 /// Reads an answer from its HTTP status and its body. `form` is that of a success.
 pub(super) fn read_answer(form: Form, http_status: u16, body: &[u8]) -> Answer {
@@ -122,7 +121,7 @@ fn addresses(body: &[u8]) -> serde_json::Result<Vec<String>> {
 
 fn peers(body: &[u8]) -> serde_json::Result<BTreeMap<String, PeerAnswer>> {
     let peers: BTreeMap<String, Peer<'_>> = from_slice(body)?;
-    Ok(map_of(peers.into_iter().map(|(name, peer)| (name, peer.read()))))
+    Ok(peers.into_iter().map(|(name, peer)| (name, peer.read())).collect())
 }
 
 /// Fails for an election that can't be read: it must not look like none.
@@ -136,7 +135,7 @@ fn elections(body: &[u8]) -> serde_json::Result<BTreeMap<String, PeerAnswer>> {
             serde_json::from_str::<Election>(json)?;
         }
     }
-    Ok(map_of(peers.into_iter().map(|(name, peer)| (name, peer.read()))))
+    Ok(peers.into_iter().map(|(name, peer)| (name, peer.read())).collect())
 }
 
 /// The bodies of those peers that have one.
@@ -155,7 +154,7 @@ fn bodies(body: &[u8]) -> serde_json::Result<BTreeMap<String, Value>> {
 fn records(body: &[u8]) -> serde_json::Result<Answer> {
     let Records { records, truncated } = serde_json::from_str(&String::from_utf8_lossy(body))?;
     let entries =
-        map_of(records.into_iter().map(|record| (record.container_url, record.container_id)));
+        records.into_iter().map(|record| (record.container_url, record.container_id)).collect();
     Ok(Answer::Records { entries, truncated: truncated.unwrap_or(true) })
 }
 

@@ -41,7 +41,6 @@ use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
 use crate::review::{Concern, Exposure};
-use crate::util::sort_by_key;
 
 /// A change with which every base survives a loss.
 ///
@@ -238,7 +237,7 @@ impl PrefixMapping {
             }
         }
         let now = LazyCell::new(|| Exposure::new(self, topology));
-        sort_by_key(&mut ways, |way| {
+        ways.sort_by_key(|way| {
             let is_weaker = way.raises_cap_of(options.get_rules()) && way.survives_less_than(&now);
             (is_weaker, way.cost(), way.risk())
         });

@@ -7,7 +7,6 @@ use serde::Serialize;
 
 use crate::cluster::{Level, MinDist, Rules, Topology};
 use crate::placement::Addition;
-use crate::util::map_of;
 
 /// A change of one option, or of the cluster. Serializes under the name of the variant, such as
 /// `{"min_dist": 2}`.
@@ -99,9 +98,9 @@ impl Setting {
 }
 
 fn level_caps(rules: Rules) -> BTreeMap<Level, u16> {
-    map_of(Level::ALL.into_iter().filter_map(|level| Some((level, rules.get_at_most(level)?))))
+    Level::ALL.into_iter().filter_map(|level| Some((level, rules.get_at_most(level)?))).collect()
 }
 
 fn domain_caps(topology: &Topology) -> BTreeMap<String, u16> {
-    map_of(topology.at_most().map(|(name, cap)| (name.to_owned(), cap.get())))
+    topology.at_most().map(|(name, cap)| (name.to_owned(), cap.get())).collect()
 }

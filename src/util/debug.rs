@@ -1,5 +1,6 @@
 //! `Debug` for values that grow with the cluster, so that `unwrap`, `dbg!` and logs stay readable.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 
 /// The maximum length of a list that is printed in full: 3 replicas of 16 bases.
@@ -21,6 +22,31 @@ impl<I: IntoIterator<Item: Debug> + Clone> Debug for Brief<I> {
             list.entry(&format_args!("… {} more", length - shown));
         }
         list.finish()
+    }
+}
+
+/// Applies [`Brief`] to a map, and to each of its values.
+pub(crate) struct BriefMap<'a, V>(pub(crate) &'a BTreeMap<String, V>);
+
+impl<'a, V> Debug for BriefMap<'a, V>
+where
+    &'a V: IntoIterator<Item: Debug>,
+{
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        Brief(self.0.iter().map(|(key, list)| (key, Brief(list)))).fmt(f)
+    }
+}
+
+/// Prints a short text in full, and a long one as `"start" … 997 more bytes`.
+pub(crate) struct BriefText<'a>(pub(crate) &'a str);
+
+impl Debug for BriefText<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const MAX_LETTERS: usize = 500;
+        match self.0.char_indices().nth(MAX_LETTERS) {
+            Some((end, _)) => write!(f, "{:?} … {} more bytes", &self.0[..end], self.0.len() - end),
+            None => self.0.fmt(f),
+        }
     }
 }
 

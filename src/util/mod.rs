@@ -7,17 +7,15 @@ pub(crate) mod depth;
 mod index;
 mod json;
 mod lists;
-mod sort;
 mod text;
 mod uncompared;
 
 pub use text::WordError;
 
-pub(crate) use debug::{Brief, debug_struct, each_brief};
+pub(crate) use debug::{Brief, BriefMap, BriefText, debug_struct, each_brief};
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
-pub(crate) use sort::{map_of, sort_by_key};
 pub(crate) use text::{
     Listed, Shown, Written, first_few, grouped, padded, plural, read_whole, read_word,
 };

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use super::{Topology, TopologyError};
 use crate::cluster::service::{Service, ServiceIndex};
-use crate::util::sort_by_key;
 
 impl Topology {
     /// The same topology with some services drained.
@@ -322,7 +321,7 @@ impl Topology {
 
     fn sorted_by_location(&self, services: &[ServiceIndex]) -> Vec<ServiceIndex> {
         let mut sorted = services.to_vec();
-        sort_by_key(&mut sorted, |&service| self.place(service));
+        sorted.sort_by_key(|&service| self.place(service));
         sorted
     }
 }

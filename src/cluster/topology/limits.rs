@@ -9,7 +9,6 @@ use std::sync::Arc;
 use super::{Domain, Topology, TopologyError};
 use crate::cluster::location::Level;
 use crate::cluster::rules::Rules;
-use crate::util::map_of;
 
 /// The caps of single domains.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -53,7 +52,7 @@ impl Topology {
         caps: impl IntoIterator<Item = (impl AsRef<str>, NonZeroU16)>,
     ) -> Result<Self, TopologyError> {
         let caps = caps.into_iter().map(|(name, cap)| (name.as_ref().into(), cap));
-        let capped = self.clone().with_named_caps(map_of(caps));
+        let capped = self.clone().with_named_caps(caps.collect());
 
         // `at_most` has only the caps whose domain exists.
         let mut unknown = capped.caps.by_name.clone();

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use self::limits::NamedCaps;
 use super::location::{Level, Location};
 use super::service::{Service, ServiceIndex};
-use crate::util::{Place, distinct_sorted, sort_by_key};
+use crate::util::{Place, distinct_sorted};
 
 pub use domain::Domain;
 pub use error::TopologyError;
@@ -29,9 +29,9 @@ pub(crate) use planned::{JoiningRules, service_label};
 /// strings and domains.
 ///
 /// With serde, a topology is the list of its services. If it has [caps](Topology::with_at_most), or
-/// values of a rules file for [planned services](Topology::imagine), the list ends with the entry
-/// `{"type": "rules", "at_most": …, "joining": …}`. [`read_services`](crate::read_services) reads
-/// the list too, but skips this entry. Equality compares the services and these rules.
+/// values of a rules file for [planned services](Topology::imagine), the first service has the key
+/// `"topology": {"type": "rules", "at_most": …, "joining": …}`. Readers of services ignore this key.
+/// Equality compares the services and these rules.
 ///
 /// # Examples
 ///
@@ -91,7 +91,7 @@ impl Places {
 
         let mut by_id = by_location.clone();
         by_id.retain(|index| services[index.index()].id().is_some());
-        sort_by_key(&mut by_id, |index| services[index.index()].id());
+        by_id.sort_by_key(|index| services[index.index()].id());
 
         let mut place_of = vec![Place::NONE; services.len()];
         for (place, service) in Place::all(services.len()).zip(&by_location) {

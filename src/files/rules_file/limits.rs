@@ -15,7 +15,7 @@ use super::values::{level_named, read_by_name, unquoted};
 use super::weights::set_by_name;
 use super::{Naming, RulesFile};
 use crate::cluster::{InputError, JoiningRules, Level, ServiceIndex, Topology, TopologyError};
-use crate::util::{Shown, map_of, read_whole};
+use crate::util::{Shown, read_whole};
 
 /// The name in `max_load` that stands for all services.
 pub(super) const ALL_SERVICES: &str = "*";
@@ -100,7 +100,7 @@ impl<'de> Visitor<'de> for MaxLoadsVisitor {
 
     fn visit_str<E: Error>(self, text: &str) -> Result<Self::Value, E> {
         let max_load = read_maximum("max_load", &Value::from(text), MAX_LOAD_RANGE)?;
-        Ok(map_of([(ALL_SERVICES.to_owned(), max_load)]))
+        Ok(BTreeMap::from([(ALL_SERVICES.to_owned(), max_load)]))
     }
 
     // Numbers are read as text, so that all invalid values get the same message.

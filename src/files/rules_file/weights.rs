@@ -11,7 +11,7 @@ use super::tags::{ListedNumbers, read_numbers, unlisted_tag_hint};
 use super::{RulesFile, RulesFileError};
 use crate::cluster::{DecimalWeight, InputError, Service, ServiceIndex, Topology};
 use crate::mapping::Naming;
-use crate::util::{first_few, grouped, plural, sort_by_key};
+use crate::util::{first_few, grouped, plural};
 
 /// The hint for services without a number in the list.
 const OWN_WEIGHTS_HINT: &str = "give these services a weight of their own, in the unit of the list";
@@ -234,7 +234,7 @@ pub(super) fn set_by_name<T: Copy, E>(
     }
 
     // The most specific name comes last, and overwrites the others.
-    sort_by_key(&mut assignments, |assignment| assignment.specificity);
+    assignments.sort_by_key(|assignment| assignment.specificity);
     for assignment in assignments {
         for service in assignment.services {
             numbers[service.index()] = Some(assignment.number);

@@ -18,7 +18,6 @@ use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
 use crate::plan::schedule::Schedule;
 use crate::plan::{Digests, Origin, Plan, Proof, Settings};
 use crate::proof::{Certificate, Goal};
-use crate::util::map_of;
 
 /// Declares [`Keys`]. Each field is an `Option` of its type: `None` is an absent key, not null.
 macro_rules! keys {
@@ -260,9 +259,9 @@ impl Keys {
     fn settings(&mut self) -> Settings {
         let weights = ByName::take(&mut self.weight);
         Settings {
-            weights: map_of(weights.map(|(address, Weight(weight))| (address, weight))),
-            max_loads: map_of(ByName::take(&mut self.max_load)),
-            caps: map_of(ByName::take(&mut self.at_most_in)),
+            weights: weights.map(|(address, Weight(weight))| (address, weight)).collect(),
+            max_loads: ByName::take(&mut self.max_load).collect(),
+            caps: ByName::take(&mut self.at_most_in).collect(),
         }
     }
 
@@ -483,5 +482,5 @@ fn alias_map_unless_empty(plan: &Plan) -> Option<AliasMap> {
     }
     let aliases =
         plan.replaced_names().map(|(id, address)| (Name(id.into()), Name(address.into())));
-    Some(AliasMap(map_of(aliases)))
+    Some(AliasMap(aliases.collect()))
 }

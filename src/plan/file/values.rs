@@ -10,7 +10,7 @@ use serde::de::{Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::cluster::{Digits, LoadLevel, Prefix, Tolerance, weight};
-use crate::util::{Shown, distinct, map_of};
+use crate::util::{Shown, distinct};
 
 /// A value that must be a JSON object. Derived code would accept an array, too.
 #[derive(Serialize, Deserialize)]
@@ -200,7 +200,8 @@ pub(super) struct ByName<T>(#[serde(deserialize_with = "distinct")] BTreeMap<Nam
 impl<T> ByName<T> {
     /// `None` if there are no numbers: the key is then absent.
     pub(super) fn unless_empty<'a>(numbers: impl Iterator<Item = (&'a str, T)>) -> Option<Self> {
-        let by_name = map_of(numbers.map(|(name, number)| (Name(name.into()), number)));
+        let by_name: BTreeMap<_, _> =
+            numbers.map(|(name, number)| (Name(name.into()), number)).collect();
         if by_name.is_empty() { None } else { Some(Self(by_name)) }
     }
 

@@ -67,7 +67,7 @@ use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
 use crate::placement::{Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
-use crate::util::{Brief, Shown, Written, debug_struct, map_of};
+use crate::util::{Brief, Shown, Written, debug_struct};
 
 /// The cost of a replica outside the band of a service. `src/planner/flow/mod.rs` proves that these
 /// weights rank the loads of services first, then those of domains, then moves.
@@ -376,7 +376,7 @@ impl Numbers {
         let domains = |level: Level| {
             let numbered = topology.domains(level).iter().zip(&self.domains[level.index()]);
             let nonzero = numbered.filter(|(_, number)| **number != 0);
-            map_of(nonzero.map(|(domain, number)| (padded_name(topology, domain), *number)))
+            nonzero.map(|(domain, number)| (padded_name(topology, domain), *number)).collect()
         };
         let numbered = topology.by_place().zip(&self.services);
         let nonzero = numbered.filter(|(_, number)| **number != 0);
@@ -387,7 +387,7 @@ impl Numbers {
             rack: domains(Level::Rack),
             host: domains(Level::Host),
             volume: domains(Level::Volume),
-            service: map_of(services),
+            service: services.collect(),
         }
     }
 }
@@ -435,7 +435,7 @@ impl<'de> Visitor<'de> for NamedVisitor {
                 return Err(A::Error::custom(format_args!("{name:?} has two numbers")));
             }
         }
-        Ok(map_of(numbers.into_iter().filter(|(_, number)| *number != 0)))
+        Ok(numbers.into_iter().filter(|(_, number)| *number != 0).collect())
     }
 }
 

@@ -12,7 +12,7 @@ use crate::mapping::{PrefixMapping, distinct, least_up};
 use crate::options::{DecommissionOptions, RebalanceOptions};
 use crate::placement::{Band, DomainCaps, RuleCaps, Shares};
 use crate::proof::goal::Goal;
-use crate::util::{MappingIndex, Place, map_of};
+use crate::util::{MappingIndex, Place};
 
 /// The requirements that a goal sets for a mapping.
 #[derive(Debug)]
@@ -281,7 +281,7 @@ impl Roles {
         let is_open = |service: &Service| service.is_available() && !service.is_put_locked();
         let mut roles = Self {
             by_place: vec![Role::Fixed; topology.services().len()],
-            by_unknown_name: map_of(unknown.map(|(name, _)| (name.clone(), Role::Fixed))),
+            by_unknown_name: unknown.map(|(name, _)| (name.clone(), Role::Fixed)).collect(),
             open: topology.by_place().map(is_open).collect(),
             frozen,
             is_decommission: true,

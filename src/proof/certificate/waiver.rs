@@ -31,7 +31,7 @@ use super::greedy::Priced;
 use super::terms::{Replicas, Terms};
 use crate::cluster::{Level, RuleSet, Topology};
 use crate::placement::RuleCaps;
-use crate::util::{Place, sort_by_key};
+use crate::util::Place;
 
 /// Finds the results for one base after another.
 #[derive(Debug)]
@@ -107,7 +107,7 @@ impl<'a> Waivers<'a> {
         let old_places = before.all_places();
         let offers = self.offers(before, &old_places);
         let mut leaving = before.leaving.clone();
-        sort_by_key(&mut leaving, |&place| !self.terms.is_up(place));
+        leaving.sort_by_key(|&place| !self.terms.is_up(place));
         let case = Case { before, old_places, to_place, offers, leaving };
 
         let broken_by_fixed = self.broken_by(&before.fixed);

@@ -12,7 +12,7 @@ use crate::mapping::{PrefixMapping, distinct};
 use crate::options::RebalanceOptions;
 use crate::placement::Band;
 use crate::planner::{RebalanceError, Selection};
-use crate::util::{Brief, Shown, debug_struct, padded, plural, sort_by_key};
+use crate::util::{Brief, Shown, debug_struct, padded, plural};
 
 /// The maximum number of partners that are printed.
 const SHOWN_PARTNERS: usize = 8;
@@ -274,7 +274,7 @@ fn partners(mapping: &PrefixMapping, shared_bases: &[usize]) -> Vec<Partner> {
             partners.push(Partner { name: name.to_owned(), bases });
         }
     }
-    sort_by_key(&mut partners, |partner| Reverse(partner.bases));
+    partners.sort_by_key(|partner| Reverse(partner.bases));
     partners
 }
 

@@ -14,7 +14,6 @@ use serde::Serialize;
 use super::Context;
 use crate::cluster::{DecimalWeight, Domain, Level, Ratio, ServiceIndex};
 use crate::placement::{FullDomain, Room};
-use crate::util::sort_by_key;
 
 /// A step in the computation of a fair share: replicas that are divided, and the part of one domain
 /// or service.
@@ -269,7 +268,7 @@ fn one_service_per_share(
 ) -> Vec<ServiceIndex> {
     let mut services = context.topology.members(domain).to_vec();
     services.retain(|&service| context.share(service) > Ratio::ZERO);
-    sort_by_key(&mut services, |&service| share_of(service));
+    services.sort_by_key(|&service| share_of(service));
     services.dedup_by_key(|service| share_of(*service));
     services
 }

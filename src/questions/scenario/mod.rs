@@ -35,7 +35,6 @@ use crate::operations::{DecommissionError, ReplaceError};
 use crate::options::RebalanceOptions;
 use crate::planner::RebalanceError;
 use crate::review::{Drawback, Review, Verdict, Wish};
-use crate::util::sort_by_key;
 
 /// A cluster with its mapping and rules, through several rounds of events.
 ///
@@ -171,7 +170,7 @@ impl Scenario {
             next.mapping = review.after;
             plans.push(review.plan);
         }
-        sort_by_key(&mut drawbacks, |drawback| drawback.concern);
+        drawbacks.sort_by_key(|drawback| drawback.concern);
 
         let report = next.check()?;
         let verdict = match last_verdict {

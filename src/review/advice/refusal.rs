@@ -11,7 +11,7 @@ use crate::operations::ReplaceError;
 use crate::review::case::Case;
 use crate::review::guards::Mistake;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
-use crate::util::{serialize_object, sort_by_key};
+use crate::util::serialize_object;
 
 /// The maximum number of alternatives that are planned.
 const TRIES: usize = 48;
@@ -61,7 +61,7 @@ impl Refusal {
     #[must_use]
     pub fn remedies(&self) -> Vec<&Advice> {
         let mut all: Vec<_> = self.advice.iter().chain(&self.cluster_changes).collect();
-        sort_by_key(&mut all, |advice| Rank::of(&advice.proposal, &advice.risks));
+        all.sort_by_key(|advice| Rank::of(&advice.proposal, &advice.risks));
         all
     }
 
@@ -186,7 +186,7 @@ impl<'a> Found<'a> {
     /// remedy of each other kind.
     fn into_best(self) -> Vec<Advice> {
         let mut trials = self.0;
-        sort_by_key(&mut trials, |trial| Rank::of(&trial.proposal, &trial.risks));
+        trials.sort_by_key(|trial| Rank::of(&trial.proposal, &trial.risks));
         let mut seen_kinds = Vec::new();
         trials.retain(|trial| {
             let kind = Kind::of(&trial.proposal.settings);

@@ -5,7 +5,7 @@ use crate::impact::Harm;
 use crate::review::findings::{has_level, loss_warnings};
 use crate::review::guards::{Baseline, Decline, Exposure};
 use crate::review::{Concern, Drawback, Review};
-use crate::util::{plural, sort_by_key};
+use crate::util::plural;
 
 /// The risks of the `new` result that the `old` one doesn't have, the worst first.
 pub(super) fn of_advice(old: &Review, new: &Review) -> Vec<Drawback> {
@@ -29,7 +29,7 @@ pub(super) fn of_advice(old: &Review, new: &Review) -> Vec<Drawback> {
             risks.push(warning.clone().without_proposals());
         }
     }
-    sort_by_key(&mut risks, |risk| risk.concern);
+    risks.sort_by_key(|risk| risk.concern);
     risks
 }
 
@@ -86,7 +86,7 @@ pub(super) fn of_remedy(refused: Rules, old_replicas: usize, new: &Review) -> Ve
     {
         risks.push(risk);
     }
-    sort_by_key(&mut risks, |risk| risk.concern);
+    risks.sort_by_key(|risk| risk.concern);
     risks
 }
 

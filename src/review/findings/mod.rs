@@ -17,7 +17,7 @@ use super::case::Case;
 use super::{Concern, Drawback, Review};
 use crate::cluster::Base;
 use crate::plan::WithoutSteps;
-use crate::util::{Shown, first_few, sort_by_key};
+use crate::util::{Shown, first_few};
 
 impl Case<'_> {
     /// The drawbacks that decide on plan and verdict: all warnings, whether problems are left, and
@@ -31,7 +31,7 @@ impl Case<'_> {
         drawbacks.extend(self.warnings(review));
         let others = [warnings::waiting(blocked), self.vital_site(review), self.unfinished(review)];
         drawbacks.extend(others.into_iter().flatten());
-        sort_by_key(&mut drawbacks, |drawback| drawback.concern);
+        drawbacks.sort_by_key(|drawback| drawback.concern);
         drawbacks
     }
 
@@ -70,7 +70,7 @@ impl Case<'_> {
         // These notes come last, since they leave out the losses that other drawbacks name.
         let worst_losses = case.worst_losses(&review);
         review.drawbacks.extend(worst_losses);
-        sort_by_key(&mut review.drawbacks, |drawback| drawback.concern);
+        review.drawbacks.sort_by_key(|drawback| drawback.concern);
         review
     }
 }

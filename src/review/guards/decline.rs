@@ -13,7 +13,7 @@ use super::exposure::{DomainExposure, Exposure, LevelExposure};
 use crate::cluster::{Level, Topology};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::mapping::PrefixMapping;
-use crate::util::{Shown, grouped, plural, sort_by_key};
+use crate::util::{Shown, grouped, plural};
 
 /// The maximum number of steps of a search for the worst loss. A loss that stops bases is found
 /// early, and further steps only find a worse one.
@@ -204,7 +204,7 @@ impl<'a> Pair<'a> {
         }
         let harmless_before: BTreeSet<_> = self.before.harmless(harm).collect();
         vital.retain(|domain| harmless_before.contains(&*domain.name));
-        sort_by_key(&mut vital, |domain| Reverse(domain.intact.by(harm)));
+        vital.sort_by_key(|domain| Reverse(domain.intact.by(harm)));
         vital
     }
 

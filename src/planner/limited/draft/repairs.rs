@@ -12,7 +12,7 @@ use crate::planner::flow::{CapKind, Changed};
 use crate::planner::room::Waiver;
 use crate::planner::task::Task;
 use crate::proof::Role;
-use crate::util::{Place, TaskIndex, sort_by_key};
+use crate::util::{Place, TaskIndex};
 
 impl Draft<'_> {
     /// Makes pending repairs as far as there are moves. Returns the repairs that are done.
@@ -289,7 +289,7 @@ struct KeepOrder {
 /// come first. `choice` rotates the order of the others.
 fn leaving_to_keep(task: &Task<'_>, base: usize, placed: usize, choice: usize) -> Vec<Place> {
     let mut leaving: Vec<_> = task.ids_with(base, Role::Leaving).collect();
-    sort_by_key(&mut leaving, |&id| KeepOrder { is_down: !task.caps.is_up(id), id });
+    leaving.sort_by_key(|&id| KeepOrder { is_down: !task.caps.is_up(id), id });
     let first_down = leaving.partition_point(|&id| task.caps.is_up(id));
     let down = &mut leaving[first_down..];
     if !down.is_empty() {

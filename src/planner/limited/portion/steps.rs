@@ -15,7 +15,7 @@ use crate::planner::limited::invalid::{are_valid_together, narrow};
 use crate::planner::pairing::{Exchange, Pairing};
 use crate::planner::task::Task;
 use crate::proof::Role;
-use crate::util::{Place, TaskIndex, sort_by_key};
+use crate::util::{Place, TaskIndex};
 
 /// A base gets one service in place of another. There can be a swap and a step for each replica of
 /// the mapping, so both are small.
@@ -207,7 +207,7 @@ impl<'a> SwapFinder<'a> {
     /// replacement of its lacking replicas doesn't make the base valid, it needs all its swaps.
     fn sort_repair_first(&self, swaps: &mut [Swap], repair: Repair) -> usize {
         let is_optional = |swap: &Swap| swap.from.is_some() && swap.to.is_some();
-        sort_by_key(swaps, is_optional);
+        swaps.sort_by_key(is_optional);
         let (forced, optional) = swaps.split_at(swaps.partition_point(|swap| !is_optional(swap)));
         let moves = forced.iter().filter(|swap| swap.to.is_some()).count();
         if optional.is_empty() || moves != usize::from(repair.moves) {

@@ -19,7 +19,6 @@ use self::chooser::Chooser;
 use self::groups::{Group, divide, list_members};
 use self::prices::{Prices, Scale};
 use super::draft::{Draft, Repair};
-use crate::util::sort_by_key;
 
 /// Equal bases decide in groups. The moves to one service are divided among this many groups.
 const GROUPS_PER_SERVICE: usize = 128;
@@ -50,7 +49,7 @@ impl Selection {
     /// The repairs that are selected or wanted.
     fn new(mut groups: Vec<Group<'_>>) -> Self {
         groups.retain(|group| group.is_selected || group.is_wanted());
-        sort_by_key(&mut groups, |group| {
+        groups.sort_by_key(|group| {
             Reverse(Priority { is_selected: group.is_selected, profit: group.profit })
         });
         let members = groups.iter().flat_map(|group| group.members);
