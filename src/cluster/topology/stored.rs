@@ -15,7 +15,15 @@ use crate::cluster::location::Location;
 use crate::cluster::service::Service;
 use crate::util::Brief;
 
-/// What a topology has besides its services. Readers of services skip an entry of another type.
+/// The first service carries the rules, so that the list also reads as `Vec<Service>`.
+#[derive(Serialize)]
+struct FirstEntry<'a> {
+    #[serde(flatten)]
+    service: &'a Service,
+    topology: RulesEntry,
+}
+
+/// What a topology has besides its services.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, tag = "type", rename = "rules")]
 struct RulesEntry {
@@ -87,11 +95,14 @@ impl Serialize for Topology {
         if rules == RulesEntry::default() {
             return self.services().serialize(serializer);
         }
-        let mut list = serializer.serialize_seq(Some(self.services.len() + 1))?;
-        for service in self.services() {
+        let Some((service, others)) = self.services().split_first() else {
+            return serializer.collect_seq([rules]);
+        };
+        let mut list = serializer.serialize_seq(Some(self.services.len()))?;
+        list.serialize_element(&FirstEntry { service, topology: rules })?;
+        for service in others {
             list.serialize_element(service)?;
         }
-        list.serialize_element(&rules)?;
         list.end()
     }
 }
@@ -101,13 +112,22 @@ impl<'de> Deserialize<'de> for Topology {
         let invalid =
             |place, error| D::Error::custom(format_args!("entry {place} of the topology: {error}"));
         let mut entries = Vec::<Value>::deserialize(deserializer)?;
-        let rules =
-            match entries.pop_if(|entry| entry.get("type").is_some_and(|kind| kind == "rules")) {
-                Some(entry) => {
-                    RulesEntry::deserialize(entry).map_err(|error| invalid(entries.len(), error))?
-                }
-                None => RulesEntry::default(),
-            };
+        // An entry of their own is the form of 0.7.0, and of a topology without services.
+        let own_entry = entries.pop_if(|entry| entry["type"] == "rules");
+        let (place, stored) = match &own_entry {
+            Some(entry) => (entries.len(), Some(entry)),
+            None => (
+                0,
+                entries
+                    .first()
+                    .and_then(|first| first.get("topology"))
+                    .filter(|rules| rules["type"] == "rules"),
+            ),
+        };
+        let rules = match stored {
+            Some(rules) => RulesEntry::deserialize(rules).map_err(|error| invalid(place, error))?,
+            None => RulesEntry::default(),
+        };
         let mut services = Vec::with_capacity(entries.len());
         for (place, entry) in entries.into_iter().enumerate() {
             services.push(Service::deserialize(entry).map_err(|error| invalid(place, error))?);

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 use meta0::files::RulesFile;
-use meta0::{MissingLocation, Topology, read_services};
+use meta0::{MissingLocation, Service, Topology, read_services};
 use serde_json::json;
 
 use crate::notation::topology;
@@ -25,6 +25,7 @@ fn a_stored_topology_grows_like_its_original() {
         let json = json!(original).to_string();
         let stored: Topology = serde_json::from_str(&json).unwrap();
         assert_eq!(stored, original);
+        assert_eq!(serde_json::from_str::<Vec<Service>>(&json).unwrap(), original.services());
         let list = read_services(&json, MissingLocation::Refuse).unwrap();
         assert_eq!(list.services(), original.services());
 
@@ -55,4 +56,12 @@ fn an_invalid_entry_is_named() {
         assert!(error.to_string().starts_with("entry 1 "), "{error}");
     }
     assert!(serde_json::from_value::<Topology>(json!([service, service])).is_err());
+}
+
+#[test]
+fn rules_in_an_entry_of_their_own_are_read() {
+    let original = with_rules(r#"{"at_most": {"r1": 1}}"#);
+    let mut list = json!(original.services());
+    list.as_array_mut().unwrap().push(json!({"type": "rules", "at_most": {"r1": 1}}));
+    assert_eq!(serde_json::from_value::<Topology>(list).unwrap(), original);
 }
