@@ -4,23 +4,31 @@
 //! bases that the plan changes. Concurrent changes of other bases are kept, and an empty plan
 //! writes nothing.
 
-use std::fmt::Write;
+use std::fmt::{self, Write};
 
 use serde_json::Value;
 
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Plan};
-use crate::util::{PlanIndex, distinct_sorted};
+use crate::util::{Brief, BriefText, PlanIndex, debug_struct, distinct_sorted};
 
 /// A JSON object for meta0 to merge, and the bases that no object can express.
 ///
 /// meta0 keeps the services of a base that gets an empty list. So an object can't remove the last
 /// replica of a base. [`unsaid`](Partial::unsaid) lists these bases.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Clone, PartialEq, Eq, Default)]
 pub struct Partial {
     json: Option<String>,
     unsaid: Vec<Base>,
+}
+
+impl fmt::Debug for Partial {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct! { f, self => Partial {
+            json: json.as_deref().map(BriefText), unsaid: Brief(unsaid),
+        }}
+    }
 }
 
 impl Partial {

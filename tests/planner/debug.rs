@@ -6,6 +6,7 @@ use itertools::Itertools;
 use meta0::files::RulesFile;
 use meta0::questions::LossOptions;
 use meta0::reports::Shares;
+use meta0::run::{Audit, Preview, RunError, RunReport};
 use meta0::{
     AnyError, BootstrapOptions, CheckOptions, DecommissionOptions, PrefixMapping, RebalanceOptions,
     Topology,
@@ -43,6 +44,7 @@ fn large_results_print_a_summary() {
     assert_shorter(&mapping, 300);
     assert_shorter(&grown, 2_000);
     assert_shorter(&plan, 2_000);
+    assert_shorter(&plan.partial(&mapping).unwrap(), 1_000);
     assert_shorter(&Shares::new(&grown, digits(3), rules), 2_000);
     assert_shorter(&mapping.check(&grown, &CheckOptions::new(rules)), 4_000);
     assert_shorter(&mapping.lose(&grown, &grown.select("a.r0"), &LossOptions::new(rules)), 16_000);
@@ -76,4 +78,19 @@ fn small_values_show_their_last_service() {
 fn large_mappings_that_differ_print_differently() {
     let [one, other] = ["80: a", "81: a"].map(|row| filled(2, &["a", "b"], row));
     assert_ne!(format!("{one:?}"), format!("{other:?}"));
+}
+
+#[test]
+fn the_values_of_a_run_print_a_summary() {
+    let bases = || digits(3).bases().collect_vec();
+    assert_shorter(&RunError::OtherMapping { foreign: bases() }, 500);
+
+    let mut preview = Preview::default();
+    preview.restored = bases();
+    preview.audit.insert(Audit::default()).stray.insert("a".to_owned(), bases());
+    assert_shorter(&preview, 1_000);
+
+    let mut report = RunReport::default();
+    report.under_replicated = bases();
+    assert_shorter(&report, 1_000);
 }

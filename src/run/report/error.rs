@@ -1,16 +1,18 @@
 //! The reasons why a run doesn't begin.
 
+use std::fmt;
+
 use super::hindrance::Hindrance;
 use crate::cluster::{Base, Digits};
 use crate::proxy::{Answer, Request};
 use crate::run::mark::RunMark;
-use crate::util::{Shown, first_few, plural};
+use crate::util::{Brief, Shown, debug_struct, first_few, plural};
 
 /// The versions of OpenIO SDS with which a run works.
 const SUPPORTED: &str = "use OpenIO SDS 4.8, 5.2.3 or a later release of these, or 6 or later";
 
 /// The reason why a run did not begin. It has changed nothing.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RunError {
     /// A proxy doesn't answer, or doesn't serve the namespace.
@@ -110,6 +112,35 @@ pub enum RunError {
         /// What is wrong.
         reason: String,
     },
+}
+
+impl fmt::Debug for RunError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Proxy { proxy, message } => debug_struct!(f, Proxy { proxy, message }),
+            Self::OtherDigits { plan, namespace } => {
+                debug_struct!(f, OtherDigits { plan, namespace })
+            }
+            Self::NoReplication { service } => debug_struct!(f, NoReplication { service }),
+            Self::OldVersion { service, version } => {
+                debug_struct!(f, OldVersion { service, version })
+            }
+            Self::SwappedKeys => f.write_str("SwappedKeys"),
+            Self::OtherMapping { foreign } => {
+                debug_struct!(f, OtherMapping { foreign: Brief(foreign) })
+            }
+            Self::StaleMeta0 { services } => debug_struct!(f, StaleMeta0 { services }),
+            Self::NoSuchWave { waves } => debug_struct!(f, NoSuchWave { waves }),
+            Self::WaveOrder { wave } => debug_struct!(f, WaveOrder { wave }),
+            Self::Running { mark } => debug_struct!(f, Running { mark }),
+            Self::OtherNamespace { plan, namespace } => {
+                debug_struct!(f, OtherNamespace { plan, namespace })
+            }
+            Self::NoSuchService { service } => debug_struct!(f, NoSuchService { service }),
+            Self::NoIndex { service, reason } => debug_struct!(f, NoIndex { service, reason }),
+            Self::InvalidOperation { reason } => debug_struct!(f, InvalidOperation { reason }),
+        }
+    }
 }
 
 impl RunError {

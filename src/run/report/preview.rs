@@ -1,18 +1,20 @@
 //! What a run is about to do, and what an audit has found.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::Serialize;
 
 use super::result::StuckBase;
 use crate::cluster::Base;
 use crate::run::mark::RunMark;
+use crate::util::{Brief, BriefMap, debug_struct};
 
 /// What a [`Run`](crate::Run) is about to do. Bases are ascending.
 ///
 /// Prints as the number of changes, and a line for each [risk](Preview::has_risks). Serializes as an
 /// object with its fields.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Preview {
     /// The number of changes to make.
@@ -70,10 +72,22 @@ pub struct Preview {
     pub audit: Option<Audit>,
 }
 
+impl fmt::Debug for Preview {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct! { f, self => Preview {
+            changes, done_before, down, hanging, failing, only_file: Brief(only_file),
+            restored: Brief(restored), starting_empty: Brief(starting_empty),
+            returning: Brief(returning), blocked: Brief(blocked), foreign: Brief(foreign),
+            single: Brief(single), removes_unread, stale_meta0, down_meta0, meta0_failure, mark,
+            audit,
+        }}
+    }
+}
+
 /// How the files on the services differ from the mapping. Bases are ascending.
 ///
 /// Prints as one line.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Audit {
     /// The number of bases in the mapping.
@@ -99,6 +113,16 @@ pub struct Audit {
     /// [`RunOptions::repaired`](crate::RunOptions::repaired).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub damaged: Vec<StuckBase>,
+}
+
+impl fmt::Debug for Audit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct! { f, self => Audit {
+            bases, missing: BriefMap(missing), stray: BriefMap(stray),
+            endangered: Brief(endangered), stranded: Brief(stranded), unused: Brief(unused),
+            unseen: Brief(unseen), destroyed: Brief(destroyed), damaged: Brief(damaged),
+        }}
+    }
 }
 
 impl Audit {

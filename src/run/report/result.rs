@@ -1,11 +1,13 @@
 //! How far a run has come, and what it has left.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use serde::Serialize;
 
 use super::hindrance::Hindrance;
 use crate::cluster::Base;
+use crate::util::{Brief, BriefMap, debug_struct};
 
 /// How far a [`Run`](crate::Run) has come.
 ///
@@ -38,7 +40,7 @@ pub struct RunProgress {
 ///
 /// Prints as the number of changes, and a line for each problem and for old copies. Serializes as
 /// an object with its fields.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct RunReport {
     /// The number of changes that the run made, and that the replicas were seen with.
@@ -90,6 +92,18 @@ pub struct RunReport {
     pub(in crate::run) has_failed_database: bool,
 }
 
+impl fmt::Debug for RunReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct! { f, self => RunReport {
+            done, left, stopped, failure, stuck: Brief(stuck),
+            under_replicated: Brief(under_replicated), down_in_mapping,
+            old_copies: Brief(old_copies), newer_copies: BriefMap(newer_copies),
+            renamed: BriefMap(renamed), unflushed, slow_copies, skipped_indexes, down_in_directory,
+            unlisted, has_failed_database,
+        }}
+    }
+}
+
 impl RunReport {
     /// Whether every base has its planned services, and every proxy knows them. Old copies can be
     /// left, but no [newer ones](Self::newer_copies).
@@ -126,7 +140,7 @@ pub struct StuckBase {
 }
 
 /// Old copies that a [`Run`](crate::Run) left on one service for one reason.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct OldCopies {
     /// The service.
@@ -135,6 +149,14 @@ pub struct OldCopies {
     pub reason: Retention,
     /// The bases, ascending.
     pub bases: Vec<Base>,
+}
+
+impl fmt::Debug for OldCopies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct! { f, self => OldCopies {
+            service, reason, bases: Brief(bases),
+        }}
+    }
 }
 
 /// A table that has a higher version in an old copy than on the master. Each write raises the version.
