@@ -2,6 +2,7 @@
 
 use std::slice;
 
+use crate::check::{BreachKind, CheckReport};
 use crate::cluster::{Level, Service};
 use crate::plan::Plan;
 use crate::review::case::Case;
@@ -29,13 +30,16 @@ impl Case<'_> {
         if review.is_clean() {
             return None;
         }
+        let problem = worst_problem(&review.safety.check_after);
         if self.wish.is_check() {
-            let note = Drawback::note(Concern::Unfinished, "the mapping has problems");
+            let note =
+                Drawback::note(Concern::Unfinished, "the mapping has problems").because(problem);
             let repair =
                 self.as_rebalance().map(|setting| Proposal::new([setting], "repairs the mapping"));
             return Some(note.with_proposals(repair));
         }
-        let note = Drawback::note(Concern::Unfinished, "the mapping has problems after this plan");
+        let note = Drawback::note(Concern::Unfinished, "the mapping has problems after this plan")
+            .because(problem);
         // A rebalance would empty a site that is down, and that is no repair.
         if let Some(rebalance) = self.as_rebalance()
             && self.down_domains(Level::Site).is_empty()
@@ -195,4 +199,19 @@ fn higher_limits(max_moves: Option<usize>, max_per_base: Option<usize>) -> Vec<P
         }
     }
     proposals
+}
+
+/// The worst problem of a mapping that is not clean.
+fn worst_problem(check: &CheckReport) -> String {
+    if let Some(kind) = BreachKind::ALL.into_iter().find(|&kind| check.count(kind) > 0) {
+        return match check.examples(kind).first() {
+            Some(breach) if check.count(kind) == 1 => breach.to_string(),
+            Some(breach) => format!("{breach} (one of {})", plural(check.count(kind), "such case")),
+            None => format!("bases are invalid ({})", kind.name()),
+        };
+    }
+    match check.outside_band().max(check.domains_outside_band()) {
+        Some(replicas) => format!("loads miss their bands by {}", plural(replicas, "replica")),
+        None => "the rules can't be satisfied".to_owned(),
+    }
 }
