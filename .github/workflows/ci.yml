@@ -42,7 +42,6 @@ jobs:
       - run: cargo test --locked --features cli --no-fail-fast
 
   semver:
-    if: github.event_name == 'pull_request' || (github.event_name == 'push' && !github.event.created)
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -54,7 +53,8 @@ jobs:
       # No release may break the API, whatever its number is.
       - run: cargo semver-checks --default-features --release-type minor --baseline-rev "$BASE"
         env:
-          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          # The commit of the last release.
+          BASE: ebad0616bc65a83a483637b6d495ba80fb5ba681
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
