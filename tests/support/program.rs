@@ -86,7 +86,11 @@ pub(crate) fn meta0(arguments: &str) -> Command {
     for argument in arguments.split_whitespace() {
         match argument.strip_prefix('@') {
             Some(name) => command.arg(fixture(name)),
-            None => command.arg(argument.trim_matches('\'')),
+            None => command.arg(argument.trim_matches(if argument.starts_with('"') {
+                '"'
+            } else {
+                '\''
+            })),
         };
     }
     command

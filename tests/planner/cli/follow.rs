@@ -55,5 +55,5 @@ fn follow_one(command: &str, hint: &str) -> String {
             Some(option) => parts.push(format!("{option} {next_word}")),
         }
     }
-    parts.join(" --").replace('\'', "")
+    parts.join(" --").replace(['\'', '"'], "")
 }

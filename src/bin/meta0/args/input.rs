@@ -247,7 +247,7 @@ impl ClusterArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "What if")]
 pub(crate) struct WhatIfArgs {
-    /// Add a planned service at each location: 'par1.r09.h{1..4}.d{1,2}'. Can be repeated. No plan
+    /// Add a planned service at each location: "par1.r09.h{1..4}.d{1,2}". Can be repeated. No plan
     /// or mapping can be written, since planned services have no addresses
     #[arg(long, value_name = "LOCATIONS")]
     pub(crate) add: Vec<Locations>,

@@ -53,7 +53,7 @@ Names of services:
   r01            the same, if only one location has this suffix
   *.d2           all locations with this suffix
   meta1-ssd      all services in this slot
-  'h{1..4}'      each name that the braces stand for
+  \"h{1..4}\"      each name that the braces stand for
 
 A later option replaces an earlier one, unless its help says that it can be repeated.
 

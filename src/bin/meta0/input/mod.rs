@@ -208,7 +208,9 @@ impl Input {
             ReadError::WrongContent(content) => return self.wrong_kind(&content, kind),
             ReadError::Io(error) => error,
         };
-        if error.kind() == io::ErrorKind::IsADirectory {
+        // For a folder, Windows only says that access is denied.
+        let is_folder = matches!(self, Self::File(path) if path.is_dir());
+        if is_folder || error.kind() == io::ErrorKind::IsADirectory {
             return self.wrong_kind(&WrongContent::new("is a folder", ""), kind);
         }
         let failure =

@@ -162,7 +162,13 @@ pub(crate) fn quoted(word: impl AsRef<OsStr>) -> String {
         && escaped(text) == text
         && let Ok(quoted) = shlex::try_quote(text)
     {
-        return quoted.into_owned();
+        // cmd.exe knows only double quotes. Within them, a Unix shell still reads these characters.
+        let is_literal = !text.contains(['"', '$', '`', '\\', '!']);
+        return if quoted != text && is_literal {
+            format!("\"{text}\"")
+        } else {
+            quoted.into_owned()
+        };
     }
     // Reports escape control characters, and a shell reads escapes only in this kind of quotes.
     format!("$'{}'", word.as_encoded_bytes().escape_ascii())
@@ -174,7 +180,7 @@ pub(crate) fn quoted_path(path: &Path) -> String {
     if is_like_option { quoted(Path::new(".").join(path)) } else { quoted(path) }
 }
 
-/// An option with its value, for a shell: `--drain 'rack 1'`.
+/// An option with its value, for a shell: `--drain "rack 1"`.
 pub(crate) fn quoted_option(option: &str, value: &str) -> String {
     let separator = if value.starts_with('-') { '=' } else { ' ' };
     format!("{option}{separator}{}", quoted(value))
@@ -204,6 +210,7 @@ mod tests {
     #[test]
     fn only_words_that_a_shell_would_change_are_quoted() {
         assert_eq!(quoted("10.0.0.1:6111"), "10.0.0.1:6111");
+        assert_eq!(quoted("h{1,2}"), r#""h{1,2}""#);
         assert_eq!(quoted("a $b"), "'a $b'");
         assert_eq!(quoted("a\n'b"), r"$'a\n\'b'");
         assert_eq!(quoted_option("--drain", "-a"), "--drain=-a");

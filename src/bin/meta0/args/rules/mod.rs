@@ -30,7 +30,7 @@ use crate::output::Named;
 #[command(next_help_heading = "Rules")]
 pub(crate) struct RuleArgs {
     /// File with rules, as `meta0 rules` prints it. Options on the command line override it;
-    /// --drain, --hold and --hold-base add to it [default: `$META0_RULES`]
+    /// --drain, --hold, --hold-base, --weight and --max-load add to it [default: `$META0_RULES`]
     #[arg(long = "rules", value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(value_parser = file())]
     pub(crate) file: Option<Input>,

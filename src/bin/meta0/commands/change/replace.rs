@@ -19,12 +19,12 @@ use crate::text::note::Note;
 
 const HELP: &str = "\
 Example: see what a new host would receive, before it exists:
-  meta0 replace par1.r01.h01 par1.r01.h99 --add 'par1.r01.h99.d{1..5}' \\
+  meta0 replace par1.r01.h01 par1.r01.h99 --add \"par1.r01.h99.d{1..5}\" \\
     --services services.json --mapping mapping.json --min-dist 2
 
 Example: two new hosts take over from two old ones, and nothing else moves:
   meta0 replace par1.r01.h01 par1.r01.h98 par1.r01.h02 par1.r01.h99 --only \\
-    --add 'par1.r01.h{98,99}.d{1..5}' --services services.json --mapping mapping.json
+    --add \"par1.r01.h{98,99}.d{1..5}\" --services services.json --mapping mapping.json
 
 Example: two servers have new addresses and kept their disks:
   meta0 replace 10.0.1.1 10.9.1.1 10.0.1.2 10.9.1.2 --no-copy \\

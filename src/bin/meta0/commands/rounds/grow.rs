@@ -12,7 +12,7 @@ use crate::report::Verdict;
 
 const HELP: &str = "\
 Example: add a rack, then a second one:
-  meta0 grow 'par1.r09.h{1..4}.d{1,2}' 'rbx2.r09.h{1..4}.d{1,2}' \\
+  meta0 grow \"par1.r09.h{1..4}.d{1,2}\" \"rbx2.r09.h{1..4}.d{1,2}\" \\
     --services services.json --mapping mapping.json --min-dist 2";
 
 /// Show the moves of several extensions, one after the other.

@@ -59,7 +59,8 @@ fn dashed_name_hint(word: &str, arguments: &[OsString]) -> Option<String> {
 
 /// The hint for a second location after `--add`. A shell makes several words of a pattern.
 fn expanded_pattern_hint(word: &str, arguments: &[OsString]) -> Option<String> {
-    const HINT: &str = "put a pattern in quotes, as in `--add 'dc.r1.h{1..3}.d1'`, or repeat --add";
+    const HINT: &str =
+        "put a pattern in quotes, as in `--add \"dc.r1.h{1..3}.d1\"`, or repeat --add";
     let follows_location =
         arguments.windows(3).any(|words| words[0] == "--add" && words[2] == word);
     (follows_location && !word.starts_with('-')).then(|| HINT.to_owned())

@@ -55,7 +55,7 @@ pub(super) fn missing_header(text: &str) -> Option<RowsError> {
                 .hint("rename the column that has the addresses to address")
                 .hint(format!("or {WRITE}")),
             None => error.hint("add the column address, or the columns ip and port").hint(
-                "servers that don't exist yet need no list: --add 'dc.r1.h{1..3}.d1' plans them",
+                "servers that don't exist yet need no list: --add \"dc.r1.h{1..3}.d1\" plans them",
             ),
         }
     } else if !known.is_empty() {
