@@ -152,3 +152,21 @@ fn a_picture_has_plain_colours_and_the_bands_of_the_plan() {
     assert!(!picture.contains("var("));
     assert!(picture.contains(">4 +4<") && picture.contains(">12 -4<"), "{picture}");
 }
+
+#[test]
+fn a_limit_that_delays_a_lost_replica_offers_a_decommission() {
+    let hosts = ["r0.h00", "r0.h01", "r1.h10", "r2.h20", "r2.h21", "r3.h30", "r3.h31"];
+    let rows: Vec<_> =
+        (0..).zip(hosts).map(|(number, host)| format!("a{number}:1,{host}.d\n")).collect();
+    let cluster = Cluster::new(
+        &format!("address,location\n{}", rows.concat()),
+        "--min-dist 3 --level cluster",
+    );
+    let change = "--down h20 --weight h31=4";
+    cluster.assert_says(
+        &format!("rebalance --max-moves 8 {change}"),
+        0,
+        "`meta0 decommission a3:1`",
+    );
+    cluster.assert_says(&format!("decommission a3:1 {change}"), 0, "survives  loss of any 1 rack");
+}

@@ -8,7 +8,7 @@ use meta0::parts::ServiceIndex;
 use meta0::reports::ServiceLoad;
 use meta0::{CheckReport, Level, Service, Topology};
 
-use crate::cluster::topology::{domain_level, take_domains};
+use crate::cluster::topology::take_domains;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_n, first_names, plural, sorted_names};
 
@@ -33,11 +33,14 @@ pub(crate) fn added_text(cluster: &Topology, check: Option<&CheckReport>) -> Opt
     }
 
     let mut domains = Vec::new();
-    for name in take_domains(cluster, &mut services, |_| true, 1) {
-        match domain_level(cluster, name) {
-            Some(level) if level < Level::Host => domains.push(format!("new {level} {name}")),
-            // The coarsest domains come first.
-            _ => break,
+    for domain in cluster.domains(Level::Site).iter().chain(cluster.domains(Level::Rack)) {
+        let members = cluster.members(domain);
+        if domain.name() != "-" && members.iter().all(|member| services.contains(member)) {
+            domains.push(format!("new {} {}", domain.level(), domain.name()));
+            // The racks of a new site need no word.
+            for member in members {
+                services.remove(member);
+            }
         }
     }
     if domains.is_empty() {

@@ -181,6 +181,8 @@ struct Guess<'a, 'c> {
 /// The guess with the lowest rank wins. An earlier field outweighs a later one.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
+    /// Whoever has no racks in the list types none.
+    invents_rack: bool,
     /// A location probably resembles its neighbours.
     likeness: Reverse<Likeness>,
     /// An earlier choice lacks finer levels, which are forgotten more often.
@@ -189,7 +191,12 @@ struct Rank {
 
 impl Guess<'_, '_> {
     fn rank(&self, short: &Location) -> Rank {
+        let has_only_rack = self.neighbour.token(Level::Rack) == Some(Location::ONLY_RACK);
+        let mut parts = short.tokens().zip(self.levels);
+        let names_rack =
+            parts.any(|(part, &level)| level == Level::Rack && part != Location::ONLY_RACK);
         Rank {
+            invents_rack: has_only_rack && names_rack,
             likeness: Reverse(likeness(short, self.levels, self.neighbour)),
             choice: self.choice,
         }
@@ -263,6 +270,11 @@ mod tests {
         ] {
             assert_eq!(offer("dc.r1.h1.d1 west.r2.h2.d1", pattern).as_deref(), Some(full));
         }
+    }
+
+    #[test]
+    fn beside_a_list_without_racks_the_rack_is_lacking() {
+        assert_eq!(offer("dc.all.a.6110", "dc.b.d1").as_deref(), Some("dc.all.b.d1"));
     }
 
     #[test]

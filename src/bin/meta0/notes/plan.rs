@@ -1,5 +1,6 @@
 //! Notes about a plan: what users should know before they carry it out.
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 use std::path::Path;
 
@@ -112,9 +113,12 @@ pub(crate) fn weight_note(setup: &Setup, review: &Review) -> Option<Note> {
         return None;
     }
 
+    let old = review.options.get_drain().iter().flat_map(|name| setup.topology.select(name));
+    let old_weights: BTreeSet<_> =
+        old.filter_map(|index| setup.topology.service(index)).map(Service::weight).collect();
     let mut heirs = Vec::new();
     for (service, listed) in review.topology.services().iter().zip(setup.topology.services()) {
-        if has_inherited_weight(service, listed) {
+        if has_inherited_weight(service, listed) && old_weights.contains(&service.weight()) {
             heirs.push(service);
         }
     }

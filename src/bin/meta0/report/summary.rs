@@ -55,7 +55,7 @@ impl fmt::Display for Fact {
 }
 
 /// The facts that a medium shows, with the notes that are facts. Such a note ends the line with
-/// its title, or gets a line at the top.
+/// its title, or gets a line of its own.
 pub(super) fn summary(facts: &[Fact], notes: &[Note], medium: Medium) -> Vec<Fact> {
     let mut lines = facts.to_vec();
     lines.retain(|fact| fact.only.is_none_or(|only| only == medium));
@@ -63,7 +63,7 @@ pub(super) fn summary(facts: &[Fact], notes: &[Note], medium: Medium) -> Vec<Fac
         let text = escaped(&note.text);
         match lines.iter_mut().find(|line| line.title == note.about) {
             Some(line) => line.text = format!("{}; {text}", line.text),
-            None => lines.insert(0, Fact::new(note.about, text)),
+            None => lines.push(Fact::new(note.about, text)),
         }
     }
     lines

@@ -148,7 +148,10 @@ pub(crate) fn trial<'a>(
         }
     }
     for ((option, value), locations) in by_setting {
-        let values = patterns(&locations)?.into_iter().map(|name| format!("{name}={value}"));
+        // A name without braces has no escapes at all.
+        let plain = |name: String| if name.contains('{') { name } else { name.replace(r"\,", ",") };
+        let values =
+            patterns(&locations)?.into_iter().map(plain).map(|name| format!("{name}={value}"));
         options.push(repeated_option(option, values));
     }
     if !other_options.is_empty() {
@@ -160,13 +163,17 @@ pub(crate) fn trial<'a>(
 /// Patterns that stand for exactly these locations. `None` if a location has a character that no
 /// pattern can have.
 fn patterns(locations: &[&Location]) -> Option<Vec<String>> {
-    let paths = locations.iter().map(|location| location.tokens().collect_vec()).collect_vec();
+    let escaped = locations
+        .iter()
+        .map(|location| location.to_string().replace('\\', r"\\").replace(',', r"\,"))
+        .collect_vec();
+    let paths = escaped.iter().map(|location| location.split('.').collect_vec()).collect_vec();
     let mut patterns = merged(paths.iter().map(Vec::as_slice).collect());
     let mut expanded = Vec::new();
     for pattern in &mut patterns {
-        // Only a pattern with braces has escapes.
-        if pattern.contains('{') {
-            *pattern = pattern.replace('\\', r"\\");
+        // Only a pattern with braces escapes its backslashes.
+        if !pattern.contains('{') {
+            *pattern = pattern.replace(r"\\", r"\");
         }
         expanded.extend(Location::expand(pattern).ok()?);
     }

@@ -14,6 +14,7 @@ use serde::Serialize;
 
 use crate::args::no_effect::ignored_note;
 use crate::args::{Format, InputArgs, PageArgs, RuleArgs, Unknown, hide, order};
+use crate::cluster::added::added_and_drained;
 use crate::cluster::topology::named_levels;
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
@@ -297,6 +298,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let mut notes = service_notes(&cluster, rule_args.at_most.as_ref(), rules);
     notes.extend(args.unknown_note(review, &warnings));
     notes.extend(ignored);
+    notes.extend(added_and_drained(topology, review.options.get_drain()));
     notes.extend(unseen_meta0_note(&meta0));
     let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {

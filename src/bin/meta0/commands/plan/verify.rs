@@ -9,6 +9,7 @@ use meta0::{Plan, PrefixMapping, RebalanceOptions, Topology};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs, Locations};
+use crate::cluster::locations::two_spellings;
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
 use crate::notes::plan::plain_note;
@@ -90,6 +91,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let verdict = if warnings.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
     let mut report = Report::new("plan verify", verdict, json.head())
         .notes(warnings.iter().map(plain_note))
+        .notes(two_spellings(topology))
         .notes(cluster.notes)
         .detail(Detail::SHORT);
     if json.outdated_steps {

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use self::table::Destroyed;
 use crate::args::{InputArgs, PageArgs, ReportArgs, RuleArgs, default_rules_file, file, order};
+use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::{Failure, Kind};
 use crate::input::{Input, Placement};
@@ -126,6 +127,7 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     };
     let mut report = compared.report(from_file).warnings(&warnings).notes(cluster.notes.clone());
     let check = comparison.to().report();
+    report.facts.extend(Fact::list("added", added_text(&new.topology, Some(check))));
     report.cluster = Some(Snapshot::new("with the new rules", check, planned).into());
     report.detail(Detail::by_option(args.report.all)).publish(
         &compared,
