@@ -4,6 +4,7 @@
 //! other. So a wave has at most one change per base, and no more per service than the caller
 //! allows.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
 
@@ -13,7 +14,7 @@ use super::Plan;
 use super::schedule::{Capacity, arrange};
 use super::senders::{Candidates, Senders};
 use crate::cluster::{Base, Topology};
-use crate::mapping::{Danger, PrefixMapping, RawChange, can_restore_quorum};
+use crate::mapping::{Danger, PrefixMapping, RawChange, can_restore_quorum, distinct};
 use crate::util::{MappingIndex, PlanIndex, Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.
@@ -254,15 +255,29 @@ impl Plan {
 
         let is_up = topology.are_up(&topology.locate(&self.names));
         let count = |row: &[MappingIndex]| {
-            (row.len(), row.iter().filter(|name| is_up_in_mapping[name.index()]).count())
+            (
+                distinct(row).count(),
+                distinct(row).filter(|name| is_up_in_mapping[name.index()]).count(),
+            )
         };
         let mut counts: Vec<_> = mapping.rows().map(count).collect();
+        let mut repeats = repeated_names(&mapping);
+        let mut is_changed = vec![false; counts.len()];
         for (change, danger) in changes.iter().zip(&mut dangers) {
             let (replicas, up) = &mut counts[usize::from(change.base)];
-            let is_old_up = is_up.get(change.from.index()).copied();
+            // A base keeps a service that it names twice.
+            let is_repeat = self
+                .names
+                .get(change.from.index())
+                .is_some_and(|name| repeats.remove(&(change.base.into(), &**name)));
+            let is_old_up = is_up.get(change.from.index()).copied().filter(|_| !is_repeat);
             let is_new_up = is_up.get(change.to.index()).copied();
             if is_old_up == Some(false) || can_restore_quorum(*replicas, *up) {
                 *danger = Danger::of(*replicas, *up);
+            }
+            // Each base without a quorum gets its first copy before any base gets a second one.
+            if std::mem::replace(&mut is_changed[usize::from(change.base)], true) {
+                *danger = (*danger).max(Danger::NoQuorum { up: usize::MAX });
             }
             // A caller can give another mapping than that of the plan.
             *replicas = (*replicas + usize::from(is_new_up.is_some()))
@@ -321,6 +336,17 @@ impl Plan {
         }
         self
     }
+}
+
+/// The index of each base that names a service twice, with this service.
+fn repeated_names(mapping: &PrefixMapping) -> BTreeSet<(usize, &str)> {
+    let mut repeats = BTreeSet::new();
+    for (base, row) in mapping.rows().enumerate() {
+        for pair in row.windows(2).filter(|pair| pair[0] == pair[1]) {
+            repeats.insert((base, &*mapping.boxed_names()[pair[0].index()]));
+        }
+    }
+    repeats
 }
 
 /// The indices of the changes with these dangers. Equally urgent ones keep their order.
