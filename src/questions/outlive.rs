@@ -21,14 +21,16 @@
 //!    replicas, fewer new services may be enough: 4 replicas need four sites to survive the loss of
 //!    one, and 3 or 5 replicas need three. If step 1 has added replicas, the caps may grow with
 //!    them: one of 3 replicas in a site becomes two of 5, which survives the loss of a site too.
-//!    So may the caps of named domains.
+//!    On request, so may the caps of named domains.
 //! 5. If the replicas of a way don't fit under the maximum loads, it gets new hosts that make room.
 //! 6. The cost of each way is that of a rebalance with its rules, on the cluster with its new
 //!    services. If these fit into several places, the safest place is taken.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::fmt;
+use std::num::NonZeroU16;
 
 use serde::Serialize;
 
@@ -42,13 +44,20 @@ use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
 use crate::review::{Concern, Exposure};
 
+type NamedCaps = BTreeMap<Box<str>, NonZeroU16>;
+
+/// Finds the candidates for a cluster and its rules.
+type Search = fn(&Topology, Rules, Failure) -> Vec<Candidate>;
+
 /// A change with which every base survives a loss.
 ///
 /// Prints as an [`Outlook`] with the new services. Serializes as an outlook with the key
-/// `additions`.
+/// `additions`, and `at_most_in` if it [raises named caps](Setup::ways_with_grown_caps).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Way {
     additions: Vec<Addition>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    at_most_in: NamedCaps,
     #[serde(flatten)]
     outlook: Outlook,
 }
@@ -60,8 +69,7 @@ impl Way {
         &self.additions
     }
 
-    /// The rules, the plan to a mapping that keeps them, and this mapping. With more replicas, the
-    /// plan can have higher [caps of named domains](crate::Plan::at_most) than the topology.
+    /// The rules, the plan to a mapping that keeps them, and this mapping.
     #[must_use]
     pub const fn outlook(&self) -> &Outlook {
         &self.outlook
@@ -146,14 +154,32 @@ impl Setup {
     ///
     /// The errors of a rebalance, except unsatisfiable rules.
     pub fn ways_to_outlive(&self, level: Level, losses: u16) -> Result<Vec<Way>, RebalanceError> {
+        self.find_ways(Failure { level, losses }, candidates)
+    }
+
+    /// Like [`Setup::ways_to_outlive`], but the caps of named domains can grow with the replicas, if
+    /// that saves new services. To follow a way, take its rules and the
+    /// [caps of its plan](crate::Plan::at_most).
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Setup::ways_to_outlive`].
+    pub fn ways_with_grown_caps(
+        &self,
+        level: Level,
+        losses: u16,
+    ) -> Result<Vec<Way>, RebalanceError> {
+        self.find_ways(Failure { level, losses }, candidates_with_grown_caps)
+    }
+
+    fn find_ways(&self, failure: Failure, search: Search) -> Result<Vec<Way>, RebalanceError> {
         let plan = |topology: &Topology, options: &RebalanceOptions| {
             let mut changed = self.clone();
             changed.topology = topology.clone();
             changed.options = options.clone();
             Ok(Outlook::reviewed(&changed.rebalanced()?))
         };
-        let failure = Failure { level, losses };
-        self.mapping.find_ways(&self.topology, failure, &self.current_options(), plan)
+        self.mapping.find_ways(&self.topology, failure, search, &self.current_options(), plan)
     }
 }
 
@@ -184,9 +210,13 @@ impl PrefixMapping {
         losses: u16,
         options: &RebalanceOptions,
     ) -> Result<Vec<Way>, RebalanceError> {
-        self.find_ways(topology, Failure { level, losses }, options, |topology, options| {
-            Outlook::new(self, topology, options)
-        })
+        self.find_ways(
+            topology,
+            Failure { level, losses },
+            candidates,
+            options,
+            |topology, options| Outlook::new(self, topology, options),
+        )
     }
 
     /// Plans each candidate with `plan`, and returns those that work, the cheapest first.
@@ -194,17 +224,19 @@ impl PrefixMapping {
         &self,
         topology: &Topology,
         failure: Failure,
+        search: Search,
         options: &RebalanceOptions,
         plan: impl Fn(&Topology, &RebalanceOptions) -> Result<Outlook, RebalanceError>,
     ) -> Result<Vec<Way>, RebalanceError> {
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
-        let target = topology.drained(&drained);
+        let candidates = search(&topology.drained(&drained), options.get_rules(), failure);
 
         let mut ways = Vec::new();
-        for (candidate, target) in candidates_with_caps(&target, options.get_rules(), failure) {
-            let Candidate { rules, must_save_moves, .. } = candidate;
-            let topology = &topology.clone().with_named_caps(target.named_caps().clone());
+        for Candidate { rules, must_save_moves, named_caps, .. } in candidates {
+            let caps = if named_caps.is_empty() { topology.named_caps() } else { &named_caps };
+            let topology = &topology.clone().with_named_caps(caps.clone());
+            let target = topology.drained(&drained);
             let mut placed = Vec::new();
             for additions in target.placements(rules, self.digits()) {
                 // A lower bound can rule out the candidate without the time of a plan.
@@ -225,7 +257,7 @@ impl PrefixMapping {
                 };
                 // With held services or bases, the plan may not make every base survive.
                 if self.survives(&outlook, &larger, failure) {
-                    placed.push(Way { additions, outlook });
+                    placed.push(Way { additions, at_most_in: named_caps.clone(), outlook });
                 }
             }
 
@@ -283,12 +315,14 @@ struct Candidate {
     new_services: usize,
     /// Whether the candidate counts only if it needs fewer moves than all earlier ones.
     must_save_moves: bool,
+    /// Empty if the cluster keeps its named caps.
+    named_caps: NamedCaps,
 }
 
 impl Candidate {
     /// A candidate without new services.
     const fn new(rules: Rules) -> Self {
-        Self { rules, new_services: 0, must_save_moves: false }
+        Self { rules, new_services: 0, must_save_moves: false, named_caps: NamedCaps::new() }
     }
 
     /// A candidate with the fewest new services with which the cluster can satisfy the rules.
@@ -297,23 +331,19 @@ impl Candidate {
     }
 }
 
-/// The candidates, each with the cluster that has its named caps. These caps grow with the replicas
-/// only if that saves new services.
-fn candidates_with_caps(
+/// The candidates, and those that need fewer new services because named caps grow.
+fn candidates_with_grown_caps(
     topology: &Topology,
     rules: Rules,
     failure: Failure,
-) -> Vec<(Candidate, Topology)> {
-    let plain = candidates(topology, rules, failure);
-    let fewest = plain.iter().map(|candidate| candidate.new_services).min().unwrap_or(0);
-    let mut all: Vec<_> =
-        plain.into_iter().map(|candidate| (candidate, topology.clone())).collect();
-
+) -> Vec<Candidate> {
+    let mut all = candidates(topology, rules, failure);
+    let fewest = all.iter().map(|candidate| candidate.new_services).min().unwrap_or(0);
     let replicas = failure.losses.saturating_mul(2).saturating_add(1);
     if let Some(grown) = topology.with_grown_caps(rules.replicas(), replicas) {
         for candidate in candidates(&grown, rules, failure) {
             if candidate.rules.replicas() == replicas && candidate.new_services < fewest {
-                all.push((candidate, grown.clone()));
+                all.push(Candidate { named_caps: grown.named_caps().clone(), ..candidate });
             }
         }
     }
