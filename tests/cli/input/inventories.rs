@@ -84,7 +84,7 @@ fn usual_names_of_columns_make_the_address_and_the_location() {
         ("site,rack,ip,port\ns,r,10.0.0.1,1", "", "10.0.0.1:1", "s.r.10-0-0-1.1"),
         ("dc,rack,address\ns,r,a:1", "--location-from-address", "a:1", "s.r.a.1"),
         ("ip,port,host\n10.0.0.1,1,a\nzeus,1,b", "", "zeus:1", "b.1"),
-        ("tag,address,host\n#X1,a:1,a\n#X2,b:1,b", "", "b:1", "b.1"),
+        ("tag,address,host\n#X1,a:1,a\n#X2,b:1,b\n#X3,c:1,c", "", "b:1", "b.1"),
         ("address,host,note\na:1,a,\"moved\nwas 10.0.0.8, 10.0.0.9\"\nb:1,b,", "", "b:1", "b.1"),
         // Synonyms replace nothing.
         ("address,ipv4,location,dc,server\na:1,10.0.0.1,h.d,s,i", "", "a:1", "h.d"),
@@ -158,6 +158,7 @@ fn a_rejection_names_its_cause() {
         ("a,a:1\nhost,address\nb,b:1", "line 1 is a service above the header in line 2"),
         ("host,ip,port\na,10.0.0.1,1\nb,spare,1", r#"line 3 has "spare" in place of an address"#),
         ("ip,port,model,host\na,1,\",a\nb,1,\",b", "as above"),
+        ("port,host,model,ip\n1,a,\",fd00::11,b,\",fd00::2", "as above"),
         ("address,note\na:1,b:1,", "two rows"),
         ("location,address\na:1,h.d", "in another column"),
         ("host,address\na,a:6110\nb,b:61", "line 3 looks truncated"),

@@ -133,7 +133,7 @@ fn service_rows<'s, 'a>(
     columns: &Columns<'_>,
     findings: &mut Findings<'a>,
 ) -> Result<Vec<&'s Row<'a>>, RowsError> {
-    let is_numbered = section.is_numbered(!columns.is_used(0));
+    let is_numbered = section.is_numbered();
     let mut rows = Vec::new();
     for row in &section.rows {
         // A semicolon is in the first cell only if it is no separator.

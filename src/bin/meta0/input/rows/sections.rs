@@ -1,5 +1,7 @@
 //! A header with its rows, and the lines outside all such sections.
 
+use std::collections::BTreeSet;
+
 use super::address::{self, is_address, is_digits, may_be_service};
 use super::lines::{Line, Row, RowsError, is_one_of};
 use super::names::{Meaning, normalized};
@@ -37,14 +39,17 @@ pub(super) struct Section<'a> {
 }
 
 impl Section<'_> {
-    /// Whether all rows begin with a number such as `#1`, which is no comment then. A column of free
-    /// text can also have tags such as `#A1`.
-    pub(super) fn is_numbered(&self, is_free_text: bool) -> bool {
+    /// Whether all rows begin with a number such as `#1`, which is no comment then. An unknown column
+    /// can also have several tags such as `#A1`.
+    pub(super) fn is_numbered(&self) -> bool {
+        const MIN_TAGS: usize = 3;
+        let services = self.rows.iter().filter(|row| may_be_service(row.line.text));
+        let tags: Option<BTreeSet<_>> = services.map(|row| row.cell(0).strip_prefix('#')).collect();
+        let tags = tags.unwrap_or_default();
+        let has_tags = tags.len() >= MIN_TAGS && Meaning::of_any(self.header.cell(0)).is_none();
         let is_tag =
-            |tag: &str| is_digits(tag) || (is_free_text && tag.starts_with(char::is_alphanumeric));
-        let mut services = self.rows.iter().filter(|row| may_be_service(row.line.text)).peekable();
-        services.peek().is_some()
-            && services.all(|row| row.cell(0).strip_prefix('#').is_some_and(is_tag))
+            |tag: &&str| is_digits(tag) || (has_tags && tag.starts_with(char::is_alphanumeric));
+        !tags.is_empty() && tags.iter().all(is_tag)
     }
 
     /// Whether a line that is no service is a heading or a sentence, rather than a damaged row.

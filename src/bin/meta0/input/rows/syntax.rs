@@ -188,8 +188,9 @@ fn has_swallowed_rows(cell: &str, separator: char, width: usize) -> bool {
     // From a quote to the one in the next row, there are as many separators as a row has.
     let spans_a_row = cell.split(separator).count() >= width;
     if !cell.contains(['\n', '\r']) {
-        let has_lone_quote = cell.starts_with(separator) || cell.ends_with(separator);
-        return spans_a_row && has_lone_quote && may_be_service(cell);
+        let ends_like_a_row = cell.ends_with(separator) && may_be_service(cell);
+        let begins_like_a_row = cell.starts_with(separator) && cell.contains(char::is_numeric);
+        return spans_a_row && (begins_like_a_row || ends_like_a_row);
     }
     let is_row = |line: Line<'_>| {
         let mut pieces = line.text.split([',', ';', '\t', '|']).map(str::trim);
