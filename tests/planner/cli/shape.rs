@@ -141,7 +141,13 @@ fn assert_same_verdict(command: &str, printed: &str, json: &Value) {
     assert_eq!(verdicts.len(), 1, "{command}: {verdicts:?}");
     assert_eq!(json["finding"], verdicts[0], "{command}");
     if verdicts[0] == "ok" {
-        assert!(notes(json).iter().all(|note| note["severity"] == "note"), "{command}\n{printed}");
+        // The first word of `lose` is about the loss, and not about its repair.
+        let is_about_repair = |note: &Value| {
+            note["about"] == "repair"
+                || note["text"].as_str().unwrap().starts_with("with the repair")
+        };
+        let mut findings = notes(json).iter().filter(|note| !is_about_repair(note));
+        assert!(findings.all(|note| note["severity"] == "note"), "{command}\n{printed}");
     }
 }
 
