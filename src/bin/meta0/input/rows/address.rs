@@ -136,10 +136,14 @@ pub(super) fn has_port(text: &str) -> bool {
 pub(super) fn has_row(cell: &str) -> bool {
     let is_sentence = cell.contains(' ') && cell.matches(BARS).count() < 3;
     let mut pieces = cell.split([',', ';', '\t', '|', ':']).map(str::trim);
+    // A row that begins with its port adds these digits to the cell before it.
+    let ends_with_port =
+        |piece: &str| piece.get(piece.len().saturating_sub(4)..).is_some_and(starts_with_port);
+    let has_joined_port = pieces.clone().rev().skip(2).any(ends_with_port);
     !is_sentence
         && cell.contains(|letter: char| letter.is_alphabetic() || letter == ':')
         && pieces.clone().count() > 1
-        && pieces.any(starts_with_port)
+        && (has_joined_port || pieces.any(starts_with_port))
 }
 
 /// After a lost line break, the next line follows a port directly.

@@ -55,7 +55,7 @@ impl Section<'_> {
     /// Whether a line that is no service is a heading or a sentence, rather than a damaged row.
     pub(super) fn is_remark(&self, row: &Row<'_>) -> bool {
         // Between borders, a single cell may be the rest of a wrapped value.
-        if self.top.is_some() || row.filled().any(is_address) {
+        if (self.top.is_some() && row.line.has_bars()) || row.filled().any(is_address) {
             return false;
         }
         let has_phrase = row.filled().any(|cell| cell.contains(' '));
