@@ -30,6 +30,19 @@ struct Line {
     intact: Vec<String>,
     /// Whether the line is the start of a row, which can look like a whole one.
     is_truncated_row: bool,
+    /// The list of a header or a row.
+    list: Option<List>,
+    is_header: bool,
+    end: End,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+enum End {
+    #[default]
+    Intact,
+    /// The next line follows without a break.
+    Joined,
+    Cut,
 }
 
 impl Line {
@@ -112,14 +125,15 @@ impl List {
             _ => String::new(),
         };
         let text = self.columns.iter().map(cell).join(self.separator);
-        Line { text, intact: vec![address], is_truncated_row: false }
+        Line { text, intact: vec![address], list: Some(self.clone()), ..Line::default() }
     }
 
     fn lines(&self, first_number: usize) -> Vec<Line> {
         let header = self.columns.join(self.separator);
         let header =
             if self.is_upper_case { format!("\u{FEFF}{}", header.to_uppercase()) } else { header };
-        let mut lines = vec![Line::other(header)];
+        let mut lines =
+            vec![Line { list: Some(self.clone()), is_header: true, ..Line::other(header) }];
         lines.extend((first_number..).take(self.rows).map(|number| self.row(number)));
         if self.separator == " | " {
             for line in &mut lines {
@@ -160,12 +174,13 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
             let text = line.text.chars().take(end.index(line.text.len() + 1)).collect();
             let is_truncated_row = line.is_truncated_row || !line.intact.is_empty();
             lines.truncate(place);
-            lines.push(Line { text, intact: Vec::new(), is_truncated_row });
+            lines.push(Line { text, is_truncated_row, end: End::Cut, ..Line::default() });
         }
         Edit::LoseLineBreak if place > 0 => {
             lines.remove(place);
             let above = &mut lines[place - 1];
             above.text += &line.text;
+            above.end = if line.end == End::Cut { End::Cut } else { End::Joined };
             above.intact.extend(line.intact);
             above.is_truncated_row |= line.is_truncated_row;
         }
@@ -184,6 +199,33 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
             }
         }
     }
+}
+
+/// Whether damage can have made a line a valid one with another meaning, which no reader can notice.
+fn may_look_valid(lines: &[Line], place: usize, lists: &[List]) -> bool {
+    let line = &lines[place];
+    // `node1` and the start `6` of the next line make the host `node16`.
+    let has_longer_last_cell = line.end == End::Cut && !line.intact.is_empty();
+
+    // A header with a row is as wide as two rows.
+    let joined = lines.iter().filter(|line| line.end == End::Joined).collect_vec();
+    let is_in_double_table =
+        line.end == End::Joined && joined.len() > 1 && joined.iter().any(|line| line.is_header);
+
+    // Below a header with another order of columns, any word can be the name of a host.
+    let header = lines[..place].iter().rfind(|above| above.is_header && above.end == End::Intact);
+    let is_below_other_header = line.list.as_ref().is_some_and(|own| {
+        let fits = |other: &List| {
+            other.separator == own.separator && other.columns.len() == own.columns.len()
+        };
+        let has_own_header = header
+            .and_then(|header| header.list.as_ref())
+            .is_some_and(|list| fits(list) && list.columns == own.columns);
+        !line.is_header
+            && !has_own_header
+            && lists.iter().any(|other| fits(other) && other.columns != own.columns)
+    });
+    has_longer_last_cell || is_in_double_table || is_below_other_header
 }
 
 /// The numbers of the lines that a report names as skipped: whole `lines`, or their `cells`.
@@ -234,16 +276,17 @@ proptest! {
         let mut others = found.clone();
         let skipped = skipped_lines(&report, "lines");
         let partly_skipped = skipped_lines(&report, "cells");
-        let mut truncated_rows = 0;
+        let mut misread_rows = 0;
         for (number, line) in (1..).zip(&lines).filter(|(number, _)| !skipped.contains(number)) {
+            let is_ambiguous = may_look_valid(&lines, number - 1, &lists);
             for address in &line.intact {
                 let is_named = partly_skipped.contains(&number);
                 let is_service = found.contains_key(address.as_str());
                 others.remove(address.as_str());
-                prop_assert!(is_service || is_named, "{address} is lost:\n{text}");
+                prop_assert!(is_service || is_named || is_ambiguous, "{address} is lost:\n{text}");
             }
-            truncated_rows += usize::from(line.is_truncated_row);
+            misread_rows += usize::from(line.is_truncated_row || is_ambiguous);
         }
-        prop_assert!(others.len() <= truncated_rows, "{:?} are no rows:\n{text}", others.keys());
+        prop_assert!(others.len() <= misread_rows, "{:?} are no rows:\n{text}", others.keys());
     }
 }

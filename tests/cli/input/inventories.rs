@@ -253,3 +253,15 @@ fn an_address_that_is_no_service_is_only_a_note() {
         assert_eq!(severities(&report_of(list, ""), "skipped"), ["note"], "{list}");
     }
 }
+
+#[test]
+fn a_row_whose_port_has_joined_the_last_cell_is_named() {
+    let report = report_of("address;host;model\na:1;a;X\nb:1;b;X6110,c,X 2,c", "");
+    assert_eq!(skipped_lines(&report, "cells"), [3].into());
+}
+
+#[test]
+fn a_row_below_the_header_of_another_list_is_read_by_that_header() {
+    let report = report_of("port,ip,host\n1,a.example.org,a1\n1,b1,b.example.org", "");
+    assert!(services(&report["after"]).contains_key("b1:1"));
+}

@@ -134,7 +134,9 @@ pub(super) fn has_port(text: &str) -> bool {
 
 /// Whether a cell may have a row with other separators. A sentence about a service is none.
 pub(super) fn has_row(cell: &str) -> bool {
-    let is_sentence = cell.contains(' ') && cell.matches(BARS).count() < 3;
+    let pauses = cell.matches(", ").count() + cell.matches("; ").count();
+    let separators = cell.matches(BARS).count() + cell.matches([',', ';', '\t']).count() - pauses;
+    let is_sentence = cell.contains(' ') && separators < 3;
     let mut pieces = cell.split([',', ';', '\t', '|', ':']).map(str::trim);
     // A row that begins with its port adds these digits to the cell before it.
     let ends_with_port =
