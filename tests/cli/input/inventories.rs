@@ -159,6 +159,7 @@ fn a_rejection_names_its_cause() {
         ("host,ip,port\na,10.0.0.1,1\nb,spare,1", r#"line 3 has "spare" in place of an address"#),
         ("ip,port,model,host\na,1,\",a\nb,1,\",b", "as above"),
         ("port,host,model,ip\n1,a,\",fd00::11,b,\",fd00::2", "as above"),
+        ("address,model,host\na:1,\",a\n| b | \" | 1 |", "as above"),
         ("address,note\na:1,b:1,", "two rows"),
         ("location,address\na:1,h.d", "in another column"),
         ("host,address\na,a:6110\nb,b:61", "line 3 looks truncated"),

@@ -194,11 +194,12 @@ fn has_swallowed_rows(cell: &str, separator: char, width: usize) -> bool {
     }
     let is_row = |line: Line<'_>| {
         let mut pieces = line.text.split([',', ';', '\t', '|']).map(str::trim);
-        pieces.clone().count() > 1 && pieces.any(is_address)
+        let count = pieces.clone().count();
+        (count > 1 && pieces.any(is_address)) || (count > 2 && may_be_service(line.text))
     };
 
     let is_prose = cell.contains(&format!("{separator} ")) && !may_be_service(cell);
-    (spans_a_row && !is_prose) || Lines::new(cell).any(is_row)
+    cell.starts_with(separator) || (spans_a_row && !is_prose) || Lines::new(cell).any(is_row)
 }
 
 /// The cells without the white space, quotes and emphasis around each.
