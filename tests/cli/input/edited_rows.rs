@@ -181,6 +181,7 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
             let above = &mut lines[place - 1];
             above.text += &line.text;
             above.end = if line.end == End::Cut { End::Cut } else { End::Joined };
+            above.is_header |= line.is_header;
             above.intact.extend(line.intact);
             above.is_truncated_row |= line.is_truncated_row;
         }
@@ -225,7 +226,17 @@ fn may_look_valid(lines: &[Line], place: usize, lists: &[List]) -> bool {
             && !has_own_header
             && lists.iter().any(|other| fits(other) && other.columns != own.columns)
     });
-    has_longer_last_cell || is_in_double_table || is_below_other_header
+
+    // If other text has joined the name of the column of IPs, the hosts are the addresses.
+    let nearest = lines[..place].iter().rfind(|above| above.is_header);
+    let has_ip_at_an_end = |list: &List| {
+        [list.columns.first(), list.columns.last()]
+            .iter()
+            .any(|&name| matches!(name, Some(&("ip" | "IP Address"))))
+    };
+    let has_lost_its_ip = nearest.is_some_and(|header| header.end != End::Intact)
+        && line.list.as_ref().is_some_and(has_ip_at_an_end);
+    has_lost_its_ip || has_longer_last_cell || is_in_double_table || is_below_other_header
 }
 
 /// The numbers of the lines that a report names as skipped: whole `lines`, or their `cells`.
