@@ -248,3 +248,10 @@ fn assert_site_a_is_repaired_without_site_c(row: &[&str], site_cap: u16) {
         }
     }
 }
+
+#[test]
+fn a_surplus_replica_stays_if_the_held_ones_have_no_quorum() {
+    let topology = topology("a=h.v b=h.v!down c=h.v");
+    let options = RebalanceOptions::new(Rules::new(1).unwrap()).hold(["b", "c"]);
+    assert!(mapping(0, ": a b c").rebalance(&topology, &options).unwrap().is_empty());
+}

@@ -155,8 +155,8 @@ fn wanted_replicas(old: &Standing, kept: &Standing, rules: Rules) -> usize {
     lacking.max(lacking_up)
 }
 
-/// Whether a base has lost a replica that it needs: it ends short although it gave up a service, or
-/// it has too few replicas by [`takes_too_much`].
+/// Whether a base has lost a replica that it needs: it ends short although it gave up a service, it
+/// has lost its quorum, or it has too few replicas by [`takes_too_much`].
 fn lacks_replacement(
     base: Base,
     before: &PrefixMapping,
@@ -167,7 +167,8 @@ fn lacks_replacement(
     let new = Standing::of(after.services_of(base).unique(), caps);
     let is_short = new.replicas < usize::from(caps.rules.replicas());
     let has_lost_one = before.services_of(base).any(|name| !after.services_of(base).contains(name));
-    (is_short && has_lost_one) || takes_too_much(&old, &new, caps.rules)
+    let has_lost_quorum = old.has_quorum() && !new.has_quorum();
+    (is_short && has_lost_one) || has_lost_quorum || takes_too_much(&old, &new, caps.rules)
 }
 
 /// Whether a base has fewer replicas than it had and than the rules want. The same is asked of its
