@@ -6,7 +6,7 @@ use std::iter;
 use meta0::parts::ServiceIndex;
 use meta0::{Level, Location, Service, Topology};
 
-use crate::text::words::has_sites_without_racks;
+use crate::text::hardware::has_sites_without_racks;
 
 /// The service with this address or ID.
 pub(crate) fn find_service<'a>(cluster: &'a Topology, name: &str) -> Option<&'a Service> {

@@ -7,9 +7,7 @@ use itertools::Itertools;
 use meta0::reports::Addition;
 use meta0::{Level, Location, Service, Topology};
 
-use crate::text::words::{
-    first_names, grouped, has_sites_without_racks, natural_key, plural, repeated_option,
-};
+use crate::text::words::{first_names, grouped, natural_key, plural, repeated_option};
 
 /// What to buy, and where: `6 hosts with 3 volumes each, one in each rack`.
 pub(crate) fn purchase(additions: &[Addition], cluster: &Topology) -> String {
@@ -20,6 +18,12 @@ pub(crate) fn purchase(additions: &[Addition], cluster: &Topology) -> String {
     }
     let mut clauses = by_kind.iter().map(|(kind, additions)| kind.clause(additions, cluster));
     clauses.join(", and ")
+}
+
+/// Whether the racks of a cluster only fill a gap in its locations, so that no text names them.
+pub(crate) fn has_sites_without_racks(cluster: &Topology) -> bool {
+    let mut racks = cluster.services().iter().map(|service| service.location().token(Level::Rack));
+    racks.all(|rack| rack == Some(Location::ONLY_RACK))
 }
 
 /// Whether the user has given weights, even if all are equal.

@@ -6,7 +6,7 @@ use std::num::NonZeroU16;
 use std::path::Path;
 
 use itertools::Itertools;
-use meta0::{Base, Level, Location, Rules, Topology};
+use meta0::{Base, Level, Rules};
 
 /// The number of characters that the first line of a report should have at most.
 const MAX_HEADLINE_LENGTH: usize = 105;
@@ -63,12 +63,6 @@ pub(crate) fn if_any<N: Copy + Default + PartialEq>(
 /// The name of a service for people: its address, or the location of a planned service.
 pub(crate) fn service_label(address: &str) -> &str {
     address.strip_prefix("imagined:").unwrap_or(address)
-}
-
-/// Whether the racks of a cluster only fill a gap in its locations, so that no text names them.
-pub(crate) fn has_sites_without_racks(cluster: &Topology) -> bool {
-    let mut racks = cluster.services().iter().map(|service| service.location().token(Level::Rack));
-    racks.all(|rack| rack == Some(Location::ONLY_RACK))
 }
 
 /// The prefixes of the first bases of a list.
