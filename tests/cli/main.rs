@@ -13,6 +13,8 @@ mod usage;
 
 #[path = "../../src/util/depth.rs"]
 mod depth;
+#[path = "../support/figures.rs"]
+mod figures;
 #[path = "../support/notation.rs"]
 #[expect(dead_code, reason = "other test programs use the rest")]
 mod notation;

@@ -1,6 +1,7 @@
 //! Lists that were joined, sorted, cut and edited lose no service in silence, and gain none.
 
-use std::collections::BTreeSet;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use proptest::collection::vec;
@@ -8,8 +9,8 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use serde_json::Value;
 
-use crate::depth;
 use crate::program::{meta0, services};
+use crate::{depth, figures};
 
 /// One of the lists in a file.
 #[derive(Debug, Clone)]
@@ -202,18 +203,31 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
     }
 }
 
-/// Whether damage can have made a line a valid one with another meaning, which no reader can notice.
-fn may_look_valid(lines: &[Line], place: usize, lists: &[List]) -> bool {
+/// Damage that leaves a valid line with another meaning, which no reader can notice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Ambiguity {
+    /// `node1` and the start `6` of the next line make the host `node16`.
+    LongerLastCell,
+    /// A header with a row is as wide as two rows.
+    DoubleTable,
+    /// Below a header with another order of columns, any word can be the name of a host.
+    OtherHeader,
+    /// If other text has joined the name of the column of IPs, the hosts are the addresses.
+    LostIpColumn,
+    /// The start of a row can look like a whole one. So can that of another line, if no row shows that
+    /// the addresses have ports.
+    Truncated,
+}
+
+/// How damage can have given a line another meaning, in a list with this number of services.
+fn ambiguity(lines: &[Line], place: usize, lists: &[List], services: usize) -> Option<Ambiguity> {
     let line = &lines[place];
-    // `node1` and the start `6` of the next line make the host `node16`.
     let has_longer_last_cell = line.end == End::Cut && !line.intact.is_empty();
 
-    // A header with a row is as wide as two rows.
     let joined = lines.iter().filter(|line| line.end == End::Joined).collect_vec();
     let is_in_double_table =
         line.end == End::Joined && joined.len() > 1 && joined.iter().any(|line| line.is_header);
 
-    // Below a header with another order of columns, any word can be the name of a host.
     let header = lines[..place].iter().rfind(|above| above.is_header && above.end == End::Intact);
     let is_below_other_header = line.list.as_ref().is_some_and(|own| {
         let fits = |other: &List| {
@@ -227,7 +241,6 @@ fn may_look_valid(lines: &[Line], place: usize, lists: &[List]) -> bool {
             && lists.iter().any(|other| fits(other) && other.columns != own.columns)
     });
 
-    // If other text has joined the name of the column of IPs, the hosts are the addresses.
     let nearest = lines[..place].iter().rfind(|above| above.is_header);
     let has_ip_at_an_end = |list: &List| {
         [list.columns.first(), list.columns.last()]
@@ -236,7 +249,16 @@ fn may_look_valid(lines: &[Line], place: usize, lists: &[List]) -> bool {
     };
     let has_lost_its_ip = nearest.is_some_and(|header| header.end != End::Intact)
         && line.list.as_ref().is_some_and(has_ip_at_an_end);
-    has_lost_its_ip || has_longer_last_cell || is_in_double_table || is_below_other_header
+
+    let is_truncated = line.is_truncated_row || (line.end == End::Cut && services == 1);
+    let conditions = [
+        (Ambiguity::LongerLastCell, has_longer_last_cell),
+        (Ambiguity::DoubleTable, is_in_double_table),
+        (Ambiguity::OtherHeader, is_below_other_header),
+        (Ambiguity::LostIpColumn, has_lost_its_ip),
+        (Ambiguity::Truncated, is_truncated),
+    ];
+    conditions.into_iter().find_map(|(ambiguity, holds)| holds.then_some(ambiguity))
 }
 
 /// The numbers of the lines that a report names as skipped: whole `lines`, or their `cells`.
@@ -253,14 +275,46 @@ pub(super) fn skipped_lines(report: &Value, about: &str) -> BTreeSet<usize> {
     numbers
 }
 
-proptest! {
-    #![proptest_config(depth::config(10_000))]
+/// The report of a bootstrap with this list, and whether the list is rejected.
+fn read(text: &str) -> (Value, bool) {
+    let options = "--digits 0 --replicas 1 --location-from-address --format json";
+    let mut command = meta0(&format!("bootstrap --services - {options}"));
+    let output = command.write_stdin(text).output().unwrap();
+    (serde_json::from_slice(&output.stdout).unwrap(), output.status.code() == Some(2))
+}
 
-    #[test]
-    fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service(
-        lists in vec(lists(), 1..4),
-        edits in vec((edits(), any::<Index>()), 0..4),
-    ) {
+/// Compares the services of a report with the rows. Returns the ambiguities that excuse a difference.
+fn assert_has_rows(report: &Value, lines: &[Line], lists: &[List]) -> BTreeSet<Ambiguity> {
+    let text = lines.iter().map(|line| &line.text).join("\n");
+    let found = services(&report["after"]);
+    let mut others = found.clone();
+    let skipped = skipped_lines(report, "lines");
+    let partly_skipped = skipped_lines(report, "cells");
+    let mut possible = Vec::new();
+    let mut needed = BTreeSet::new();
+    for (number, line) in (1..).zip(lines).filter(|(number, _)| !skipped.contains(number)) {
+        let ambiguity = ambiguity(lines, number - 1, lists, found.len());
+        possible.extend(ambiguity);
+        for address in &line.intact {
+            others.remove(address.as_str());
+            if !found.contains_key(address.as_str()) && !partly_skipped.contains(&number) {
+                let excuse = ambiguity.filter(|&kind| kind != Ambiguity::Truncated);
+                needed.insert(excuse.unwrap_or_else(|| panic!("{address} is lost:\n{text}")));
+            }
+        }
+    }
+    assert!(others.len() <= possible.len(), "{:?} are no rows:\n{text}", others.keys());
+    if !others.is_empty() {
+        needed.extend(possible);
+    }
+    needed
+}
+
+#[test]
+fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service() {
+    let accepted = RefCell::new(Vec::new());
+    let cases = (vec(lists(), 1..4), vec((edits(), any::<Index>()), 0..4));
+    proptest!(depth::config(10_000), |((lists, edits) in cases)| {
         let mut lines = Vec::new();
         for list in &lists {
             lines.extend(list.lines(10 + lines.len()));
@@ -271,33 +325,37 @@ proptest! {
             is_damaged |= may_damage(edit, &lines[place]);
             apply(edit, &mut lines, place);
         }
-        let text = lines.iter().map(|line| &line.text).join("\n");
 
-        let options = "--digits 0 --replicas 1 --location-from-address --format json";
-        let mut command = meta0(&format!("bootstrap --services - {options}"));
-        let output = command.write_stdin(text.clone()).output().unwrap();
-        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-        if output.status.code() == Some(2) {
+        let text = lines.iter().map(|line| &line.text).join("\n");
+        let (report, is_rejected) = read(&text);
+        if is_rejected {
             let has_rows = lines.iter().any(|line| !line.intact.is_empty());
             prop_assert!(is_damaged || !has_rows, "{report}\n{text}");
-            return Ok(());
+        } else {
+            let excuses = assert_has_rows(&report, &lines, &lists);
+            accepted.borrow_mut().push(excuses);
         }
+    });
+    let accepted = accepted.into_inner();
+    figures::coverage("accepted files", accepted.len());
+    figures::quality("excused", BTreeMap::from_iter(accepted.iter().flatten().counts()));
+}
 
-        let found = services(&report["after"]);
-        let mut others = found.clone();
-        let skipped = skipped_lines(&report, "lines");
-        let partly_skipped = skipped_lines(&report, "cells");
-        let mut misread_rows = 0;
-        for (number, line) in (1..).zip(&lines).filter(|(number, _)| !skipped.contains(number)) {
-            let is_ambiguous = may_look_valid(&lines, number - 1, &lists);
-            for address in &line.intact {
-                let is_named = partly_skipped.contains(&number);
-                let is_service = found.contains_key(address.as_str());
-                others.remove(address.as_str());
-                prop_assert!(is_service || is_named || is_ambiguous, "{address} is lost:\n{text}");
-            }
-            misread_rows += usize::from(line.is_truncated_row || is_ambiguous);
-        }
-        prop_assert!(others.len() <= misread_rows, "{:?} are no rows:\n{text}", others.keys());
+#[test]
+fn damage_that_leaves_valid_rows_goes_unnoticed() {
+    for (ambiguity, text, expected) in [
+        (Ambiguity::LongerLastCell, "port,ip\n6110,node16", "node16:6110"),
+        (
+            Ambiguity::DoubleTable,
+            "port,ip,model6110,node1,X200\n6110,node2,X2006110,node3,X200",
+            "node2:6110",
+        ),
+        (Ambiguity::OtherHeader, "ip,port,host\nh2,6110,node2", "h2:6110"),
+        (Ambiguity::LostIpColumn, "port,host,ipSecond site\n6110,h1,node1", "h1:6110"),
+        (Ambiguity::Truncated, "note,address\n,node1:61", "node1:61"),
+        (Ambiguity::Truncated, "note,address\nnote,addres", "addres"),
+    ] {
+        let (report, _) = read(text);
+        assert_eq!(services(&report["after"]).keys().join(" "), expected, "{ambiguity:?}");
     }
 }
