@@ -101,32 +101,53 @@ fn removals_of_excess_replicas_keep_the_quorum_beside_unknown_services() {
     }
 }
 
-/// An urgent change is the first change of a base that has a replica up, but no quorum. It may
-/// miss a wave only because another urgent change uses its sender or its receiver there.
 #[test]
 fn bases_without_a_quorum_start_before_all_others() {
     let mut missed_waves = 0;
     for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
-        let plans = plans(&instance, seed);
-        let Instance { topology, mapping, .. } = &instance;
-        let urgent_bases = mapping.bases_to_revive(topology);
-        for plan in plans {
-            let plan = plan.max_per_live_service(1, mapping, topology);
-            assert_waves_are_safe(&instance, &plan);
-            for wave in plan.waves() {
-                assert!(wave.changes().is_sorted_by_key(|change| change.base));
-            }
-
-            let urgent_waves = first_changes_by_wave(&plan, &urgent_bases);
-            for (number, wave) in urgent_waves.iter().enumerate() {
-                for &change in wave {
-                    assert_competes_in_each_wave(change, &urgent_waves[..number], topology);
-                    missed_waves += number;
-                }
-            }
-        }
+        missed_waves += assert_urgent_changes_are_first(&instance, seed);
     });
     figures::coverage("missed waves", missed_waves);
+}
+
+#[test]
+fn the_second_copy_of_a_dead_base_waits_for_the_bases_without_a_quorum() {
+    let mapping =
+        filled(1, &["x"], "2: b | 4: x y | 6: y | 7: x y | A: b | B: b y | D: b | E: b y");
+    let instance = Instance::new(topology("a=h0.v b=h1.v"), mapping, rules(2, 1));
+    assert_urgent_changes_are_first(&instance, 112);
+}
+
+#[test]
+fn a_service_with_two_names_in_a_base_does_not_make_a_quorum() {
+    let mapping = filled(1, &["b"], "0: b id | 1: b id x | 7: x | A: b id x");
+    let instance = Instance::new(topology("a=h1.v b#id=h0.v*3"), mapping, rules(2, 1));
+    assert_urgent_changes_are_first(&instance, 0);
+}
+
+/// An urgent change is the first change of a base that has a replica up, but no quorum. It may
+/// miss a wave only because another urgent change uses its sender or its receiver there. Returns
+/// the number of missed waves.
+fn assert_urgent_changes_are_first(instance: &Instance, seed: u64) -> usize {
+    let Instance { topology, mapping, .. } = instance;
+    let urgent_bases = mapping.bases_to_revive(topology);
+    let mut missed_waves = 0;
+    for plan in plans(instance, seed) {
+        let plan = plan.max_per_live_service(1, mapping, topology);
+        assert_waves_are_safe(instance, &plan);
+        for wave in plan.waves() {
+            assert!(wave.changes().is_sorted_by_key(|change| change.base));
+        }
+
+        let urgent_waves = first_changes_by_wave(&plan, &urgent_bases);
+        for (number, wave) in urgent_waves.iter().enumerate() {
+            for &change in wave {
+                assert_competes_in_each_wave(change, &urgent_waves[..number], topology);
+                missed_waves += number;
+            }
+        }
+    }
+    missed_waves
 }
 
 /// The waves of a plan, reduced to the first change of each of these bases.
