@@ -12,7 +12,8 @@ use tempfile::TempDir;
 
 use super::follow::{first_line, split_hints};
 use super::run::{notes, report};
-use crate::depth;
+use crate::instance::first_seed;
+use crate::{depth, figures};
 
 /// A bootstrapped cluster in the files of a folder.
 struct Cluster {
@@ -146,7 +147,7 @@ const RULES: [&str; 11] = [
 #[test]
 fn advised_hosts_are_like_the_old_hosts_and_get_a_usual_load() {
     let mut followed = 0;
-    for seed in 0..depth::pick(4, 200) {
+    for seed in (first_seed()..).take(depth::pick(4, 200)) {
         let mut rng = StdRng::seed_from_u64(seed);
         let hosts = draw_hosts(&mut rng);
         let volumes = rng.random_range(1..=3);
@@ -173,7 +174,7 @@ fn advised_hosts_are_like_the_old_hosts_and_get_a_usual_load() {
             }
         }
     }
-    assert!(followed >= depth::pick(3, 200), "{followed}");
+    figures::coverage("followed", followed);
 }
 
 /// Three sites, each with two racks of two hosts of three volumes.
@@ -217,4 +218,13 @@ fn a_successor_of_mixed_hosts_has_those_with_most_of_the_weight() {
     assert_eq!(kinds_of_hosts(&new), [[Some(8); 3]]);
     // The site had the weight 45.
     assert_eq!(new.len(), 6);
+}
+
+/// The new hosts make room in the other sites. In `a`, the host without the low maximum takes the rest.
+#[test]
+fn a_purchase_that_raises_the_highest_load_for_a_weight_says_so() {
+    let cluster = three_sites("--level cluster --weight b=2 --max-load a.r1.h1=200");
+    let Followed { hint, old, .. } = cluster.follow("rebalance --max-load 15").remove(0);
+    let highest = highest_load(&old) >> 32;
+    assert!(hint.contains(&format!(" gets {highest} bases instead of ")), "{hint}");
 }

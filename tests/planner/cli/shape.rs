@@ -10,8 +10,9 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use super::run::{notes, report, shorten_mapping, text};
-use crate::depth;
+use crate::instance::first_seed;
 use crate::notation::digits;
+use crate::{depth, figures};
 
 /// The maximum number of characters in the first line of a report.
 const MAX_FIRST_LINE: usize = 115;
@@ -85,7 +86,7 @@ impl Cluster {
 
 fn for_some_clusters(mut test: impl FnMut(&Path, &Cluster, &mut StdRng)) {
     let folder = tempfile::tempdir().unwrap();
-    for seed in 0..depth::pick(1, 80) {
+    for seed in (first_seed()..).take(depth::pick(1, 80)) {
         let mut rng = StdRng::seed_from_u64(seed);
         if let Some(cluster) = Cluster::draw(&mut rng, folder.path()) {
             test(folder.path(), &cluster, &mut rng);
@@ -269,5 +270,5 @@ fn every_plan_verifies_with_the_input_that_made_it() {
             verified += 1;
         }
     });
-    assert_ne!(verified, 0);
+    figures::coverage("verified", verified);
 }

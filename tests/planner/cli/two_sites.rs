@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::follow::{first_line, split_hints};
 use super::run::{notes, report, shorten_mapping, text};
 use super::shape::finding_lines;
+use crate::instance::first_seed;
 use crate::notation::digits;
 use crate::{depth, figures};
 
@@ -97,7 +98,7 @@ impl Cluster {
 
 fn for_some_clusters(mut test: impl FnMut(&Path, &Cluster, &mut StdRng)) {
     let folder = tempfile::tempdir().unwrap();
-    for seed in 0..depth::pick(1, 100) {
+    for seed in (first_seed()..).take(depth::pick(1, 100)) {
         let mut rng = StdRng::seed_from_u64(seed);
         if let Some(cluster) = Cluster::draw(&mut rng, folder.path()) {
             test(folder.path(), &cluster, &mut rng);

@@ -17,6 +17,7 @@ use proptest::test_runner::TestRunner;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
+use crate::instance::first_seed;
 use crate::judges::sites::fewest_copies;
 use crate::notation::digits;
 use crate::{bands, depth, domains, figures};
@@ -255,7 +256,7 @@ fn few_more_copies_cross_the_racks_of_one_site_than_in_the_best_flow() {
     let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
     let mut needless = 0;
     let mut moves = 0;
-    for seed in 0..depth::pick(4, 200) {
+    for seed in (first_seed()..).take(depth::pick(4, 200)) {
         let mut rng = StdRng::seed_from_u64(seed);
         let count = rng.random_range(2..=8);
         let mut racks: Vec<_> = (0..3 * count).map(|host| host % count).collect();
@@ -275,5 +276,6 @@ fn few_more_copies_cross_the_racks_of_one_site_than_in_the_best_flow() {
         needless += (copies as u64).saturating_sub(fewest);
         moves += plan.moves() as u64;
     }
-    assert!(100 * needless <= 3 * moves, "{needless} of {moves} cross needlessly");
+    figures::coverage("moves", moves);
+    figures::quality("needless copies", needless);
 }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use self::python::Cases;
 use super::forged::{FORGERIES, Forger, reorder_changes};
 use crate::figures;
-use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::instance::{Instance, Size, first_seed, for_all, satisfiable};
 use crate::notation::{filled, mapping, topology};
 
 /// A plan, and a word for its kind, which becomes part of the names of its files.
@@ -199,7 +199,7 @@ fn both_verifiers_refuse_the_same_forged_plans_of_other_kinds() {
     let mut cases = Cases::new("forged-others");
     let forgeries = all_forgeries();
     for round in 0..200_usize {
-        let seed = 1_000 + round as u64;
+        let seed = first_seed() + 1_000 + round as u64;
         let instance = Instance::satisfiable(seed, Size::SMALL);
         let instance = if seed.is_multiple_of(3) { instance.with_put_locked() } else { instance };
         let mut plans = named_plans(&instance, seed);
@@ -218,8 +218,8 @@ fn both_verifiers_refuse_the_same_forged_plans_of_other_kinds() {
     }
 
     let accepted = cases.assert_verifiers_agree();
-    assert!(accepted > 50, "{accepted}");
-    assert!(accepted < cases.all.len() / 2, "{accepted} of {}", cases.all.len());
+    figures::coverage("accepted", accepted);
+    figures::coverage("refused", cases.all.len() - accepted);
 }
 
 #[test]

@@ -360,7 +360,7 @@ fn invalid_utf_8_is_refused_with_its_offset() {
 #[test]
 fn randomly_damaged_files_cause_no_panic() {
     let original = example_file().into_bytes();
-    let mut rng = StdRng::seed_from_u64(1);
+    let mut rng = StdRng::seed_from_u64(depth::seed().into());
     let mapping = PrefixMapping::new(Digits::MAX);
     for _ in 0..depth::cases(20_000) {
         let mut bytes = original.clone();
