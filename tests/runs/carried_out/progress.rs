@@ -30,7 +30,8 @@ const MAX_REPEATS: u32 = 3;
 struct Outcome {
     problems: Vec<Problem>,
     is_complete: bool,
-    /// Whether it asks for a repeat when all services are up: for old copies, or for unseen bases.
+    /// Whether it asks for a repeat when all services are up: for old copies, for unseen bases, or for a
+    /// peer that has missed the change of its base.
     wants_repeat: bool,
 }
 
@@ -235,10 +236,11 @@ impl Operator<'_> {
             || containers.iter().any(|container| !container.old_copies.is_empty());
         let audit = self.player.preview.as_ref().and_then(|preview| preview.audit.as_ref());
         let has_unseen_bases = audit.is_some_and(|audit| !audit.unseen.is_empty());
+        let has_absent_peer = !report.down_in_mapping.is_empty() && !report.old_copies.is_empty();
         Outcome {
             problems: problems.into_iter().map(Problem).collect(),
             is_complete: report.is_complete(),
-            wants_repeat: has_old_copies || has_unseen_bases,
+            wants_repeat: has_old_copies || has_unseen_bases || has_absent_peer,
         }
     }
 

@@ -427,3 +427,16 @@ fn a_plan_that_the_released_runner_left_is_taken_back() {
     lab.assert_at(&before());
     answer(&mut lab.meta0(GROWTH), 0);
 }
+
+#[test]
+#[ignore = "waits 65 s for late requests; `.ci/deep` runs it"]
+fn the_report_of_a_restoration_asks_for_a_repeat_if_a_peer_returns() {
+    let lab = Lab::new();
+    let after = filled(1, &["a:1", "b:1", "c:1"], "3: b:1 c:1 d:1");
+    lab.write("plan.json", &before().diff(&after).unwrap().to_json());
+    lab.server.namespace().stop("a:1");
+    lab.server.namespace().stop("c:1");
+    let output = lab.run("--namespace NS").assert().success().get_output().clone();
+    let report = String::from_utf8(output.stdout).unwrap();
+    assert!(report.contains("hint: if a service returns first, repeat this run"), "{report}");
+}

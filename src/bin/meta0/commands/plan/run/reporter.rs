@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::time::Duration;
 
 use meta0::proxy::{Step, StepKind};
-use meta0::run::{Preview, RunError, RunMark, RunReport};
+use meta0::run::{Preview, Retention, RunError, RunMark, RunReport};
 use serde::Serialize;
 
 use super::{COMMAND, RunArgs};
@@ -348,7 +348,12 @@ fn under_replicated_note(report: &RunReport) -> Option<Note> {
     }
     let options = repeated_option("--down", down);
     let repair = format!("`meta0 rebalance {options} --plan NEW` plans their repair");
-    Some(note.hint(repair).warning())
+    note = note.hint(repair);
+    // The note on kept copies doesn't ask for the repeat that other old copies need.
+    if report.old_copies.iter().any(|copies| copies.reason == Retention::Kept) {
+        note = note.hint("if a service returns first, repeat this run: it then gets the new peers");
+    }
+    Some(note.warning())
 }
 
 /// The note that a run gave up. If its checks found a fault of meta0, that is the likely cause.
