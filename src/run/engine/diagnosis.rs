@@ -89,9 +89,8 @@ impl<O> State<O> {
                 }
                 Hindrance::SlowCopy { .. } | Hindrance::Unanswered { .. } => was_up,
                 Hindrance::NoMaster if hangs => false,
-                Hindrance::NoMaster => was_up || lacks_quorum,
-                // The wait for a service that hangs can use up the time that a copy needs.
-                Hindrance::Behind { .. } => lacks_quorum || (was_up && hangs),
+                // The wait for a silent service can also use up the time that a copy needs.
+                Hindrance::NoMaster | Hindrance::Behind { .. } => was_up || lacks_quorum,
                 _ => false,
             }
         };

@@ -66,6 +66,8 @@ pub(super) struct Job<D> {
     awaited: Peers,
     /// The service that was behind the master at the latest look.
     lagging: Option<String>,
+    /// The failed request of the previous step, if that step tried to get another master.
+    failed_election: Option<Hindrance>,
     outcome: Outcome,
     /// What it has reached for its aim. Each new milestone renews the deadline.
     milestones: BTreeSet<Milestone>,
@@ -158,6 +160,7 @@ impl<D: Directory> Job<D> {
             seen: None,
             awaited: Peers::new(),
             lagging: None,
+            failed_election: None,
             outcome: Outcome::default(),
             milestones: BTreeSet::new(),
             elected: BTreeSet::new(),

@@ -64,6 +64,7 @@ impl<D: Directory> Job<D> {
 
     /// Decides and acts, for as long as the facts of one look hold.
     async fn follow(&mut self, mut facts: Facts, is_joined: bool) -> Result<AfterStep, Hindrance> {
+        let failed_election = self.failed_election.take();
         loop {
             if matches!(self.kind, Kind::Move | Kind::Repair) {
                 self.memory.watch_files(&facts)?;
@@ -83,7 +84,11 @@ impl<D: Directory> Job<D> {
             if is_last_removal && self.is_advancing() {
                 self.directory.release().await?;
             }
-            self.take(actions, &facts.services(Replica::is_up)).await?;
+            let taken = self.take(actions, &facts.services(Replica::is_up)).await;
+            if let Then::Hindered(Hindrance::NoMaster) = then {
+                return Err(self.cause_of_no_master(taken, failed_election));
+            }
+            taken?;
             match then {
                 Then::Inspect(inspection) => {
                     inspect(self.directory.replicas(), &mut facts, inspection).await?;
@@ -112,6 +117,20 @@ impl<D: Directory> Job<D> {
                 }
             }
         }
+    }
+
+    /// The hindrance after the requests for another master. If they have only now succeeded, no look
+    /// has seen their effect, so their `earlier` failure remains the cause.
+    fn cause_of_no_master(
+        &mut self,
+        taken: Result<(), Hindrance>,
+        earlier: Option<Hindrance>,
+    ) -> Hindrance {
+        let Err(failure) = taken else { return earlier.unwrap_or(Hindrance::NoMaster) };
+        if let Hindrance::Failed { .. } = failure {
+            self.failed_election = Some(failure.clone());
+        }
+        failure
     }
 
     async fn watch_strays(&mut self, facts: &Facts) -> Result<(), Hindrance> {

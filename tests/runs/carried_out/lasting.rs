@@ -6,6 +6,7 @@ use proptest::sample::select;
 
 use super::defect::Defect;
 use super::moment::Moment;
+use super::rare::assert_all_hold;
 use super::schedule::{Drain, Incident, Leg, Schedule, Scope, Shape};
 use super::{assert_holds, holds, tally};
 use crate::depth;
@@ -259,4 +260,53 @@ fn a_report_names_the_fault_behind_an_effect_or_the_service_to_restart() {
     for json in schedules {
         assert_holds(&serde_json::from_str(json).unwrap());
     }
+}
+
+#[test]
+fn a_source_that_stops_before_its_container_is_read_is_named_as_down() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "drain": {}, "faults": {}, "is_lasting": true, "jobs": 8, "legs": [{"incidents":
+            [["has, read", {"Defect": {"Stopped": 0}}]], "scope": "Whole"}], "patience": 15,
+            "release": "Master", "replicas": 3, "seed": 559758, "state": "Healthy", "writes":
+            100}"#,
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "drain": {}, "faults": {}, "is_lasting": true, "jobs": 8, "legs": [{"incidents":
+            [["has, read", {"Defect": {"Stopped": 0}}]],
+            "scope": "Whole"}], "patience": 1, "release": "Master", "replicas": 1, "seed":
+            505323, "state": "Healthy", "writes": 20}"#,
+    ]);
+}
+
+/// In turn: lost requests to leave, and the wait for a stopped master.
+#[test]
+fn a_fault_that_uses_up_the_patience_is_the_cause() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs": [{"incidents":
+            [["ask election", {"Defect": {"LostLeaves": 1}}]], "scope": "Whole"}], "patience":
+            1, "release": "V4_8", "replicas": 1, "seed": 204254, "state": "Healthy", "writes":
+            100}"#,
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "drain": {}, "faults": {}, "is_lasting": true, "jobs": 8, "legs": [{"incidents":
+            [["link, read claims, read claims", {"Defect": {"LostLeaves": 2}}], ["read, read",
+            {"Defect": {"Stopped": 1}}]], "scope": "Whole"}], "patience": 1, "release":
+            "V5_2_3", "replicas": 2, "seed": 684669, "state": "Healthy"}"#,
+    ]);
+}
+
+#[test]
+fn a_peer_that_returns_to_a_restored_base_gets_its_peers_by_a_repeat() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "faults": {"races": 20}, "has_unnamed_proxy": true, "is_lasting": true, "jobs": 8,
+            "legs": [{"incidents": [["info", {"Defect": {"ReadOnlyVolume": 2}}], ["list",
+            {"Defect": {"Stopped": 0}}]], "scope": "Whole"}], "patience": 15, "release":
+            "Master", "replicas": 3, "seed": 521270, "state": "Healthy", "writes": 100}"#,
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "faults": {}, "is_lasting": true, "jobs": 8, "legs": [{"incidents":
+            [["compare meta0, compare meta0", {"Defect": {"Frozen": 0}}], ["info", {"Defect":
+            {"Stopped": 2}}]], "scope": "Whole"}], "patience": 60, "release": "V4_8",
+            "replicas": 3, "seed": 268680, "state": "Healthy", "writes": 100}"#,
+    ]);
 }

@@ -29,7 +29,7 @@ fn parse(json: &str) -> Schedule {
 }
 
 #[track_caller]
-fn assert_all_hold(schedules: &[&str]) {
+pub(super) fn assert_all_hold(schedules: &[&str]) {
     for json in schedules {
         let schedule = parse(json);
         assert_holds(&schedule);

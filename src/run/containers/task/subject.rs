@@ -12,6 +12,7 @@ use crate::run::containers::index::{self, Change};
 use crate::run::containers::reference;
 use crate::run::containers::state::{Containers, Handle, Known, SeenFiles};
 use crate::run::containers::system::{System, creation_time, is_initialized, sharding};
+use crate::run::database::only;
 use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Damage, Hindrance, NewerTable, Retention};
@@ -136,7 +137,12 @@ impl<'a> Subject<'a> {
     /// The system properties of the file of a service, if the file is initialized.
     pub(super) async fn content(&self, service: &str) -> Attempt<Option<System>> {
         let replicas = self.replicas();
-        let system = persist(self.handle, || replicas.system(service)).await?;
+        let read = persist(self.handle, || replicas.system(service)).await;
+        if read.is_err() {
+            // A failed read doesn't show whether the service has stopped, and the report has to know.
+            _ = replicas.files(&only(service)).await;
+        }
+        let system = read?;
         if is_initialized(&system) { Ok(Some(system)) } else { Ok(None) }
     }
 
