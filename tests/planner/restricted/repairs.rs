@@ -60,6 +60,17 @@ fn a_limit_deletes_no_live_copy_beside_one_that_is_held_and_down() {
     }
 }
 
+/// The base can keep its distance with `a` and `d`, but both are down. So it has to stay too close.
+#[test]
+fn a_base_without_room_breaks_its_distance_to_keep_a_replica_up() {
+    let topology = topology("a=h1.v1!down b=h1.v2 c=h1.v3 d=h2.v!down e=h3.v");
+    let mapping = filled(0, &["a", "c", "d"], "");
+    let options = RebalanceOptions::new(rules(2, 2)).hold(["a", "e"]).drain(["c"]);
+    let plan = mapping.rebalance(&topology, &options).unwrap();
+    plan.verify(&mapping, &topology).unwrap();
+    assert_eq!(mapping.apply(&plan).unwrap(), filled(0, &["a", "b"], ""));
+}
+
 /// `y` is held and down. One new copy gives the base a quorum only if `x` keeps its copy until the
 /// next plan.
 #[test]
