@@ -9,8 +9,9 @@
 mod item;
 mod source;
 
-use std::collections::BTreeSet;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::{env, fs};
 
 use itertools::Itertools;
@@ -19,11 +20,23 @@ use source::Source;
 /// Set, it writes the listing in place of comparing it.
 const UPDATE: &str = "UPDATE_PUBLIC_API";
 
+/// The exports of the library, which the tests share since parsing takes seconds.
+static API: LazyLock<Api> = LazyLock::new(|| {
+    let source = Source::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
+    Api { listing: source.listing(), modules: source.modules() }
+});
+
+struct Api {
+    listing: String,
+    /// For each public module, the file of each name.
+    modules: BTreeMap<String, BTreeMap<String, PathBuf>>,
+}
+
 #[test]
 fn the_public_api_is_as_listed() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let path = root.join("tests/public-api.txt");
-    let now = Source::read(&root.join("src")).listing();
+    let now = API.listing.clone();
     if env::var_os(UPDATE).is_some() {
         fs::write(&path, &now).unwrap();
     }
@@ -39,14 +52,13 @@ fn the_public_api_is_as_listed() {
 
 #[test]
 fn each_name_has_one_place() {
-    let modules = Source::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).modules();
-    assert!(modules.values().flat_map(|names| names.keys()).all_unique());
+    assert!(API.modules.values().flat_map(|names| names.keys()).all_unique());
 }
 
 #[test]
 fn the_program_imports_the_documented_paths() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let modules = Source::read(&root.join("src")).modules();
+    let modules = &API.modules;
     let program = Source::read(&root.join("src/bin/meta0"));
     let imports: Vec<_> = program.imports().filter(|path| path[0] == "meta0").collect();
     assert!(!imports.is_empty());

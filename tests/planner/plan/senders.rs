@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::is_up;
 use crate::instance::{Size, for_all, satisfiable};
-use crate::notation::{filled, topology};
+use crate::notation::{filled, mapping, topology};
 use crate::{domains, figures};
 
 /// The facts of a step that copies a base.
@@ -169,17 +169,11 @@ fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
 /// Three services in the site `a`, and one in the site `b`.
 const TWO_SITES: &str = "a1=a.r.h1.v a2=a.r.h2.v a3=a.r.h3.v b1=b.r.h1.v";
 
-/// A mapping, and the plan that moves all its 16 bases from a dead service to `a3`.
-fn replacement_of_a_dead_service() -> (PrefixMapping, Plan) {
-    let before = filled(1, &["a1", "a2", "b1", "dead"], "");
-    let plan = before.diff(&filled(1, &["a1", "a2", "a3", "b1"], "")).unwrap();
-    (before, plan)
-}
-
 #[test]
 fn the_peers_in_the_site_share_the_sending_and_keep_the_limit_of_a_wave() {
     let cluster = topology(TWO_SITES);
-    let (before, plan) = replacement_of_a_dead_service();
+    let before = filled(1, &["a1", "a2", "b1", "dead"], "");
+    let plan = before.diff(&filled(1, &["a1", "a2", "a3", "b1"], "")).unwrap();
     let plan = plan.max_per_live_service(2, &before, &cluster);
     let copies = copies(&plan, &before, &cluster);
 
@@ -196,7 +190,9 @@ fn the_peers_in_the_site_share_the_sending_and_keep_the_limit_of_a_wave() {
 fn steps_that_were_made_without_sites_verify_unless_a_sender_is_edited() {
     let cluster = topology(TWO_SITES);
     let one_site = topology("a1=h1.v a2=h2.v a3=h3.v b1=h4.v");
-    let (before, plan) = replacement_of_a_dead_service();
+    let before = mapping(2, "00: a1 a2 b1 dead | 01: a1 a2 b1 dead | 02: a1 a2 b1 dead");
+    let after = mapping(2, "00: a1 a2 a3 b1 | 01: a1 a2 a3 b1 | 02: a1 a2 a3 b1");
+    let plan = before.diff(&after).unwrap();
     assert_ne!(copy_steps(&plan, &before, &one_site), copy_steps(&plan, &before, &cluster));
 
     for made_for in [&one_site, &cluster] {
