@@ -125,6 +125,16 @@ fn a_service_with_two_names_in_a_base_does_not_make_a_quorum() {
     assert_urgent_changes_are_first(&instance, 0);
 }
 
+/// The first change of base 7 only removes the second name of `a`, so the base keeps its quorum.
+#[test]
+fn the_removal_of_a_second_name_does_not_make_a_base_urgent() {
+    let cluster = topology("a#id=h1 b=h2 c=h3 d=h4 x=h5!down");
+    let before = filled(1, &["a", "b", "x"], "7: a id b x");
+    let plan = before.rebalance(&cluster, &RebalanceOptions::new(rules(2, 1))).unwrap();
+    let plan = plan.max_per_wave_on(1, &before, &cluster);
+    assert!(plan.changes().take(16).map(|change| change.base).eq(before.digits().bases()));
+}
+
 /// An urgent change is the first change of a base that has a replica up, but no quorum. It may
 /// miss a wave only because another urgent change uses its sender or its receiver there. Returns
 /// the number of missed waves.
