@@ -42,6 +42,11 @@ impl Claim {
         Course { rows, waves: vec![0], senders: vec![None], has_copies: true }
     }
 
+    /// Whether this row has both the source and the receiver of the move.
+    fn has_joined(&self, from: &str, row: &Peers) -> bool {
+        self.course(from).point(row).is_some_and(|point| point.is_joined)
+    }
+
     /// Whether the move from a service can continue from this row.
     pub(super) fn continues(&self, from: &str, row: &Peers) -> bool {
         self.course(from).point(row).is_some()
@@ -108,12 +113,17 @@ impl<'a> Claims<'a> {
             .map(|(from, _)| from.clone())
     }
 
+    /// The receivers in this row that other moves can still take back. They get no index entry yet.
+    pub(super) fn joining(&self, row: &Peers) -> Peers {
+        let joined = self.others.iter().filter(|(from, claim)| claim.has_joined(from, row));
+        joined.filter_map(|(_, claim)| claim.to.clone()).collect()
+    }
+
     /// Whether another move has left this row with a replica too many.
     pub(super) fn has_surplus(&self, row: &Peers) -> bool {
         self.others.iter().any(|(from, claim)| {
             let only_drops = claim.to.is_none() && claim.peers == *row;
-            let has_joined = claim.course(from).point(row).is_some_and(|point| point.is_joined);
-            only_drops || has_joined
+            only_drops || claim.has_joined(from, row)
         })
     }
 

@@ -115,8 +115,12 @@ async fn explain(
         members.insert(from.clone());
     }
     let dropped = &members - &row;
-    let (cause, restart) =
+    let (cause, mut restart) =
         diagnose(subject.handle, subject.database(), reason.clone(), &members, &dropped).await;
+    if cause == Hindrance::NoMaster {
+        // A receiver that was taken back is not in the row, but can have left an orphan node.
+        restart.extend(subject.suspects.iter().cloned());
+    }
     *reason = cause;
     Vec::from_iter(restart)
 }

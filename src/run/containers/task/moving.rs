@@ -51,7 +51,7 @@ pub(super) async fn move_away(
         Some(Outcome::Moved { .. } | Outcome::Deleted) => task.leave_index().await,
         // An earlier run may have failed to correct the indexes.
         Some(Outcome::Elsewhere | Outcome::Cleared) => {
-            task.enter_indexes(&row).await;
+            task.enter_indexes(&(&row - &task.claims.joining(&row))).await;
             task.leave_index().await;
         }
         _ => {}
@@ -262,6 +262,7 @@ impl Move<'_, '_> {
         self.subject.newer_copies.append(&mut result.newer);
         self.subject.earlier_copies.append(&mut result.earlier);
         self.subject.renamed.append(&mut result.renamed);
+        self.subject.suspects.clone_from(&result.restart);
         result
     }
 

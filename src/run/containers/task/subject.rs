@@ -29,6 +29,8 @@ pub(super) struct Subject<'a> {
     pub(super) newer_copies: BTreeMap<String, NewerTable>,
     pub(super) earlier_copies: Peers,
     pub(super) renamed: Peers,
+    /// The services that the job of a move has found to need a restart.
+    pub(super) suspects: Peers,
     pub(super) index_failure: Option<Hindrance>,
 }
 
@@ -42,6 +44,7 @@ impl<'a> Subject<'a> {
             newer_copies: BTreeMap::new(),
             earlier_copies: Peers::new(),
             renamed: Peers::new(),
+            suspects: Peers::new(),
             index_failure: None,
         }
     }
