@@ -68,9 +68,9 @@ impl<O: Send + 'static> Watch<O> {
         answer
     }
 
-    async fn ask_for_file(&self) {
+    async fn ask_for_file(&self) -> Answer {
         let services = vec![self.service.clone()];
-        self.ask(Request::about(self.id, |base| Request::Has { base, services })).await;
+        self.ask(Request::about(self.id, |base| Request::Has { base, services })).await
     }
 
     /// Only `Has` reaches a service that the proxy takes for down.
@@ -103,12 +103,21 @@ impl<O: Send + 'static> Watch<O> {
         }
     }
 
-    /// Starts a task that asks for the file once.
+    /// Starts a task that asks for the file.
     fn start_asking_for_file(&self) {
         self.handle.start(0, |handle| {
-            let once = Self { handle, service: self.service.clone(), ..*self };
-            Box::pin(async move { once.ask_for_file().await })
+            let watch = Self { handle, service: self.service.clone(), ..*self };
+            Box::pin(watch.try_file())
         });
+    }
+
+    /// Asks for the file. A request that fails at once says nothing about the disk, so it is repeated.
+    async fn try_file(self) {
+        let start = self.handle.now();
+        let has_answer = matches!(self.ask_for_file().await, Answer::Peers(_));
+        if !has_answer && self.handle.now() < start.saturating_add(POLL) && self.is_current() {
+            self.ask_for_file().await;
+        }
     }
 
     /// Records that the service hangs because of its disk.
