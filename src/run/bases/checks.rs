@@ -51,7 +51,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
         && let Some(service) = services.difference(&down).next()
     {
         check_namespace(handle, base, service).await?;
-        detect_direct_requests(handle, base, service).await;
+        detect_direct_requests(handle, plan, service).await;
     }
     Ok(Preview { hanging, ..checked })
 }
@@ -82,7 +82,16 @@ fn services_of_plan(plan: &Plan, mapping: &PrefixMapping) -> Peers {
 }
 
 /// Records whether the proxy sends a load to the service that the request names.
-async fn detect_direct_requests(handle: &Handle, base: Base, service: &str) {
+async fn detect_direct_requests(handle: &Handle, plan: &Plan, service: &str) {
+    // An older proxy takes the load for the read of a client. During the rollback of an empty start, the
+    // old services would then follow the new master, and overwrite their data.
+    let starting_empty: Vec<_> = plan.starting_empty().collect();
+    let has_one_history = |base: &Base| starting_empty.binary_search(base).is_err();
+    let Some(base) = plan.changed_bases().find(has_one_history) else {
+        let is_direct = meta0::shows_local_reads(handle).await;
+        return handle.with(|state| state.services.lack_direct_requests = !is_direct);
+    };
+
     // Only a proxy that reads the name of the service rejects a request with two names.
     let load = Request::Load { base, service: format!("{service},{service}") };
     let is_direct = match ask(handle, 0, &load).await.error() {
