@@ -65,6 +65,7 @@ pub(crate) use self::database::File;
 pub(crate) use self::defects::FOREVER;
 pub(crate) use self::deletion::{Deletion, Sequel};
 pub(crate) use self::freeze::CALLER_TIMEOUT;
+pub(crate) use self::freeze::FaultAtRest;
 pub(crate) use self::history::{Destruction, Event, Fact, Flaw, Fork, ForkKind, Means};
 pub(crate) use self::message::{Reply, Request};
 pub(crate) use self::server::{Fate, Server};

@@ -493,5 +493,5 @@ fn a_slave_that_follows_a_former_master_is_not_found() {
     namespace.pass(Duration::from_secs(2));
     let rebuild = of(maintenance(Operation::Rebuild { service: None }), [0]);
     assert_eq!(outcomes(&mut player, rebuild), [Outcome::Intact]);
-    assert_eq!(player.stage.namespace.mend_splits_at_rest(base(0)), 1);
+    assert_eq!(player.stage.namespace.mend_faults_at_rest(base(0)).len(), 1);
 }

@@ -232,9 +232,9 @@ impl Operator<'_> {
             if namespace.is_stale(base) {
                 return fail("a meta1 is stale after a complete run", namespace.describe(base));
             }
-            // A freeze after its move has nothing to do with the drain. The manual has this remedy.
-            let splits = namespace.mend_splits_at_rest(base);
-            namespace.note(&format!("{splits} slaves are made to leave"));
+            let faults = namespace.mend_faults_at_rest(base);
+            namespace.note(&format!("the operator ends the faults {faults:?}"));
+            self.mended.extend(faults);
             let moved = Subject { old: Set::of(drain.from), new: row, ..*subject };
             judge::finished(
                 namespace,

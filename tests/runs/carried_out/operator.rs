@@ -11,7 +11,7 @@ use super::judge::{self, Breach, Verdict, Way, fail, kind_of};
 use super::player::{Outcome, Player};
 use super::schedule::{Leg, Schedule, Scope, Sequel, State};
 use super::stage::{ADDRESSES, Stage};
-use crate::namespace::{Faults, PROXIES, Set};
+use crate::namespace::{FaultAtRest, Faults, PROXIES, Set};
 
 /// Long enough for copies and links to end, and for all services to load their prefixes.
 pub(super) const CALM: Duration = Duration::from_secs(62);
@@ -30,6 +30,8 @@ pub(super) struct Operator<'a> {
     pub(super) has_checked_files: bool,
     /// The services on which a disturbed run has reported a kept copy of a container.
     pub(super) keepers: BTreeSet<String>,
+    /// The faults that no move could see, and that the operator has ended.
+    pub(super) mended: Vec<FaultAtRest>,
 }
 
 impl<'a> Operator<'a> {
@@ -43,6 +45,7 @@ impl<'a> Operator<'a> {
             dead,
             routes: Vec::new(),
             has_checked_files: false,
+            mended: Vec::new(),
             keepers: BTreeSet::new(),
         }
     }

@@ -2,6 +2,8 @@
 //!
 //! Each fault is placed at a [named request](Moment::At), so it stays there if other requests change.
 
+mod containers;
+
 use super::assert_holds;
 use super::moment::Moment;
 use super::operator::Operator;
@@ -293,75 +295,12 @@ fn an_audit_awaits_the_late_link_of_a_killed_run_before_a_removal() {
 }
 
 #[test]
-fn a_meta1_that_thaws_between_a_comparison_and_a_read_gives_no_old_row() {
-    assert_all_hold(&[
-        r#"{"bases": [{"past": "Stale"}], "batch": 2, "digits": 1, "drain": {"is_named": true,
-            "other": 3}, "jobs": 1, "legs": [{"incidents": [["store peers", {"FreezeMeta0": 2}],
-            ["read", {"Stall": 55}], ["status", "Up"]], "scope": "Whole"}], "release": "Master",
-            "replicas": 1, "seed": 121, "state": "Healthy"}"#,
-        r#"{"bases": [{"past": "Written", "surplus": 1}, {"past": "Stale"}], "batch": 2,
-            "digits": 1, "drain": {"is_named": true, "other": 3}, "faults": {"failed_fetches":
-            10, "late_links": 25, "writes_between_peers": 10}, "jobs": 1, "legs": [{"incidents":
-            [["show, show, show, show, show", {"FreezeMeta0": 2}],
-            ["show, show, show, show, show, show, show, show, show, show, show, show, show, show, show, show",
-            {"Stall": 55}], ["read", {"Down": 7}], ["has, has, show, show", "Up"]], "scope":
-            "Whole"}], "release": "Master", "replicas": 1, "seed": 8, "state": "Healthy"}"#,
-    ]);
-}
-
-#[test]
-fn the_page_of_a_load_balancer_does_not_show_that_its_proxy_runs() {
-    assert_all_hold(&[
-        r#"{"bases": [{"past": "Written"}], "batch": 1, "digits": 1, "drain": {"has_receiver":
-            true, "other": 1}, "jobs": 8, "legs": [{"incidents": [["store peers", {"FreezeProxy":
-            102}], ["same", {"PageAfter": 502}]], "scope": "Whole"}], "release": "V7",
-            "replicas": 2, "seed": 697707, "state": "Healthy"}"#,
-    ]);
-}
-
-#[test]
 fn a_dropped_master_leaves_before_a_base_is_restored() {
     assert_all_hold(&[
         r#"{"bases": [{"past": "Stale", "surplus": -1}], "batch": 200, "digits": 1, "jobs": 8,
             "legs": [{"incidents": [["leave", {"Down": 0}], ["store peers", {"Down": 1}]],
             "scope": "Whole"}, {"scope": "Whole"}], "release": "Master", "replicas": 3, "seed":
             539, "state": "Healthy"}"#,
-    ]);
-}
-
-#[test]
-fn a_receiver_that_was_down_when_a_killed_run_took_its_move_back_is_emptied_by_name() {
-    assert_all_hold(&[
-        r#"{"bases": [{"past": "Written"}], "batch": 1, "digits": 1, "drain": {"has_receiver":
-            true, "is_named": true, "other": 3}, "jobs": 1, "legs": [{"incidents": [["link",
-            {"Down": 6}], ["link, has", "Kill"]], "scope": "Whole"}], "release": "V7",
-            "replicas": 3, "seed": 14819, "state": "Healthy", "writes": 5}"#,
-    ]);
-}
-
-/// `a` thaws after its move, and is the master during the next move. That move keeps its copy.
-#[test]
-fn the_kept_copy_of_a_container_leaves_its_service_and_its_index_on_request() {
-    assert_all_hold(&[
-        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
-            "drain": {"is_named": true, "other": 1}, "faults": {"races": 40}, "jobs": 8, "legs":
-            [{"incidents": [["link, leave, leave, status", {"Freeze": [0, 61]}], ["read claims",
-            "Stop"]], "scope": "Whole"}, {"incidents": [["copy", {"Down": 2}]], "is_back": true,
-            "scope": "Whole"}], "release": "Master", "replicas": 3, "seed": 18, "state":
-            "Healthy", "writes": 5}"#,
-    ]);
-}
-
-/// A client writes while one peer is frozen, so the other two wait behind its orphan node.
-#[test]
-fn a_container_moves_after_the_thaw_of_a_peer_with_an_orphan_node() {
-    assert_all_hold(&[
-        r#"{"bases": [{"past": "Written", "surplus": -1}, {"past": "Written"}], "batch": 1,
-            "digits": 1, "drain": {"has_receiver": true, "other": 3}, "faults": {"late_links": 25,
-            "orphans": 40, "writes_between_peers": 40}, "jobs": 1, "legs": [{"incidents":
-            [["settings", {"Down": 7}]], "is_back": true, "scope": "Whole"}, {"incidents":
-            [["settings", {"Down": 0}], ["settings", {"Freeze": [1, 7]}]], "scope": "Whole"}],
-            "release": "V7", "replicas": 3, "seed": 964074, "state": "Healthy"}"#,
     ]);
 }
 
@@ -494,18 +433,6 @@ fn a_dead_peer_of_an_unused_base_takes_writes_after_a_killed_empty_start() {
     );
 }
 
-/// The run is killed after the removal. Instead of the same command, the operator starts a move that
-/// brings the container back.
-#[test]
-fn a_container_that_returns_before_its_killed_move_is_repeated_is_indexed() {
-    assert_all_hold(&[
-        r#"{"bases": [{"past": "Written"}], "batch": 200, "digits": 1, "drain": {"other": 1},
-            "jobs": 1, "legs": [{"incidents": [["remove, has", "Kill"]], "scope": "Whole"},
-            {"is_back": true, "scope": "Whole"}], "release": "Master", "replicas": 3, "seed": 2,
-            "state": "Healthy"}"#,
-    ]);
-}
-
 /// An unused base without a quorum is linked, and its receiver creates a file with the new row. The late
 /// link of another base then writes the old row back. The run starts over, and copies to a receiver whose
 /// own file makes it a voter. It can't refuse every such file: see
@@ -517,5 +444,17 @@ fn a_restoration_that_a_late_link_undoes_starts_again_and_loses_nothing() {
             "Unused", "surplus": -1}], "batch": 1, "digits": 1, "jobs": 8, "legs": [{"incidents":
             [["link, link, link, link", "LateLink"]], "scope": "Whole"}], "release": "Master",
             "replicas": 3, "seed": 48, "state": {"Dead": {"legs": 2, "services": [0, 2]}}, "writes": 5}"#,
+    ]);
+}
+
+/// The kill leaves the new master in the election, while the row has the old services.
+#[test]
+fn the_checks_of_a_run_do_not_wake_a_base_that_returns_to_its_data() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}], "batch": 200, "digits": 1, "faults": {}, "jobs": 1,
+            "legs": [{"scope": "Whole"}, {"incidents": [["record in meta0", "RequestLost"],
+            ["leave, leave", "Kill"]], "is_back": true, "scope": "Whole"}, {"is_back": true,
+            "scope": "Whole"}], "release": "V6", "replicas": 3, "state": {"Dead": {"legs": 1,
+            "services": [0, 1, 2]}}}"#,
     ]);
 }

@@ -12,6 +12,7 @@ use super::operator::Operator;
 use super::schedule::Schedule;
 use super::watch::Excuse;
 use crate::figures;
+use crate::namespace::FaultAtRest;
 
 /// The number of schedules between two lines of progress.
 const PROGRESS: u32 = 20_000;
@@ -22,6 +23,7 @@ pub(super) struct Tally {
     /// For each rule, the number of schedules that broke it.
     pub(super) failures: BTreeMap<&'static str, u32>,
     pub(super) excuses: BTreeMap<Excuse, Excused>,
+    mended: BTreeMap<FaultAtRest, u32>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -34,6 +36,7 @@ pub(super) struct Excused {
 pub(super) struct Played {
     pub(super) verdict: Verdict<()>,
     pub(super) excused: BTreeMap<Excuse, u32>,
+    pub(super) mended: Vec<FaultAtRest>,
     /// The requests of its last leg.
     pub(super) routes: Vec<String>,
 }
@@ -48,11 +51,17 @@ pub(super) fn play(schedule: &Schedule) -> Played {
     let played = panic::catch_unwind(|| {
         let mut operator = Operator::new(schedule, false);
         let verdict = operator.play();
-        Played { verdict, excused: operator.player.watch.excused(), routes: operator.routes }
+        Played {
+            verdict,
+            excused: operator.player.watch.excused(),
+            mended: operator.mended,
+            routes: operator.routes,
+        }
     });
     played.unwrap_or_else(|_| Played {
         verdict: fail("the schedule panics", ""),
         excused: BTreeMap::new(),
+        mended: Vec::new(),
         routes: Vec::new(),
     })
 }
@@ -62,6 +71,9 @@ impl Tally {
         self.schedules += 1;
         if let Err(breach) = &played.verdict {
             *self.failures.entry(breach.rule).or_default() += 1;
+        }
+        for fault in &played.mended {
+            *self.mended.entry(*fault).or_default() += 1;
         }
         for (excuse, writes) in &played.excused {
             let excused = self.excuses.entry(*excuse).or_default();
@@ -150,6 +162,9 @@ impl fmt::Display for Tally {
         }
         for (excuse, Excused { schedules, writes }) in &self.excuses {
             writeln!(f, "{schedules:8} excuse {writes} writes: {excuse:?}")?;
+        }
+        for (fault, count) in &self.mended {
+            writeln!(f, "{count:8} outside of a move: {fault:?}")?;
         }
         Ok(())
     }

@@ -99,6 +99,14 @@ pub(super) struct Orphan {
     pub(super) service: Id,
     /// The members before it. When they have left, the election has no result.
     pub(super) ahead: Set,
+    /// Whether the last of these members has left outside of any move.
+    pub(super) is_first_at_rest: bool,
+}
+
+impl Orphan {
+    pub(super) fn behind(queue: &[Id], service: Id) -> Self {
+        Self { service, ahead: queue.iter().copied().collect(), is_first_at_rest: false }
+    }
 }
 
 /// The peers that a proxy remembers for a prefix.
@@ -138,6 +146,8 @@ pub(super) struct Database {
     pub(super) attempts: usize,
     /// The writes that a slave has kept, although their master rolled them back.
     pub(super) rolled_back: Writes,
+    /// Whether a slave got ahead of its master outside of any move, and no write has succeeded since.
+    pub(super) is_outrun_at_rest: bool,
     pub(super) orphan: Option<Orphan>,
     pub(super) reference: Reference,
 }
@@ -154,6 +164,7 @@ impl Database {
             acknowledged: Writes::NONE,
             attempts: 0,
             rolled_back: Writes::NONE,
+            is_outrun_at_rest: false,
             orphan: None,
             reference: Reference::default(),
             linked_by: 0,
@@ -241,6 +252,8 @@ impl Database {
         member.has_resigned |= was_master;
         (member.peers, member.is_slave, member.follows) = (Set::EMPTY, false, None);
         if let Some(orphan) = &mut self.orphan {
+            let is_last = orphan.ahead == Set::of(service);
+            orphan.is_first_at_rest |= is_last && self.reference.properties.is_empty();
             orphan.ahead.remove(service);
         }
         if place == 0 {

@@ -74,7 +74,7 @@ impl Namespace {
             return;
         }
         let database = &mut self.databases[base.index()];
-        database.orphan = Some(Orphan { service, ahead: database.queue.iter().copied().collect() });
+        database.orphan = Some(Orphan::behind(&database.queue, service));
         self.defects.orphaned.insert(service);
     }
 

@@ -72,22 +72,34 @@ impl Namespace {
             database.member(slave).has_split_at_rest = database.reference.properties.is_empty();
         }
         if self.dice.chance(faults.orphans) {
-            let ahead = database.queue.iter().copied().collect();
-            database.orphan = Some(Orphan { service, ahead });
+            database.orphan = Some(Orphan::behind(&database.queue, service));
         }
     }
 
-    /// An operator makes the slaves leave that began to follow a former master outside of any move.
-    /// Returns their number.
-    pub(crate) fn mend_splits_at_rest(&mut self, base: Base) -> usize {
+    /// An operator applies the remedies of the manual to the faults of a container that have struck
+    /// outside of any move. Returns these faults.
+    pub(crate) fn mend_faults_at_rest(&mut self, base: Base) -> Vec<FaultAtRest> {
         let database = &mut self.databases[base.index()];
-        let mut slaves = database.queue.clone();
-        slaves
-            .retain(|it| database.follows(*it).is_some() && database.member(*it).has_split_at_rest);
-        for slave in &slaves {
-            self.leave(base.index(), *slave);
+        let mut faults = Vec::new();
+        let mut leaving = database.queue.clone();
+        if database.is_outrun_at_rest {
+            faults.push(FaultAtRest::OutrunMaster);
+        } else {
+            leaving.retain(|&slave| {
+                database.follows(slave).is_some() && database.member(slave).has_split_at_rest
+            });
+            faults.extend(leaving.iter().map(|_| FaultAtRest::SplitSlave));
         }
-        slaves.len()
+        if let Some(Orphan { service, is_first_at_rest: true, .. }) = database.orphan
+            && !database.row.has(service)
+        {
+            faults.push(FaultAtRest::OrphanNode);
+            self.restart(service);
+        }
+        for member in leaving {
+            self.leave(base.index(), member);
+        }
+        faults
     }
 
     pub(crate) fn freeze_proxy(&mut self, proxy: usize, time: Duration) {
@@ -177,4 +189,15 @@ impl Namespace {
 pub(super) struct Late {
     pub(super) sleeper: Sleeper,
     pub(super) origin: Origin,
+}
+
+/// A fault of OpenIO that stops the writes to a container while no move looks at it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum FaultAtRest {
+    /// A slave follows a former master.
+    SplitSlave,
+    /// Slaves have kept a write that their master rolled back.
+    OutrunMaster,
+    /// The node of a former peer has become the first of the election.
+    OrphanNode,
 }

@@ -128,12 +128,17 @@ impl Namespace {
         }
         let is_committed = answers.applied.is_majority_of(peers);
         if is_committed {
+            self.databases[base].is_outrun_at_rest = false;
             change.apply_and_count(self.databases[base].open(master));
             if let Change::Write(write) = change {
                 self.record_write(base, master, write);
             }
         } else if answers.applied.len() > 1 {
             note!(self, "  the master of {} rolls back what a slave keeps", self.base(base));
+            if answers.ahead_by_one.is_empty() {
+                let database = &mut self.databases[base];
+                database.is_outrun_at_rest = database.reference.properties.is_empty();
+            }
             if let Change::Write(write) = change {
                 self.databases[base].rolled_back |= write;
             }
