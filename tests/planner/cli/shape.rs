@@ -9,7 +9,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::run::{notes, report, shorten_mapping, text};
+use super::run::{deserves_ok, notes, report, shorten_mapping, text};
 use crate::instance::first_seed;
 use crate::notation::digits;
 use crate::{depth, figures};
@@ -142,13 +142,7 @@ fn assert_same_verdict(command: &str, printed: &str, json: &Value) {
     assert_eq!(verdicts.len(), 1, "{command}: {verdicts:?}");
     assert_eq!(json["finding"], verdicts[0], "{command}");
     if verdicts[0] == "ok" {
-        // The first word of `lose` is about the loss, and not about its repair.
-        let is_about_repair = |note: &Value| {
-            note["about"] == "repair"
-                || note["text"].as_str().unwrap().starts_with("with the repair")
-        };
-        let mut findings = notes(json).iter().filter(|note| !is_about_repair(note));
-        assert!(findings.all(|note| note["severity"] == "note"), "{command}\n{printed}");
+        assert!(deserves_ok(json), "{command}\n{printed}");
     }
 }
 

@@ -6,13 +6,23 @@ use std::path::Path;
 use meta0::{Level, Rules};
 use serde_json::Value;
 
-use super::run::{notes, write_cluster};
+use super::run::{deserves_ok, write_cluster};
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
+use crate::notation::{mapping, rules, topology};
 use crate::program::meta0;
 
 /// The options with which the program accepts a damaged mapping.
 const CONFIRMATIONS: &str = "--missing place --dead recreate --unknown evacuate --coarser split";
+
+#[test]
+fn a_harmless_loss_is_ok_although_no_repair_is_possible() {
+    let folder = tempfile::tempdir().unwrap();
+    let instance = Instance::new(topology("a=v1 b=v0"), mapping(0, ": b"), rules(2, 1));
+    write_cluster(folder.path(), &instance);
+    let command = "lose a --mapping m.json --services s.json --digits 0 --replicas 2";
+    assert_eq!(run_in_both_formats(folder.path(), command).unwrap()["finding"], "ok");
+}
 
 #[test]
 fn text_and_json_and_status_agree() {
@@ -100,7 +110,7 @@ fn run_in_both_formats(folder: &Path, command: &str) -> Option<Value> {
         assert!(headline(&text).starts_with(&verdict), "{command}: {text}");
     }
     if report["finding"] == "ok" {
-        assert!(notes(&report).iter().all(|note| note["severity"] == "note"), "{command}: {text}");
+        assert!(deserves_ok(&report), "{command}: {text}");
     }
     // `verdict` keeps the words of earlier releases.
     let words = ["verdict", "finding"].map(|key| report[key].as_str().unwrap());
