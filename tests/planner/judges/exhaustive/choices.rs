@@ -9,7 +9,7 @@ use meta0::{Base, Level, PrefixMapping, Service};
 
 use crate::bands::{Bands, Distance};
 use crate::domains;
-use crate::judge::{self, Caps};
+use crate::judge::{self, Caps, Rule};
 
 /// The maximum number of open services. A mapping with one base may have twice as many.
 const MAX_OPEN: usize = 4;
@@ -101,7 +101,10 @@ impl<'a> Choices<'a> {
         let mut all = kept.filter_map(|name| domains::find(self.caps.topology, name)).collect_vec();
         all.extend(&added);
         added.iter().cartesian_product(Level::ALL).all(|(service, level)| {
-            domains::count_near(&all, service, level) <= self.caps.of(level, service)
+            let count = domains::count_near(&all, service, level);
+            let mut caps =
+                Rule::ALL.into_iter().filter_map(|rule| self.caps.by(rule, level, service));
+            caps.all(|cap| count <= cap)
         })
     }
 

@@ -133,6 +133,16 @@ fn the_oracle_finds_the_best_rebalance_under_restrictions() {
 }
 
 #[test]
+fn the_search_and_the_oracle_allow_an_extra_replica_beside_one_that_is_held_and_down() {
+    let topology = notation::topology("a=s.r0.h.v*2!down b=s.r1.h.v*3");
+    let instance = Instance::new(topology, notation::mapping(0, ": a b"), notation::rules(1, 1));
+    let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+    let restrictions = Restrictions { held: &["a"], ..Restrictions::default() };
+    let least = oracle::least(mapping, topology, *rules, *tolerance, restrictions).unwrap();
+    assert_eq!(best_rebalance(&instance, restrictions).unwrap().distance, least.distance);
+}
+
+#[test]
 fn the_oracle_finds_the_best_decommission() {
     let mut tried = 0;
     for_all(1_000, satisfiable(Size::TINY), |instance, seed| {
