@@ -458,3 +458,17 @@ fn the_checks_of_a_run_do_not_wake_a_base_that_returns_to_its_data() {
             "services": [0, 1, 2]}}}"#,
     ]);
 }
+
+#[test]
+fn a_move_goes_on_after_the_late_link_of_another_base_has_put_its_row_back() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 3, "is_only_resized": true, "past": "Unused"}, {"first": 2,
+            "past": "Written"}], "batch": 1, "digits": 1, "faults": {"late_links": 25, "races":
+            40, "slow_copies": 25}, "jobs": 2, "legs": [{"incidents": [["settings, settings",
+            {"Freeze": [4, 24]}], ["compare meta0, info, info", {"Down": 3}], ["info",
+            "ReplyLost"]], "scope": "Whole"}, {"replayed_links": 1, "scope": "Whole"},
+            {"incidents": [["flush", "Up"], ["info, info, info", {"Stall": 27}], ["same", "Up"],
+            ["record in meta0", {"PageAfter": 504}]], "scope": "Whole"}], "release": "V7",
+            "replicas": 1, "seed": 172185, "state": "Healthy", "writes": 20}"#,
+    ]);
+}

@@ -60,7 +60,7 @@ pub(crate) struct Fork {
     pub(crate) kind: ForkKind,
     /// The number of the run that sent the link.
     pub(crate) run: usize,
-    /// Whether the row changes by more than one service.
+    /// Whether the row changes by more than one service, and not just by one of an intact election.
     pub(crate) is_leap: bool,
     /// The peers that are left behind.
     pub(crate) left: Set,
@@ -231,8 +231,12 @@ impl Namespace {
             }
         }
         let lacking = database.acknowledged.clone() - &database.on_disks(survivors);
+        // A late link can have put the row back, while a master and all its peers are one step further.
+        let elected = database.master.map(|master| database.cached_peers(master));
+        let is_next_step =
+            elected.is_some_and(|peers| (peers - self.up).is_empty() && peers.distance(new) == 1);
+        let is_leap = old.distance(new) > 1 && !is_next_step;
         note!(self, "{kind:?}: the survivors lack {lacking:?}");
-        let is_leap = old.distance(new) > 1;
         self.record(base, Fact::Fork(Fork { kind, run, is_leap, left, lacking }));
     }
 
