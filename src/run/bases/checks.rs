@@ -7,7 +7,6 @@ use super::state::Handle;
 use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
-use crate::proxy::status::{BAD_REQUEST, NO_CONTAINER};
 use crate::proxy::{Answer, Cause, Request};
 use crate::run::database::Fact;
 use crate::run::engine::Retry;
@@ -51,7 +50,11 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
         && let Some(service) = services.difference(&down).next()
     {
         check_namespace(handle, base, service).await?;
-        detect_direct_requests(handle, plan, service).await;
+        let local_reads = meta0::has_local_reads(handle).await;
+        handle.with(|state| {
+            state.services.lack_direct_requests = local_reads != Fact::Known(true);
+            state.services.local_reads = local_reads;
+        });
     }
     Ok(Preview { hanging, ..checked })
 }
@@ -79,30 +82,6 @@ fn services_of_plan(plan: &Plan, mapping: &PrefixMapping) -> Peers {
         }
     }
     services
-}
-
-/// Records whether the proxy sends a load to the service that the request names.
-async fn detect_direct_requests(handle: &Handle, plan: &Plan, service: &str) {
-    // An older proxy takes the load for the read of a client. During the rollback of an empty start, the
-    // old services would then follow the new master, and overwrite their data.
-    let starting_empty: Vec<_> = plan.starting_empty().collect();
-    let has_one_history = |base: &Base| starting_empty.binary_search(base).is_err();
-    let Some(base) = plan.changed_bases().find(has_one_history) else {
-        let is_direct = meta0::shows_local_reads(handle).await;
-        return handle.with(|state| state.services.lack_direct_requests = !is_direct);
-    };
-
-    // Only a proxy that reads the name of the service rejects a request with two names.
-    let load = Request::Load { base, service: format!("{service},{service}") };
-    let is_direct = match ask(handle, 0, &load).await.error() {
-        Some(BAD_REQUEST) => Fact::Known(true),
-        Some(NO_CONTAINER) => Fact::Known(false),
-        _ => Fact::Unknown,
-    };
-    handle.with(|state| {
-        state.services.lack_direct_requests = is_direct != Fact::Known(true);
-        state.services.local_reads = is_direct;
-    });
 }
 
 /// Checks the proxies, `services`, and the services of the mapping.

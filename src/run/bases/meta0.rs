@@ -15,6 +15,8 @@ use crate::proxy::status::{BAD_REQUEST, is_hanging, is_silence};
 use crate::proxy::{
     AdminRequest, Answer, Cause, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
+use crate::run::database::Fact;
+use crate::run::engine::checks::ask;
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::{self, RunMark};
 use crate::run::report::{Damage, Hindrance};
@@ -100,14 +102,19 @@ async fn find_services(handle: &Handle) -> Result<Services, Hindrance> {
     Ok(Services { all, listed })
 }
 
-/// Whether a proxy rejects a read with two names, as after OpenIO 7. An older proxy passes the read on,
-/// so the same question about a base would start its election.
-pub(super) async fn shows_local_reads(handle: &Handle) -> bool {
-    let Ok(services) = find_services(handle).await else { return false };
-    let up = handle.with(|state| &services.all - &state.own.meta0.down);
-    let Some(service) = up.first() else { return false };
-    let read = AdminRequest::GetProperties(database([service, service]));
-    handle.send(read.into()).await.error() == Some(BAD_REQUEST)
+/// Whether a copy can be read without an election, as after OpenIO 7. Such a proxy rejects a read with
+/// two names. An older proxy passes the read on, so the same question about a base would start its
+/// election.
+pub(super) async fn has_local_reads(handle: &Handle) -> Fact<bool> {
+    let Some(service) = handle.with(|state| state.own.meta0.readable.clone()) else {
+        return Fact::Unknown;
+    };
+    let read = AdminRequest::GetProperties(database([&service, &service]));
+    match ask(handle, 0, &read.into()).await {
+        Answer::DatabaseProperties { .. } => Fact::Known(false),
+        answer if answer.error() == Some(BAD_REQUEST) => Fact::Known(true),
+        _ => Fact::Unknown,
+    }
 }
 
 /// Makes meta0 store what [bases without a master](super::masterless) can't. The run gives up if that
@@ -171,6 +178,7 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
 
     let up = &services.all - &absent.silent;
     let properties = read_properties(handle, &up).await;
+    handle.with(|state| state.own.meta0.readable = properties.keys().next().cloned());
     note_marks(handle, &properties);
     note_masterless_and_peers(handle, &properties);
     check_all_asked(handle, &services.all)?;

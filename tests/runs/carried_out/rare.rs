@@ -428,7 +428,7 @@ fn a_dead_peer_of_an_unused_base_takes_writes_after_a_killed_empty_start() {
         Excuse::Flaw(Flaw::ReturnedPeer),
         &[r#"{"bases": [{"past": "Unused"}], "batch": 200, "digits": 1, "jobs": 1, "legs":
             [{"incidents": [["link", {"PushLost": 0}], ["info", "Kill"]], "scope": "Whole"}],
-            "release": "V6", "replicas": 1, "seed": 993, "state": {"Dead": {"legs": 1,
+            "release": "V6", "replicas": 1, "seed": 2, "state": {"Dead": {"legs": 1,
             "services": [0]}}, "writes": 60}"#],
     );
 }

@@ -367,7 +367,7 @@ fn the_old_addresses_that_meta0_services_store_block_no_run() {
         }
         let mut reply = namespace.request(request);
         reply.body = reply.body.replace("m0:1,m1:1,m2:1", "x0:1,x1:1,x2:1");
-        assert!(reply.body.contains("x0:1"));
+        assert!(reply.body.contains("x0:1") || reply.body.contains("Only one service"));
         Fate::Answered(reply)
     });
     assert_eq!(lab.json("check --fail-on stale_meta0", 0).get("down_meta0"), None);
