@@ -49,7 +49,7 @@
 //! | `Stranded` | only services outside the row have a file | none |
 //! | `Uncreated` | a single replica has no file yet | create it |
 //! | `Unexamined` | only the files | start the election, read the copies |
-//! | `Mixed` | old services are in the election of a database that started empty | they leave |
+//! | `Mixed` | former services are in the election, after an empty start or its rollback | they leave |
 //! | `Leaderless` | there is no master | elect one |
 //! | `Overtaken` | a copy is ahead of the master | elect it |
 //! | `SameVersionOtherPeers` | a slave has the version of the master, and other peers | make the master newer, or store its peers again |

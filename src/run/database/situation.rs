@@ -131,10 +131,20 @@ fn without_files(goal: &Goal<'_>, row: &Peers) -> Situation {
     }
 }
 
+/// The kept copies that only the directory names, on services that were no peers before this plan.
+/// If another plan was killed in an empty start or its rollback, they have the other history.
+pub(super) fn kept_by_other_plan(facts: &Facts, goal: &Goal<'_>) -> Peers {
+    &facts.memory.kept - goal.original
+}
+
 /// The situations before the election is started.
 fn by_election(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation> {
-    let outsiders = &facts.all_members() - row;
-    if goal.has_two_histories() && !outsiders.is_empty() {
+    let outsiders = if goal.has_two_histories() {
+        &facts.all_members() - row
+    } else {
+        &facts.members(|peers| peers.is_disjoint(row)) & &kept_by_other_plan(facts, goal)
+    };
+    if !outsiders.is_empty() {
         return Some(Situation::Mixed(outsiders));
     }
     if facts.depth == Depth::Master {

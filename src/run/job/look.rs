@@ -79,7 +79,8 @@ pub(super) async fn inspect(
         Inspection::Elections(read) => {
             facts.depth = Depth::Elections;
             add_masterless_copies(replicas, facts, read).await;
-            add_elections(replicas, facts, &facts.asked()).await
+            add_elections(replicas, facts, &facts.asked()).await?;
+            add_services(replicas, facts, facts.memory.kept.clone()).await
         }
         Inspection::Master(services) => {
             facts.depth = Depth::Master;

@@ -2,18 +2,25 @@
 
 use std::time::Duration;
 
-use meta0::run::Hindrance;
+use itertools::iproduct;
+use meta0::run::{Hindrance, Run};
 
 use super::examples::{complete, options, run};
 use super::player::Player;
 use super::schedule::{Incident, Schedule, Shape, State};
 use super::stage::{ADDRESSES, Stage};
-use crate::namespace::{Namespace, PROXIES};
+use crate::depth;
+use crate::namespace::{Namespace, PROXIES, Release};
 
 fn with_a_dead_base() -> Player {
+    with_a_dead_base_on(Release::Master)
+}
+
+fn with_a_dead_base_on(release: Release) -> Player {
     let state = State::Dead { services: vec![0, 1, 2], legs: 1 };
     let bases = vec![Shape::default()];
-    let schedule = Schedule { digits: 1, replicas: 3, bases, state, ..Schedule::default() };
+    let schedule =
+        Schedule { release, digits: 1, replicas: 3, bases, state, ..Schedule::default() };
     Player::new(Stage::new(&schedule, false), 0)
 }
 
@@ -93,4 +100,56 @@ fn a_way_back_flushes_the_proxies_before_it_reads_its_link_back() {
     let until_list = player.routes[link..].iter().take_while(|route| *route != "admin/meta0_list");
     let flushes = until_list.filter(|route| route.ends_with("cache/flush/high"));
     assert_eq!(flushes.count(), PROXIES, "{:?}", player.routes);
+}
+
+/// A namespace after the way back, which is killed after a number of requests.
+fn after_the_way_back(release: Release, kill: usize) -> Player {
+    let mut player = with_a_dead_base_on(release);
+    assert!(run(&mut player, &options()).unwrap().is_complete());
+    ADDRESSES[..3].iter().for_each(|address| player.stage.namespace.start(address));
+    player.play(&options().back(true).clients_stopped(true), &[(kill, Incident::Kill)]).unwrap();
+    player
+}
+
+/// Kills the way back at each request around its link, and plays another run at once.
+fn assert_spares_the_old_data(other_run: impl Fn(&Stage) -> Run) {
+    for (release, is_flushed) in iproduct!([Release::V6, Release::Master], [false, true]) {
+        let routes = after_the_way_back(release, usize::MAX).routes;
+        let link = routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
+        for kill in depth::pick(link..link + 3, 0..routes.len()) {
+            let mut player = after_the_way_back(release, kill);
+            if is_flushed {
+                (0..PROXIES).for_each(|proxy| player.stage.namespace.restart_proxy(proxy));
+            }
+            let outcome = player.drive(&mut other_run(&player.stage), &[]).unwrap();
+            let report = outcome.unwrap().unwrap();
+
+            let (namespace, subject) = (&player.stage.namespace, player.stage.subjects[0]);
+            let story = format!("{release:?}, killed after {kill} requests: {report:?}");
+            let on_disks = namespace.on_disks(subject.base, namespace.up());
+            assert_eq!(on_disks, namespace.acknowledged(subject.base), "{story}");
+            if kill > link {
+                assert!(report.stuck.is_empty() && report.failure.is_none(), "{story}");
+                assert_eq!(namespace.lost(subject.base), 0, "{story}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_repair_after_a_killed_way_back_spares_the_old_data() {
+    assert_spares_the_old_data(|Stage { plan, namespace, .. }| {
+        Run::audit(plan.digits(), namespace.listed(), &options())
+    });
+}
+
+#[test]
+fn another_plan_after_a_killed_way_back_spares_the_old_data() {
+    assert_spares_the_old_data(|stage| {
+        let (base, before) = (stage.subjects[0].base, stage.namespace.mapping());
+        let mut after = before.clone();
+        let row = before.services_of(base).skip(1).chain([ADDRESSES[6]]);
+        after.assign_services(base, row).unwrap();
+        Run::new(&before.diff(&after).unwrap(), &options())
+    });
 }
