@@ -351,7 +351,7 @@ fn under_replicated_note(report: &RunReport) -> Option<Note> {
     note = note.hint(repair);
     // The note on kept copies doesn't ask for the repeat that other old copies need.
     if report.old_copies.iter().any(|copies| copies.reason == Retention::Kept) {
-        note = note.hint("if a service returns first, repeat this run: it then gets the new peers");
+        note = note.hint("if a service returns first, repeat this run to give it the new peers");
     }
     Some(note.warning())
 }
