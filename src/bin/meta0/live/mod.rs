@@ -10,15 +10,15 @@ mod reading;
 pub(crate) mod running;
 pub(crate) mod stale;
 mod stuck;
+mod upload;
 
+use std::fmt;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use std::{fmt, thread};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
-use meta0::proxy::{Answer, Request};
 use meta0::run::{Preview, Run, RunError, RunOptions};
-use meta0::{Digits, PrefixMapping, Service, Topology};
+use meta0::{Digits, Service, Topology};
 
 pub(crate) use self::driver::{Driver, Event, YES, confirm};
 pub(crate) use self::mark::{digest, is_killed, journal_beside, own_mark};
@@ -39,12 +39,6 @@ const PROBES: u16 = 32;
 
 /// The maximum of a time in an option.
 const MAX_DURATION: Duration = Duration::from_secs(24 * 28 * 3600);
-
-/// The maximum number of attempts to upload a first mapping.
-const UPLOADS: usize = 3;
-
-/// The time after which meta0 has finished a link request, even if its answer was an error.
-const LINK_TIME: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct NamespaceArgs {
@@ -165,13 +159,7 @@ impl NamespaceArgs {
         if !self.has_given_mapping {
             return Preview::default();
         }
-        let Some(namespace) = self.contacted() else { return Preview::default() };
-
-        let run = Run::compare_meta0(&namespace.options());
-        match Driver::new(run, namespace, 8).until_event(|_| {}) {
-            Event::Preview(preview) => preview,
-            Event::End(_) => Preview::default(),
-        }
+        self.contacted().map(Namespace::compare_meta0).unwrap_or_default()
     }
 }
 
@@ -210,68 +198,11 @@ impl Namespace {
         Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name)))
     }
 
-    /// Fails if the namespace has a mapping.
-    pub(crate) fn reject_mapping(&mut self) -> Result<(), Failure> {
-        if self.mapping()?.is_none() {
-            return Ok(());
-        }
-        let name = escaped(&self.name);
-        let text = format!("the namespace {name} has a mapping already. Nothing was changed");
-        let hint = "`meta0 rebalance --plan FILE` plans a change that keeps its data";
-        Err(Failure::new(text).hint(hint))
-    }
-
-    /// Gives the namespace its first mapping, and reads it back.
-    pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
-        self.reject_mapping()?;
-        let link = Request::Link { rows: mapping.clone() };
-        let mut reason = String::new();
-        // A read can set proxies aside, so the attempts go through a copy of the list.
-        let proxies = self.proxies.clone();
-        for proxy in proxies.iter().cycle().take(UPLOADS) {
-            let answer = match proxy.ask(&link, &self.name, self.timeout) {
-                Ok(response) => link.answer(response.status, &response.body),
-                Err(error) => Answer::none(error),
-            };
-            // Only the listing tells whether the link has worked, whatever its answer was.
-            if self.lists_soon(mapping)? {
-                self.flush_proxies();
-                return Ok(());
-            }
-            if self.mapping()?.is_some() {
-                return Err(Failure::new("after the upload, meta0 lists another mapping")
-                    .hint("somebody else may have uploaded a mapping: `meta0 check` shows it"));
-            }
-            reason = match answer {
-                Answer::Done => "meta0 doesn't list it".to_owned(),
-                answer => format!("{proxy}: {answer}"),
-            };
-        }
-        Err(Failure::new(format!("the mapping was not uploaded: {reason}"))
-            .hint("check that the meta0 services are up, and repeat the command"))
-    }
-
-    /// Whether meta0 lists this mapping, at once or after [`LINK_TIME`].
-    fn lists_soon(&mut self, mapping: &PrefixMapping) -> Result<bool, Failure> {
-        if self.lists(mapping)? {
-            return Ok(true);
-        }
-        // The link may still be running, or only the master of meta0 may have it.
-        thread::sleep(LINK_TIME);
-        self.lists(mapping)
-    }
-
-    fn lists(&mut self, mapping: &PrefixMapping) -> Result<bool, Failure> {
-        let Some(input) = self.mapping()? else { return Ok(false) };
-        let listed = input.read_mapping(mapping.digits(), None)?;
-        Ok(listed == *mapping)
-    }
-
-    fn flush_proxies(&self) {
-        for proxy in &self.proxies {
-            // Errors are harmless: a proxy that misses the flush asks meta0 after its next failed
-            // request.
-            let _ = proxy.ask(&Request::Flush, &self.name, self.timeout);
+    fn compare_meta0(&self) -> Preview {
+        let run = Run::compare_meta0(&self.options());
+        match Driver::new(run, self, 8).until_event(|_| {}) {
+            Event::Preview(preview) => preview,
+            Event::End(_) => Preview::default(),
         }
     }
 }

@@ -380,6 +380,8 @@ fn read_state(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Fai
         Event::Preview(preview) if preview.audit.as_ref().is_some_and(|audit| audit.bases > 0) => {
             Ok(preview)
         }
+        // The empty list can be that of a meta0 service that has missed the first upload.
+        Event::Preview(preview) if !preview.stale_meta0.is_empty() => Ok(preview),
         Event::End(Err(error)) => Err(refusal(&error, namespace)),
         _ => Err(namespace.without_mapping()),
     }

@@ -1,0 +1,107 @@
+//! Gives a namespace its first mapping.
+
+use std::thread;
+use std::time::Duration;
+
+use meta0::PrefixMapping;
+use meta0::proxy::{Answer, Request};
+use meta0::run::Run;
+
+use super::stale::stale_meta0_note;
+use super::{Driver, Event, Namespace};
+use crate::failure::Failure;
+use crate::text::words::escaped;
+
+/// The maximum number of attempts to upload a first mapping.
+const UPLOADS: usize = 3;
+
+/// The time after which meta0 has finished a link request, even if its answer was an error.
+const LINK_TIME: Duration = Duration::from_secs(5);
+
+impl Namespace {
+    /// Fails if the namespace has a mapping, or may have one: a meta0 service that has missed the
+    /// first upload lists none.
+    pub(crate) fn reject_mapping(&mut self) -> Result<(), Failure> {
+        let stale = stale_meta0_note(&self.compare_meta0().stale_meta0);
+        if self.mapping()?.is_none() {
+            return stale.map_or(Ok(()), |note| Err(Failure::before_any_change(note)));
+        }
+        let name = escaped(&self.name);
+        let text = format!("the namespace {name} has a mapping already. Nothing was changed");
+        let hint = "`meta0 rebalance --plan FILE` plans a change that keeps its data";
+        Err(Failure::new(text).hint(hint))
+    }
+
+    /// Gives the namespace its first mapping, and reads it back.
+    pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
+        self.reject_mapping()?;
+        let link = Request::Link { rows: mapping.clone() };
+        let mut reason = String::new();
+        // A read can set proxies aside, so the attempts go through a copy of the list.
+        let proxies = self.proxies.clone();
+        for proxy in proxies.iter().cycle().take(UPLOADS) {
+            let answer = match proxy.ask(&link, &self.name, self.timeout) {
+                Ok(response) => link.answer(response.status, &response.body),
+                Err(error) => Answer::none(error),
+            };
+            // Only the listing tells whether the link has worked, whatever its answer was.
+            if self.lists_soon(mapping)? {
+                self.flush_proxies();
+                return Ok(());
+            }
+            if self.mapping()?.is_some() {
+                return Err(Failure::new("after the upload, meta0 lists another mapping")
+                    .hint("somebody else may have uploaded a mapping: `meta0 check` shows it"));
+            }
+            reason = match answer {
+                Answer::Done => "meta0 doesn't list it".to_owned(),
+                answer => format!("{proxy}: {answer}"),
+            };
+        }
+        Err(Failure::new(format!("the mapping was not uploaded: {reason}"))
+            .hint("check that the meta0 services are up, and repeat the command"))
+    }
+
+    /// Whether meta0 lists this mapping, at once or after [`LINK_TIME`].
+    fn lists_soon(&mut self, mapping: &PrefixMapping) -> Result<bool, Failure> {
+        if self.lists(mapping)? {
+            return Ok(true);
+        }
+        // The link may still be running, or only the master of meta0 may have it.
+        thread::sleep(LINK_TIME);
+        self.lists(mapping)
+    }
+
+    fn lists(&mut self, mapping: &PrefixMapping) -> Result<bool, Failure> {
+        self.update_meta0(mapping)?;
+        let Some(input) = self.mapping()? else { return Ok(false) };
+        let listed = input.read_mapping(mapping.digits(), None)?;
+        Ok(listed == *mapping)
+    }
+
+    /// Updates the meta0 services that have missed the upload. They would make clients fail.
+    fn update_meta0(&self, mapping: &PrefixMapping) -> Result<(), Failure> {
+        if self.compare_meta0().stale_meta0.is_empty() {
+            return Ok(());
+        }
+        // Each run updates meta0 first, even if its plan has no change. A run that settles accepts the
+        // empty list of a stale service.
+        if let Ok(no_change) = mapping.diff(mapping) {
+            let run = Run::new(&no_change, &self.options().settle(true));
+            let mut driver = Driver::new(run, self, 8);
+            while let Event::Preview(_) = driver.until_event(|_| {}) {}
+        }
+        match stale_meta0_note(&self.compare_meta0().stale_meta0) {
+            Some(note) => Err(Failure::of_note(note).with_fact("the mapping was uploaded")),
+            None => Ok(()),
+        }
+    }
+
+    fn flush_proxies(&self) {
+        for proxy in &self.proxies {
+            // Errors are harmless: a proxy that misses the flush asks meta0 after its next failed
+            // request.
+            let _ = proxy.ask(&Request::Flush, &self.name, self.timeout);
+        }
+    }
+}
