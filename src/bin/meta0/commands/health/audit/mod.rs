@@ -116,9 +116,23 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
     }
     args.rules.read_file()?;
     let mut namespace = args.rules.connect("audit")?;
-    let mut driver = args.driver(&mut namespace)?;
-    let preview = read_state(&mut driver, &namespace)?;
-    let survey = Survey::new(preview, &namespace);
+    audit_namespace(args, &mut namespace)
+}
+
+fn audit_namespace(args: &AuditArgs, namespace: &mut Namespace) -> Result<Verdict, Failure> {
+    let mut driver = args.driver(namespace)?;
+    let preview = read_state(&mut driver, namespace)?;
+    let survey = Survey::new(preview, namespace);
+
+    // An empty list can come from a meta0 service that has missed the first upload.
+    let is_list_empty = survey.audit.bases == 0;
+    if is_list_empty {
+        let stale =
+            stale_meta0_note(&survey.stale_meta0).ok_or_else(|| namespace.without_mapping())?;
+        if !args.repair {
+            return Err(Failure::of_note(stale));
+        }
+    }
 
     // While a plan runs, a repair is refused even if it has nothing to do.
     let is_idle = survey.changes == 0 && survey.stale_meta0.is_empty() && !survey.is_running;
@@ -137,7 +151,11 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
         }
         print_text(&wrap(survey.repair_preview(args.remove_kept), true), true)
     })?;
-    let report = driver.carry_out(None).map_err(|error| refusal(&error, &namespace))?;
+    let report = driver.carry_out(None).map_err(|error| refusal(&error, namespace))?;
+    if is_list_empty && report.is_complete() {
+        // The repair has updated meta0, but has seen no base.
+        return audit_namespace(args, namespace);
+    }
     survey.print_repair(&report, args.format.plain())
 }
 
@@ -377,13 +395,9 @@ fn read_state(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Fai
     terminal::end_progress();
     let mut bar = ProgressBar::new("base");
     match driver.until_event(|run| bar.show(run.progress(), || run.obstacle())) {
-        Event::Preview(preview) if preview.audit.as_ref().is_some_and(|audit| audit.bases > 0) => {
-            Ok(preview)
-        }
-        // The empty list can be that of a meta0 service that has missed the first upload.
-        Event::Preview(preview) if !preview.stale_meta0.is_empty() => Ok(preview),
+        Event::Preview(preview) => Ok(preview),
         Event::End(Err(error)) => Err(refusal(&error, namespace)),
-        _ => Err(namespace.without_mapping()),
+        Event::End(Ok(_)) => Err(namespace.without_mapping()),
     }
 }
 
