@@ -7,9 +7,10 @@ use meta0::PrefixMapping;
 use meta0::proxy::{Answer, Request};
 use meta0::run::Run;
 
-use super::stale::stale_meta0_note;
+use super::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
 use super::{Driver, Event, Namespace};
 use crate::failure::Failure;
+use crate::text::note::Note;
 use crate::text::words::escaped;
 
 /// The maximum number of attempts to upload a first mapping.
@@ -17,6 +18,9 @@ const UPLOADS: usize = 3;
 
 /// The time after which meta0 has finished a link request, even if its answer was an error.
 const LINK_TIME: Duration = Duration::from_secs(5);
+
+/// How long an upload tries to update a meta0 service.
+const UPDATE_TIME: Duration = Duration::from_secs(10);
 
 impl Namespace {
     /// Fails if the namespace has a mapping, or may have one: a meta0 service that has missed the
@@ -44,6 +48,7 @@ impl Namespace {
                 Ok(response) => link.answer(response.status, &response.body),
                 Err(error) => Answer::none(error),
             };
+            self.update_meta0(mapping);
             // Only the listing tells whether the link has worked, whatever its answer was.
             if self.lists_soon(mapping)? {
                 self.flush_proxies();
@@ -62,6 +67,15 @@ impl Namespace {
             .hint("check that the meta0 services are up, and repeat the command"))
     }
 
+    /// The warnings about meta0 services that may lack the uploaded mapping.
+    pub(crate) fn upload_warnings(&self) -> Vec<Note> {
+        let meta0 = self.compare_meta0();
+        let stale = stale_meta0_note(&meta0.stale_meta0).or_else(|| unseen_meta0_note(&meta0));
+        let down = down_meta0_note(&meta0.down_meta0)
+            .map(|note| note.hint("after its start, `meta0 audit --repair` gives it the mapping"));
+        stale.into_iter().chain(down).collect()
+    }
+
     /// Whether meta0 lists this mapping, at once or after [`LINK_TIME`].
     fn lists_soon(&mut self, mapping: &PrefixMapping) -> Result<bool, Failure> {
         if self.lists(mapping)? {
@@ -73,28 +87,21 @@ impl Namespace {
     }
 
     fn lists(&mut self, mapping: &PrefixMapping) -> Result<bool, Failure> {
-        self.update_meta0(mapping)?;
         let Some(input) = self.mapping()? else { return Ok(false) };
         let listed = input.read_mapping(mapping.digits(), None)?;
         Ok(listed == *mapping)
     }
 
-    /// Updates the meta0 services that have missed the upload. They would make clients fail.
-    fn update_meta0(&self, mapping: &PrefixMapping) -> Result<(), Failure> {
+    /// Tries to update the meta0 services that have missed the upload, since they make clients fail.
+    fn update_meta0(&self, mapping: &PrefixMapping) {
         if self.compare_meta0().stale_meta0.is_empty() {
-            return Ok(());
+            return;
         }
-        // Each run updates meta0 first, even if its plan has no change. A run that settles accepts the
-        // empty list of a stale service.
-        if let Ok(no_change) = mapping.diff(mapping) {
-            let run = Run::new(&no_change, &self.options().settle(true));
-            let mut driver = Driver::new(run, self, 8);
-            while let Event::Preview(_) = driver.until_event(|_| {}) {}
-        }
-        match stale_meta0_note(&self.compare_meta0().stale_meta0) {
-            Some(note) => Err(Failure::of_note(note).with_fact("the mapping was uploaded")),
-            None => Ok(()),
-        }
+        // Each run updates meta0 first. A run that settles accepts the empty list of a stale service.
+        let Ok(no_change) = mapping.diff(mapping) else { return };
+        let run = Run::new(&no_change, &self.options().settle(true).patience(UPDATE_TIME));
+        let mut driver = Driver::new(run, self, 8);
+        while let Event::Preview(_) = driver.until_event(|_| {}) {}
     }
 
     fn flush_proxies(&self) {

@@ -204,6 +204,18 @@ fn an_upload_updates_a_meta0_that_has_missed_it() {
 }
 
 #[test]
+fn an_upload_names_a_meta0_that_is_down_and_writes_its_file() {
+    let lab = without_a_mapping();
+    lab.server.before_request(|_, request| match request.parameter("id").as_deref() {
+        Some("m1:1") => Fate::Answered(Reply::error(503, 2, "Connection refused")),
+        _ => Fate::Served,
+    });
+    let report = lab.stdout("bootstrap --upload -o first.json", 0);
+    assert!(report.contains("warning: 1 meta0 service is down: m1:1"), "{report}");
+    assert_eq!(lab.server.namespace().mapping().to_json(), lab.read("first.json").trim_end());
+}
+
+#[test]
 fn the_empty_list_of_a_stale_meta0_allows_no_second_upload() {
     let lab = with_a_meta0_that_misses_the_upload();
     let first = filled(1, &["a:1", "b:1", "c:1"], "");
@@ -211,7 +223,8 @@ fn the_empty_list_of_a_stale_meta0_allows_no_second_upload() {
 
     let refusal = complaint(&mut lab.live("bootstrap --upload"), 2);
     assert!(refusal.contains("m1:1") && refusal.contains("audit --repair"), "{refusal}");
-    lab.live("audit --repair").assert().code(0);
+    assert!(complaint(&mut lab.live("audit"), 2).contains("out of date: m1:1"));
+    assert_eq!(lab.json("audit --repair", 0)["bases"], 16);
     assert!(complaint(&mut lab.live("bootstrap --upload"), 2).contains("has a mapping already"));
     assert_eq!(lab.server.namespace().mapping(), first);
 }
