@@ -50,13 +50,21 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
         && let Some(service) = services.difference(&down).next()
     {
         check_namespace(handle, base, service).await?;
-        let local_reads = meta0::has_local_reads(handle).await;
-        handle.with(|state| {
-            state.services.lack_direct_requests = local_reads != Fact::Known(true);
-            state.services.local_reads = local_reads;
-        });
+        detect_release(handle).await;
     }
     Ok(Preview { hanging, ..checked })
+}
+
+/// Records whether the namespace is newer than OpenIO 7. Until that is known, it counts as older.
+pub(super) async fn detect_release(handle: &Handle) {
+    if handle.with(|state| state.services.local_reads != Fact::Unknown) {
+        return;
+    }
+    let local_reads = meta0::has_local_reads(handle).await;
+    handle.with(|state| {
+        state.services.lack_direct_requests = local_reads != Fact::Known(true);
+        state.services.local_reads = local_reads;
+    });
 }
 
 /// Fails if the plan names another namespace than the options. Two namespaces can have the same

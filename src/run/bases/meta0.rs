@@ -102,9 +102,8 @@ async fn find_services(handle: &Handle) -> Result<Services, Hindrance> {
     Ok(Services { all, listed })
 }
 
-/// Whether a copy can be read without an election, as after OpenIO 7. Such a proxy rejects a read with
-/// two names. An older proxy passes the read on, so the same question about a base would start its
-/// election.
+/// Whether a copy can be read without an election, as after OpenIO 7. These releases reject a read with
+/// two names. Older ones pass the read on, so the same question about a base would start its election.
 pub(super) async fn has_local_reads(handle: &Handle) -> Fact<bool> {
     let Some(service) = handle.with(|state| state.own.meta0.readable.clone()) else {
         return Fact::Unknown;

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use itertools::Itertools;
-use meta0::run::{Hindrance, RunError, RunOptions, RunReport};
+use meta0::run::{Hindrance, Run, RunError, RunOptions, RunReport};
 use meta0::{DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules};
 
 use super::judge::{self, Way};
+use super::moment::Moment;
 use super::player::{Outcome, Player};
 use super::schedule::Incident;
 use super::stage::{ADDRESSES, Stage, topology};
@@ -324,4 +325,21 @@ fn a_restoration_overwrites_the_file_of_its_receiver_unless_that_is_newer() {
         }
         assert_eq!(player.stage.namespace.lost(base), 0);
     }
+}
+
+/// An older release needs many loads for each receiver.
+#[test]
+fn a_meta0_that_fails_during_the_checks_does_not_make_a_release_seem_older() {
+    let loads = |lost_lists: &[(Moment, Incident)]| {
+        let mut player = moving("12: b c d", Settings::default());
+        let mut run = Run::new(&player.stage.plan, &options());
+        assert!(
+            player.drive_through(&mut run, lost_lists).unwrap().unwrap().unwrap().is_complete()
+        );
+        assert_eq!(player.preview.unwrap().meta0_failure.is_none(), lost_lists.is_empty());
+        player.routes.iter().filter(|route| *route == "reference/show").count()
+    };
+    let lists = ["settings, settings, settings", "settings"];
+    let lost_lists = lists.map(|names| (Moment::At(names.to_owned()), Incident::RequestLost));
+    assert_eq!(loads(&lost_lists), loads(&[]));
 }
