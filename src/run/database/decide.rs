@@ -7,7 +7,7 @@ use super::facts::{Depth, Facts, Lead, only, single};
 use super::goal::{Goal, Kind};
 use super::memory::Succession;
 use super::permit::{self, FetchFile, Link, StorePeers};
-use super::situation::{Situation, kept_by_other_plan, situation};
+use super::situation::{Situation, kept_strangers, situation};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
@@ -92,7 +92,7 @@ fn respond(view: &View<'_>) -> Decision {
 
 fn examine(view: &View<'_>, services: Peers) -> Step {
     let View { facts, goal, .. } = *view;
-    let may_be_mixed = goal.has_two_histories() || !kept_by_other_plan(facts, goal).is_empty();
+    let may_be_mixed = goal.has_two_histories() || !kept_strangers(facts, goal).is_empty();
     if may_be_mixed && facts.depth < Depth::Elections {
         return Step::inspect(Inspection::Elections(Peers::new()));
     }

@@ -131,9 +131,9 @@ fn without_files(goal: &Goal<'_>, row: &Peers) -> Situation {
     }
 }
 
-/// The kept copies that only the directory names, on services that were no peers before this plan.
-/// If another plan was killed in an empty start or its rollback, they have the other history.
-pub(super) fn kept_by_other_plan(facts: &Facts, goal: &Goal<'_>) -> Peers {
+/// The services with kept copies that the database doesn't name yet, except its peers before this plan.
+/// They have another history if an earlier plan was killed in an empty start, or in its rollback.
+pub(super) fn kept_strangers(facts: &Facts, goal: &Goal<'_>) -> Peers {
     &facts.memory.kept - goal.original
 }
 
@@ -142,7 +142,8 @@ fn by_election(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation>
     let outsiders = if goal.has_two_histories() {
         &facts.all_members() - row
     } else {
-        &facts.members(|peers| peers.is_disjoint(row)) & &kept_by_other_plan(facts, goal)
+        // An election that shares a peer with the row has the same history, and may take writes.
+        &facts.members(|peers| peers.is_disjoint(row)) & &kept_strangers(facts, goal)
     };
     if !outsiders.is_empty() {
         return Some(Situation::Mixed(outsiders));
