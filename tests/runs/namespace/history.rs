@@ -16,7 +16,8 @@ pub(crate) struct Event {
 
 #[derive(Debug, Clone)]
 pub(crate) enum Fact {
-    /// A service outside the row has shown a file that is newer than that of the master.
+    /// A service outside the row has shown a file that is newer than that of the master, or is a
+    /// master whose file is newer than those of most peers.
     Newer {
         service: Id,
     },

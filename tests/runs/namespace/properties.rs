@@ -26,6 +26,7 @@ impl Namespace {
             if is_local {
                 namespace.record_newer(about.base, service);
             }
+            namespace.record_dropped_master(about.base, service);
             let role = if is_local { Role::Alone } else { namespace.role(about.base, service) };
             match role {
                 Role::Undecided => Said::status(503, ""),
@@ -50,6 +51,18 @@ impl Namespace {
             stray.users > live.users || (self.settings.has_containers && stray.admin > live.admin)
         });
         if is_newer {
+            self.record(base, Fact::Newer { service });
+        }
+    }
+
+    /// Records whether a master outside the row is ahead of enough peers to elect another master.
+    fn record_dropped_master(&mut self, base: usize, service: Id) {
+        let database = &self.databases[base];
+        let is_dropped_master = database.master == Some(service) && !database.row.has(service);
+        let Some(file) = database.file(service).filter(|_| is_dropped_master) else { return };
+        let lags = |peer: &Id| database.file(*peer).is_none_or(|live| live.admin < file.admin);
+        let lagging: Set = database.row.iter().filter(lags).collect();
+        if lagging.is_majority_of(database.row) {
             self.record(base, Fact::Newer { service });
         }
     }
