@@ -179,7 +179,9 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
     let permitted = Link::request(digits, links)
         .map_err(|error| Hindrance::Failed { message: error.to_string() })?;
     let may_overlap = handle.lock(|exchange, state| state.late.has_link(exchange.now));
+    let start = handle.now();
     let (request, answer) = handle.change(permitted).await;
+    let took = handle.now().saturating_sub(start);
     handle.lock(|exchange, state| {
         for (base, link) in links {
             let old = link.old_row();
@@ -187,8 +189,12 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
             // A missing base has no replicas to look at, so all its changes count as made.
             let made = if was_missing { usize::MAX } else { 0 };
             state.own.jobs.made.entry(*base).or_insert(made);
+            let id = DatabaseId::Base(*base);
             if may_overlap && !was_missing {
-                state.late.add_overlap(DatabaseId::Base(*base), old.clone(), exchange.now);
+                state.late.add_overlap(id, old.clone(), exchange.now);
+            } else if !old.is_subset(link.new_row()) {
+                // The old row would name a service whose file is removed next.
+                state.late.add_unseen_overlap(id, old.clone(), exchange.now, took);
             }
         }
     });

@@ -6,7 +6,13 @@ use std::time::Duration;
 use crate::plan::Peers;
 use crate::proxy::DatabaseId;
 use crate::run::database::{Effect, Late};
-use crate::run::times::{LATE_TIME, RESEND_TIME};
+use crate::run::times::{LATE_TIME, LINK_TIME, RESEND_TIME};
+
+/// The name of a request that an earlier run may have sent.
+const FROM_BEFORE: &str = "any request from before the start";
+
+/// How many times longer than another a link can take. They take 1 to 3.5 s, whatever their size.
+const LINK_SPREAD: u32 = 4;
 
 #[derive(Default)]
 pub(in crate::run) struct LateRequests {
@@ -93,13 +99,29 @@ impl LateRequests {
     /// Records a request that another run may have sent until this time.
     pub(in crate::run) fn add_foreign(&mut self, id: DatabaseId, effect: Effect, until: Duration) {
         // A first run waits too, since it can't always tell whether it is the first.
-        let late = Late { request: "any request from before the start", effect };
+        let late = Late { request: FROM_BEFORE, effect };
         self.add(id, late, Wait::after_failure(None, until));
     }
 
     /// Records that a late link may have read the old row of a base by now, and will write it back.
     pub(in crate::run) fn add_overlap(&mut self, id: DatabaseId, row: Peers, now: Duration) {
         self.add(id, link_of(row), Wait { proxy: None, since: now, lasts: RESEND_TIME });
+    }
+
+    /// Like [`Self::add_overlap`], for a link of an earlier run that has left no sign: it had no rows,
+    /// or only unused bases. `took` is the time of the link that has replaced the row.
+    pub(in crate::run) fn add_unseen_overlap(
+        &mut self,
+        id: DatabaseId,
+        row: Peers,
+        now: Duration,
+        took: Duration,
+    ) {
+        if now.saturating_sub(took) < self.start.saturating_add(LATE_TIME) {
+            let lasts = took.saturating_mul(LINK_SPREAD).min(LINK_TIME);
+            let late = Late { request: FROM_BEFORE, effect: Effect::Peers(row) };
+            self.add(id, late, Wait { proxy: None, since: now, lasts });
+        }
     }
 
     /// Makes a base wait for the late links of all bases, also those of an earlier run. Each can write

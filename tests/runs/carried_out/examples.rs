@@ -284,10 +284,15 @@ fn the_steps_of_a_plan_are_the_requests_of_a_run_in_which_all_goes_well() {
     };
     let mut player = moving("12: b c d", Settings::default());
     player.sent = Some(Vec::new());
-    run(&mut player, &RunOptions::new("NS").jobs(1)).unwrap();
+    // In the first 65 s of a run, a base waits for late links before its removal, and is read again.
+    let delay = (Moment::At("compare meta0".to_owned()), Incident::Stall(65));
+    let mut run = Run::new(&player.stage.plan, &RunOptions::new("NS").jobs(1));
+    player.drive_through(&mut run, &[delay]).unwrap().unwrap().unwrap();
     let sent = player.sent.unwrap();
     let sent = sent.iter().filter_map(|[_, path, body]| outline(path, body)).dedup();
-    let sent = sent.skip_while(|request| request.contains("/cache/flush/"));
+    // The delay makes the run read the mapping anew.
+    let sent =
+        sent.skip_while(|request| request.contains("/cache/flush/") || request.contains("list"));
     let (before, cluster) = (mapping(2, ""), topology(SERVICES, Set::EMPTY));
     let steps = player.stage.plan.steps(&before, &cluster, "NS").unwrap().filter_map(|step| {
         let path = [Some(step.route()), step.query()].into_iter().flatten().join("?");

@@ -329,7 +329,9 @@ fn a_long_wait_names_its_cause() {
         player.drive(&mut watched, &[]).unwrap();
         Vec::from_iter(watched.obstacles).join("\n")
     };
-    assert_eq!(obstacles(|_, _| {}), "");
+    let of_earlier_link = "any request from before the start may still take effect, since this run \
+        has no answer to it";
+    assert_eq!(obstacles(|_, _| {}), of_earlier_link);
     assert_eq!(obstacles(|namespace, _| namespace.stop("d:1")), "d:1 is down");
     let of_late_copy = obstacles(|namespace, _| namespace.delays_a_copy = true);
     assert!(of_late_copy.contains("admin/copy has had no answer for 10 s"), "{of_late_copy}");
