@@ -24,6 +24,7 @@ struct Cluster {
 /// A hint with hardware, and the services after the plan that its options give.
 struct Followed {
     hint: String,
+    /// A service that is down has its former load, which its successor takes over.
     old: Vec<Value>,
     new: Vec<Value>,
 }
@@ -60,7 +61,11 @@ impl Cluster {
                 let moves = format!("with {} move", plan["moves"]);
                 assert!(hint.replace(',', "").contains(&moves), "{hint}: {moves}");
             }
-            let services = plan["after"]["services"].as_array().unwrap().iter().cloned();
+            let [before, after] =
+                ["before", "after"].map(|key| plan[key]["services"].as_array().unwrap());
+            let services = before.iter().zip_eq(after).map(|(before, after)| {
+                if after["up"] == false { before.clone() } else { after.clone() }
+            });
             let (new, old) = services
                 .partition(|service| service["addr"].as_str().unwrap().starts_with("imagined:"));
             followed.push(Followed { hint, old, new });
