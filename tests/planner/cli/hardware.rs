@@ -216,6 +216,23 @@ fn a_successor_has_the_size_of_the_lost_site_or_of_the_smallest_other_site() {
     assert_eq!(["a", "b", "c"].map(size_without), [3, 3, 6]);
 }
 
+/// The lost site has three of the five racks, and the host that is alone in its rack has twice the usual load.
+#[test]
+fn the_successor_of_a_busy_site_is_as_busy() {
+    let racks = [("s0.r0", 3), ("s0.r1", 2), ("s1.r0", 2), ("s1.r1", 1), ("s1.r2", 2)].into_iter();
+    let hosts = racks.flat_map(|(rack, size)| (0..size).map(move |host| format!("{rack}.h{host}")));
+    let cluster = Cluster::new(&hosts.collect_vec(), 3, "--min-dist 3").unwrap();
+    let Followed { old, new, hint } = cluster.follow("rebalance --down s1").remove(0);
+    let (lost, remaining): (Vec<_>, Vec<_>) = old
+        .into_iter()
+        .partition(|service| service["location"].as_str().unwrap().starts_with("s1"));
+    assert_eq!(
+        [remaining, lost, new].map(|services| highest_load(&services) >> 32),
+        [26, 52, 52],
+        "{hint}"
+    );
+}
+
 #[test]
 fn a_successor_of_mixed_hosts_has_those_with_most_of_the_weight() {
     let cluster = three_sites("--level cluster --weight a.r1.h1=8 --weight a.r2=3");
