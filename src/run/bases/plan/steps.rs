@@ -18,6 +18,7 @@ use crate::run::options::RunOptions;
 impl Plan {
     /// Returns the requests that a [`Run`](crate::Run) sends after its checks, if all goes well and every base
     /// is in use. Its options are the defaults, with the [sites](RunOptions::sites) of `topology`.
+    /// In its first 65 s, a run also repeats the reads of a base before it removes a file.
     ///
     /// They are for review. **Don't send them as a list:** a run decides by the answers whether it
     /// may drop a peer or remove a file. Without that, a service that restarts can lose writes.
