@@ -6,6 +6,7 @@ mod live;
 mod process;
 mod real;
 mod sites;
+mod upload;
 mod watching;
 
 use std::fs;

@@ -93,6 +93,7 @@ impl Namespace {
     }
 
     /// Tries to update the meta0 services that have missed the upload, since they make clients fail.
+    /// [`Self::upload_warnings`] names those that stay out of date.
     fn update_meta0(&self, mapping: &PrefixMapping) {
         if self.compare_meta0().stale_meta0.is_empty() {
             return;

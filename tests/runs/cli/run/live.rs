@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use meta0::PrefixMapping;
 use serde_json::{Value, json};
 
 use super::{GROWTH, LINK_TIME, Lab, before};
@@ -164,69 +163,6 @@ fn the_configuration_can_name_a_fallback() {
         _ => Fate::Served,
     });
     lab.meta0("rebalance --namespace NS").env("HOME", lab.path()).assert().code(0);
-}
-
-fn without_a_mapping() -> Lab {
-    let empty = PrefixMapping::new(digits(1));
-    let namespace = Namespace::new(["a:1", "b:1", "c:1", "d:1"], &empty, Settings::default());
-    Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() }
-}
-
-#[test]
-fn a_first_mapping_is_uploaded_once() {
-    let lab = without_a_mapping();
-    assert!(complaint(&mut lab.live("check"), 2).contains("has no mapping yet"));
-    assert!(lab.stdout("bootstrap", 0).contains("nothing changed"));
-    lab.assert_no_changing_request();
-    assert!(lab.stdout("bootstrap --upload -o first.json", 0).contains("within a minute"));
-    assert_eq!(lab.server.namespace().mapping().to_json(), lab.read("first.json").trim_end());
-    assert!(complaint(&mut lab.live("bootstrap --upload"), 2).contains("has a mapping already"));
-    assert_eq!(lab.server.requests("admin/meta0_force"), 1);
-}
-
-/// One meta0 misses the first link. While it is out of date, it answers each request for the mapping.
-fn with_a_meta0_that_misses_the_upload() -> Lab {
-    let lab = without_a_mapping();
-    lab.server.namespace().drop_a_push(1);
-    lab.server.before_request(|namespace, _| {
-        namespace.replay_list(usize::from(namespace.is_stale(base(digits(1), "0"))));
-        Fate::Served
-    });
-    lab
-}
-
-#[test]
-fn an_upload_updates_a_meta0_that_has_missed_it() {
-    let lab = with_a_meta0_that_misses_the_upload();
-    lab.live("bootstrap --upload").assert().code(0);
-    assert!(!lab.server.namespace().is_stale(base(digits(1), "0")));
-    assert_eq!(lab.server.requests("admin/meta0_force"), 1);
-}
-
-#[test]
-fn an_upload_names_a_meta0_that_is_down_and_writes_its_file() {
-    let lab = without_a_mapping();
-    lab.server.before_request(|_, request| match request.parameter("id").as_deref() {
-        Some("m1:1") => Fate::Answered(Reply::error(503, 2, "Connection refused")),
-        _ => Fate::Served,
-    });
-    let report = lab.stdout("bootstrap --upload -o first.json", 0);
-    assert!(report.contains("warning: 1 meta0 service is down: m1:1"), "{report}");
-    assert_eq!(lab.server.namespace().mapping().to_json(), lab.read("first.json").trim_end());
-}
-
-#[test]
-fn the_empty_list_of_a_stale_meta0_allows_no_second_upload() {
-    let lab = with_a_meta0_that_misses_the_upload();
-    let first = filled(1, &["a:1", "b:1", "c:1"], "");
-    lab.send("POST", "admin/meta0_force", &first.to_json());
-
-    let refusal = complaint(&mut lab.live("bootstrap --upload"), 2);
-    assert!(refusal.contains("m1:1") && refusal.contains("audit --repair"), "{refusal}");
-    assert!(complaint(&mut lab.live("audit"), 2).contains("out of date: m1:1"));
-    assert_eq!(lab.json("audit --repair", 0)["bases"], 16);
-    assert!(complaint(&mut lab.live("bootstrap --upload"), 2).contains("has a mapping already"));
-    assert_eq!(lab.server.namespace().mapping(), first);
 }
 
 #[test]

@@ -116,10 +116,15 @@ fn audit(args: &mut AuditArgs) -> Result<Verdict, Failure> {
     }
     args.rules.read_file()?;
     let mut namespace = args.rules.connect("audit")?;
-    audit_namespace(args, &mut namespace)
+    audit_namespace(args, &mut namespace, args.repair)
 }
 
-fn audit_namespace(args: &AuditArgs, namespace: &mut Namespace) -> Result<Verdict, Failure> {
+/// With `may_start_over`, a meta0 service with an empty list is updated, and the audit begins again.
+fn audit_namespace(
+    args: &AuditArgs,
+    namespace: &mut Namespace,
+    may_start_over: bool,
+) -> Result<Verdict, Failure> {
     let mut driver = args.driver(namespace)?;
     let preview = read_state(&mut driver, namespace)?;
     let survey = Survey::new(preview, namespace);
@@ -129,7 +134,7 @@ fn audit_namespace(args: &AuditArgs, namespace: &mut Namespace) -> Result<Verdic
     if is_list_empty {
         let stale =
             stale_meta0_note(&survey.stale_meta0).ok_or_else(|| namespace.without_mapping())?;
-        if !args.repair {
+        if !may_start_over {
             return Err(Failure::of_note(stale));
         }
     }
@@ -154,7 +159,7 @@ fn audit_namespace(args: &AuditArgs, namespace: &mut Namespace) -> Result<Verdic
     let report = driver.carry_out(None).map_err(|error| refusal(&error, namespace))?;
     if is_list_empty && report.is_complete() {
         // The repair has updated meta0, but has seen no base.
-        return audit_namespace(args, namespace);
+        return audit_namespace(args, namespace, false);
     }
     survey.print_repair(&report, args.format.plain())
 }

@@ -1,0 +1,103 @@
+//! The first mapping of a namespace, and meta0 services that miss it.
+
+use meta0::PrefixMapping;
+
+use super::{LINK_TIME, Lab};
+use crate::namespace::{Fate, Namespace, Reply, Request, Server, Settings};
+use crate::notation::{base, digits, filled};
+use crate::program::complaint;
+
+fn without_a_mapping() -> Lab {
+    let empty = PrefixMapping::new(digits(1));
+    let namespace = Namespace::new(["a:1", "b:1", "c:1", "d:1"], &empty, Settings::default());
+    Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() }
+}
+
+#[test]
+fn a_first_mapping_is_uploaded_once() {
+    let lab = without_a_mapping();
+    assert!(complaint(&mut lab.live("check"), 2).contains("has no mapping yet"));
+    assert!(lab.stdout("bootstrap", 0).contains("nothing changed"));
+    lab.assert_no_changing_request();
+    assert!(lab.stdout("bootstrap --upload -o first.json", 0).contains("within a minute"));
+    assert_eq!(lab.server.namespace().mapping().to_json(), lab.read("first.json").trim_end());
+    assert!(complaint(&mut lab.live("bootstrap --upload"), 2).contains("has a mapping already"));
+    assert_eq!(lab.server.requests("admin/meta0_force"), 1);
+}
+
+/// One meta0 misses the first link. While it is out of date, it answers each request for the mapping.
+fn with_a_meta0_that_misses_the_upload() -> Lab {
+    let lab = without_a_mapping();
+    lab.server.namespace().drop_a_push(1);
+    lab.server.before_request(|namespace, _| {
+        namespace.replay_list(usize::from(namespace.is_stale(base(digits(1), "0"))));
+        Fate::Served
+    });
+    lab
+}
+
+#[test]
+fn an_upload_updates_a_meta0_that_has_missed_it() {
+    let lab = with_a_meta0_that_misses_the_upload();
+    lab.live("bootstrap --upload").assert().code(0);
+    assert!(!lab.server.namespace().is_stale(base(digits(1), "0")));
+    assert_eq!(lab.server.requests("admin/meta0_force"), 1);
+}
+
+#[test]
+fn an_upload_names_a_meta0_that_is_down_and_writes_its_file() {
+    let lab = without_a_mapping();
+    lab.server.before_request(|_, request| match request.parameter("id").as_deref() {
+        Some("m1:1") => Fate::Answered(Reply::error(503, 2, "Connection refused")),
+        _ => Fate::Served,
+    });
+    let report = lab.stdout("bootstrap --upload -o first.json", 0);
+    assert!(report.contains("warning: 1 meta0 service is down: m1:1"), "{report}");
+    assert_eq!(lab.server.namespace().mapping().to_json(), lab.read("first.json").trim_end());
+}
+
+#[test]
+fn the_empty_list_of_a_stale_meta0_allows_no_second_upload() {
+    let lab = with_a_meta0_that_misses_the_upload();
+    let first = filled(1, &["a:1", "b:1", "c:1"], "");
+    lab.send("POST", "admin/meta0_force", &first.to_json());
+
+    let refusal = complaint(&mut lab.live("bootstrap --upload"), 2);
+    assert!(refusal.contains("m1:1") && refusal.contains("audit --repair"), "{refusal}");
+    assert!(complaint(&mut lab.live("audit"), 2).contains("out of date: m1:1"));
+    assert_eq!(lab.json("audit --repair", 0)["bases"], 16);
+    assert!(complaint(&mut lab.live("bootstrap --upload"), 2).contains("has a mapping already"));
+    assert_eq!(lab.server.namespace().mapping(), first);
+}
+
+#[test]
+#[ignore = "waits for 10 s"]
+fn an_upload_names_a_meta0_that_it_cannot_update() {
+    let lab = without_a_mapping();
+    lab.server.namespace().drop_a_push(1);
+    lab.server.before_request(|namespace, request| {
+        namespace.replay_list(0);
+        if request.route() == "admin/leave" { Fate::RequestLost } else { Fate::Served }
+    });
+    let report = lab.stdout("bootstrap --upload", 0);
+    assert!(report.contains("warning: 1 meta0 service is out of date: m1:1"), "{report}");
+}
+
+#[test]
+fn a_repair_gives_up_if_a_meta0_is_empty_again_after_its_update() {
+    let lab = without_a_mapping();
+    let first = filled(1, &["a:1", "b:1", "c:1"], "").to_json();
+    lab.server.before_request(move |namespace, request| {
+        // Each audit begins with the list of the services.
+        if request.route() == "conscience/list" && request.path.contains("meta1") {
+            namespace.drop_a_push(1);
+            let path = "/v3.0/NS/admin/meta0_force";
+            namespace.request(Request { proxy: 0, method: "POST", path, body: &first });
+        }
+        namespace.replay_list(usize::MAX);
+        Fate::Served
+    });
+    let error = complaint(&mut lab.live("audit --repair"), 2);
+    assert_eq!(error.matches("the repair will update").count(), 1, "{error}");
+    assert!(error.contains("error: 1 meta0 service is out of date: m1:1"), "{error}");
+}
