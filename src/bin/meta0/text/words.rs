@@ -3,7 +3,7 @@
 use std::ffi::OsStr;
 use std::fmt::Display;
 use std::num::NonZeroU16;
-use std::path::Path;
+use std::path::{MAIN_SEPARATOR, Path};
 
 use itertools::Itertools;
 use meta0::{Base, Level, Rules};
@@ -171,7 +171,12 @@ pub(crate) fn quoted(word: impl AsRef<OsStr>) -> String {
 /// Quotes a path for a shell. A leading dash gets `./`, so that it doesn't look like an option.
 pub(crate) fn quoted_path(path: &Path) -> String {
     let is_like_option = path.as_os_str().as_encoded_bytes().starts_with(b"-");
-    if is_like_option { quoted(Path::new(".").join(path)) } else { quoted(path) }
+    let path = if is_like_option { &Path::new(".").join(path) } else { path };
+    // Windows accepts slashes too, and shells disagree on how to quote a backslash.
+    match path.to_str() {
+        Some(text) => quoted(text.replace(MAIN_SEPARATOR, "/")),
+        None => quoted(path),
+    }
 }
 
 /// An option with its value, for a shell: `--drain "rack 1"`.
@@ -209,5 +214,6 @@ mod tests {
         assert_eq!(quoted("a\n'b"), r"$'a\n\'b'");
         assert_eq!(quoted_option("--drain", "-a"), "--drain=-a");
         assert_eq!(quoted_path(Path::new("-a")), "./-a");
+        assert_eq!(quoted_path(&Path::new("a b").join("c")), r#""a b/c""#);
     }
 }
