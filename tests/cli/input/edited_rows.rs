@@ -359,3 +359,16 @@ fn damage_that_leaves_valid_rows_goes_unnoticed() {
         assert_eq!(services(&report["after"]).keys().join(" "), expected, "{ambiguity:?}");
     }
 }
+
+#[test]
+fn a_row_that_has_joined_a_title_or_a_border_is_named() {
+    let skipped = |above: &str| {
+        let (report, is_rejected) =
+            read(&format!("{above}\n| address | model |\n| node2:6110 | X200 |"));
+        assert!(!is_rejected, "{report}");
+        Vec::from_iter(skipped_lines(&report, "lines"))
+    };
+    assert_eq!(skipped("+---+---+6110,node1,h1,X200"), [1]);
+    assert_eq!(skipped("Second site6110;node1;h1;X200"), [1]);
+    assert!(skipped("Servers R6515,,,").is_empty());
+}

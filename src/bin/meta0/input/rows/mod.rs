@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use meta0::MissingLocation;
 use serde_json::{Map, Value};
 
-use self::address::{has_address, has_port, may_be_service};
+use self::address::{has_address, has_port, has_row, may_be_service};
 use self::columns::Columns;
 use self::findings::Findings;
 pub(super) use self::header::has_header;
@@ -120,7 +120,9 @@ fn skip_outside<'a>(
             let error = row.line.error(format!("is a service above the header in line {number}"));
             return Err(error.hint("put the header above the first row"));
         }
-        if has_cells || row.line.has_bars() || may_be_service(text) {
+        // A spreadsheet adds empty cells to a title.
+        let has_other_row = has_row(text.trim_end_matches([',', ';', '\t']));
+        if has_cells || has_other_row || row.line.has_bars() || may_be_service(text) {
             findings.skip(row.line);
         }
     }
