@@ -372,3 +372,18 @@ fn a_row_that_has_joined_a_title_or_a_border_is_named() {
     assert_eq!(skipped("Second site6110;node1;h1;X200"), [1]);
     assert!(skipped("Servers R6515,,,").is_empty());
 }
+
+#[test]
+fn a_second_list_can_have_lost_all_its_rows() {
+    let with = |second: &str| read(&format!("address,location\nnode1:6110,h1.d1\n{second}\n"));
+    for (second, skipped) in [("address,model", 3), ("port,ip\n#6110,node2", 4)] {
+        let (report, is_rejected) = with(second);
+        assert!(!is_rejected, "{report}");
+        assert_eq!(services(&report["after"]).keys().join(" "), "node1:6110");
+        assert_eq!(skipped_lines(&report, "lines"), [skipped].into());
+    }
+    // This row would get the columns of the first list.
+    let (report, is_rejected) =
+        read("address;location\nnode1:6110;h1.d1\naddress;model\nnode2;X200");
+    assert!(is_rejected, "{report}");
+}

@@ -4,14 +4,32 @@ use std::cmp::Reverse;
 
 use super::address::may_be_service;
 use super::frame::{INCOMPLETE_HINT, is_wrapped_header};
-use super::lines::{BARS, Line, Lines, Row, RowsError};
+use super::lines::{BARS, Line, Lines, Row, RowsError, is_comment};
 use super::names::{address_column, meanings};
-use super::syntax::{Splitter, start_of};
+use super::syntax::{Splitter, Syntax, start_of};
 use crate::input::not_json::{self, START, shortened};
 
 /// Whether a row names the columns of services.
 pub(super) fn is_header(row: &Row<'_>) -> bool {
     address_column(&meanings(row)).is_some() && !row.filled().any(may_be_service)
+}
+
+/// Whether a row is the header of a list without rows. Only remarks follow it, up to the next header.
+pub(super) fn is_header_of_empty_list(row: &Row<'_>, syntax: &Syntax) -> bool {
+    if !is_header(row) {
+        return false;
+    }
+    let mut splitter = Splitter::new();
+    for line in Lines::new(row.line.onward).skip(1) {
+        if is_header(&splitter.header(line).1) {
+            break;
+        }
+        let below = splitter.row(line, syntax);
+        if below.width() > 1 && !(line.is_empty() || is_comment(line.text) || below.is_total()) {
+            return false;
+        }
+    }
+    true
 }
 
 /// Whether a text that begins like this has a header.

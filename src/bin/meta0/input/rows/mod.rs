@@ -30,6 +30,7 @@ use self::address::{has_address, has_port, has_row, may_be_service};
 use self::columns::Columns;
 use self::findings::Findings;
 pub(super) use self::header::has_header;
+use self::header::is_header_of_empty_list;
 pub(super) use self::lines::RowsError;
 use self::lines::{Line, Row, is_comment};
 use self::names::Meaning;
@@ -148,7 +149,9 @@ fn service_rows<'s, 'a>(
         match columns.check(row) {
             Ok(()) => rows.push(row),
             Err(_) if row.is_total() => findings.skip_as(row.line, has_address(row.line.text)),
-            Err(_) if section.is_remark(row) => findings.skip(row.line),
+            Err(_) if section.is_remark(row) || is_header_of_empty_list(row, &section.syntax) => {
+                findings.skip(row.line)
+            }
             Err(error) => return Err(error),
         }
     }

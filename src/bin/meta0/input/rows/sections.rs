@@ -43,10 +43,14 @@ impl Section<'_> {
     /// can also have several tags such as `#A1`.
     pub(super) fn is_numbered(&self) -> bool {
         const MIN_TAGS: usize = 3;
+        let meaning = Meaning::of_any(self.header.cell(0));
+        if meaning == Some(Meaning::Port) {
+            return false;
+        }
         let services = self.rows.iter().filter(|row| may_be_service(row.line.text));
         let tags: Option<BTreeSet<_>> = services.map(|row| row.cell(0).strip_prefix('#')).collect();
         let tags = tags.unwrap_or_default();
-        let has_tags = tags.len() >= MIN_TAGS && Meaning::of_any(self.header.cell(0)).is_none();
+        let has_tags = tags.len() >= MIN_TAGS && meaning.is_none();
         let is_tag =
             |tag: &&str| is_digits(tag) || (has_tags && tag.starts_with(char::is_alphanumeric));
         !tags.is_empty() && tags.iter().all(is_tag)
