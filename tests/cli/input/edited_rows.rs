@@ -387,3 +387,9 @@ fn a_second_list_can_have_lost_all_its_rows() {
         read("address;location\nnode1:6110;h1.d1\naddress;model\nnode2;X200");
     assert!(is_rejected, "{report}");
 }
+
+#[test]
+fn a_row_before_the_first_bar_of_a_header_is_named() {
+    let (report, _) = read("node1:6110,h1.d1| address | location |\n| node2:6110 | h2.d1 |");
+    assert_eq!(skipped_lines(&report, "lines"), [1].into(), "{report}");
+}

@@ -164,6 +164,11 @@ impl<'a> Divider<'a> {
         }
         self.end_section()?;
 
+        // As before a border, the text before the first bar can be a row.
+        if matches!(syntax, Syntax::Framed { .. }) && may_be_service(header.line.text) {
+            self.page.outside.push(header.line);
+        }
+
         let top = top_border(&syntax, border_above, next);
         // A repeated header continues its section, so that a column is judged as a whole.
         let repeated = self.page.sections.pop_if(|last| last.has_names_of(&header));

@@ -107,7 +107,7 @@ fn skip_outside<'a>(
             findings.skip_as(line, false);
             continue;
         }
-        if line.number > header.line.number {
+        if line.number >= header.line.number {
             findings.skip(line);
             continue;
         }
