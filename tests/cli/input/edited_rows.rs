@@ -188,6 +188,10 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
         }
         Edit::LoseLineBreak => {}
         Edit::Insert(text) => lines.insert(place, Line::other(*text)),
+        // People also write headers as comments.
+        Edit::CommentOut if line.is_header && line.end == End::Intact => {
+            lines[place].text.insert(0, '#');
+        }
         Edit::CommentOut => lines[place] = Line::other(format!("#{}", line.text)),
         Edit::Ditto => {
             for line in lines.iter_mut().skip(place).take(2) {
@@ -351,6 +355,7 @@ fn damage_that_leaves_valid_rows_goes_unnoticed() {
             "node2:6110",
         ),
         (Ambiguity::OtherHeader, "ip,port,host\nh2,6110,node2", "h2:6110"),
+        (Ambiguity::OtherHeader, "#ip,port,host\nh2,6110,node2", "h2:6110"),
         (Ambiguity::LostIpColumn, "port,host,ipSecond site\n6110,h1,node1", "h1:6110"),
         (Ambiguity::Truncated, "note,address\n,node1:61", "node1:61"),
         (Ambiguity::Truncated, "note,address\nnote,addres", "addres"),
