@@ -150,7 +150,7 @@ fn service_rows<'s, 'a>(
             Ok(()) => rows.push(row),
             Err(_) if row.is_total() => findings.skip_as(row.line, has_address(row.line.text)),
             Err(_) if section.is_remark(row) || is_header_of_empty_list(row, &section.syntax) => {
-                findings.skip(row.line)
+                findings.skip(row.line);
             }
             Err(error) => return Err(error),
         }
