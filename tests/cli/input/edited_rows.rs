@@ -391,6 +391,7 @@ fn a_second_list_can_have_lost_all_its_rows() {
     let (report, is_rejected) =
         read("address;location\nnode1:6110;h1.d1\naddress;model\nnode2;X200");
     assert!(is_rejected, "{report}");
+    assert!(report["error"]["message"].as_str().unwrap().contains("line 3 "), "{report}");
 }
 
 #[test]
