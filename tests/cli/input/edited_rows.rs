@@ -399,3 +399,11 @@ fn a_row_before_the_first_bar_of_a_header_is_named() {
     let (report, _) = read("node1:6110,h1.d1| address | location |\n| node2:6110 | h2.d1 |");
     assert_eq!(skipped_lines(&report, "lines"), [1].into(), "{report}");
 }
+
+/// The row has a host name, a port outside 6000 to 6999, and other separators than the header.
+#[test]
+fn known_gap_an_unusual_row_above_the_first_header_passes_for_a_title() {
+    let (report, _) = read("7110,node1,h1,X200\n| address | model |\n| node2:6110 | X200 |");
+    assert_eq!(services(&report["after"]).keys().join(" "), "node2:6110");
+    assert!(skipped_lines(&report, "lines").is_empty(), "{report}");
+}
