@@ -26,8 +26,6 @@ pub(crate) enum Cause {
     CannotWrite,
     /// A service has ended its work with another error.
     Internal,
-    /// meta0 lacks the services of some bases.
-    PartialMapping,
     Other,
 }
 
@@ -44,7 +42,6 @@ impl Cause {
             _ if has("Timeout (") || has("Deadline reached") => Self::Timeout,
             // Up to OpenIO 7, it then names no time.
             502 if message.ends_with("Timeout") => Self::Timeout,
-            _ if has("partially") => Self::PartialMapping,
             NO_BASE if is_failed_stat(message) => Self::Inaccessible,
             511 => Self::Corrupt,
             500 if message == "Handler error" => Self::CannotWrite,

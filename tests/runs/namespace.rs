@@ -192,6 +192,7 @@ impl Namespace {
             now: Duration::ZERO,
             dice: Dice::new(settings.seed),
         };
+        namespace.meta0s.was_new = mapping.names().next().is_none();
         for address in services {
             namespace.id(address.as_ref());
         }

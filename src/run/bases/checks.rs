@@ -11,7 +11,7 @@ use crate::proxy::{Answer, Cause, Request};
 use crate::run::database::Fact;
 use crate::run::engine::Retry;
 use crate::run::engine::checks::{ask, check_services, find_unchecking};
-use crate::run::report::{Preview, RunError};
+use crate::run::report::{Hindrance, Preview, RunError};
 
 /// The number of prefixes at which the keys of the mapping are tested.
 const PROBES: usize = 8;
@@ -26,8 +26,7 @@ pub(super) struct CheckedCluster {
 
 /// The result of [`check_meta0`].
 pub(super) struct CheckedMeta0 {
-    /// `None` if the services could not be compared.
-    comparison: Option<meta0::Comparison>,
+    comparison: Result<meta0::Comparison, Hindrance>,
     /// Has the state of meta0.
     pub(super) preview: Preview,
 }
@@ -38,10 +37,6 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
     check_name(handle, plan)?;
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.own.mapping.clone());
-    // A stale meta0 may have missed the first link. Its list is checked after its update.
-    if checked.stale_meta0.is_empty() {
-        check_missing(handle, plan).await?;
-    }
     let services = services_of_plan(plan, &mapping);
     let (down, hanging) = check_services(handle, &services).await?;
     find_unchecking(handle, &services).await;
@@ -118,8 +113,12 @@ async fn check_proxies(handle: &Handle) -> Result<Preview, RunError> {
     let CheckedMeta0 { comparison, preview } = check_meta0(handle).await;
     let mapping = read_mapping(handle, digits).await?;
     let is_up_to_date = match comparison {
-        Some(comparison) => !comparison.has_stale() && comparison.is_still_true(handle).await,
-        None => false,
+        Ok(comparison) if !comparison.has_stale() => {
+            comparison.check_list(&mapping)?;
+            comparison.is_still_true(handle).await
+        }
+        // A stale meta0 may have missed the first link. Its list is checked after its update.
+        _ => false,
     };
     if is_up_to_date {
         handle.with(|state| state.set_mapping(mapping, asked));
@@ -151,7 +150,7 @@ pub(super) async fn check_meta0(handle: &Handle) -> CheckedMeta0 {
         Ok(comparison) => preview.stale_meta0 = comparison.stale.iter().cloned().collect(),
         Err(failure) => preview.meta0_failure = Some(failure.to_string()),
     }
-    CheckedMeta0 { comparison: result.ok(), preview }
+    CheckedMeta0 { comparison: result, preview }
 }
 
 async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(), RunError> {
@@ -167,17 +166,11 @@ async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(),
     }
 }
 
-/// Confirms an empty mapping by looking up one base. If meta0 is only damaged, a link would cut all
-/// data off.
-pub(super) async fn check_missing(handle: &Handle, plan: &Plan) -> Result<(), RunError> {
-    if !handle.with(|state| meta0::is_empty(&state.own.mapping)) {
-        return Ok(());
-    }
-    let Some(base) = plan.changed_bases().next() else { return Ok(()) };
-    let request = Request::Has { base, services: Vec::new() };
-    match ask(handle, 0, &request).await.cause() {
-        Some(Cause::PartialMapping) => Ok(()),
-        _ => Err(RunError::Proxy { proxy: 0, message: meta0::EMPTY_LIST.to_owned() }),
+/// Fails unless the namespace has never had a mapping.
+pub(super) async fn check_new(handle: &Handle) -> Result<(), RunError> {
+    match check_meta0(handle).await.comparison {
+        Ok(comparison) => comparison.check_new(),
+        Err(failure) => Err(RunError::UnseenMeta0 { reason: failure.to_string() }),
     }
 }
 

@@ -4,6 +4,9 @@
 //! that misses the file keeps serving the old mapping, and any service may answer a request for the
 //! mapping. So a mapping counts only if all meta0 services that answer have the same version, and
 //! are a majority.
+//!
+//! A meta0 that can't read its table lists no base, without an error and with the version of the
+//! others. So an empty list counts only if this version shows that no link was ever made.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +22,7 @@ use crate::run::database::Fact;
 use crate::run::engine::checks::ask;
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::{self, RunMark};
-use crate::run::report::{Damage, Hindrance};
+use crate::run::report::{Damage, Hindrance, RunError};
 use crate::run::times::{GRACE, MAPPING_AGE};
 use crate::util::first_few;
 
@@ -32,24 +35,27 @@ const PROPERTIES_VERSION_KEY: &str = "version:main.admin";
 /// The start of the property that records the damage of a base. Its first prefix follows.
 pub(super) const DAMAGE_PREFIX: &str = "sys.meta0.damage.";
 
-/// A meta0 that is killed during a link can damage its file. It then lists no base, without an
-/// error and with the version of the others.
-pub(super) const EMPTY_LIST: &str =
-    "meta0 lists no base. If its log reports a damaged file, stop that meta0 service";
+/// The version of a table that was never written.
+const FIRST_VERSION: u64 = 1;
 
 /// The system properties of a meta0 service.
 type Properties = BTreeMap<String, String>;
 
-pub(super) fn is_empty(mapping: &PrefixMapping) -> bool {
+fn is_empty(mapping: &PrefixMapping) -> bool {
     mapping.iter().all(|(_, row)| row.len() == 0)
 }
 
 /// The meta0 services, by what they have answered.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(super) struct Comparison {
     /// The services that answer, and were not seen with the newest version.
     pub(super) stale: Peers,
     silent: Peers,
+    /// Whether any service has shown a version of the mapping that follows a link.
+    was_linked: bool,
+    /// The service from which a proxy reads the mapping: the first in the list of the conscience that
+    /// it can reach.
+    asked_first: String,
 }
 
 impl Comparison {
@@ -57,18 +63,38 @@ impl Comparison {
         !self.stale.is_empty()
     }
 
+    /// Fails unless most services have shown that they never had a mapping, and none has shown the
+    /// opposite. Any other namespace would lose its data by a first link.
+    pub(super) fn check_new(&self) -> Result<(), RunError> {
+        if self.has_stale() {
+            return Err(RunError::StaleMeta0 { services: self.stale.iter().cloned().collect() });
+        }
+        if self.was_linked {
+            return Err(RunError::DamagedMeta0 { service: self.asked_first.clone() });
+        }
+        Ok(())
+    }
+
+    /// Fails if a list is empty, although the namespace isn't new.
+    pub(super) fn check_list(&self, mapping: &PrefixMapping) -> Result<(), RunError> {
+        if is_empty(mapping) { self.check_new() } else { Ok(()) }
+    }
+
     /// Whether the silent services are still silent. A service that has returned may have answered
     /// with an old mapping.
     pub(super) async fn is_still_true(&self, handle: &Handle) -> bool {
-        self.silent.is_empty() || compare(handle).await.is_ok_and(|now| now == *self)
+        if self.silent.is_empty() {
+            return true;
+        }
+        compare(handle).await.is_ok_and(|now| now.silent == self.silent && now.stale == self.stale)
     }
 }
 
 /// The addresses of the meta0 services.
 struct Services {
     all: Peers,
-    /// The services that the conscience lists.
-    listed: Peers,
+    /// The services that the conscience lists, in its order.
+    listed: Vec<String>,
 }
 
 /// The meta0 services that don't answer.
@@ -93,12 +119,13 @@ fn database(services: impl IntoIterator<Item: Into<String>>) -> Database {
 /// Up to OpenIO 7, the routes for a database don't find the meta0 services by themselves.
 async fn find_services(handle: &Handle) -> Result<Services, Hindrance> {
     let listed = match handle.send(Request::Meta0Services).await {
-        Answer::Addresses(listed) => Peers::from_iter(listed),
+        Answer::Addresses(listed) => listed,
         answer => return Err(Hindrance::failed(&Request::Meta0Services, answer)),
     };
     // After a restart, the conscience can lack some meta0 services. The listed services name them as
     // peers.
-    let all = handle.with(|state| &state.own.meta0.peers | &listed);
+    let mut all = handle.with(|state| state.own.meta0.peers.clone());
+    all.extend(listed.iter().cloned());
     Ok(Services { all, listed })
 }
 
@@ -187,7 +214,10 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
     let newest = versions.values().max();
     let stale = up.iter().filter(|service| versions.get(*service) != newest).cloned().collect();
     note_absent(handle, &absent);
-    Ok(Comparison { stale, silent: absent.silent })
+    let was_linked = newest != Some(&FIRST_VERSION);
+    let asked_first = services.listed.iter().chain(&up).find(|service| up.contains(*service));
+    let asked_first = asked_first.cloned().unwrap_or_default();
+    Ok(Comparison { stale, silent: absent.silent, was_linked, asked_first })
 }
 
 async fn find_absent(handle: &Handle, services: &Services) -> Absent {
@@ -346,10 +376,9 @@ async fn read(handle: &Handle, if_stale: IfStale) -> Result<PrefixMapping, Hindr
         Answer::Mapping(mapping) if mapping.digits() == digits => mapping,
         answer => return Err(Hindrance::failed(&request, answer)),
     };
-    // No link takes the last services from a base.
-    if is_empty(&mapping) && !handle.with(|state| is_empty(&state.own.mapping)) {
-        return Err(Hindrance::Failed { message: EMPTY_LIST.to_owned() });
-    }
+    before
+        .check_list(&mapping)
+        .map_err(|error| Hindrance::Failed { message: error.to_string() })?;
     if before.is_still_true(handle).await {
         return Ok(mapping);
     }

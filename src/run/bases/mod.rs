@@ -177,6 +177,23 @@ impl Run {
         })
     }
 
+    /// Prepares a run that only finds out why meta0 lists no base. It changes nothing, and has no
+    /// preview. It ends without an error if most meta0 services have shown that they never had a
+    /// mapping, and none shows the opposite.
+    ///
+    /// Only then may you [link](crate::Request::Link) a first mapping: a meta0 that can't read its table
+    /// lists no base too. The errors are [`RunError::DamagedMeta0`], [`RunError::StaleMeta0`] and
+    /// [`RunError::UnseenMeta0`]. Drive it as the example of [`Run`] does.
+    #[must_use]
+    pub fn check_empty_list(options: &RunOptions) -> Self {
+        Self::with_main(options, Digits::MAX, |handle| {
+            Box::pin(async move {
+                checks::check_new(&handle).await?;
+                Ok(RunReport::default())
+            })
+        })
+    }
+
     /// Prepares a run that only asks services whether they are up, since the conscience lists a killed
     /// service as up for minutes. The result is in [`Preview::down`]. The run then ends, and has changed
     /// nothing. Drive it as the example of [`Run::audit`] does.

@@ -112,6 +112,21 @@ pub enum RunError {
         /// What is wrong.
         reason: String,
     },
+    /// meta0 lists no base, although the namespace has had a mapping.
+    #[error(
+        "the meta0 {} can't read its table: it lists no base, but the namespace has a mapping",
+        Shown(.service)
+    )]
+    DamagedMeta0 {
+        /// The service that the proxy asks first. The list itself doesn't name its sender.
+        service: String,
+    },
+    /// meta0 lists no base, and too few meta0 services show whether the namespace has had a mapping.
+    #[error("meta0 lists no base, but the namespace may have a mapping: {}", Shown(.reason))]
+    UnseenMeta0 {
+        /// The reason why the services could not be compared.
+        reason: String,
+    },
 }
 
 impl fmt::Debug for RunError {
@@ -139,6 +154,8 @@ impl fmt::Debug for RunError {
             Self::NoSuchService { service } => debug_struct!(f, NoSuchService { service }),
             Self::NoIndex { service, reason } => debug_struct!(f, NoIndex { service, reason }),
             Self::InvalidOperation { reason } => debug_struct!(f, InvalidOperation { reason }),
+            Self::DamagedMeta0 { service } => debug_struct!(f, DamagedMeta0 { service }),
+            Self::UnseenMeta0 { reason } => debug_struct!(f, UnseenMeta0 { reason }),
         }
     }
 }

@@ -143,7 +143,7 @@ fn the_empty_list_of_a_damaged_meta0_is_not_taken_for_the_mapping() {
             Ok(report) => report.failure.unwrap(),
             Err(error) => error.to_string(),
         };
-        assert!(message.contains("meta0 lists no base"), "{message}");
+        assert!(message.contains("m0:1 can't read its table"), "{message}");
         let Stage { namespace, subjects, .. } = &player.stage;
         assert!(namespace.file(subjects[0].base, 0).is_some());
     }
@@ -250,7 +250,7 @@ fn a_plan_made_from_the_empty_list_of_a_damaged_meta0_is_refused() {
     let plan = PrefixMapping::new(mapping(2, "").digits()).diff(&mapping(2, "12: d e f")).unwrap();
     let mut player = moving("12: b c d", Settings::default());
     (player.stage.plan, player.intact_lists) = (plan, 0);
-    assert!(refusal(player).to_string().contains("meta0 lists no base"));
+    assert_eq!(refusal(player), RunError::DamagedMeta0 { service: "m0:1".to_owned() });
 }
 
 #[test]

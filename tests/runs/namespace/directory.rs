@@ -37,6 +37,9 @@ pub(super) enum Prefix {
 impl Namespace {
     /// The body of `meta0_list`.
     pub(super) fn list(&mut self) -> String {
+        if self.is_list_unreadable() {
+            return "{}".to_owned();
+        }
         let links = self.listed_links();
         let (siblings, is_swapped) = (self.digits.siblings(), self.settings.release.swaps_keys());
         let listed = if self.settings.lists_all_prefixes || is_swapped { siblings } else { 1 };

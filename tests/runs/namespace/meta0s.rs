@@ -31,6 +31,10 @@ pub(super) struct Meta0s {
     links: Vec<Vec<(usize, Set)>>,
     /// While `meta0_list` is replayed, the number of links that it shows.
     replayed: Option<usize>,
+    /// Whether the namespace began without a mapping.
+    pub(super) was_new: bool,
+    /// The service that can't read its table.
+    damaged: Option<usize>,
     /// The system properties. They are replicated as any write.
     pub(super) properties: BTreeMap<String, String>,
 }
@@ -98,6 +102,19 @@ impl Namespace {
                 *thawed_with = Some(service.links);
             }
         }
+    }
+
+    /// A meta0 can't read its table any more. It keeps its version.
+    pub(crate) fn damage_meta0(&mut self, service: usize) {
+        self.meta0s.damaged = Some(service);
+    }
+
+    /// Whether `meta0_list` is empty, since the first meta0 that the proxy reaches is damaged.
+    pub(super) fn is_list_unreadable(&self) -> bool {
+        let Meta0s { services, deregistered, damaged, .. } = &self.meta0s;
+        let is_reached =
+            |service: &usize| Some(*service) != *deregistered && !services[*service].hangs;
+        damaged.is_some() && (0..META0S.len()).find(is_reached) == *damaged
     }
 
     pub(crate) fn deregister_meta0(&mut self, service: usize) {
@@ -266,7 +283,9 @@ impl Namespace {
         if self.settings.release != Release::Master || request.parameter("local").is_none() {
             self.meta0s.join(service);
         }
-        let version = 3 + 2 * self.meta0s.services[service].links;
+        // A new table has the version 1, and each link adds 2.
+        let links = self.meta0s.services[service].links + usize::from(!self.meta0s.was_new);
+        let version = 1 + 2 * links;
         let more =
             self.meta0s.properties.iter().map(|(key, it)| format!("{key:?}:{it:?},")).join("");
         let body = format!(

@@ -26,11 +26,13 @@ pub(crate) use self::progress::{ProgressBar, rounded};
 pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
+use self::stale::empty_list_note;
 pub(crate) use self::stuck::{
     FIND_RENAMED, GET_DATA_BACK, ONLY_FILE, RENAMED, REPAIRED, SAVE_UNREAD, Stuck, leftover_notes,
     newer_clause, newer_text, stuck_hints, stuck_notes, unread_note,
 };
 use crate::failure::Failure;
+use crate::text::note::Note;
 use crate::text::words::escaped;
 
 /// The number of services that are asked at the same time whether they are up. Each that hangs
@@ -193,9 +195,23 @@ impl Namespace {
         RunOptions::new(&self.name).proxies(self.proxies.len())
     }
 
-    /// The failure for a namespace that lacks the mapping that a command needs.
+    /// The failure for a command that needs a mapping, if meta0 lists no base.
     pub(crate) fn without_mapping(&self) -> Failure {
+        if let Err(note) = self.check_empty_list() {
+            return Failure::of_note(note);
+        }
         Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name)))
+            .hint("`meta0 bootstrap --upload` gives it one")
+    }
+
+    /// Fails unless meta0 lists no base because the namespace is new.
+    fn check_empty_list(&self) -> Result<(), Note> {
+        let mut driver = Driver::new(Run::check_empty_list(&self.options()), self, 8);
+        loop {
+            if let Event::End(result) = driver.until_event(|_| {}) {
+                return result.map(drop).map_err(|error| empty_list_note(&error));
+            }
+        }
     }
 
     fn compare_meta0(&self) -> Preview {

@@ -166,7 +166,7 @@ impl Namespace {
         Some(topology)
     }
 
-    /// The mapping. `None` if the namespace has none yet.
+    /// The mapping. `None` if meta0 lists no base.
     pub(crate) fn mapping(&mut self) -> Result<Option<Input>, Failure> {
         let request = Request::List { digits: Digits::MAX };
         let input = self.read::<BTreeMap<String, Vec<IgnoredAny>>>("mapping", &request)?;

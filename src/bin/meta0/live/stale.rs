@@ -1,6 +1,6 @@
 //! Notes about the meta0 services of a running namespace.
 
-use meta0::run::Preview;
+use meta0::run::{Preview, RunError};
 
 use crate::text::note::Note;
 use crate::text::words::{agree, first_names};
@@ -12,6 +12,9 @@ pub(super) const GONE_META0: &str = "if it is gone for good, start an empty meta
 /// The peers of each meta0 service keep the old addresses, so its elections fail.
 const MOVED_META0: &str =
     "if meta0 has new addresses, store them as in \"A meta0 is gone\" of docs/recovery.md";
+
+/// The part of the manual about a meta0 service with a damaged file.
+const EMPTY_META0: &str = "\"A meta0 lists no base\" of docs/recovery.md";
 
 /// A note if meta0 services are out of date.
 pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
@@ -42,4 +45,27 @@ pub(crate) fn unseen_meta0_note(preview: &Preview) -> Option<Note> {
     // The conscience lists the old addresses of services that have moved, and these are down.
     let moved = (!preview.down_meta0.is_empty()).then_some(MOVED_META0);
     Some(note.because(failure).hint("check that most meta0 services are up").hints(moved))
+}
+
+/// The note about an empty list that doesn't come from a new namespace.
+pub(crate) fn empty_list_note(error: &RunError) -> Note {
+    if let RunError::StaleMeta0 { services } = error
+        && let Some(note) = stale_meta0_note(services)
+    {
+        return note;
+    }
+    let hints = match error {
+        RunError::DamagedMeta0 { service } => vec![
+            format!(
+                "if the log of {service} has SQLITE_CORRUPT, stop this service, and repeat the \
+                 command. Otherwise search the logs of the other meta0 services"
+            ),
+            format!("then repair it as in {EMPTY_META0}"),
+        ],
+        _ => vec![
+            "start the meta0 services that are down, and repeat the command".to_owned(),
+            format!("if all are up, go on as in {EMPTY_META0}"),
+        ],
+    };
+    Note::new("empty_meta0", error.to_string()).hints(hints)
 }

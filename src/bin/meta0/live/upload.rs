@@ -23,12 +23,10 @@ const LINK_TIME: Duration = Duration::from_secs(5);
 const UPDATE_TIME: Duration = Duration::from_secs(10);
 
 impl Namespace {
-    /// Fails if the namespace has a mapping, or may have one: a meta0 service that has missed the
-    /// first upload lists none.
+    /// Fails if the namespace has a mapping, or may have one.
     pub(crate) fn reject_mapping(&mut self) -> Result<(), Failure> {
-        let stale = stale_meta0_note(&self.compare_meta0().stale_meta0);
         if self.mapping()?.is_none() {
-            return stale.map_or(Ok(()), |note| Err(Failure::before_any_change(note)));
+            return self.check_empty_list().map_err(Failure::before_any_change);
         }
         let name = escaped(&self.name);
         let text = format!("the namespace {name} has a mapping already. Nothing was changed");
@@ -57,6 +55,13 @@ impl Namespace {
             if self.mapping()?.is_some() {
                 return Err(Failure::new("after the upload, meta0 lists another mapping")
                     .hint("somebody else may have uploaded a mapping: `meta0 check` shows it"));
+            }
+            // The next link is a first link too, so it needs the same evidence.
+            if let Err(note) = self.check_empty_list() {
+                return Err(Failure::of_note(Note {
+                    text: format!("the upload could not be read back: {}", note.text),
+                    ..note
+                }));
             }
             reason = match answer {
                 Answer::Done => "meta0 doesn't list it".to_owned(),

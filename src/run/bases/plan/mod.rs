@@ -26,7 +26,6 @@ struct Prepared {
 pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     let checked = checks::check(handle, &plan).await?;
     running::check(handle)?;
-    let was_stale = !checked.stale_meta0.is_empty();
     let Prepared { mut agenda, preview } =
         prepare(handle, &plan).map_err(|error| blame_stale(error, &checked.stale_meta0))?;
     note_abandoned(handle, &preview);
@@ -40,9 +39,6 @@ pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     if !handle.with(|state| state.own.meta0.is_known) {
         // The run has given up or was stopped. Its mark would only wait for meta0 again.
         return Ok(batches::give_up(handle, &agenda).await);
-    }
-    if was_stale {
-        checks::check_missing(handle, &plan).await?;
     }
     drop(plan);
 

@@ -10,7 +10,8 @@ use crate::run::database::goal::{Goal, Kind};
 use crate::run::report::Hindrance;
 
 impl Link {
-    /// Gives a database its first row. There is nothing to cut off.
+    /// Gives a database its first row. There is nothing to cut off: the rows of an empty list are known
+    /// only if the namespace is new.
     pub(in crate::run) fn first(old: &Fact<Peers>, new: &Peers) -> Option<Self> {
         let old = old.known().filter(|old| old.is_empty())?.clone();
         Some(Self { old, new: new.clone(), old_master: None, kept: Peers::new() })

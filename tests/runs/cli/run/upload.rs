@@ -25,6 +25,34 @@ fn a_first_mapping_is_uploaded_once() {
     assert_eq!(lab.server.requests("admin/meta0_force"), 1);
 }
 
+#[test]
+fn the_empty_list_of_a_damaged_meta0_allows_no_upload_and_leads_to_recovery() {
+    let lab = Lab::growing();
+    lab.server.namespace().deregister_meta0(0);
+    lab.server.namespace().damage_meta0(1);
+    let commands = ["check", "audit", "audit --repair", "bootstrap --upload"];
+    for mut command in commands.map(|name| lab.live(name)).into_iter().chain([lab.run("")]) {
+        let error = complaint(&mut command, 2);
+        assert!(error.contains("the meta0 m1:1 can't read its table"), "{error}");
+        assert!(error.contains("docs/recovery.md") && !error.contains("--upload"), "{error}");
+    }
+    lab.assert_no_changing_request();
+}
+
+#[test]
+fn one_meta0_of_three_does_not_show_that_a_namespace_is_new() {
+    let lab = without_a_mapping();
+    lab.server.before_request(|_, request| match request.parameter("id").as_deref() {
+        Some("m1:1" | "m2:1") => Fate::Answered(Reply::error(503, 2, "Connection refused")),
+        _ => Fate::Served,
+    });
+    for command in ["check", "audit", "bootstrap --upload"] {
+        let error = complaint(&mut lab.live(command), 2);
+        assert!(error.contains("may have a mapping") && !error.contains("--upload"), "{error}");
+    }
+    lab.assert_no_changing_request();
+}
+
 /// One meta0 misses the first link. While it is out of date, it answers each request for the mapping.
 fn with_a_meta0_that_misses_the_upload() -> Lab {
     let lab = without_a_mapping();
@@ -93,8 +121,11 @@ fn a_repair_gives_up_if_a_meta0_is_empty_again_after_its_update() {
             namespace.drop_a_push(1);
             let path = "/v3.0/NS/admin/meta0_force";
             namespace.request(Request { proxy: 0, method: "POST", path, body: &first });
+            namespace.replay_list(usize::MAX);
         }
-        namespace.replay_list(usize::MAX);
+        if request.route() == "admin/leave" {
+            namespace.replay_list(0);
+        }
         Fate::Served
     });
     let error = complaint(&mut lab.live("audit --repair"), 2);

@@ -50,10 +50,7 @@ impl RuleArgs {
             self.live.has_given_services = true;
         }
         if let Some(input) = missing_mapping {
-            let Some(mapping) = namespace.mapping()? else {
-                let hint = "`meta0 bootstrap --upload` gives it one";
-                return Err(namespace.without_mapping().hint(hint));
-            };
+            let mapping = namespace.mapping()?.ok_or_else(|| namespace.without_mapping())?;
             *input = Some(mapping);
             self.live.has_given_mapping = true;
         }

@@ -15,7 +15,7 @@ use crate::args::{Format, RuleArgs, order, up_to};
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
-use crate::live::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
+use crate::live::stale::{down_meta0_note, empty_list_note, stale_meta0_note, unseen_meta0_note};
 use crate::live::{
     Driver, Event, Namespace, ProgressBar, REPAIRED, YES, confirm, leftover_notes, newer_clause,
     stuck_notes, unix_time, unread_note,
@@ -411,6 +411,7 @@ fn refusal(error: &RunError, namespace: &Namespace) -> Failure {
         RunError::Proxy { proxy, message } => {
             Failure::new(format!("no audit: {}: {message}", namespace.proxies[*proxy]))
         }
+        RunError::DamagedMeta0 { .. } => Failure::of_note(empty_list_note(error)),
         error => Failure::because("no audit", error),
     }
 }

@@ -13,7 +13,7 @@ use crate::args::Format;
 use crate::commands::plan::NEW_PLAN;
 use crate::failure::Failure;
 use crate::live::running::{STOP_FOR_REPAIR, conf_note, mark_note, unflushed_notes};
-use crate::live::stale::{down_meta0_note, stale_meta0_note};
+use crate::live::stale::{down_meta0_note, empty_list_note, stale_meta0_note};
 use crate::live::{
     Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes, unread_note,
 };
@@ -93,6 +93,7 @@ impl Reporter<'_> {
                 let hints = stale_meta0_note(services).map(|note| note.hints);
                 nothing_changed(error).hints(hints.unwrap_or_default())
             }
+            RunError::DamagedMeta0 { .. } => Failure::before_any_change(empty_list_note(error)),
             RunError::WaveOrder { wave } => {
                 let number = wave + 1;
                 let text = format!("wave {} has to come first", grouped(number));
