@@ -40,7 +40,7 @@ pub enum Answer {
     },
     /// The proxy reported an error.
     Error {
-        /// The status of OpenIO, or else that of HTTP. Below 100, a service did not answer.
+        /// The status of OpenIO, or else that of HTTP. From 1 to 99, a service did not answer.
         status: u16,
         /// The reason.
         message: String,
@@ -148,8 +148,8 @@ pub struct CacheStatus {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PeerAnswer {
-    /// 200 means done, or master; 303 slave; 431 no such base. Below 100, the service did not
-    /// answer.
+    /// 200 means done, or master; 303 slave; 431 no such base. From 1 to 99, the service did
+    /// not answer.
     pub status: u16,
     /// The reason of an error, or the master of a slave.
     pub message: String,

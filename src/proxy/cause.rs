@@ -1,7 +1,7 @@
 //! Why a request has failed. OpenIO tells some causes apart only by its message, and this is the only
 //! file that reads messages.
 
-use super::status::{BAD_REQUEST, NO_BASE, READ_TIMEOUT};
+use super::status::{BAD_REQUEST, NO_BASE, READ_TIMEOUT, UNKNOWN_ERROR};
 
 /// The start of the message of an error that isn't in the format of OpenIO.
 pub(super) const FOREIGN: &str = "not an answer of OpenIO";
@@ -14,6 +14,8 @@ pub(crate) enum Cause {
     NoProxy,
     /// The proxy can't reach a service, or takes the name of the service for no address.
     Unreachable,
+    /// A service has answered that it can't reach the proxy of its own `sds.conf`.
+    OwnProxy,
     /// A service has got the request, and has not finished in time.
     Timeout,
     /// The volume of a service fails its probe. The service rejects all requests about databases.
@@ -38,6 +40,7 @@ impl Cause {
             // Further inside a message, these words can be the answer of a slave to its master.
             503 if message.starts_with("IO errors reported") => Self::DiskFails,
             READ_TIMEOUT => Self::Timeout,
+            UNKNOWN_ERROR if has("Proxy error") => Self::OwnProxy,
             // The receiver of a copy has the same deadline as the proxy, and can notice it first.
             _ if has("Timeout (") || has("Deadline reached") => Self::Timeout,
             // Up to OpenIO 7, it then names no time.
@@ -89,6 +92,7 @@ mod tests {
             (503, "Deadline reached: read", Cause::Timeout),
             (503, "not an answer of OpenIO: Deadline reached", Cause::NoProxy),
             (502, "DB_PIPEFROM: Timeout", Cause::Timeout),
+            (0, "Election error: get_peers(0000,meta1): Proxy error: (7)", Cause::OwnProxy),
             (6, "Timeout", Cause::Unreachable),
             (500, "Handler error", Cause::CannotWrite),
             (500, "failed to check base", Cause::Internal),

@@ -64,6 +64,8 @@ pub(crate) fn version_in(value: &str) -> Option<u64> {
 
 /// Statuses of OpenIO. They are inside an answer, and differ from those of HTTP.
 pub(crate) mod status {
+    /// A service has answered with an error that has no number.
+    pub(crate) const UNKNOWN_ERROR: u16 = 0;
     /// Nothing listens at the address of a service.
     pub(crate) const REFUSED: u16 = 2;
     /// A service got a request, and did not answer in time.
@@ -78,10 +80,12 @@ pub(crate) mod status {
     pub(crate) const NO_CONTAINER: u16 = 406;
     /// The service has no file of the base, or doesn't hold the base.
     pub(crate) const NO_BASE: u16 = 431;
+    /// A meta1 service hasn't loaded the prefix.
+    pub(crate) const NOT_LOADED: u16 = 450;
 
     /// Whether a status means that the service did not answer.
     pub(crate) const fn is_silence(status: u16) -> bool {
-        status < 100
+        status < 100 && status != UNKNOWN_ERROR
     }
 
     /// Whether a status means that a proxy waits for the service, or would wait. A connection that is

@@ -17,6 +17,7 @@ mod finishing;
 mod indexes;
 mod judge;
 mod lasting;
+mod loads;
 mod misuse;
 mod moment;
 mod operator;

@@ -8,7 +8,6 @@ use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
 use crate::proxy::{Answer, Cause, Request};
-use crate::run::database::Fact;
 use crate::run::engine::Retry;
 use crate::run::engine::checks::{ask, check_services, find_unchecking};
 use crate::run::report::{Hindrance, Preview, RunError};
@@ -45,21 +44,9 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunEr
         && let Some(service) = services.difference(&down).next()
     {
         check_namespace(handle, base, service).await?;
-        detect_release(handle).await;
+        meta0::has_local_reads(handle).await;
     }
     Ok(Preview { hanging, ..checked })
-}
-
-/// Records whether the namespace is newer than OpenIO 7. Until that is known, it counts as older.
-pub(super) async fn detect_release(handle: &Handle) {
-    if handle.with(|state| state.services.local_reads != Fact::Unknown) {
-        return;
-    }
-    let local_reads = meta0::has_local_reads(handle).await;
-    handle.with(|state| {
-        state.services.lack_direct_requests = local_reads != Fact::Known(true);
-        state.services.local_reads = local_reads;
-    });
 }
 
 /// Fails if the plan names another namespace than the options. Two namespaces can have the same

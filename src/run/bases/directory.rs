@@ -1,5 +1,6 @@
 //! A base, as its job finds it in meta0.
 
+use super::load::{Receipt, load};
 use super::meta0;
 use super::state::{Bases, Handle, State, WaitingLink};
 use crate::cluster::Base;
@@ -62,6 +63,17 @@ impl Directory for InMeta0 {
             jobs.last_event = exchange.now;
         });
         handle.until(|_, state| state.own.jobs.linked.remove(&handle.task)).await
+    }
+
+    fn has_loaded(&self, receiver: &str) -> bool {
+        self.replicas.handle.with(|state| {
+            state.own.loaded.get(&self.base).is_some_and(|loaded| loaded.contains(receiver))
+        })
+    }
+
+    async fn load(&self, receiver: &str) -> Result<(), Hindrance> {
+        let receipt = Receipt { base: self.base, service: receiver, row: &self.row() };
+        load(&self.replicas.handle, &receipt).await
     }
 
     fn kept(&self) -> Peers {

@@ -2,22 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use super::load::{Receipt, load_all};
 use super::meta0::{list, record, refresh};
 use super::running;
 use super::state::Handle;
 use crate::cluster::Base;
 use crate::plan::Peers;
-use crate::proxy::status::NO_CONTAINER;
 use crate::proxy::{Answer, DatabaseId, Request};
 use crate::run::database::permit::Link;
 use crate::run::engine::{Retry, flush};
 use crate::run::report::Hindrance;
 use crate::run::times::LINK_TIME;
-
-/// The number of load requests for each service of a base, if the proxy chooses which service gets
-/// a request. All requests miss a given service about once in a thousand times. That service then
-/// loads its bases at the first read.
-const BLIND_LOADS: usize = 6;
 
 /// A row that has changed, for the services and proxies that have to learn it.
 pub(super) struct NewRow {
@@ -37,6 +32,11 @@ impl NewRow {
             old_master: link.old_master().cloned(),
         }
     }
+
+    fn receipts(&self) -> impl Iterator<Item = Receipt<'_>> {
+        let receivers = self.new.difference(&self.old);
+        receivers.map(|service| Receipt { base: self.base, service, row: &self.new })
+    }
 }
 
 /// When the mapping has shown the rows of a link.
@@ -45,13 +45,6 @@ enum Listed {
     AtOnce,
     Later,
     Never,
-}
-
-/// A request that makes a service load its bases.
-struct Load {
-    request: Request,
-    /// The number of times that the request has yet to be sent.
-    times_left: usize,
 }
 
 /// Links bases, unless their rows have changed meanwhile. The run gives up if that fails.
@@ -189,6 +182,10 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
             // A missing base has no replicas to look at, so all its changes count as made.
             let made = if was_missing { usize::MAX } else { 0 };
             state.own.jobs.made.entry(*base).or_insert(made);
+            if let Some(loaded) = state.own.loaded.get_mut(base) {
+                // A service that returns to the row has to load the base again.
+                loaded.retain(|service| link.new_row().contains(service));
+            }
             let id = DatabaseId::Base(*base);
             if may_overlap && !was_missing {
                 state.late.add_overlap(id, old.clone(), exchange.now);
@@ -201,8 +198,7 @@ async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answe
     Ok((request, answer))
 }
 
-/// Makes the receivers load their new bases, and the proxies send clients to them. A load can fail:
-/// a service also loads its bases when it starts, when a client reads one, and every minute.
+/// Makes the receivers load their new bases, and the proxies send clients to them.
 pub(super) async fn announce(handle: &Handle, rows: &[NewRow]) {
     begin_announcement(handle, rows).await;
     end_announcement(handle).await;
@@ -211,17 +207,17 @@ pub(super) async fn announce(handle: &Handle, rows: &[NewRow]) {
 /// The part of an announcement up to the loads.
 async fn begin_announcement(handle: &Handle, rows: &[NewRow]) {
     end_old_elections(handle, rows).await;
-    let loads = loads_for(handle, rows);
-    if handle.with(|state| state.services.lack_direct_requests) {
+    if !handle.with(|state| state.services.has_local_reads()) {
         // The proxy chooses among the services of the row, so it needs the new row first.
         flush(handle).await;
     }
-    send_loads(handle, loads).await;
+    let receipts: Vec<_> = rows.iter().flat_map(NewRow::receipts).collect();
+    load_all(handle, &receipts).await;
 }
 
 /// Flushes the proxies, unless the loads have needed that before.
 async fn end_announcement(handle: &Handle) {
-    if !handle.with(|state| state.services.lack_direct_requests) {
+    if handle.with(|state| state.services.has_local_reads()) {
         flush(handle).await;
     }
 }
@@ -260,47 +256,6 @@ async fn send_leaves(handle: &Handle, mut leaves: Vec<Request>) {
             return;
         }
         leaves = failed;
-    }
-}
-
-/// A load for each receiver that answers. One load is enough for all bases of a service.
-fn loads_for(handle: &Handle, rows: &[NewRow]) -> Vec<Load> {
-    let silent = handle.with(|state| state.silent());
-    let mut last_rows = BTreeMap::new();
-    for row in rows {
-        for receiver in row.new.difference(&row.old) {
-            if !silent.contains(receiver) {
-                last_rows.insert(receiver, row);
-            }
-        }
-    }
-    let is_blind = handle.with(|state| state.services.lack_direct_requests);
-    let mut loads = Vec::new();
-    for (receiver, row) in last_rows {
-        let request = Request::Load { base: row.base, service: receiver.clone() };
-        let times_left = if is_blind { BLIND_LOADS * row.new.len() } else { 1 };
-        loads.push(Load { request, times_left });
-    }
-    loads
-}
-
-/// Sends each load its number of times. A base without a master delays each request, so a request
-/// that was slow and failed is not repeated.
-async fn send_loads(handle: &Handle, mut loads: Vec<Load>) {
-    while !loads.is_empty() {
-        let start = handle.now();
-        let requests = loads.iter().map(|load| load.request.clone()).collect();
-        let answers = handle.send_all(requests).await;
-        let was_slow = handle.now() >= start.saturating_add(LINK_TIME);
-        for (load, answer) in loads.iter_mut().zip(answers) {
-            let has_failed = answer.error() != Some(NO_CONTAINER);
-            if was_slow && has_failed {
-                load.times_left = 0;
-            } else {
-                load.times_left -= 1;
-            }
-        }
-        loads.retain(|load| load.times_left > 0);
     }
 }
 

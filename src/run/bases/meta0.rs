@@ -14,12 +14,11 @@ use super::state::Handle;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
 use crate::plan::Peers;
-use crate::proxy::status::{BAD_REQUEST, is_hanging, is_silence};
+use crate::proxy::status::{is_hanging, is_silence};
 use crate::proxy::{
     AdminRequest, Answer, Cause, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
-use crate::run::database::Fact;
-use crate::run::engine::checks::ask;
+use crate::run::engine::checks::probe_local_reads;
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::{self, RunMark};
 use crate::run::report::{Damage, Hindrance, RunError};
@@ -129,18 +128,11 @@ async fn find_services(handle: &Handle) -> Result<Services, Hindrance> {
     Ok(Services { all, listed })
 }
 
-/// Whether a copy can be read without an election, as after OpenIO 7. These releases reject a read with
-/// two names. Older ones pass the read on, so the same question about a base would start its election.
-pub(super) async fn has_local_reads(handle: &Handle) -> Fact<bool> {
-    let Some(service) = handle.with(|state| state.own.meta0.readable.clone()) else {
-        return Fact::Unknown;
-    };
-    let read = AdminRequest::GetProperties(database([&service, &service]));
-    match ask(handle, 0, &read.into()).await {
-        Answer::DatabaseProperties { .. } => Fact::Known(false),
-        answer if answer.error() == Some(BAD_REQUEST) => Fact::Known(true),
-        _ => Fact::Unknown,
-    }
+/// Whether a copy can be read without an election. Until a meta0 has shown this, the answer is no.
+pub(super) async fn has_local_reads(handle: &Handle) -> bool {
+    let Some(service) = handle.with(|state| state.own.meta0.readable.clone()) else { return false };
+    let read_on = |services| AdminRequest::GetProperties(database(services)).into();
+    probe_local_reads(handle, &service, read_on).await == Ok(true)
 }
 
 /// Makes meta0 store what [bases without a master](super::masterless) can't. The run gives up if that

@@ -4,6 +4,7 @@ mod audit;
 mod checks;
 mod directory;
 mod link;
+mod load;
 mod masterless;
 mod meta0;
 mod outcomes;

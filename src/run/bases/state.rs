@@ -23,6 +23,8 @@ pub(super) struct Bases {
     pub(super) meta0: Meta0,
     pub(super) masterless: Masterless,
     pub(super) jobs: Jobs,
+    /// For each base, the receivers that were seen to have loaded it.
+    pub(super) loaded: BTreeMap<Base, Peers>,
     /// Whether the run carries out a plan.
     pub(super) may_link: bool,
     /// The preview, until the caller takes it.
@@ -104,6 +106,7 @@ impl Bases {
             meta0: Meta0::default(),
             masterless: Masterless::default(),
             jobs: Jobs::default(),
+            loaded: BTreeMap::new(),
             may_link: false,
             preview: None,
             is_confirmed: false,

@@ -249,7 +249,7 @@ async fn wait_for_writes(
     }
     // The service fetches the base when it joins the election again.
     base.leave(&only(service), &Peers::new()).await?;
-    base.masters(&only(service)).await?;
+    base.roles(&only(service)).await?;
     Err(failure(format!("the meta1 service {service} stays out of date")))
 }
 

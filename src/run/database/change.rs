@@ -55,6 +55,11 @@ fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>
     if let Some(step) = link_pair(view)? {
         return Ok(Some(step));
     }
+    if next != row
+        && let Some(step) = view.load(next)
+    {
+        return Ok(Some(step));
+    }
     let drops = [row, &lead.stored, &lead.cached].iter().any(|peers| !peers.is_subset(next));
     let needed = if drops {
         next.clone()

@@ -66,6 +66,9 @@ fn respond(view: &View<'_>) -> Decision {
         Situation::Untouched => Ok(Step::end(Vec::new(), Vec::new())),
         Situation::Unused(Some(next)) => {
             view.wait_for(&(row | &next))?;
+            if let Some(step) = view.load(&next) {
+                return Ok(step);
+            }
             Ok(Step::of(vec![Action::Link(Link::unused(facts, goal, &next)?)]))
         }
         Situation::Unused(None) => end_unused(view),
@@ -125,6 +128,9 @@ fn outdate(view: &View<'_>, lead: &Lead<'_>, slave: String) -> Decision {
 /// Makes the source the master, and then makes the heir fetch its file.
 fn inherit(view: &View<'_>, lead: &Lead<'_>, Succession { source, heir }: Succession) -> Decision {
     let View { facts, goal, row } = *view;
+    if let Some(step) = view.load(&goal.target) {
+        return Ok(step);
+    }
     let behind = Hindrance::Behind { service: heir.clone() };
     if facts.history(&heir).fetch == Fetch::Running {
         return Err(behind);

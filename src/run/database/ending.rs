@@ -18,6 +18,9 @@ pub(super) fn end_unused(view: &View<'_>) -> Decision {
     if !stale.is_empty() {
         return Ok(Step::of(vec![Action::Leave(stale)]));
     }
+    if let Some(step) = view.load(view.row) {
+        return Ok(step);
+    }
     wait_for_late_peers(view.facts)?;
     Ok(Step::end(Vec::new(), Vec::new()))
 }
@@ -42,7 +45,7 @@ pub(super) fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     }
     outsiders.extend(&kept - row);
     view.wait_for(&(row | &outsiders))?;
-    if let Some(step) = view.catch_up(lead, row) {
+    if let Some(step) = view.load(row).or_else(|| view.catch_up(lead, row)) {
         return Ok(step);
     }
     wait_for_late_peers(facts)?;

@@ -36,6 +36,10 @@ pub(in crate::run) struct Facts {
     pub(in crate::run) is_flushed: bool,
     /// The silent services that may still run, and so may still be in the election.
     pub(in crate::run) hanging: Peers,
+    /// The receivers in the row that were not seen to load the base. They may refuse its clients.
+    pub(in crate::run) unloaded: Peers,
+    /// The services that can't join the election, since their own proxies don't answer.
+    pub(in crate::run) without_proxy: Peers,
     /// The services that were asked. Nothing is known of the others.
     pub(in crate::run) replicas: BTreeMap<String, Replica>,
     /// The services outside the row whose files this look has compared with those of the row.
@@ -356,6 +360,11 @@ impl Facts {
     pub(in crate::run) fn lagging(&self) -> Option<&String> {
         self.lead()?;
         self.row.known()?.iter().find(|peer| self.is_up(peer) && !self.is_current(peer))
+    }
+
+    /// One of these services that is up, and may refuse the clients of the base.
+    pub(super) fn first_unloaded(&self, services: &Peers) -> Option<&String> {
+        self.unloaded.iter().find(|service| services.contains(*service) && self.is_up(service))
     }
 
     /// Whether the lists of the master differ from the row. Unknown without a master.

@@ -33,6 +33,8 @@ pub(in crate::run) enum Action {
     Leave(Peers),
     /// Makes a service join the election.
     Join(String),
+    /// Makes a receiver load the base, so that it accepts clients.
+    Load(String),
     /// Makes a single replica create its file.
     Create(String),
 }

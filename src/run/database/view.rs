@@ -27,6 +27,12 @@ impl View<'_> {
         }
     }
 
+    /// The step that makes a receiver among `services` load the base, if one still has to.
+    pub(super) fn load(&self, services: &Peers) -> Option<Step> {
+        let receiver = self.facts.first_unloaded(services)?;
+        Some(Step::of(vec![Action::Load(receiver.clone())]))
+    }
+
     /// The step that brings slaves up to date, if any is behind: those among `needed`, or any if the
     /// master has no majority without them. A slave fetches the database when it joins the election.
     pub(super) fn catch_up(&self, lead: &Lead<'_>, needed: &Peers) -> Option<Step> {

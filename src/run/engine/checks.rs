@@ -4,9 +4,10 @@ use super::deadline::Retry;
 use super::hanging::{info, note};
 use super::state::Handle;
 use crate::plan::Peers;
-use crate::proxy::status::{AVOIDED, is_hanging, is_silence};
+use crate::proxy::status::{AVOIDED, BAD_REQUEST, is_hanging, is_silence};
 use crate::proxy::{AdminRequest, Answer, Cause, Request};
-use crate::run::report::RunError;
+use crate::run::database::Fact;
+use crate::run::report::{Hindrance, RunError};
 
 /// The setting that chooses how a service checks a file before it sends the file. 0 is no check.
 const CHECK_TYPE_KEY: &str = "sqliterepo.dump.check_type";
@@ -127,6 +128,31 @@ fn note_features<O: Send>(handle: &Handle<O>, version: &str) {
         state.services.lack_vacuum |= lacks_vacuum;
         state.services.lack_check_types |= !has_check_types;
     });
+}
+
+/// Whether a copy can be read without an election, as after OpenIO 7. Later releases report the same
+/// version, but reject a read that names two services. Older ones pass it on, so `read_on` has to ask
+/// for a database whose election may start.
+pub(in crate::run) async fn probe_local_reads<O: Send>(
+    handle: &Handle<O>,
+    service: &str,
+    read_on: impl FnOnce([String; 2]) -> Request,
+) -> Result<bool, Hindrance> {
+    if let Fact::Known(has) = handle.with(|state| state.services.local_reads.clone()) {
+        return Ok(has);
+    }
+    let request = read_on([service.to_owned(), service.to_owned()]);
+    let attempt = || async {
+        match handle.send(request.clone()).await {
+            Answer::Error { status: BAD_REQUEST, .. } => Ok(true),
+            Answer::Properties(_) | Answer::DatabaseProperties { .. } => Ok(false),
+            answer if answer.cause() == Some(Cause::DiskFails) => Ok(false),
+            answer => Err(Hindrance::failed(&request, answer)),
+        }
+    };
+    let has = Retry::brief().run(handle, attempt).await?;
+    handle.with(|state| state.services.local_reads = Fact::Known(has));
+    Ok(has)
 }
 
 /// Records the services that may send a copy without checking their file. Call it after

@@ -72,16 +72,20 @@ pub(in crate::run) struct Services {
     pub(in crate::run) lack_check_types: bool,
     /// The services whose copies don't show that their files are readable.
     pub(in crate::run) unchecking: Peers,
-    /// Whether a load may reach any peer, and a read may start an election, as up to OpenIO 7. Only the
-    /// checks of a plan set this, also if their request fails.
-    pub(in crate::run) lack_direct_requests: bool,
-    /// Whether a read starts no election. A removal depends on this, so it needs a clear answer.
+    /// Whether a read starts no election, and a load reaches the service that it names, as after OpenIO 7.
     pub(in crate::run) local_reads: Fact<bool>,
+    /// The services whose own proxies have stopped a database.
+    pub(in crate::run) without_proxy: Peers,
     /// The hanging services that report errors of their disks, each with its message.
     pub(in crate::run) failing: BTreeMap<String, String>,
 }
 
 impl Services {
+    /// Until a [probe](super::checks::probe_local_reads) has succeeded, the namespace counts as older.
+    pub(in crate::run) fn has_local_reads(&self) -> bool {
+        self.local_reads == Fact::Known(true)
+    }
+
     /// Records that a service doesn't hang. This ends its watch.
     fn clear_hanging(&mut self, service: &str) {
         self.hanging.remove(service);

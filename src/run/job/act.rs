@@ -50,7 +50,8 @@ pub(super) async fn act(
             memory.kept.extend(services);
         }
         Action::Leave(services) => replicas.leave(&services, up).await?,
-        Action::Join(service) => _ = replicas.masters(&only(&service)).await?,
+        Action::Join(service) => _ = replicas.roles(&only(&service)).await?,
+        Action::Load(receiver) => directory.load(&receiver).await?,
         // Any client that reads does this.
         Action::Create(service) => {
             replicas.handle.send(replicas.request(|base| Request::Load { base, service })).await;
@@ -167,7 +168,7 @@ async fn copy(
                 return Err(Hindrance::Damaged { service: sender });
             }
             // Otherwise the next write of a client would make the master check and send its file.
-            replicas.masters(&only(&sender)).await?;
+            replicas.roles(&only(&sender)).await?;
             Err(failed)
         }
         // Either service can have failed. The next attempt has another sender.

@@ -45,6 +45,16 @@ pub(in crate::run) trait Directory: Send + Sync {
     /// Changes the row.
     fn link(&self, permit: Link) -> impl Future<Output = Result<(), Hindrance>> + Send;
 
+    /// Whether a receiver was seen to know that the row names it. Only a meta1 service has to.
+    fn has_loaded(&self, _: &str) -> bool {
+        true
+    }
+
+    /// Makes a receiver load the database.
+    fn load(&self, _: &str) -> impl Future<Output = Result<(), Hindrance>> + Send {
+        async { Ok(()) }
+    }
+
     /// Fails if a client has deleted the database since the job began.
     fn refuse_deleted(&self) -> impl Future<Output = Result<(), Hindrance>> + Send {
         async { Ok(()) }

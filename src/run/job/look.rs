@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::directory::{Directory, Entry};
-use super::replicas::{Election, Files, Properties, Replicas};
+use super::replicas::{Election, Files, Properties, Replicas, Roles};
 use super::strays::add_strays;
 use crate::plan::Peers;
 use crate::run::database::{
@@ -34,6 +34,8 @@ pub(super) async fn look(
         hanging_meta0,
         is_flushed: state.report.unflushed.is_empty(),
         hanging: &state.services.hanging & services,
+        unloaded: Peers::new(),
+        without_proxy: Peers::new(),
         replicas: present,
         strays: BTreeMap::new(),
         depth: Depth::Files,
@@ -99,7 +101,8 @@ async fn add_master(
     facts: &mut Facts,
     services: &Peers,
 ) -> Result<(), Hindrance> {
-    let mut masters = replicas.masters(services).await?;
+    let Roles { mut masters, without_proxy } = replicas.roles(services).await?;
+    facts.without_proxy = without_proxy;
     add_elections(replicas, facts, &facts.asked()).await?;
     if masters.len() > 1 {
         // A single replica needs no election. Any other master writes to it too.

@@ -66,6 +66,8 @@ pub(super) struct Job<D> {
     awaited: Peers,
     /// The service that was behind the master at the latest look.
     lagging: Option<String>,
+    /// The service that could not join the latest election, since its own proxy did not answer.
+    without_proxy: Option<String>,
     /// The failed request of the previous step, if that step tried to get another master.
     failed_election: Option<Hindrance>,
     outcome: Outcome,
@@ -160,6 +162,7 @@ impl<D: Directory> Job<D> {
             seen: None,
             awaited: Peers::new(),
             lagging: None,
+            without_proxy: None,
             failed_election: None,
             outcome: Outcome::default(),
             milestones: BTreeSet::new(),
@@ -208,7 +211,10 @@ impl<D: Directory> Job<D> {
         let is_change = self.parts == PARTS;
         let aim = self.aim;
         let patience = self.handle().with(|state| state.options.patience);
-        let result = self.reach(patience).await;
+        let result = match self.receiver_without_proxy() {
+            Some(service) => Err(Hindrance::OwnProxy { service }),
+            None => self.reach(patience).await,
+        };
         self.outcome.time_left = self.handle().time_left();
         match result {
             Ok(AfterStep::Skipped) => return None,
@@ -227,6 +233,17 @@ impl<D: Directory> Job<D> {
             state.progress.parts_done += self.parts;
         });
         Some(self.outcome)
+    }
+
+    /// The next receiver, if its proxy has stopped another database. This one would only fail its clients
+    /// for a while too.
+    fn receiver_without_proxy(&self) -> Option<String> {
+        let row = self.row();
+        let next = self.course.rows.get(self.course.point(&row)?.done + 1)?;
+        if self.has_reached(self.aim) {
+            return None;
+        }
+        self.handle().with(|state| (&(next - &row) & &state.services.without_proxy).pop_first())
     }
 
     /// Takes back the change that a hindrance has stopped. Returns the hindrance to report, or `None`
@@ -284,7 +301,7 @@ impl<D: Directory> Job<D> {
 
     /// Pursues the aim, and keeps the record of damage in the directory.
     async fn reach(&mut self, patience: Duration) -> Result<AfterStep, Hindrance> {
-        let result = self.pursue(patience).await;
+        let result = self.pursue(patience).await.map_err(|failure| self.blame_proxy(failure));
         // The word of the operator doesn't cover the damage that this job has found.
         self.is_repaired = false;
         self.outcome.newer.clone_from(&self.memory.newer);
@@ -308,6 +325,20 @@ impl<D: Directory> Job<D> {
             record(&self.directory, &mut self.memory, None).await?;
         }
         result
+    }
+
+    /// Names a service that can't reach its proxy, if that explains the hindrance.
+    fn blame_proxy(&self, hindrance: Hindrance) -> Hindrance {
+        let service = match (&hindrance, &self.without_proxy) {
+            (Hindrance::OwnProxy { service }, _)
+            | (
+                Hindrance::NoMaster | Hindrance::Behind { .. } | Hindrance::Failed { .. },
+                Some(service),
+            ) => service.clone(),
+            _ => return hindrance,
+        };
+        self.handle().with(|state| state.services.without_proxy.insert(service.clone()));
+        Hindrance::OwnProxy { service }
     }
 
     /// Takes steps until the aim is reached. Gives up when they have failed for `patience`.

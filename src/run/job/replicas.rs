@@ -9,7 +9,8 @@ use crate::proxy::{
     Answer, CREATED_KEY, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY,
     Request, names_in, version_in,
 };
-use crate::run::database::{Fact, only};
+use crate::run::database::only;
+use crate::run::engine::checks::probe_local_reads;
 use crate::run::engine::{Handle, hanging};
 use crate::run::report::{Hindrance, NewerTable};
 
@@ -118,6 +119,15 @@ pub(in crate::run) struct Election {
     pub(in crate::run) history: History,
 }
 
+/// The answers of services that were made to join the election.
+#[derive(Default)]
+pub(in crate::run) struct Roles {
+    /// The masters that they name.
+    pub(super) masters: Peers,
+    /// The services that need the row to join, and can't reach their own proxies.
+    pub(super) without_proxy: Peers,
+}
+
 /// The replicas of one database, as one task can ask them.
 pub(in crate::run) struct Replicas<O> {
     pub(in crate::run) handle: Handle<O>,
@@ -220,8 +230,8 @@ impl<O: Send + 'static> Replicas<O> {
         Ok((peers.into_keys().collect(), files))
     }
 
-    /// Makes services join the election. Returns the masters that they name.
-    pub(in crate::run) async fn masters(&self, services: &Peers) -> Result<Peers, Hindrance> {
+    /// Makes services join the election.
+    pub(in crate::run) async fn roles(&self, services: &Peers) -> Result<Roles, Hindrance> {
         let request =
             self.request(|base| Request::Status { base, services: self.askable(services) });
         let peers = match self.ask(&request).await {
@@ -230,7 +240,7 @@ impl<O: Send + 'static> Replicas<O> {
             Err(answer)
                 if answer.cause() == Some(Cause::Timeout) && !self.names_silent(&request) =>
             {
-                return Ok(Peers::new());
+                return Ok(Roles::default());
             }
             Err(answer) => return Err(Hindrance::failed(&request, answer)),
         };
@@ -245,7 +255,14 @@ impl<O: Send + 'static> Replicas<O> {
             !services.contains(master)
                 || peers.get(master).is_some_and(|peer| peer.status == status::OK)
         };
-        Ok(if masters.iter().all(agrees) { masters } else { Peers::new() })
+        let masters = if masters.iter().all(agrees) { masters } else { Peers::new() };
+        let mut without_proxy = Peers::new();
+        for (service, peer) in &peers {
+            if Cause::of(peer.status, &peer.message) == Cause::OwnProxy {
+                without_proxy.insert(service.clone());
+            }
+        }
+        Ok(Roles { masters, without_proxy })
     }
 
     /// The part in the election of each service that answers.
@@ -287,34 +304,18 @@ impl<O: Send + 'static> Replicas<O> {
         let Some((service, message)) = failing.find(|(service, _)| peers.contains(service)) else {
             return Ok(());
         };
-        match self.read_twice(&service).await {
-            Err((_, answer)) if answer.cause() == Some(Cause::DiskFails) => {
-                Err(Hindrance::DiskFails { service, message })
-            }
-            result => result.map_err(|(request, answer)| Hindrance::failed(&request, answer)),
+        if self.has_local_reads(&service).await? {
+            return Ok(());
         }
+        Err(Hindrance::DiskFails { service, message })
     }
 
     /// Whether a copy can be read without an election, as after OpenIO 7. `service` is a peer.
     pub(in crate::run) async fn has_local_reads(&self, service: &str) -> Result<bool, Hindrance> {
-        if let Fact::Known(has) = self.handle.with(|state| state.services.local_reads.clone()) {
-            return Ok(has);
-        }
-        let has = match self.read_twice(service).await {
-            Ok(()) => true,
-            Err((_, Answer::Properties(_))) => false,
-            Err((request, answer)) => return Err(Hindrance::failed(&request, answer)),
+        let read_on = |services: [String; 2]| {
+            self.request(|base| Request::Properties { base, service: services.join(",") })
         };
-        self.handle.with(|state| state.services.local_reads = Fact::Known(has));
-        Ok(has)
-    }
-
-    /// Succeeds after OpenIO 7. Later releases report the same version, but reject two names here.
-    async fn read_twice(&self, service: &str) -> Result<(), (Request, Answer)> {
-        let service = format!("{service},{service}");
-        let request = self.request(|base| Request::Properties { base, service });
-        let answer = self.handle.send(request.clone()).await;
-        if answer.error() == Some(status::BAD_REQUEST) { Ok(()) } else { Err((request, answer)) }
+        probe_local_reads(&self.handle, service, read_on).await
     }
 
     /// The system properties of one copy. There are none if its service can't open it.

@@ -159,6 +159,9 @@ impl<D: Directory> Job<D> {
             }
         }
         self.lagging = facts.lagging().cloned();
+        if facts.master != Fact::Unknown || !facts.without_proxy.is_empty() {
+            self.without_proxy = facts.without_proxy.first().cloned();
+        }
         self.awaited = if self.is_advancing() { facts.asked() } else { Peers::new() };
         self.awaited.retain(|service| facts.is_awaited(service));
         for service in facts.replicas.keys() {
@@ -173,6 +176,10 @@ impl<D: Directory> Job<D> {
         let Replicas { handle, id } = self.directory.replicas();
         let goal = self.goal(facts);
         facts.memory.clone_from(&self.memory);
+        if self.is_advancing() {
+            facts.unloaded = &self.row() - &self.course.rows[0];
+            facts.unloaded.retain(|receiver| !self.directory.has_loaded(receiver));
+        }
         if !self.has_acted {
             // Any sign of a change is the work of an earlier run, whose requests can still arrive.
             let announced = self.directory.announced();
@@ -275,7 +282,7 @@ impl<D: Directory> Job<D> {
                 original: if state.options.back { course.last() } else { &course.rows[0] },
                 former,
                 has_check_types: !state.services.lack_check_types,
-                has_local_reads: !state.services.lack_direct_requests,
+                has_local_reads: state.services.has_local_reads(),
                 is_advancing: self.is_advancing(),
                 may_abandon: may_abandon && may_begin,
                 is_lazy: D::IS_LAZY,

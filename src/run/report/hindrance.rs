@@ -118,6 +118,12 @@ pub enum Hindrance {
         /// The meta0 service.
         service: String,
     },
+    /// A service is up, but can't read its directory through the proxy that its own `sds.conf` names.
+    /// It would refuse the clients of a new base.
+    OwnProxy {
+        /// The service.
+        service: String,
+    },
 }
 
 impl Hindrance {
@@ -209,6 +215,11 @@ impl fmt::Display for Hindrance {
             Self::Meta0Hangs { service } => write!(
                 f,
                 "the meta0 {} doesn't answer, and could later send clients to the old services",
+                Shown(service)
+            ),
+            Self::OwnProxy { service } => write!(
+                f,
+                "{} is up, but can't read the directory through the proxy of its own sds.conf",
                 Shown(service)
             ),
             Self::Unflushed => {

@@ -26,6 +26,8 @@ pub(super) enum Defect {
     NoFlush,
     /// For 8 s, a service gets no request to leave.
     LostLeaves(Id),
+    /// The proxy in the `sds.conf` of a service is dead. The run uses other proxies.
+    DeadProxy(Id),
 }
 
 impl Defect {
@@ -49,6 +51,7 @@ impl Defect {
                 }
             }),
             Self::NoFlush => namespace.defects.unflushed = Some(1),
+            Self::DeadProxy(service) => namespace.defects.without_proxy.insert(service),
             Self::LostLeaves(service) => {
                 namespace.defects.deaf = Some((service, namespace.now() + Duration::from_secs(8)));
             }
@@ -68,6 +71,7 @@ impl Defect {
             Self::FullVolume(service) => namespace.defects.full.remove(service),
             Self::Immutable(service) => namespace.defects.immutable.remove(service),
             Self::NoFlush => namespace.restart_proxy(1),
+            Self::DeadProxy(service) => namespace.defects.without_proxy.remove(service),
             Self::ZeroedPages(_) | Self::WipedSlaves | Self::LostLeaves(_) => {}
         }
     }
@@ -83,6 +87,7 @@ impl Defect {
             Self::FullVolume(service) => (service, &["refused", "behind"]),
             Self::OrphanNode(service) => (service, &["no_master"]),
             Self::LostLeaves(service) => (service, &["failed"]),
+            Self::DeadProxy(service) => (service, &["own_proxy"]),
             Self::NoFlush => return kind == "unflushed",
             Self::ZeroedPages(service) => (service, &["may_be_damaged"]),
             Self::WipedSlaves => return false,

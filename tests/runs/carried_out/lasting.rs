@@ -105,6 +105,11 @@ fn a_receiver_with_a_full_volume_is_named() {
 }
 
 #[test]
+fn the_dead_proxy_of_a_receiver_is_named() {
+    assert_variants_hold(&moving(3, &[(0, Defect::DeadProxy(3))]));
+}
+
+#[test]
 fn a_service_whose_disk_hangs_is_named_in_time() {
     let schedule = moving(3, &[(0, Defect::HungDisk(1))]);
     assert_variants_hold(&schedule);
@@ -169,13 +174,14 @@ fn each_pair_of_lasting_faults_spares_a_single_replica() {
 }
 
 /// The faults of one service.
-const KINDS: [fn(usize) -> Defect; 6] = [
+const KINDS: [fn(usize) -> Defect; 7] = [
     Defect::Stopped,
     Defect::Frozen,
     Defect::HungDisk,
     Defect::ReadOnlyVolume,
     Defect::FullVolume,
     Defect::LostLeaves,
+    Defect::DeadProxy,
 ];
 
 /// The faults that can begin at any request of a move with this number of replicas.

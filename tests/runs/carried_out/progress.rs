@@ -169,7 +169,7 @@ impl Operator<'_> {
     }
 
     /// Judges the reason of a stuck base, in a schedule whose disks have no faults. Fails if the
-    /// reason blames a disk, or a service that was never away.
+    /// reason blames a disk, the proxy of a service, or a service that was never away.
     pub(super) fn judge_cause(&mut self, reason: &Hindrance) {
         let namespace = &mut self.player.stage.namespace;
         let is_true = match reason {
@@ -180,6 +180,7 @@ impl Operator<'_> {
             Hindrance::Refused { .. }
             | Hindrance::Damaged { .. }
             | Hindrance::MayBeDamaged { .. }
+            | Hindrance::OwnProxy { .. }
             | Hindrance::DiskFails { .. }
             | Hindrance::DiskHangs { .. } => false,
             _ => true,

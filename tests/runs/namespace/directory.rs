@@ -211,6 +211,9 @@ impl Namespace {
 
     /// A service loads its prefixes. Returns the bases that it has lost.
     pub(super) fn load(&mut self, service: Id) -> Vec<usize> {
+        if self.defects.without_proxy.has(service) {
+            return Vec::new();
+        }
         let (mut lost, links) = (Vec::new(), self.ask_meta0());
         for &base in &self.linked {
             let row = self.row_after(base, links);

@@ -20,7 +20,7 @@ const ROUNDS: usize = 20;
 /// What a service says about its part in an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
-    /// Neither its file nor meta0 names it.
+    /// Neither its file nor meta0 names it, or it can't ask meta0.
     Unmanaged,
     /// It has no peers, and needs no election.
     Alone,
@@ -122,6 +122,7 @@ impl Namespace {
             None | Some(Set::EMPTY) if member.resolved.has(service) => {
                 return Some(member.resolved);
             }
+            _ if self.defects.without_proxy.has(service) => return None,
             _ if self.settings.has_containers => member.resolved = row,
             None | Some(Set::EMPTY) if row.has(service) => {}
             _ => self.reload_soon(service),

@@ -367,6 +367,9 @@ impl Namespace {
 
     fn status(&mut self, base: usize, service: Id) -> Said {
         match self.role(base, service) {
+            Role::Unmanaged if self.defects.without_proxy.has(service) => {
+                Said::status(0, "Election error: get_peers: Proxy error: (7) Couldn't connect")
+            }
             Role::Unmanaged => Said::status(431, "Election error: Base not managed"),
             Role::Alone | Role::Master => Said::done(String::new()),
             Role::SlaveOf(master) => Said::status(303, self.address(master)),

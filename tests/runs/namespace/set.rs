@@ -12,7 +12,7 @@ impl Set {
     pub(crate) const EMPTY: Self = Self(0);
     pub(super) const CAPACITY: usize = 64;
 
-    pub(crate) fn of(service: Id) -> Self {
+    pub(crate) const fn of(service: Id) -> Self {
         Self(1 << service)
     }
 

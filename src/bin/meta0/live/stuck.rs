@@ -200,6 +200,10 @@ pub(crate) fn stuck_hints(
                 quoted(service)
             ),
         ],
+        Hindrance::OwnProxy { service } => vec![
+            format!("start the proxy in the sds.conf of {service}, and repeat the command"),
+            format!("if that proxy is gone for good, name another one there, and restart {service}"),
+        ],
         Hindrance::NoQuorum | Hindrance::NoFile => {
             vec![format!("start {}, and repeat the command", service_list(restart))]
         }

@@ -91,8 +91,7 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
 
     let repairs = audit.repairs();
     let down = handle.with(|state| state.silent().into_iter().collect());
-    let removes_unread =
-        !audit.stray.is_empty() && meta0::has_local_reads(handle).await != Fact::Known(true);
+    let removes_unread = !audit.stray.is_empty() && !meta0::has_local_reads(handle).await;
     let changes = repairs.len();
     confirm(handle, Preview { changes, down, removes_unread, audit: Some(audit), ..preview }).await;
     Ok(repair(handle, &repairs).await)

@@ -1,7 +1,7 @@
 //! What a run has to do, found from the plan and the present mapping.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use super::order::{Order, Turn};
 use crate::cluster::Base;
@@ -326,35 +326,26 @@ impl Agenda {
         receivers
     }
 
-    /// The links to announce again, since an earlier run may have stopped before announcing them.
-    /// They include the last base that each service received, if that run had this order.
-    pub(super) fn last_links(&self, mapping: &PrefixMapping, order: Order) -> Vec<NewRow> {
+    /// The links to announce again, since an earlier run may have stopped before announcing them. The
+    /// latest come last, if that run had this order.
+    pub(super) fn earlier_links(&self, mapping: &PrefixMapping, order: Order) -> Vec<NewRow> {
         let mut links = Vec::new();
-        let mut last_received = BTreeMap::new();
         for standing in self.standings(mapping) {
             let Some(index) = standing.latest_change() else { continue };
-            let Standing { base, ref row, ref course, .. } = standing;
-            if self.kind(base) == Kind::Return {
-                // Nothing may make the old services join before the others have left.
-                let old = course.rows[0].clone();
-                let old_master = old.last().cloned();
-                links.push(NewRow { base, old, new: Peers::new(), old_master });
-                continue;
-            }
             let change = self.change(&standing, index, order);
-            for receiver in row - &course.rows[0] {
-                let last = last_received.entry(receiver).or_insert(change);
-                *last = change.max(*last);
-            }
+            let Standing { base, row, course, .. } = standing;
+            let old = course.rows[0].clone();
+            let link = if self.kind(base) == Kind::Return {
+                // Nothing may make the old services join before the others have left.
+                let old_master = old.last().cloned();
+                NewRow { base, old, new: Peers::new(), old_master }
+            } else {
+                NewRow { base, old, new: row, old_master: None }
+            };
+            links.push((change, link));
         }
-        for (receiver, change) in last_received {
-            let base = change.turn.base;
-            let new = row_in(mapping, base);
-            let mut old = new.clone();
-            old.remove(&receiver);
-            links.push(NewRow { base, old, new, old_master: None });
-        }
-        links
+        links.sort_by_key(|(change, _)| *change);
+        links.into_iter().map(|(_, link)| link).collect()
     }
 
     /// Fails if the run is for one wave, and a base can still make a change of an earlier wave.
@@ -380,7 +371,7 @@ impl Agenda {
         let mut preview = Preview {
             down: state.services.dead.iter().cloned().collect(),
             foreign: self.left_out.clone(),
-            removes_unread: state.services.lack_direct_requests,
+            removes_unread: self.bases().next().is_some() && !state.services.has_local_reads(),
             ..Preview::default()
         };
         for standing in self.standings(&state.own.mapping) {

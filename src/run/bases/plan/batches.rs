@@ -70,13 +70,19 @@ async fn complete_earlier_link(handle: &Handle, agenda: &Agenda) -> Result<(), H
         handle.sleep(LINK_TIME.saturating_sub(handle.now())).await;
         meta0::list(handle).await?;
     }
-    let [by_danger, by_number] =
-        handle.with(|state| Order::ALL.map(|order| agenda.last_links(&state.own.mapping, order)));
+    let [by_danger, by_number] = handle
+        .with(|state| Order::ALL.map(|order| agenda.earlier_links(&state.own.mapping, order)));
     link::announce(handle, &by_danger).await;
     // A service loads its prefixes only if it is asked for a base that it doesn't know.
     if by_number.iter().zip(&by_danger).any(|(one, other)| one.base != other.base) {
         link::announce(handle, &by_number).await;
     }
+    // These loads may all have named such a known base. That is no evidence for dropping a service.
+    handle.with(|state| {
+        for job in agenda.changes(&state.own.mapping) {
+            state.own.loaded.remove(&job.base);
+        }
+    });
     Ok(())
 }
 

@@ -34,7 +34,7 @@ pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     // The agenda may come from an old mapping.
     if handle.with(|state| state.lacks_known_mapping()) && meta0::list(handle).await.is_ok() {
         agenda = prepare(handle, &plan)?.agenda;
-        checks::detect_release(handle).await;
+        meta0::has_local_reads(handle).await;
     }
     if !handle.with(|state| state.own.meta0.is_known) {
         // The run has given up or was stopped. Its mark would only wait for meta0 again.

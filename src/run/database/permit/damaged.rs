@@ -1,7 +1,8 @@
 //! The conditions for storing peers and for linking where no master can change the peers one by one.
 
 use super::ordinary::{
-    Check, check_late, check_remaining, check_silent_directory, lead, refuse_late, require, row,
+    Check, check_late, check_loaded, check_remaining, check_silent_directory, lead, refuse_late,
+    require, row,
 };
 use super::request::{Link, StorePeers};
 use crate::plan::{Peers, has_quorum};
@@ -29,6 +30,7 @@ impl Link {
         check_late(facts, next)?;
         check_silent_directory(facts, goal, next)?;
         check_remaining(facts, goal, next)?;
+        check_loaded(facts, next)?;
         require(is_adjacent(row, next), Hindrance::OtherPeers)?;
         // An acknowledged write is on a majority, so this database has no acknowledged write.
         require(has_quorum(row, |peer| facts.lacks_file(peer)), Hindrance::NoQuorum)?;

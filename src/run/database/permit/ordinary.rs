@@ -114,6 +114,7 @@ pub(in crate::run::database) fn check_lists(
         check_unseen_peers(facts, goal, next)?;
     }
     check_remaining(facts, goal, next)?;
+    check_loaded(facts, next)?;
     check_silent_directory(facts, goal, next)?;
     check_flush(facts, next)?;
     if row(facts)?.len() == 1 {
@@ -130,6 +131,16 @@ pub(in crate::run::database) fn check_lists(
 pub(super) fn check_remaining(facts: &Facts, goal: &Goal<'_>, next: &Peers) -> Check<()> {
     let drops_live = row(facts)?.difference(next).any(|service| facts.is_up(service));
     require(!drops_live || next.len() >= goal.needed, Hindrance::Foreign)
+}
+
+/// Fails if a service is dropped, while a receiver that stays may refuse the clients.
+pub(super) fn check_loaded(facts: &Facts, next: &Peers) -> Check<()> {
+    match facts.first_unloaded(next) {
+        Some(service) if !row(facts)?.is_subset(next) => {
+            Err(Hindrance::OwnProxy { service: service.clone() })
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Fails if a peer that this change keeps may return with a list far from `next`. It would invite the

@@ -88,6 +88,11 @@ impl World<'_> {
         self.is_quiet(new, |late| late == new)
     }
 
+    /// No service is dropped while a receiver that stays and is up hasn't loaded the base.
+    fn serves_clients(&self, new: Set) -> bool {
+        self.row & !new == 0 || self.also.unloaded & self.row & new & self.up() == 0
+    }
+
     /// The new list differs by one service from every list in use, those of silent peers included.
     /// To drop a peer, a majority of the others has the version of the master.
     fn is_step(&self, new: Set) -> bool {
@@ -106,6 +111,7 @@ impl World<'_> {
         self.is_quiet_for_step(new)
             && new & !ready == 0
             && self.keeps_enough(new)
+            && self.serves_clients(new)
             && self.has_inherited(new)
             && !(is_single(new) && self.also.is_unflushed)
             && (unseen & !given_up == 0 || is_known || lists.contains(&new))
@@ -164,6 +170,7 @@ impl World<'_> {
         let is_unused = !self.also.is_container
             && is_near(row, new)
             && self.keeps_enough(new)
+            && self.serves_clients(new)
             && is_majority(empty, row)
             && self.holders() & row == 0
             && new & !row & !empty == 0

@@ -69,6 +69,8 @@ pub(super) struct Circumstances {
     /// The kept copies that the database names, and those that only the job knows.
     pub(super) kept: [Set; 2],
     pub(super) copied: Set,
+    /// The receivers that were not seen to load the base.
+    pub(super) unloaded: Set,
     /// The services whose files have passed the check, if they are the master.
     pub(super) checked: Set,
     /// The receiver that the database names.
@@ -210,6 +212,8 @@ impl World<'_> {
             replicas: (0..SERVICES).map(|service| (name(service), self.replica(service))).collect(),
             is_flushed: !also.is_unflushed,
             hanging: Peers::new(),
+            unloaded: peers(also.unloaded & self.row),
+            without_proxy: Peers::new(),
             strays: (0..SERVICES)
                 .filter_map(|service| Some((name(service), self.stray(service)?)))
                 .collect(),
@@ -264,6 +268,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
         Circumstances { copied: all, ..allowed(Permissions { is_unannounced: true, ..none }) },
         Circumstances { copied: all, checked: all, is_raised: true, ..usual },
+        Circumstances { unloaded: 0b01000, checked: all, is_raised: true, ..usual },
         allowed(Permissions { clients_stopped: true, ..none }),
     ];
     list.extend(lists[..2.min(lists.len())].iter().map(|&seen| Circumstances {

@@ -109,7 +109,8 @@ impl Reporter<'_> {
         let mut hints = vec![format!("check that this is a proxy of the namespace {name}")];
         if proxies.len() > 1 {
             let omit = "to go on without it, name only the others with --proxy. Restart the \
-                        omitted proxy before clients use it again";
+                        omitted proxy before clients use it again. Until then, the services that use \
+                        it can't receive bases";
             hints.push(omit.to_owned());
         }
         nothing_changed(format!("{}: {message}", proxies[place])).hints(hints)
