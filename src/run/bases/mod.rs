@@ -120,6 +120,9 @@ impl Run {
     /// [kept](RunOptions::remove_kept). No file is removed in the first 65 s, since the link of a
     /// killed run may still arrive.
     ///
+    /// The run then reads each copy of the other bases in use, and repairs those that store
+    /// [other peers](RunReport::other_peers) than the mapping. The preview doesn't count these bases.
+    ///
     /// A stray file is read first, and kept if it is [newer](RunReport::newer_copies). Later writes can
     /// hide that, and [older releases](Preview::removes_unread) don't show the file.
     ///

@@ -170,6 +170,13 @@ impl Lead<'_> {
         self.stored == *peers && self.cached == *peers
     }
 
+    /// Whether both lists of the master are these peers, or lack the same one of them. A move leaves this
+    /// if it is killed before its second link.
+    pub(super) fn lacks_one_of(&self, peers: &Peers) -> bool {
+        let in_both = &self.stored & &self.cached;
+        self.stored.is_subset(peers) && self.cached.is_subset(peers) && is_adjacent(&in_both, peers)
+    }
+
     /// Whether the master is a single replica, and `next` gives it a peer.
     pub(super) fn gets_first_peer(&self, next: &Peers) -> bool {
         self.cached.len() == 1 && next.len() > 1

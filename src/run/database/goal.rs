@@ -43,7 +43,7 @@ pub(in crate::run) enum Kind {
     StartEmpty,
     /// The database has started empty, and returns to its old services.
     Return,
-    /// The peers stay. Missing files are fetched, and stray ones are removed.
+    /// The row stays. Missing files are fetched, stray ones are removed, and copies that lack a peer get it.
     Repair,
 }
 

@@ -160,7 +160,7 @@ fn by_election(facts: &Facts, goal: &Goal<'_>, row: &Peers) -> Option<Situation>
 /// The situations of a database with a master.
 fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Situation {
     let is_settled = lead.has_only(row);
-    if goal.kind == Kind::Repair && !is_settled {
+    if goal.kind == Kind::Repair && !is_settled && !lead.lacks_one_of(row) {
         return Situation::Blocked(Hindrance::OtherPeers);
     }
     if let Some(situation) = by_versions(facts, row, lead) {
@@ -287,7 +287,8 @@ pub(in crate::run) fn earlier_effects(
     if goal.kind == Kind::Repair {
         // A stray file can be the old copy of such a change. A late link would name it again.
         let has_stray = goal.former.difference(row).any(|service| facts.has_file(service));
-        return if has_stray { vec![Effect::Unknown] } else { Vec::new() };
+        let is_interrupted = has_stray || facts.is_changing() == Fact::Known(true);
+        return if is_interrupted { vec![Effect::Unknown] } else { Vec::new() };
     }
     let outsiders = &goal.course.services() - row;
     let named = facts.lead().and_then(|lead| lead.content.receiver.as_ref());

@@ -69,6 +69,10 @@ pub struct RunReport {
     /// For each service, the bases whose files it was seen to rename to `*.corrupted`, ascending.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub renamed: BTreeMap<String, Vec<Base>>,
+    /// The bases in which the repair of an [audit](crate::Run::audit) has found a copy that doesn't show
+    /// the row as its peers, ascending. Each is repaired or [stuck](Self::stuck).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_peers: Vec<Base>,
     /// The proxies that missed the last flush, counted from 0.
     pub unflushed: Vec<usize>,
     /// The number of copies that ran into the time-out of the proxy.
@@ -98,8 +102,8 @@ impl fmt::Debug for RunReport {
             done, left, stopped, failure, stuck: Brief(stuck),
             under_replicated: Brief(under_replicated), down_in_mapping,
             old_copies: Brief(old_copies), newer_copies: BriefMap(newer_copies),
-            renamed: BriefMap(renamed), unflushed, slow_copies, skipped_indexes, down_in_directory,
-            unlisted, has_failed_database,
+            renamed: BriefMap(renamed), other_peers: Brief(other_peers), unflushed, slow_copies,
+            skipped_indexes, down_in_directory, unlisted, has_failed_database,
         }}
     }
 }

@@ -244,7 +244,7 @@ impl Case {
         assert_eq!(audit.stray, stray);
     }
 
-    /// A repair touches only the bases that need it. If all services are up, it repairs all of
+    /// A repair changes only the bases that need it. If all services are up, it repairs all of
     /// these except the stranded ones.
     #[track_caller]
     fn assert_repaired(
@@ -257,7 +257,11 @@ impl Case {
         for base in digits(1).bases() {
             let state = after.describe(base);
             let needs_repair = audit.differing().contains(&base);
-            if !needs_repair || self.is_peer_down() || audit.stranded.contains(&base) {
+            let is_whole = (0..REPLICAS).all(|peer| before.holders(base).has(peer));
+            if !needs_repair && is_whole {
+                // The repair reads the peers of these copies, which may start an election.
+                assert_eq!(after.holders(base), before.holders(base), "{state}");
+            } else if !needs_repair || self.is_peer_down() || audit.stranded.contains(&base) {
                 assert_eq!(state, before.describe(base));
             } else if self.down.is_none() {
                 assert_eq!(after.holders(base), after.row(base), "{state}");

@@ -1,7 +1,7 @@
 //! A plan is killed anywhere, a host may die, and a second plan runs. Then the first plan is used again.
 
 use itertools::Itertools;
-use meta0::run::{Run, RunError, RunOptions};
+use meta0::run::{Run, RunError, RunOptions, RunReport};
 use meta0::{
     BootstrapOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Service,
     Topology,
@@ -17,7 +17,7 @@ use super::player::Player;
 use super::schedule::Incident;
 use super::stage::{ADDRESSES, Kind, Stage, Subject};
 use crate::depth;
-use crate::namespace::{Id, Namespace, Set, Settings};
+use crate::namespace::{Id, Namespace, Release, Set, Settings};
 use crate::notation::filled;
 
 /// The first mapping has one service on each host. The other services are second disks.
@@ -167,6 +167,30 @@ impl Lab {
         }
     }
 
+    /// Repairs all that an audit finds.
+    fn audit(&mut self) -> RunReport {
+        let digits = self.namespace().mapping().digits();
+        let mut audit = Run::audit(digits, self.namespace().listed(), &options());
+        self.player.drive(&mut audit, &[]).unwrap().unwrap().unwrap()
+    }
+
+    /// Each base has this number of replicas, and all its copies know each other.
+    fn assert_healthy(&mut self, replicas: u16) {
+        self.assert_keeps_writes();
+        let namespace = &mut self.player.stage.namespace;
+        for base in namespace.mapping().digits().bases() {
+            let row = namespace.row(base);
+            let state = namespace.describe(base);
+            assert_eq!(row.len(), usize::from(replicas), "{state}");
+            assert_eq!(namespace.holders(base) & namespace.up(), row, "{state}");
+            assert!(
+                row.iter().all(|peer| namespace.file(base, peer).unwrap().peers == row),
+                "{state}"
+            );
+            assert_eq!(namespace.write(0, base), Ok(()), "{state}");
+        }
+    }
+
     fn assert_keeps_writes(&mut self) {
         let Player { stage, watch, .. } = &mut self.player;
         assert!(watch.risk.is_none(), "{:?}", watch.risk);
@@ -226,42 +250,37 @@ fn an_old_plan_takes_no_needed_replica_and_breaks_no_rule() {
 fn settling_a_new_plan_and_an_audit_heal_all_bases_of_a_killed_plan() {
     for_all_stories(800, |story| {
         let story = Story { kills: [story.kills[0], None], settles: true, ..story.clone() };
-        let (mut lab, old) = story.begin();
-        let mut audit = Run::audit(old.digits(), lab.namespace().listed(), &options());
-        lab.player.drive(&mut audit, &[]).unwrap();
-        lab.assert_keeps_writes();
-
-        let namespace = &mut lab.player.stage.namespace;
-        for base in old.digits().bases() {
-            let row = namespace.row(base);
-            let state = namespace.describe(base);
-            assert_eq!(row.len(), usize::from(story.replicas[2]), "{state}");
-            assert_eq!(namespace.holders(base) & namespace.up(), row, "{state}");
-            assert!(
-                row.iter().all(|peer| namespace.file(base, peer).unwrap().peers == row),
-                "{state}"
-            );
-            assert_eq!(namespace.write(0, base), Ok(()), "{state}");
-        }
+        let (mut lab, _) = story.begin();
+        lab.audit();
+        lab.assert_healthy(story.replicas[2]);
     });
 }
 
 /// The run is killed before its second link, and all other bases then get a fourth replica. The row
 /// counts as complete, although its copies store only three peers.
 #[test]
-fn known_gap_a_raise_of_the_replicas_adopts_an_unsettled_row_without_its_peers() {
-    let before = mapping(1, "");
-    let old = before.diff(&mapping(1, "A: b c d")).unwrap();
-    let mut lab = Lab::with(&before);
-    lab.kill_at(&old, "link, link");
-    let raise = lab.namespace().mapping().diff(&filled(1, &ADDRESSES[..4], "")).unwrap();
-    lab.run(&raise, options(), None);
-    lab.reuse(&old, Reuse::Settle, false);
+fn an_audit_repairs_the_peers_of_an_unsettled_row_that_a_raise_has_adopted() {
+    for (release, restarts) in Release::SUPPORTED.into_iter().cartesian_product([false, true]) {
+        let before = mapping(1, "");
+        let old = before.diff(&mapping(1, "A: b c d")).unwrap();
+        let base = old.changed_bases().next().unwrap();
+        let mut lab = Lab::with(&before);
+        lab.player.stage.namespace.settings.release = release;
+        lab.kill_at(&old, "link, link");
+        let raise = lab.namespace().mapping().diff(&filled(1, &ADDRESSES[..4], "")).unwrap();
+        lab.run(&raise, options(), None);
+        assert_eq!(lab.namespace().file(base, 1).unwrap().peers.len(), 3);
+        if restarts {
+            (0..4).for_each(|service| lab.player.stage.namespace.restart(service));
+            lab.player.pass(CALM).unwrap();
+        }
 
-    let base = old.changed_bases().next().unwrap();
-    assert_eq!(lab.namespace().row(base).len(), 4);
-    assert_eq!(lab.namespace().file(base, 1).unwrap().peers.len(), 3);
-    lab.assert_keeps_writes();
+        let report = lab.audit();
+        assert!(report.is_complete(), "{report:?}");
+        assert_eq!((report.done, report.other_peers), (1, vec![base]));
+        lab.assert_healthy(4);
+        assert_eq!(lab.audit().other_peers, []);
+    }
 }
 
 #[test]

@@ -1,8 +1,11 @@
 //! Compares a mapping with the files that exist, and repairs the differences.
 //!
-//! A repair is a [`Job`] that changes no peers. A service without its file joins
+//! A repair is a [`Job`] that changes no row. A service without its file joins
 //! the election, and fetches the base as any slave that is behind. A stray file is removed as the
 //! old copy of a move is.
+//!
+//! Only a repair reads the peers that the copies store: a read opens a file, and up to OpenIO 7 it
+//! starts an election.
 
 mod destroyed;
 
@@ -93,8 +96,10 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
     let down = handle.with(|state| state.silent().into_iter().collect());
     let removes_unread = !audit.stray.is_empty() && !meta0::has_local_reads(handle).await;
     let changes = repairs.len();
+    let mut others = whole_bases(handle, &audit);
+    others.retain(|base| !repairs.contains_key(base));
     confirm(handle, Preview { changes, down, removes_unread, audit: Some(audit), ..preview }).await;
-    Ok(repair(handle, &repairs).await)
+    Ok(repair(handle, &repairs, &others).await)
 }
 
 /// Decides whether the bases without a file are unused, destroyed, or of unknown state.
@@ -117,8 +122,8 @@ fn add_damaged(handle: &Handle, audit: &mut Audit) {
     }
 }
 
-/// Runs a job for each of the [repairs](Audit::repairs).
-async fn repair(handle: &Handle, repairs: &BTreeMap<Base, Peers>) -> RunReport {
+/// Makes the [repairs](Audit::repairs), and then repairs those of the `others` that store wrong peers.
+async fn repair(handle: &Handle, repairs: &BTreeMap<Base, Peers>, others: &[Base]) -> RunReport {
     if handle.with(|state| state.lacks_known_mapping()) {
         _ = meta0::list(handle).await;
     }
@@ -126,17 +131,60 @@ async fn repair(handle: &Handle, repairs: &BTreeMap<Base, Peers>) -> RunReport {
         // Each job asks a proxy to confirm its row.
         link::flush(handle).await;
     }
+    let mut ended = run_jobs(handle, repairs).await;
+    find_other_peers(handle, others).await;
+    let other_peers = handle.with(|state| state.report.other_peers.clone());
+    let further = other_peers.iter().map(|&base| (base, Peers::new())).collect();
+    ended += run_jobs(handle, &further).await;
+    handle.with(|state| {
+        let done = ended - state.own.jobs.outcomes.len();
+        let left = repairs.len() + other_peers.len() - done;
+        with_outcomes(RunReport { done, left, ..state.report.clone() }, state)
+    })
+}
+
+/// Runs a job for each base, with the services that have a stray file of it. Returns the number of
+/// jobs that have ended.
+async fn run_jobs(handle: &Handle, repairs: &BTreeMap<Base, Peers>) -> usize {
     let bases: Vec<Base> = repairs.keys().copied().collect();
     run_tasks(handle, &bases, |directory, base| {
         let strays = repairs[&base].clone();
         Box::pin(Job::repair(directory, strays))
     })
     .await;
-    handle.with(|state| {
-        let done = state.progress.done - state.own.jobs.outcomes.len();
-        let report = RunReport { done, left: repairs.len() - done, ..state.report.clone() };
-        with_outcomes(report, state)
+    handle.with(|state| state.progress.done)
+}
+
+/// Adds to the report the bases whose copies don't all show the row as their peers. Such a base works
+/// until its services restart. A service that the others lack then gets no writes, but serves reads.
+async fn find_other_peers(handle: &Handle, bases: &[Base]) {
+    run_tasks(handle, bases, |directory, base| {
+        Box::pin(async move {
+            if !stores_row(&directory).await {
+                directory.replicas().handle.with(|state| state.report.other_peers.push(base));
+            }
+            Some(Outcome::default())
+        })
     })
+    .await;
+    handle.with(|state| state.report.other_peers.sort_unstable());
+}
+
+async fn stores_row(directory: &InMeta0) -> bool {
+    let row = directory.row();
+    // A single replica can't lack a peer, and a read could make it rename the only file.
+    if row.len() == 1 {
+        return true;
+    }
+    let replicas = directory.replicas();
+    for service in &row {
+        let copy = Retry::brief().run(&replicas.handle, || replicas.properties(service)).await;
+        // A copy without stored peers uses the row.
+        if !copy.is_ok_and(|copy| copy.peers.is_none_or(|peers| peers == row)) {
+            return false;
+        }
+    }
+    true
 }
 
 /// The bases that were seen with a file on each of their services, and on no other.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use meta0::Base;
-use meta0::run::{Audit, Preview};
+use meta0::run::{Audit, Preview, RunReport};
 
 use crate::live::{FIND_RENAMED, stuck_notes};
 use crate::text::note::Note;
@@ -47,10 +47,17 @@ pub(super) fn summary(audit: &Audit, namespace: &str) -> String {
     )
 }
 
-/// The limit of a repair. It reads only the bases that have a missing or a stray file.
+/// The limit of a repair. It compares only the copies of the bases that it repairs.
 pub(super) fn versions_note() -> Note {
     Note::new("versions", "a copy that has missed writes stays behind until its base is used")
         .because("an audit compares no versions")
+}
+
+/// The bases that a repair has added to those of its preview.
+pub(super) fn other_peers_note(report: &RunReport) -> Option<Note> {
+    let one = "base had a copy that did not show the services of the mapping as its peers";
+    let several = "bases had copies that did not show the services of the mapping as their peers";
+    Some(Note::new("other_peers", some_bases(&report.other_peers, one, several)?))
 }
 
 pub(super) fn failing_note(preview: &Preview) -> Option<Note> {

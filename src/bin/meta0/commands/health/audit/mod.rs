@@ -8,8 +8,8 @@ use meta0::run::{Audit, Preview, Run, RunError, RunReport};
 use serde::Serialize;
 
 use self::findings::{
-    destroyed_note, failing_note, file_count, file_findings, summary, unseen_note, versions_note,
-    worst_problem,
+    destroyed_note, failing_note, file_count, file_findings, other_peers_note, summary,
+    unseen_note, versions_note, worst_problem,
 };
 use crate::args::{Format, RuleArgs, order, up_to};
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
@@ -29,6 +29,9 @@ use crate::text::words::{escaped, grouped, if_any, plural};
 const HELP: &str = "\
 Without --repair, nothing is changed. An audit compares no versions: a copy that has missed writes
 catches up at the next write or election of its base.
+
+--repair also reads the peers that each copy stores, which a killed run can leave wrong. Up to OpenIO 7,
+this starts the election of each base that is in use.
 
 --repair reads each stray file, and keeps it if a data table has a higher version than on the master.
 Later writes to the base can hide this. OpenIO up to 7.x doesn't show a stray file, so there it is
@@ -53,7 +56,7 @@ pub(crate) struct AuditArgs {
     #[command(flatten)]
     rules: RuleArgs,
 
-    /// Make services fetch their missing files, and remove the stray files except kept copies
+    /// Make services fetch their missing files, correct the peers that they store, and remove the stray files except kept copies
     #[arg(long, help_heading = "Repair")]
     repair: bool,
 
@@ -139,9 +142,7 @@ fn audit_namespace(
         }
     }
 
-    // While a plan runs, a repair is refused even if it has nothing to do.
-    let is_idle = survey.changes == 0 && survey.stale_meta0.is_empty() && !survey.is_running;
-    if !args.repair || is_idle {
+    if !args.repair {
         return survey.print(args);
     }
     if survey.is_running
@@ -150,8 +151,9 @@ fn audit_namespace(
         return Err(Failure::before_any_change(note.clone()));
     }
 
+    let is_idle = survey.changes == 0 && survey.stale_meta0.is_empty();
     confirm(args.yes, |asks| {
-        if is_quiet() && !asks {
+        if (is_quiet() || is_idle) && !asks {
             return Ok(());
         }
         print_text(&wrap(survey.repair_preview(args.remove_kept), true), true)
@@ -160,6 +162,9 @@ fn audit_namespace(
     if is_list_empty && report.is_complete() {
         // The repair has updated meta0, but has seen no base.
         return audit_namespace(args, namespace, false);
+    }
+    if is_idle && report.other_peers.is_empty() && report.is_complete() {
+        return survey.print(args);
     }
     survey.print_repair(&report, args.format.plain())
 }
@@ -314,14 +319,15 @@ impl<'a> Survey<'a> {
             format!("{}the repair will delete {files}, {limit}\n", to_text(&self.unread))
         });
         let summary = summary(audit, self.namespace);
-        format!("{summary}\n{}{updates}{fetches}{deletions}", to_text(&self.notes()))
+        let peers = "the repair will read all copies, and correct the peers that they store\n";
+        format!("{summary}\n{}{updates}{peers}{fetches}{deletions}", to_text(&self.notes()))
     }
 
     /// Prints the result of a repair.
     fn print_repair(&self, report: &RunReport, format: Format) -> Result<Verdict, Failure> {
         let verdict = repair_verdict(&self.audit, report);
         let done = grouped(report.done);
-        let bases = plural(self.changes, "base");
+        let bases = plural(report.done + report.left, "base");
         let is_updated =
             !self.stale_meta0.is_empty() && report.failure.is_none() && !report.stopped;
         let updated = if is_updated { "; meta0 is up to date" } else { "" };
@@ -338,6 +344,7 @@ impl<'a> Survey<'a> {
 
         let mut result = Report::new("audit", verdict, head)
             .notes(problems.into_iter().map(Note::problem))
+            .notes(other_peers_note(report))
             .notes(leftover_notes(report, self.unread.is_some()))
             .notes([versions_note()]);
         result.earlier_notes.extend(self.unread.clone());
