@@ -180,7 +180,8 @@ pub struct Handled {
     /// acknowledged writes, so these copies are kept.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub newer_copies: BTreeMap<String, NewerTable>,
-    /// The services whose old copies belong to an earlier container with this name. They are kept.
+    /// The services whose old copies belong to an earlier container with this name. That container was
+    /// deleted, or has lost all its other files, and a client has created it again. The copies are kept.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub earlier_copies: Vec<String>,
     /// The reason why an index was not corrected.

@@ -251,10 +251,16 @@ impl Groups {
 
     pub(super) fn earlier_notes(&self) -> impl Iterator<Item = Note> {
         self.earlier.iter().map(|(service, group)| {
-            let fact = format!("{service} keeps the file of an earlier container with this name");
-            let hint =
-                "if that container was deleted on purpose, repeat the command with --remove-kept";
-            group.note("earlier_copies", fact).hint(hint)
+            let fact = format!(
+                "{service} keeps the file of an earlier container with this name, which was \
+                 deleted or has lost all its other files"
+            );
+            let hints = [
+                "only if that container was deleted on purpose, repeat the command with \
+                 --remove-kept",
+                "otherwise save this file: it may be the only one with the data",
+            ];
+            group.note("earlier_copies", fact).hints(hints).hints(GET_DATA_BACK)
         })
     }
 
