@@ -19,10 +19,19 @@ pub(crate) const SETTLE: &str =
 pub(crate) const STOP_FOR_REPAIR: &str = "unless that run is the repair, stop it with Ctrl-C or \
     SIGTERM, and remove its line from cron. Then plan the repair from the new mapping";
 
+/// How to finish the half-changed bases of a run.
+fn settling(mark: &RunMark) -> String {
+    let plan = quoted_path(Path::new(&mark.plan));
+    format!("`meta0 plan run {plan} --settle` on {} finishes them", mark.machine)
+}
+
+/// What to do if a run only seems to be under way.
+pub(crate) fn killed_hint(mark: &RunMark) -> String {
+    format!("if it was killed and left half-changed bases, {}", settling(mark))
+}
+
 /// A note about the mark of a run. `needs_repair` says whether a service with replicas is down.
 pub(crate) fn mark_note(mark: &RunMark, needs_repair: bool) -> Note {
-    let plan = quoted_path(Path::new(&mark.plan));
-    let settle = format!("`meta0 plan run {plan} --settle` on {} finishes them", mark.machine);
     if mark.is_running(unix_time()) {
         let first = if needs_repair {
             format!("a service is down: {STOP_FOR_REPAIR}")
@@ -30,11 +39,11 @@ pub(crate) fn mark_note(mark: &RunMark, needs_repair: bool) -> Note {
             "wait for its end".to_owned()
         };
         Note::with_hint("running", format!("a run is under way: {mark}"), first)
-            .hint(format!("if it was killed and left half-changed bases, {settle}"))
+            .hint(killed_hint(mark))
     } else {
         let once = "settle only once. Then plan and run the repair, even if this note stays";
         Note::new("interrupted", format!("a run was interrupted: {mark}"))
-            .hint(format!("some bases may be half changed: {settle}"))
+            .hint(format!("some bases may be half changed: {}", settling(mark)))
             .hints(needs_repair.then_some(once))
             .hint("the next run of any plan clears this note. After another plan, run `meta0 audit --repair`")
     }

@@ -122,7 +122,8 @@ fn other_commands_know_of_a_run() {
     let lab = Lab::growing();
     lab.write("other.json", &lab.read("plan.json"));
     let run = lab.hang_at("admin/leave");
-    assert!(complaint(&mut lab.live("plan run other.json"), 2).contains("plan.json"));
+    let refusal = complaint(&mut lab.live("plan run other.json"), 2);
+    assert!(refusal.contains("plan.json") && !refusal.contains("wait for its end"), "{refusal}");
     assert!(lab.stdout("plan run other.json --dry-run", 0).contains("under way"));
     assert!(complaint(&mut lab.live("audit --repair"), 2).contains("under way"));
     assert_eq!(lab.stdout("check --cron --fail-on rules", 0), "");

@@ -297,7 +297,10 @@ impl Groups {
             format!("meta0 meta2 index {} --dry-run {volume} | {moving}", self.target)
         };
         [
-            format!("unless they are moving there, `{command}` removes the files"),
+            format!(
+                "unless they are moving there, `{command}` removes the files. It keeps newer ones \
+                 and those of earlier containers, until you add --remove-kept"
+            ),
             "if it says \"not on the service\", the service doesn't read their paths: save or \
              delete them yourself"
                 .to_owned(),

@@ -12,7 +12,7 @@ use super::{COMMAND, RunArgs};
 use crate::args::Format;
 use crate::commands::plan::NEW_PLAN;
 use crate::failure::Failure;
-use crate::live::running::{STOP_FOR_REPAIR, conf_note, mark_note, unflushed_notes};
+use crate::live::running::{STOP_FOR_REPAIR, conf_note, killed_hint, mark_note, unflushed_notes};
 use crate::live::stale::{down_meta0_note, empty_list_note, stale_meta0_note};
 use crate::live::{
     Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes, unread_note,
@@ -66,12 +66,12 @@ impl Reporter<'_> {
         match error {
             RunError::Proxy { proxy, message } => self.proxy_refusal(*proxy, message),
             RunError::Running { mark } => {
-                let expires = "the mark of a killed run expires after 5 minutes";
-                // The conscience can list a dead service as up for minutes.
-                let repair = format!("if a service is down, don't wait: {STOP_FOR_REPAIR}");
+                // The conscience can list a dead service as up for minutes, so both cases get a hint.
                 nothing_changed(error)
-                    .hint(repair)
-                    .hints(mark_note(mark, false).hint(expires).hints)
+                    .hint(format!("if a service is down, don't wait: {STOP_FOR_REPAIR}"))
+                    .hint("otherwise repeat the command after that run")
+                    .hint(killed_hint(mark))
+                    .hint("the mark of a killed run expires after 5 minutes")
             }
             RunError::OtherDigits { namespace: digits, .. } => {
                 nothing_changed(error).hint(format!("make a new plan with --digits {digits}"))
