@@ -134,10 +134,7 @@ impl Watch {
         // The operator has asked for a way back.
         if fork.kind != ForkKind::WayBack && !self.announced.contains(&(fork.run, base, fork.kind))
         {
-            // A link that adds one service needs no quorum if the base has nothing to lose.
-            if fork.is_leap || !fork.lacking.is_empty() {
-                self.see_risk(namespace, base, "a base loses its peers without an announcement");
-            }
+            self.see_risk(namespace, base, "a base loses its peers without an announcement");
             return;
         }
         let left = self.left.entry(base).or_default();

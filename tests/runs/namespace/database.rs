@@ -130,6 +130,8 @@ pub(super) struct Database {
     pub(super) forks: u32,
     /// The services that a fork has left behind.
     pub(super) left: Set,
+    /// Those of them that had no file then, and that no link has added again.
+    pub(super) left_without_file: Set,
     /// The last row far from the real one that a meta0 has told after it hung.
     pub(super) stale_row: Set,
     /// The services that have loaded the prefixes of the base.
@@ -172,6 +174,7 @@ impl Database {
             before_empty: Set::EMPTY,
             forks: 0,
             left: Set::EMPTY,
+            left_without_file: Set::EMPTY,
             stale_row: Set::EMPTY,
         }
     }

@@ -202,7 +202,8 @@ impl Namespace {
         } else if let Err(place) = self.linked.binary_search(&base) {
             self.linked.insert(place, base);
         }
-        let database = &self.databases[base];
+        let database = &mut self.databases[base];
+        database.left_without_file = database.left_without_file - (database.row - old);
         let (new, acknowledged) = (database.row, database.acknowledged.clone());
         self.record(base, Fact::Row { old, new, acknowledged });
         self.settle(base);

@@ -61,8 +61,6 @@ pub(crate) struct Fork {
     pub(crate) kind: ForkKind,
     /// The number of the run that sent the link.
     pub(crate) run: usize,
-    /// Whether the row changes by more than one service, and not just by one of an intact election.
-    pub(crate) is_leap: bool,
     /// The peers that are left behind.
     pub(crate) left: Set,
     /// The acknowledged writes that the survivors lack.
@@ -188,12 +186,17 @@ impl Namespace {
         let (database, stored) = (&self.databases[base], self.stored_peers(base));
         let old = database.row;
         let renumbered: Set = old.iter().filter_map(|it| self.hosts[it].moved_to).collect();
+        // A late link can have put the row back, while a master and all its peers are one step further.
+        let elected = database.master.map(|master| database.cached_peers(master));
+        let is_next_step =
+            elected.is_some_and(|peers| (peers - self.up).is_empty() && peers.distance(new) == 1);
         if old.is_empty() || (new - old - renumbered).is_empty() {
             None
         } else if new == database.before_empty {
             Some(ForkKind::WayBack)
         } else if new == database.agreed
-            || database.master.is_some_and(|master| database.cached_peers(master) == new)
+            || elected == Some(new)
+            || is_next_step
             // With one more service, each new majority meets each old one.
             || old.distance(new) == 1
             || [old, stored].iter().all(|list| (*list - absent).is_majority_of(*list))
@@ -227,18 +230,14 @@ impl Namespace {
         database.left = database.left | left;
         for service in left.iter() {
             let branch = database.forks;
-            if let Some(file) = &mut database.replica(service).file {
-                file.branch = branch;
+            match &mut database.replica(service).file {
+                Some(file) => file.branch = branch,
+                None => database.left_without_file.insert(service),
             }
         }
         let lacking = database.acknowledged.clone() - &database.on_disks(survivors);
-        // A late link can have put the row back, while a master and all its peers are one step further.
-        let elected = database.master.map(|master| database.cached_peers(master));
-        let is_next_step =
-            elected.is_some_and(|peers| (peers - self.up).is_empty() && peers.distance(new) == 1);
-        let is_leap = old.distance(new) > 1 && !is_next_step;
         note!(self, "{kind:?}: the survivors lack {lacking:?}");
-        self.record(base, Fact::Fork(Fork { kind, run, is_leap, left, lacking }));
+        self.record(base, Fact::Fork(Fork { kind, run, left, lacking }));
     }
 
     /// Whether a service is in an election with the row of a meta0 that hung. A run has to prevent
@@ -282,8 +281,9 @@ impl Namespace {
                 }
             }
         }
-        // A peer that a fork left behind has returned, and a proxy still sends clients there.
-        if (branch != 0 || database.left.has(master))
+        // A peer that a fork left behind has returned, and a proxy still sends clients there. If the base
+        // was unused at the fork, the file of this peer is new, and so has no branch.
+        if (branch != 0 || database.left_without_file.has(master))
             && !database.row.has(master)
             && (database.on_disks(database.row) & write).is_empty()
         {
