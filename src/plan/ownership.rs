@@ -8,12 +8,14 @@
 //!
 //! 1. its number of services is right for its state;
 //! 2. no change takes a replica away, or adds more than are intended;
-//! 3. no change breaks a cap of the plan, or one that a later plan may have set.
+//! 3. no change breaks a cap of the plan or of the caller, or one that a later plan may have set.
+//!    Without locations, only the hosts of the addresses count.
 //!
 //! Each other base is *foreign*.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU16;
 
 use super::Plan;
 use super::course::{Course, Courses, Peers};
@@ -27,7 +29,7 @@ use crate::proof::Goal;
 pub(crate) struct Intent<'a> {
     pub(crate) is_back: bool,
     pub(crate) extent: Extent,
-    /// Has the locations of the services.
+    /// Has the locations of the services, and the caps of the caller.
     pub(crate) locations: Option<&'a Topology>,
 }
 
@@ -63,8 +65,11 @@ impl Plan {
                 return true;
             }
             let is_no_worse = |later: &Peers| {
-                let is_placed_well = if self.has_copies {
-                    domains.as_ref().is_some_and(|domains| domains.allow(&way.start, later))
+                let is_placed_well = if intent.extent == Extent::HalfDone {
+                    // The second half of a move only removes a service.
+                    true
+                } else if self.has_copies {
+                    domains.as_ref().is_none_or(|domains| domains.allow(&way.start, later))
                 } else {
                     // If both addresses are in use, they can be two services with their own files.
                     !later.difference(&way.start).any(|address| current.has_name(address))
@@ -127,21 +132,26 @@ struct ReplicaCounts {
     ruled: Option<usize>,
     /// Whether each base ends the plan with that number. A limit or a hold can prevent this.
     is_exact: bool,
-    /// The highest among the bases that don't look half changed. A later plan may be raising all
-    /// bases to this number.
+    /// The highest number that a base has, without the receiver of a half-done move. A later plan may
+    /// be raising all bases to this number.
     highest: Option<usize>,
 }
 
 impl ReplicaCounts {
     fn new(plan: &Plan, current: &PrefixMapping, position: &Position<'_>) -> Self {
+        let ruled = plan.goal().map(|goal| goal.rules().replicas().into());
         let joined: BTreeSet<u16> = position.joined_bases().collect();
         let others = current.iter().filter(|(base, _)| !joined.contains(&base.number()));
+        let usual = others.map(|(_, row)| row.len()).filter(|&count| count > 0).max();
+        // A half-changed row has one service more than the others. A longer row has been raised.
+        let longest = current.iter().map(|(_, row)| row.len()).max().unwrap_or(0);
+        let is_raised = |usual: usize| longest > usual.max(ruled.unwrap_or(0)) + 1;
         Self {
-            ruled: plan.goal().map(|goal| goal.rules().replicas().into()),
+            ruled,
             is_exact: plan
                 .goal()
                 .is_some_and(|goal| !goal.limits_moves() && !goal.may_miss_bands()),
-            highest: others.map(|(_, row)| row.len()).filter(|&count| count > 0).max(),
+            highest: usual.map(|usual| if is_raised(usual) { longest } else { usual }),
         }
     }
 
@@ -172,30 +182,36 @@ struct Domains<'a> {
     topology: Cow<'a, Topology>,
     /// `None` if the caps are unknown.
     rules: Option<Rules>,
-    /// For each level, the most replicas that any base has in one domain.
-    fullest: [usize; 4],
+    /// The caps of single domains that the caller gives, by name. `None` without locations.
+    given_caps: Option<&'a BTreeMap<Box<str>, NonZeroU16>>,
+    /// For the sites and for the racks, the most replicas that any base has in each domain.
+    fullest: [BTreeMap<usize, usize>; 2],
 }
 
 impl<'a> Domains<'a> {
-    /// `None` if the rules of the plan need locations that are unknown.
+    /// `None` if there are no locations, and the addresses make no topology.
     fn new(plan: &Plan, current: &PrefixMapping, locations: Option<&'a Topology>) -> Option<Self> {
+        let mut rules = plan.goal().map(Goal::rules);
         let topology = match locations {
-            Some(topology) => plan.weigh(topology),
+            Some(topology) => {
+                // Even caps follow from the shares, which may have changed.
+                rules = rules.filter(|rules| !rules.is_spread());
+                plan.weigh(topology)
+            }
             None => Cow::Owned(hosts_by_address(plan, current)?),
         };
-        // Even caps follow from the shares, which may have changed.
-        let rules = plan.goal().map(Goal::rules).filter(|rules| !rules.is_spread());
-        let mut fullest = [0; 4];
+        let mut fullest = [BTreeMap::new(), BTreeMap::new()];
         // The extra replica of a half-changed base says nothing about the rules.
         let replicas = rules.map_or(0, |rules| rules.replicas().into());
         for (_, row) in current.iter().filter(|(_, row)| row.len() <= replicas) {
-            for (level, most) in Level::ALL.into_iter().zip(&mut fullest) {
-                *most = replicas_by_domain(&topology, level, row.clone())
-                    .into_values()
-                    .fold(*most, usize::max);
+            for level in [Level::Site, Level::Rack] {
+                for (domain, count) in replicas_by_domain(&topology, level, row.clone()) {
+                    let most = fullest[level.index()].entry(domain).or_default();
+                    *most = count.max(*most);
+                }
             }
         }
-        Some(Self { topology, rules, fullest })
+        Some(Self { topology, rules, given_caps: locations.map(Topology::named_caps), fullest })
     }
 
     /// Whether a later row is spread as well as the [start](Way::start) of the way.
@@ -216,22 +232,38 @@ impl<'a> Domains<'a> {
     fn allow_at(&self, level: Level, start: &Peers, later: &Peers, added: usize) -> bool {
         let old_counts = replicas_by_domain(&self.topology, level, start);
         let new_counts = replicas_by_domain(&self.topology, level, later);
-        // A later plan can have had stricter rules, which only the mapping shows. Many bases are in
-        // different racks by chance, so a single row shows a rule only for hosts.
-        let fullest = match level {
-            Level::Site | Level::Rack => self.fullest[level.index()],
-            Level::Host | Level::Volume => old_counts.values().copied().max().unwrap_or(0),
-        };
-        let cap = |domain: usize| match self.rules {
-            Some(rules) => {
-                usize::from(self.topology.caps(rules, level)(domain)).min(fullest + added)
+        new_counts.iter().all(|(&domain, &count)| {
+            if count <= old_counts.get(&domain).copied().unwrap_or(0) {
+                return true;
             }
             // No cap is below 1.
-            None => 1,
-        };
-        new_counts.iter().all(|(&domain, &count)| {
-            count <= cap(domain) || count <= old_counts.get(&domain).copied().unwrap_or(0)
+            let Some(rules) = self.rules else { return count == 1 };
+            // A later plan can have had stricter rules, which only the mapping shows. Many bases are in
+            // different racks by chance, so a single row shows a rule only for hosts.
+            let fullest = match level {
+                Level::Site | Level::Rack => self.fullest_in(level, domain),
+                Level::Host | Level::Volume => old_counts.values().copied().max().unwrap_or(0),
+            };
+            count <= self.cap(rules, level, domain).into() && count <= fullest + added
         })
+    }
+
+    /// The most replicas that any base has in a site or a rack. An empty domain shows nothing, and counts as
+    /// the fullest one of its level.
+    fn fullest_in(&self, level: Level, domain: usize) -> usize {
+        let by_domain = &self.fullest[level.index()];
+        by_domain.get(&domain).or_else(|| by_domain.values().max()).copied().unwrap_or(0)
+    }
+
+    /// The cap of the plan or that of the caller, whichever is smaller.
+    fn cap(&self, rules: Rules, level: Level, domain: usize) -> u16 {
+        let planned = self.topology.caps(rules, level)(domain);
+        let Some(given_caps) = self.given_caps else {
+            // The rack and the site of a host are unknown, but their caps limit the host too.
+            return planned.min(rules.cap(Level::Rack)).min(rules.cap(Level::Site));
+        };
+        let given = given_caps.get(self.topology.domains(level)[domain].name());
+        given.map_or(planned, |given| given.get().min(planned))
     }
 }
 
@@ -252,19 +284,10 @@ fn has_several(topology: &Topology, level: Level) -> bool {
     topology.domains(level).len() > 1
 }
 
-/// The services on the hosts of their addresses. `None` if the plan has a rule for domains that the
-/// addresses don't show.
+/// The services on the hosts of their addresses.
 fn hosts_by_address(plan: &Plan, current: &PrefixMapping) -> Option<Topology> {
     let names: BTreeSet<&str> =
         current.names().chain(plan.names.iter().map(AsRef::as_ref)).collect();
     let services = names.into_iter().map(|name| Service::new(name, Location::of_host(name)));
-    let topology = Topology::new(services).ok()?;
-    let Some(rules) = plan.goal().map(Goal::rules) else { return Some(topology) };
-
-    let has_hidden_cap =
-        |level| rules.cap(level) < rules.replicas() && !has_several(&topology, level);
-    if rules.is_spread() || plan.at_most().len() > 0 || Level::ALL.into_iter().any(has_hidden_cap) {
-        return None;
-    }
-    Some(topology)
+    Topology::new(services).ok()
 }

@@ -97,13 +97,12 @@ impl Plan {
     /// - The base looks half changed, but the rules or other bases have as many replicas.
     /// - A change takes a replica away, or adds one beyond the rules. A plan without a goal may add
     ///   as many as other bases have.
-    /// - A change breaks a cap of the plan, puts more replicas on one host, or more in one rack or site
-    ///   than any base has. Without a goal, or with [`Rules::spread`](crate::Rules::spread), no domain
+    /// - A change breaks a cap of the plan or [of `locations`](crate::files::RulesFile::cap), puts more
+    ///   replicas on one host, or more in a rack or site than any base has there. Without a goal, or with [`Rules::spread`](crate::Rules::spread), no domain
     ///   may get a second replica.
     /// - A change [without a copy](Plan::has_copies) leads to an address that is in use.
     ///
-    /// Without `locations`, the addresses show only the hosts. If the plan has rules for racks or
-    /// sites, each base that would get a service is then foreign.
+    /// Without `locations`, the addresses show only the hosts, and **no cap of a rack or site is checked**.
     ///
     /// The rest has no goal and no proof if somebody else has changed the mapping. The same holds if a
     /// plan with limits or holds has passed a state that may be better than its end: the rest fills a

@@ -133,6 +133,48 @@ pub(super) fn write_max_loads<S: Serializer>(
 }
 
 impl RulesFile {
+    /// Returns the topology with each cap of the file as a [cap of single domains](Topology::with_at_most),
+    /// also the caps of whole levels. An old plan has only the rules of its time: give this topology to
+    /// its [rest](crate::Plan::rest_on), its undo or its [run](crate::RunOptions::sites).
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if the rules are invalid, or `at_most` names no domain of the topology.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::files::RulesFile;
+    /// use meta0::{Service, Topology};
+    ///
+    /// let service = |site| Service::new(site, format!("{site}.r.h.d").parse().unwrap());
+    /// let topology = Topology::new(["main", "backup"].map(service))?;
+    /// let file: RulesFile = serde_json::from_str(r#"{"at_most": {"site": 2, "backup": 1}}"#)?;
+    /// let capped = file.cap(&topology)?;
+    /// assert!(capped.at_most().map(|(name, cap)| (name, cap.get())).eq([("backup", 1), ("main", 2)]));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn cap(&self, topology: &Topology) -> Result<Topology, InputError> {
+        let rules = self.rules().map_err(|error| InputError::of(&error))?;
+        let naming = Naming { cluster: topology, mapping: None };
+        let mut named = Self { at_most_in: self.at_most_in.clone(), ..Self::default() };
+        named.remove_names(&self.gone(naming));
+        let mut caps = naming.weigh(&named, "", None)?.named_caps().clone();
+
+        // A volume has the cap 1 in all rules.
+        for level in [Level::Site, Level::Rack, Level::Host] {
+            let Some(cap) = NonZeroU16::new(rules.cap(level)) else { continue };
+            if cap.get() >= rules.replicas() {
+                continue;
+            }
+            for domain in topology.domains(level) {
+                let smallest = caps.entry(domain.name().into()).or_insert(cap);
+                *smallest = cap.min(*smallest);
+            }
+        }
+        Ok(topology.clone().with_named_caps(caps))
+    }
+
     /// The topology with the maximum loads of the file. `select` finds the services of a name.
     fn with_max_loads<E>(
         &self,

@@ -166,3 +166,19 @@ fn a_plan_whose_journal_is_unreadable_is_not_replaced() {
     assert!(text.contains("p.json.journal"), "{text}");
     assert_eq!(fs::read(folder.path().join("p.json")).unwrap(), plan);
 }
+
+#[test]
+fn an_undo_in_a_changed_mapping_keeps_the_caps_of_the_given_rules() {
+    let services = "a:1=far.r.h1.v b:1=far.r.h2.v c:1=main.r.h3.v";
+    let folder = folder_with_drain(services, &["a:1", "b:1"], "");
+    // One base still breaks the cap, so the mapping doesn't show it.
+    write_services(&folder, "now.json", &format!("{services} d:1=far.r.h4.v"));
+    write_mapping(&folder, "changed.json", &["b:1", "c:1"], "0: b:1 d:1");
+    let undo = "plan undo p.json --mapping changed.json --services now.json";
+    assert_eq!(run(&folder, undo)["moves"], 15);
+    for caps in [json!({"far": 1}), json!({"site": 1})] {
+        let rules = json!({"replicas": 2, "at_most": caps}).to_string();
+        fs::write(folder.path().join("rules.json"), rules).unwrap();
+        assert_eq!(run(&folder, &format!("{undo} --rules rules.json"))["moves"], 0);
+    }
+}

@@ -4,12 +4,14 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
+use meta0::files::RulesFile;
 use meta0::{
     Base, BootstrapOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Service,
     Topology,
 };
 use proptest::prelude::*;
 use proptest::sample::select;
+use serde_json::json;
 
 use crate::depth;
 use crate::notation::{base, filled, topology};
@@ -184,9 +186,15 @@ proptest! {
             assert_no_harm(&now, &derived.unwrap().0, intended, &levels);
         }
         // Addresses show only the hosts.
-        let known_level = if has_goal { first.apart } else { Level::Host };
+        let known_level = if has_goal { first.apart.max(Level::Host) } else { Level::Host };
         for derived in [old.rest_around(&now), old.undo_around(&now)] {
             assert_no_harm(&now, &derived.unwrap().0, intended, &[known_level]);
+        }
+        // The caps of the present rules hold, even if the mapping doesn't show them yet.
+        let rules = json!({"replicas": second.replicas, "at_most": {second.apart.to_string(): 1}});
+        let capped = serde_json::from_value::<RulesFile>(rules).unwrap().cap(&today).unwrap();
+        for derived in [old.rest_on(&now, &capped), old.undo_on(&now, &capped)] {
+            assert_no_harm(&now, &derived.unwrap().0, intended, &[first.apart, second.apart]);
         }
     }
 
@@ -204,12 +212,14 @@ proptest! {
         now.assign_services(edited, ["x:1", "y:1", "z:1"]).unwrap();
 
         let today = era(MAX_HOSTS).topology();
-        let after_rest = now.apply(&old.rest_on(&now, &today).unwrap().0).unwrap();
-        let after_undo = now.apply(&old.undo_on(&now, &today).unwrap().0).unwrap();
         let after = before.apply(&old).unwrap();
-        for base in now.digits().bases().filter(|&base| base != edited) {
-            assert_eq!(row_of(&after_rest, base), row_of(&after, base));
-            assert_eq!(row_of(&after_undo, base), row_of(&before, base));
+        for locations in [Some(&today), None] {
+            let after_rest = now.apply(&old.own_rest(&now, locations).unwrap().0).unwrap();
+            let after_undo = now.apply(&old.own_undo(&now, locations).unwrap().0).unwrap();
+            for base in now.digits().bases().filter(|&base| base != edited) {
+                assert_eq!(row_of(&after_rest, base), row_of(&after, base));
+                assert_eq!(row_of(&after_undo, base), row_of(&before, base));
+            }
         }
     }
 }
@@ -239,6 +249,28 @@ fn an_old_plan_keeps_the_caps_of_named_sites() {
     let (rest, left_out) = old.rest_on(&now, &listed).unwrap();
     assert!(rest.is_empty());
     assert_eq!(left_out.len(), 16);
+}
+
+#[test]
+fn an_undo_gives_no_site_more_replicas_of_a_base_than_any_base_has_there() {
+    let cluster = topology("a=main.r.h1.v b=main.r.h2.v x=far.r.h3.v y=far.r.h4.v z=far.r.h5.v");
+    let options = RebalanceOptions::new(Rules::default()).drain(["y", "z"]);
+    let old = filled(1, &["a", "x", "y"], "").rebalance(&cluster, &options).unwrap();
+
+    let now = filled(1, &["a", "b", "x"], "0: a b z");
+    let (undo, left_out) = old.undo_on(&now, &cluster).unwrap();
+    assert!(undo.is_empty());
+    assert_eq!(left_out.len(), 16);
+}
+
+#[test]
+fn a_row_with_two_services_more_shows_a_raise_that_no_rest_cuts() {
+    let with = |rows| filled(1, &["a", "b", "c"], rows);
+    let old = with("").diff(&with("0: b c d | 1: b c d")).unwrap();
+    let now = with("0: a b c d e | 1: a b c d");
+    let (rest, left_out) = old.rest_around(&now).unwrap();
+    assert!(rest.is_empty());
+    assert_eq!(left_out.len(), 2);
 }
 
 #[test]

@@ -284,6 +284,31 @@ fn an_audit_repairs_the_peers_of_an_unsettled_row_that_a_raise_has_adopted() {
 }
 
 #[test]
+fn a_plan_with_caps_is_settled_in_a_changed_mapping_with_or_without_locations() {
+    let site = |id: Id| format!("s{}.r.h{id}.v", id % 2).parse().unwrap();
+    let sites = Topology::new((0..4).map(|id| Service::new(ADDRESSES[id], site(id)))).unwrap();
+    let rules = Rules::default().at_most(Level::Site, 2).unwrap();
+    for (rules, has_sites) in [(rules, false), (rules.spread(true), true)] {
+        let before = mapping(1, "");
+        let drain = RebalanceOptions::new(rules).drain(["a:1"]);
+        let old = before.rebalance(&sites, &drain).unwrap();
+        let mut lab = Lab::with(&before);
+        let kill = (Moment::At("link, flush".to_owned()), Incident::Kill);
+        lab.player.drive_through(&mut Run::new(&old, &options().batch(4)), &[kill]).unwrap();
+        let now = lab.namespace().mapping();
+        let mut edited = now.clone();
+        edited.assign_services(now.digits().base(15).unwrap(), ["a:1", "b:1", "e:1"]).unwrap();
+        lab.run(&now.diff(&edited).unwrap(), options(), None);
+        assert!(lab.rows().iter().any(|row| row.len() == 4));
+
+        let settle = options().settle(true);
+        let settle = if has_sites { settle.sites(sites.clone()) } else { settle };
+        lab.player.drive(&mut Run::new(&old, &settle), &[]).unwrap();
+        assert!(lab.rows().iter().all(|row| row.len() == 3));
+    }
+}
+
+#[test]
 fn a_repaired_base_with_both_services_of_an_old_move_is_left_alone_and_named() {
     let mut player = moving("12: b c d", Settings::default());
     let foreign = vec![player.stage.subjects[0].base];

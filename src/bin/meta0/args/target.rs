@@ -26,12 +26,17 @@ pub(crate) struct TargetArgs {
 impl TargetArgs {
     /// The arguments, with those of the rules file.
     pub(crate) fn read(&self) -> Result<NamespaceArgs, Failure> {
+        Ok(self.read_rules()?.live)
+    }
+
+    /// The rules of the file, with the namespace of the arguments.
+    pub(crate) fn read_rules(&self) -> Result<RuleArgs, Failure> {
         let mut rules =
             RuleArgs { file: self.rules.clone(), live: self.live.clone(), ..RuleArgs::default() };
         // With --proxy, the rules file of `META0_RULES` is ignored.
         if self.rules.is_some() || self.live.proxy.is_empty() {
             rules.read_file()?;
         }
-        Ok(rules.live)
+        Ok(rules)
     }
 }

@@ -262,6 +262,15 @@ impl RuleArgs {
         Ok(Cluster { topology, obsolete, ..listed })
     }
 
+    /// The cluster with all caps of these rules, for an old plan.
+    pub(crate) fn cap(&self, cluster: &Topology) -> Result<Topology, Failure> {
+        self.to_rules()?;
+        self.to_file().cap(cluster).map_err(|mut error| {
+            error.key = self.origin("--at-most");
+            error.into()
+        })
+    }
+
     /// The cluster with the weights, maximum loads and named caps of these rules. The unknown
     /// services of `mapping` can be named too.
     pub(crate) fn weigh(

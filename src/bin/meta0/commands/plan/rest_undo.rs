@@ -186,6 +186,15 @@ impl RestUndoArgs {
         let file = self.file.mapping()?;
         let mapping = file.read_mapping(old.digits(), known.as_ref())?;
         reject_other_mapping(&old, file, &mapping)?;
+        let cluster = match cluster {
+            // After other plans, the rules can be newer than those of this plan.
+            Some(cluster) if !old.progress(&mapping).is_on_the_way() => {
+                let mut rules = self.file.rules.0.clone().unwrap_or_default();
+                rules.read_file()?;
+                Some(rules.cap(&cluster)?)
+            }
+            cluster => cluster,
+        };
         Ok(Situation { old, mapping, cluster, list_notes: list_notes.unwrap_or_default() })
     }
 
@@ -220,7 +229,7 @@ impl RestUndoArgs {
             let diff = diff_hint(old, self.file.mapping()?);
             notes.push(changed.hint(NEW_PLAN).hint(diff));
             if self.services.is_none() {
-                let text = "without --services, racks and sites can't be checked";
+                let text = "no cap of a rack or site was checked, since --services is missing";
                 let hint = "add --services FILE before you use the result";
                 notes.push(Note::with_hint(PLAN, text, hint));
             }

@@ -132,7 +132,11 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     let sites = namespace.topology();
     let has_sites = sites.is_some();
     let mut options = args.options(&namespace);
-    if let Some(sites) = sites {
+    if let Some(mut sites) = sites {
+        // Only this option makes whole moves in a mapping that may have newer rules than the plan.
+        if args.allow_changed {
+            sites = args.target.read_rules()?.cap(&sites)?;
+        }
         options = options.sites(sites);
     }
     // A dry run leaves no mark. It only reports the mark of another run.

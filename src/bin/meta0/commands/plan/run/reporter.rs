@@ -151,8 +151,11 @@ impl Reporter<'_> {
             notes.push(unread_note());
         }
         if !self.has_sites {
-            let text =
-                "the list of services can't be read, so lost replicas are copied from any site";
+            let unchecked = if self.args.allow_changed { ", and no cap is checked" } else { "" };
+            let text = format!(
+                "the list of services can't be read, so lost replicas are copied from any \
+                 site{unchecked}"
+            );
             notes.push(Note::new("sites", text));
         }
         if self.args.remove_kept {
