@@ -13,7 +13,8 @@ impl PrefixMapping {
     /// how many domains can fail.
     ///
     /// The check uses no code of the planner, and never fails. If the topology can't satisfy the
-    /// rules, the report has a [proof](CheckReport::unsatisfiable) instead of bands.
+    /// rules, the report has a [proof](CheckReport::unsatisfiable) instead of bands. A
+    /// [put-locked](crate::Service::is_put_locked) service counts with the load that it has.
     ///
     /// # Examples
     ///
@@ -34,8 +35,17 @@ impl PrefixMapping {
     #[doc(alias = "check_replicas")]
     #[must_use]
     pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {
-        let shares = Shares::new(topology, self.digits(), options.rules);
-        let shares = shares.map(|shares| shares.tolerance(options.tolerance));
+        self.check_beside(topology, options, &[])
+    }
+
+    /// The check with the bands that a plan aims at if it holds some services.
+    pub(crate) fn check_beside(
+        &self,
+        topology: &Topology,
+        options: &CheckOptions,
+        hold: &[String],
+    ) -> CheckReport {
+        let shares = Shares::of_mapping(self, topology, (options.rules, options.tolerance), hold);
         let findings = Inspection::new(self, topology, options).run(shares.as_ref().ok());
         CheckReport::new(topology, shares, findings)
     }

@@ -10,7 +10,7 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use super::shape::Path;
-use crate::cluster::{Base, Digits, Level, Rules, Topology};
+use crate::cluster::{Base, Level, Rules, Tolerance, Topology};
 use crate::mapping::{PrefixMapping, with_rows};
 use crate::placement::Shares;
 use crate::util::{Brief, MappingIndex, Place, debug_struct, serialize_object};
@@ -90,7 +90,17 @@ impl PrefixMapping {
     /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
-        CappedServices::even(topology, self.digits(), rules).spread(self)
+        self.spread_beside(topology, rules, &[])
+    }
+
+    /// The spread with the even caps of a plan that holds some services.
+    pub(crate) fn spread_beside(
+        &self,
+        topology: &Topology,
+        rules: Rules,
+        hold: &[String],
+    ) -> Spread {
+        CappedServices::even(self, topology, rules, hold).spread(self)
     }
 
     /// The bases that have more replicas in a domain than its even cap, and than they have in
@@ -105,7 +115,18 @@ impl PrefixMapping {
         topology: &Topology,
         rules: Rules,
     ) -> Vec<Base> {
-        let services = CappedServices::even(topology, self.digits(), rules);
+        self.more_crowded_beside(other, topology, rules, &[])
+    }
+
+    /// The same with the even caps of a plan that holds some services.
+    pub(crate) fn more_crowded_beside(
+        &self,
+        other: &Self,
+        topology: &Topology,
+        rules: Rules,
+        hold: &[String],
+    ) -> Vec<Base> {
+        let services = CappedServices::even(self, topology, rules, hold);
         let mut crowded = services.spread(self).crowded;
         if other.digits() != self.digits() {
             return crowded;
@@ -141,8 +162,13 @@ pub(super) struct CappedServices<'a> {
 
 impl<'a> CappedServices<'a> {
     /// With the even caps. There are none if the rules can't be satisfied.
-    fn even(topology: &'a Topology, digits: Digits, rules: Rules) -> Self {
-        let caps = match Shares::new(topology, digits, rules) {
+    fn even(
+        mapping: &PrefixMapping,
+        topology: &'a Topology,
+        rules: Rules,
+        hold: &[String],
+    ) -> Self {
+        let caps = match Shares::of_mapping(mapping, topology, (rules, Tolerance::ZERO), hold) {
             Ok(shares) => Level::ALL.map(|level| shares.even_caps(level, rules)),
             Err(_) => Default::default(),
         };

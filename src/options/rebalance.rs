@@ -120,8 +120,9 @@ impl RebalanceOptions {
     /// services are always held, unless they are drained by name. Can be called several times: the
     /// services accumulate. Defaults to none.
     ///
-    /// Loads may then have to miss their bands, by as little as possible. If the held replicas
-    /// leave a base no room for all its replicas:
+    /// A held service counts with the load that it has, and the other services share the rest.
+    /// [`Plan::shortfall`](crate::Plan::shortfall) has what is left when the hold ends. If the held
+    /// replicas leave a base no room for all its replicas:
     ///
     /// - no replica on a service that is up is removed for this reason, and the base keeps its quorum;
     /// - no domain gets more replicas of the base than its cap or than it had;

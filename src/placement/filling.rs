@@ -33,6 +33,12 @@
 //!
 //! With the level `cluster`, the whole cluster is the only unit, so only the second run is left.
 //!
+//! # Held replicas
+//!
+//! They are not part of the amount, and take room in their domains. A unit with `h` held replicas
+//! gets further ones only above the fill level `h`. So it holds `min(w, h + room) - min(w, h)` of the
+//! amount, which is a stop and a negative stop.
+//!
 //! # Why this is the fair share
 //!
 //! The caps are those of a laminar family. So the maximum load of a set of leaves is the rank
@@ -137,6 +143,11 @@ impl Fraction {
         if self.cmp(other).is_le() { self } else { other }
     }
 
+    /// The part that is above a whole number.
+    const fn above(self, whole: u64) -> Self {
+        Self { numerator: self.numerator.saturating_sub(whole * self.denominator), ..self }
+    }
+
     /// The load of a service with this weight at this fill level.
     fn times(self, weight: u16) -> Self {
         Self { numerator: self.numerator * u64::from(weight), ..self }
@@ -150,11 +161,19 @@ impl Fraction {
 }
 
 /// A fill level at which some leaves stop rising, with the sum of their weights and of their loads.
+/// Both are negative for leaves that start rising there.
 #[derive(Debug, Clone, Copy)]
 struct Stop {
     fill_level: Fraction,
-    weight: u64,
-    load: u64,
+    weight: i64,
+    load: i64,
+}
+
+impl Stop {
+    /// The stop of leaves that are full with this load.
+    const fn new(fill_level: Fraction, weight: u64, load: u64) -> Self {
+        Self { fill_level, weight: weight.cast_signed(), load: load.cast_signed() }
+    }
 }
 
 /// The point at which some leaves hold a given amount together.
@@ -275,8 +294,13 @@ impl<'a> Filling<'a> {
             return;
         }
         if self.leaves == Leaves::Domains(level) {
-            let full = Stop { fill_level: Fraction::whole(room), weight: 1, load: room };
-            self.add_stop(full, siblings_start);
+            let held = self.room.held(level, index);
+            if held > 0 {
+                let fill_level = Fraction::whole(held);
+                let start = Stop { fill_level, weight: -1, load: -held.cast_signed() };
+                self.add_stop(start, siblings_start);
+            }
+            self.add_stop(Stop::new(Fraction::whole(held + room), 1, held + room), siblings_start);
             return;
         }
 
@@ -289,8 +313,8 @@ impl<'a> Filling<'a> {
 
         // If the parts can hold more than the domain, the domain is full first. All later stops
         // then merge into one, at its fill level.
-        let room_of_parts: u64 = self.stops[start..].iter().map(|stop| stop.load).sum();
-        if room_of_parts > room
+        let room_of_parts: i64 = self.stops[start..].iter().map(|stop| stop.load).sum();
+        if room_of_parts > room.cast_signed()
             && let Some(filled) = self.fill(start, Fraction::whole(room))
         {
             self.set_full_at(level, index, filled.rising.fill_level);
@@ -325,8 +349,7 @@ impl<'a> Filling<'a> {
         let totals = self.room.available(places.clone());
         if self.are_alike(totals) {
             let fill_level = Fraction::whole(self.bases);
-            let all = Stop { fill_level, weight: totals.count.into(), load: totals.room.into() };
-            self.add_stop(all, start);
+            self.add_stop(Stop::new(fill_level, totals.count.into(), totals.room.into()), start);
             return;
         }
 
@@ -344,7 +367,7 @@ impl<'a> Filling<'a> {
         for fill_level in fill_levels {
             // The fraction is not reduced, so it still has both numbers.
             let Fraction { numerator: capacity, denominator: weight } = fill_level;
-            self.add_stop(Stop { fill_level, weight, load: capacity }, start);
+            self.add_stop(Stop::new(fill_level, weight, capacity), start);
         }
     }
 
@@ -368,7 +391,9 @@ impl<'a> Filling<'a> {
     /// Raises the leaves of the list at `start` until they hold `amount`; `None` if they never hold
     /// so much.
     fn fill(&self, start: usize, amount: Fraction) -> Option<Filled> {
-        let mut rising_weight: u64 = self.stops[start..].iter().map(|stop| stop.weight).sum();
+        // Each leaf starts before it stops, so neither this weight nor the rest is ever negative.
+        let weights = self.stops[start..].iter().map(|stop| stop.weight);
+        let mut rising_weight = weights.sum::<i64>().cast_unsigned();
         // The part of the amount that the stopped leaves don't hold is `rest / denominator`.
         let Fraction { numerator: mut rest, denominator } = amount;
         for (index, stop) in self.stops.iter().enumerate().skip(start) {
@@ -380,12 +405,12 @@ impl<'a> Filling<'a> {
             let scaled_rest = u128::from(rest) * u128::from(stop.fill_level.denominator);
             if scaled_load >= scaled_rest {
                 let fill_level =
-                    Fraction { numerator: rest, denominator: denominator * rising_weight };
-                let rising = Stop { fill_level, weight: rising_weight, load: rest };
+                    Fraction { numerator: rest, denominator: denominator * rising_weight.max(1) };
+                let rising = Stop::new(fill_level, rising_weight, rest);
                 return Some(Filled { first_rising: index, rising });
             }
-            rising_weight -= stop.weight;
-            rest -= stop.load * denominator;
+            rising_weight = rising_weight.saturating_add_signed(-stop.weight);
+            rest = rest.saturating_add_signed(-stop.load * denominator.cast_signed());
         }
         None
     }
@@ -407,7 +432,8 @@ impl<'a> Filling<'a> {
             }
             if self.leaves == Leaves::Domains(level) {
                 // A unit has the weight 1, so its load is its fill level.
-                set_load(index, limited(Fraction::whole(room)));
+                let held = self.room.held(level, index);
+                set_load(index, limited(Fraction::whole(held + room)).above(held));
                 continue;
             }
 

@@ -4,6 +4,7 @@ mod addition;
 mod caps;
 mod filling;
 mod hardware;
+mod held;
 mod remedy;
 mod room;
 mod share;
@@ -16,5 +17,6 @@ pub use room::{FullDomain, Unsatisfiable};
 pub use share::{Band, Shares};
 
 pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
+pub(crate) use held::Held;
 pub(crate) use room::Room;
 pub(crate) use traffic::{Gains, crosses_sites};

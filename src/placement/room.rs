@@ -5,7 +5,7 @@
 //! that a base can have. If it is too small, [`Unsatisfiable`] names the domains that limit it.
 //!
 //! The room for `B` bases follows in the same way: caps count `B` times, and a service has room for
-//! `B` replicas, or for its maximum load if that is less.
+//! `B` replicas, or for its maximum load if that is less. Held replicas take room in their domains.
 
 use std::error::Error;
 use std::fmt;
@@ -25,6 +25,8 @@ pub(crate) struct Room {
     domains: [Vec<u64>; 4],
     /// Prefix sums: entry `i` has the totals of the available services before place `i`.
     totals_before: Vec<Totals>,
+    /// The held replicas, by level and domain. Empty if there are none.
+    held: [Vec<u64>; 4],
 }
 
 /// Totals of some services.
@@ -46,14 +48,27 @@ impl Room {
 
     /// The room for the replicas of several bases together.
     pub(crate) fn for_bases(topology: &Topology, rules: Rules, bases: u64) -> Self {
+        Self::beside(topology, rules, bases, Default::default())
+    }
+
+    /// The room that is left beside the `held` replicas of each domain. Their services must be
+    /// unavailable.
+    pub(super) fn beside(
+        topology: &Topology,
+        rules: Rules,
+        bases: u64,
+        held: [Vec<u64>; 4],
+    ) -> Self {
         let totals_before = prefix_sums(topology, bases);
-        let mut room = Self { domains: [const { Vec::new() }; 4], totals_before };
+        let mut room = Self { domains: [const { Vec::new() }; 4], totals_before, held };
         // Finest first, since the room of a domain depends on its parts.
         for level in Level::ALL.into_iter().rev() {
             let cap_of = topology.caps(rules, level);
             let room_of = |(index, domain)| {
                 let allowed = bases * u64::from(cap_of(index));
-                allowed.min(room.sum_of_parts(topology, domain))
+                allowed
+                    .saturating_sub(room.held(level, index))
+                    .min(room.sum_of_parts(topology, domain))
             };
             let rooms = topology.domains(level).iter().enumerate().map(room_of).collect();
             room.domains[level.index()] = rooms;
@@ -64,6 +79,11 @@ impl Room {
     /// The room of a domain.
     pub(crate) fn of(&self, level: Level, domain: usize) -> u64 {
         self.domains[level.index()][domain]
+    }
+
+    /// The held replicas of a domain. They are not part of its room.
+    pub(super) fn held(&self, level: Level, domain: usize) -> u64 {
+        self.held[level.index()].get(domain).copied().unwrap_or(0)
     }
 
     /// The total room of the parts of a domain, which are its services if it is a volume.

@@ -8,8 +8,10 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::filling::fair_shares;
+use super::held::Held;
 use super::room::{Room, Unsatisfiable};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
+use crate::mapping::PrefixMapping;
 use crate::util::{Brief, debug_struct, each_brief, padded};
 
 /// The cap of a domain in which a base may have any number of replicas.
@@ -61,7 +63,8 @@ impl fmt::Display for Band {
 /// Shares are exact fractions. A topology and rules have exactly one set of shares.
 ///
 /// All operations use these shares. So a mapping that one of them calls balanced is balanced for
-/// all. There is one exception: a new mapping leaves out put-locked services.
+/// all. If a mapping misses their bands, a held or put-locked service has its load as its share
+/// instead, and the other services share the rest in the same way.
 ///
 /// # Examples
 ///
@@ -94,13 +97,26 @@ pub struct Shares {
     max_loads: Vec<u64>,
     bases: u64,
     tolerance: Tolerance,
+    /// The replicas that the available services lack room for, and that stay elsewhere.
+    absent: u64,
+    /// `None` unless held services have their loads as shares.
+    held: Option<Box<HeldShares>>,
+}
+
+/// What held services change in the shares.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct HeldShares {
+    /// Ascending.
+    services: Vec<ServiceIndex>,
+    /// See [`Shares::with_absent`].
+    domains: [Vec<Ratio>; 4],
 }
 
 impl fmt::Debug for Shares {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Shares {
             services: Brief(services), domains: each_brief(domains), max_loads: Brief(max_loads),
-            bases, tolerance,
+            bases, tolerance, absent, held: held.as_ref().map(|held| Brief(&held.services)),
         }}
     }
 }
@@ -154,7 +170,99 @@ impl Shares {
         } else {
             Vec::new()
         };
-        Ok(Self { services, domains, max_loads, bases, tolerance: Tolerance::default() })
+        let tolerance = Tolerance::default();
+        Ok(Self { services, domains, max_loads, bases, tolerance, absent, held: None })
+    }
+
+    /// The shares by which a mapping is judged, beside put-locked services and the held ones in `names`.
+    pub(crate) fn of_mapping(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        (rules, tolerance): (Rules, Tolerance),
+        names: &[String],
+    ) -> Result<Self, Unsatisfiable> {
+        let shares = Self::new(topology, mapping.digits(), rules)?.tolerance(tolerance);
+        Ok(match Held::new(mapping, topology, names, &[]) {
+            Some(held) if !shares.are_reached(topology, &held) => {
+                shares.with_held(topology, mapping.digits(), rules, &held)
+            }
+            _ => shares,
+        })
+    }
+
+    /// Whether all loads are in their bands. Held loads then must not count: they would shift the
+    /// other bands by their rounding, and so a put lock alone could unbalance a mapping.
+    pub(crate) fn are_reached(&self, topology: &Topology, held: &Held) -> bool {
+        let load = |service: &ServiceIndex| {
+            if topology.at(*service).is_available() { held.loads[service.index()] } else { 0 }
+        };
+        let is_level_reached = |level| {
+            let mut domains = topology.domains(level).iter().zip(self.domain_bands(level));
+            domains.all(|(domain, band)| {
+                band.distance(topology.members(domain).iter().map(load).sum()) == 0
+            })
+        };
+        let mut services = topology.by_location().iter();
+        services.all(|service| self.service_band(*service).distance(load(service)) == 0)
+            && Level::ALL.into_iter().all(is_level_reached)
+    }
+
+    /// The shares if the held services count with their loads, and the others share the rest.
+    pub(crate) fn with_held(
+        self,
+        topology: &Topology,
+        digits: Digits,
+        rules: Rules,
+        held: &Held,
+    ) -> Self {
+        let load = |service: &ServiceIndex| held.loads[service.index()];
+        let (available, unavailable): (Vec<_>, Vec<_>) =
+            held.services.iter().partition(|&&service| topology.at(service).is_available());
+        let absent = self.absent.max(held.unknown + unavailable.iter().map(load).sum::<u64>());
+        let kept = absent + available.iter().map(load).sum::<u64>();
+
+        // What the other services lack room for is no error: the planner says which bases it affects.
+        let others = topology.drained(&available);
+        let held_by_domain = Level::ALL.map(|level| held.by_domain(topology, level));
+        let room = Room::beside(&others, rules, self.bases, held_by_domain);
+        let rest = (self.bases * u64::from(rules.replicas())).saturating_sub(kept);
+        let mut services = fair_shares(&others, digits, rules, &room, rest.min(room.total()));
+
+        let mut with_loads = |kept: &[ServiceIndex]| {
+            for service in kept {
+                services[service.index()] = Ratio::whole(load(service));
+            }
+            services.clone()
+        };
+        let present = with_loads(&available);
+        let mut with_absent = sum_by_domain(topology, &with_loads(&unavailable));
+        // Held replicas can break a cap, but an even cap must not be above it.
+        for (level, shares) in Level::ALL.into_iter().zip(&mut with_absent) {
+            let cap_of = topology.caps(rules, level);
+            for (domain, share) in shares.iter_mut().enumerate() {
+                *share = Ratio::whole(self.bases * u64::from(cap_of(domain))).min(*share);
+            }
+        }
+
+        let held = HeldShares { services: held.services.clone(), domains: with_absent };
+        let domains = sum_by_domain(topology, &present);
+        Self { services: present, domains, held: Some(Box::new(held)), ..self }
+    }
+
+    /// Whether held services have their loads as shares.
+    pub(crate) const fn counts_held(&self) -> bool {
+        self.held.is_some()
+    }
+
+    /// Whether a service has its load as its share.
+    pub(crate) fn is_held(&self, service: ServiceIndex) -> bool {
+        self.held.as_ref().is_some_and(|held| held.services.binary_search(&service).is_ok())
+    }
+
+    /// The share of every domain of a level, with its held replicas that are down. These are in no
+    /// band, but count for the spread of their bases.
+    pub(crate) fn with_absent(&self, level: Level) -> &[Ratio] {
+        self.held.as_ref().map_or(self.domains(level), |held| &held.domains[level.index()])
     }
 
     /// Sets the tolerance, which widens [`Shares::service_bands`] and [`Shares::domain_bands`]. The
@@ -191,6 +299,8 @@ impl Shares {
         let mut band = self.band(self.services[service.index()]);
         if let Some(&max_load) = self.max_loads.get(service.index()) {
             band.ceil = band.ceil.min(max_load);
+            // A held service can be above its maximum load.
+            band.floor = band.floor.min(max_load);
         }
         band
     }
@@ -207,7 +317,7 @@ impl Shares {
     /// The even cap of every domain of a level. It is 1 for a domain without a share, whose
     /// replicas have to leave anyway.
     pub(crate) fn even_caps(&self, level: Level, rules: Rules) -> Vec<u16> {
-        self.domains(level).iter().map(|&share| self.even_cap(share, rules)).collect()
+        self.with_absent(level).iter().map(|&share| self.even_cap(share, rules)).collect()
     }
 
     /// The even cap of a domain with this share; [`NO_CAP`] if it allows all replicas of a base.

@@ -236,6 +236,11 @@ impl Plan {
         self
     }
 
+    /// Whether held and put-locked services have their loads as shares.
+    pub(crate) const fn counts_held(&self) -> bool {
+        self.settings.counts_held
+    }
+
     pub(crate) fn with_shortfall(mut self, shortfall: Shortfall) -> Self {
         self.shortfall = Some(Box::new(shortfall));
         self

@@ -34,7 +34,8 @@ impl fmt::Debug for Shortfall {
 }
 
 impl Shortfall {
-    /// The check of the mapping after the plan: broken rules, and loads outside their bands.
+    /// The check of the mapping after the plan: broken rules, and loads outside their bands. These
+    /// are the bands without the hold, so they show what is left when it ends.
     #[must_use]
     pub const fn report(&self) -> &CheckReport {
         &self.report

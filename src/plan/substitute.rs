@@ -90,14 +90,13 @@ impl Plan {
     ) -> bool {
         let target = self.target(topology);
         let options = CheckOptions::new(goal.rules()).tolerance(goal.tolerance());
-        let Ok(after) = mapping.apply(substitute) else { return false };
-        let report = after.check(&target, &options);
-        if report.is_clean() {
-            return true;
-        }
-        // Without a shortfall, this plan is not known to leave any problem.
-        let Some(shortfall) = self.shortfall() else { return false };
-        leaves_no_more(&report, &shortfall.report, &mapping.check(&target, &options))
+        let hold: Vec<_> = self.held().map(str::to_owned).collect();
+        let check = |mapping: &PrefixMapping| mapping.check_beside(&target, &options, &hold);
+        let (Ok(new), Ok(old)) = (mapping.apply(substitute), mapping.apply(self)) else {
+            return false;
+        };
+        let report = check(&new);
+        report.is_clean() || leaves_no_more(&report, &check(&old), &check(mapping))
     }
 }
 

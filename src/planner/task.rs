@@ -94,7 +94,8 @@ impl<'a> Task<'a> {
             named.held.add_services(topology.put_locked());
         }
         let goal = named.resolve(goal, &mapping, &topology);
-        let shares = goal.shares(&mapping, &topology).map_err(RebalanceError::Unsatisfiable)?;
+        let shares =
+            goal.shares(&mapping, &topology, None).map_err(RebalanceError::Unsatisfiable)?;
 
         let digits = mapping.digits();
         let replicas = goal.rules().replicas();
@@ -236,7 +237,8 @@ impl<'a> Task<'a> {
     /// Makes the plan of these changes. Those of a base are adjacent and in order.
     pub(crate) fn plan(&self, changes: Vec<RawChange<TaskIndex>>, proof: Option<Proof>) -> Plan {
         let origin = Origin::Goal(Box::new(self.goal.clone()));
-        self.plan_from(origin, changes, proof).with_settings(Settings::of(&self.topology))
+        let settings = Settings::of(&self.topology, &self.shares);
+        self.plan_from(origin, changes, proof).with_settings(settings)
     }
 
     /// Like `plan`, for any origin.

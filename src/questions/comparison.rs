@@ -96,7 +96,7 @@ impl PrefixMapping {
         let old = unless_unsatisfiable(old)?;
         Ok(Comparison {
             rules: from.rules,
-            now: self.check(from_topology, &check_options(from)),
+            now: check(self, from_topology, from),
             anew: new.after_bootstrap(self, to_topology),
             from: old,
             to: new,
@@ -115,9 +115,10 @@ fn unless_unsatisfiable(
     }
 }
 
-/// The options of a check with the rules and the tolerance of a rebalance.
-fn check_options(options: &RebalanceOptions) -> CheckOptions {
-    CheckOptions::new(options.rules).tolerance(options.tolerance)
+/// The check with the bands of a rebalance.
+fn check(mapping: &PrefixMapping, topology: &Topology, options: &RebalanceOptions) -> CheckReport {
+    let check = CheckOptions::new(options.rules).tolerance(options.tolerance);
+    mapping.check_beside(topology, &check, &options.hold)
 }
 
 impl Setup {
@@ -133,7 +134,7 @@ impl Setup {
         let to = Outlook::reviewed(new);
         Ok(Comparison {
             rules: self.options.rules,
-            now: self.mapping.check(&self.topology, &check_options(&self.options)),
+            now: check(&self.mapping, &self.topology, &self.options),
             anew: to.after_bootstrap(&self.mapping, &new.topology),
             from,
             to,
@@ -219,7 +220,7 @@ impl Outlook {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Self {
-        let report = after.check(&plan.target(topology), &check_options(options));
+        let report = check(after, &plan.target(topology), options);
         Self { rules: options.rules, plan, report, warnings: Vec::new() }
     }
 

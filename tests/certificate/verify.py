@@ -7,7 +7,7 @@ LEVELS, VOID = ("root", "site", "rack", "host", "volume", "service"), (None, "",
 ALWAYS = {"format", "command", "digits", "digest", "digest_after", "moves", "removals", "waves",
           "lower_bound", "minimal", "certificate", "steps"}
 GOAL = {"replicas", "min_dist", "level", "degradation", "at_most", "tolerance", "drained", "held"}
-RULES = "weight", "spread", "max_load", "at_most_in"
+RULES = "weight", "spread", "max_load", "at_most_in", "counts_held"
 MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", *RULES},
          "decommission": {"leaving", "bases", "strategy", *RULES}, "diff": set(),
          "undo": set(), "part": set()}
@@ -60,34 +60,50 @@ def weigh(weights, plan):  # The plan's weights, which the services have if thei
     alike = "weight" not in plan and len({*weights.values()}) == 1
     require(alike or {*weights.values()} == {1} or own == weights, "the services weigh otherwise")
     return own
-def rise(leaves, top, limits):  # All leaves rise by weight, each until something above it is full.
-    amounts, left = {}, dict(limits)
-    above = {leaf: [leaf[:k] for k in range(top, len(leaf) + 1)] for leaf in leaves}
-    while above:
-        rising = Counter()
-        for leaf, chain in above.items():
-            for x in chain: rising[x] += leaves[leaf]
-        level = min(left[x] / count for x, count in rising.items())
-        full = {x for x, count in rising.items() if left[x] == count * level}
+def rise(leaves, top, limits, start):  # All leaves rise by weight, each until something above it is full.
+    amounts, left, weight = {}, dict(limits), Counter()  # A leaf with a start joins in at this level.
+    above, ahead = {}, {leaf: Fraction(start[leaf], leaves[leaf]) for leaf in leaves}
+    def count(leaf, rate, amount):
+        for k in range(top, len(leaf) + 1): weight[leaf[:k]] += rate; left[leaf[:k]] -= amount
+    for leaf in leaves: count(leaf, 0, start[leaf])
+    while above or ahead:
+        level = min([left[x] / rate for x, rate in weight.items() if rate] + [*ahead.values()])
+        for leaf in [leaf for leaf in ahead if ahead[leaf] == level]:
+            above[leaf] = [leaf[:k] for k in range(top, len(leaf) + 1)]
+            count(leaf, leaves[leaf], -start[leaf]); del ahead[leaf]
+        full = {x for x, rate in weight.items() if rate and left[x] == rate * level}
         for leaf in [leaf for leaf in above if not full.isdisjoint(above[leaf])]:
             amounts[leaf] = level * leaves[leaf]
-            for x in above.pop(leaf): left[x] -= amounts[leaf]
+            count(leaf, -leaves[leaf], amounts[leaf]); del above[leaf]
     return amounts
-def fair_shares(paths, cap, most, unit, bases, absent):  # The units rise alike, then the services by weight.
-    room, one, shares = Counter(), Counter(), Counter()
+def below(amounts):  # The sums of the amounts of services, for each service, each domain and the root.
+    sums = Counter()
+    for path, amount in amounts.items(): sums.update({path[:k]: amount for k in range(6)})
+    return sums
+def rooms(paths, cap, most, bases, kept):  # What each can hold: a held service has just what it keeps.
+    room, start = Counter(), below(kept)
     for x in sorted({path[:k] for path in paths for k in range(6)}, key=len, reverse=True):
-        room[x] = min(bases, most.get(x[4], bases)) if x[4:] else min(bases * cap(x), room[x])
-        one[x] = 1 if x[4:] else min(cap(x), one[x])  # The room of a single base.
-        if x: room[x[:-1]] += room[x]; one[x[:-1]] += one[x]
+        room[x] = (kept.get(x, min(bases, most.get(x[4], bases))) if x[4:] else
+                   max(min(bases * cap(x), room[x]), start[x]))
+        if x: room[x[:-1]] += room[x]
+    return room
+def fair_shares(paths, cap, most, unit, bases, absent, held):  # The units rise alike, then the services by weight.
+    room, one, total = rooms(paths, cap, most, bases, {}), rooms(paths, cap, {}, 1, {}), bases * cap(())
+    outside = absent if room[()] < total else 0
     if absent and one[()] + math.ceil(Fraction(absent, bases)) >= cap(()):
-        absent = max(absent, bases * cap(()) - room[()])
-    require(room[()] >= max(bases * cap(()) - absent, 1), f"the rules leave room for {room[()]} replicas")
-    if room[()] < bases * cap(()): room[()] = max(bases * cap(()) - absent, 0)
-    limits = {x: Fraction(amount) for x, amount in room.items()}
-    limits.update(rise({path[:unit]: 1 for path in paths}, 0, limits))
-    for path, amount in rise(paths, unit, limits).items():
-        shares.update({path[:k]: amount for k in range(1, 6)})
-    return shares
+        absent = max(absent, total - room[()])
+    require(room[()] >= max(total - absent, 1), f"the rules leave room for {room[()]} replicas")
+    kept = {path: load for path, load in held.items() if len(path) == 5}  # Unknown names have no path.
+    if held:
+        present = sum(load for path, load in kept.items() if path in paths)
+        rest = max(total - present - max(outside, sum(held.values()) - present), 0)
+        paths = {**dict.fromkeys(kept, 1), **paths}
+        room = rooms(paths, cap, most, bases, kept)
+        room[()] = min(room[()], rest + sum(kept.values()))
+    elif room[()] < total: room[()] = max(total - absent, 0)
+    limits, start = {x: Fraction(amount) for x, amount in room.items()}, below(kept)
+    limits.update(rise({path[:unit]: 1 for path in paths}, 0, limits, start))
+    return rise(paths, unit, limits, start)
 def lay(plan, before):  # The mapping after, what each base has after its changes, who came.
     now, changes, states = list(map(list, before)), [], {}
     index = {f"{base * 65536 // len(now):04X}": base for base in range(len(now))}
@@ -133,16 +149,22 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         cap = named.get(".".join(filter(None, x)) or "-", replicas) if 0 < len(x) < 5 else replicas
         return cap if cap < replicas else 2**16
     absent = sum(n in held if whole else n not in gone for row in before for n in {*row} - available - drained)
-    shares = fair_shares({paths[n]: weights[n] for n in available}, lambda x: min(caps[len(x)], own_cap(x)),
-                         most_load, 0 if by_weight else unit, size, absent)
+    require(type(plan.get("counts_held", True)) is bool, "counts_held", ValueError)
+    had = Counter(n for row in before for n in {*row})
+    keeps = {paths.get(n, (n,)): had[n] for n in held | locked if plan.get("counts_held")}
+    def full_cap(x): return min(caps[len(x)], own_cap(x))
+    amounts = fair_shares({paths[n]: weights[n] for n in available}, full_cap, most_load,
+                          0 if by_weight else unit, size, absent, keeps)
+    spreads, shares = below(amounts), below({x: q for x, q in amounts.items() if x[4] in available})
+    del shares[()]
     if named: rules += [(depth, -1, 2) for depth in (1, 2, 3, 4)]  # Own caps are written -1.
     if plan.get("spread"):  # The even caps, written 0, replace at_most above the volumes.
         rules = [r for r in rules if r[2] < 2 or r[0] == 4] + [(depth, 0, 2) for depth in (1, 2, 3)]
     def limit(x, cap):
-        even = max(1, math.ceil(Fraction(shares[x]) / size))
+        even = max(1, min(math.ceil(Fraction(spreads[x]) / size), full_cap(x)))
         return own_cap(x) if cap < 0 else cap or (even if even < replicas else 2**16)
     def top(x): return most_load.get(x[4], 2**62) if x[4:] else 2**62
-    bands = {x: (math.floor(q * (1 - t)), min(math.ceil(q * (1 + t)), top(x))) for x, q in shares.items()}
+    bands = {x: (min(math.floor(q * (1 - t)), top(x)), min(math.ceil(q * (1 + t)), top(x))) for x, q in shares.items()}
     chains = {n: [path[:k] for k in range(1, 6)] for n, path in paths.items()}
     def at(names): return Counter(x for n in names for x in chains.get(n, ()))
     for base, (*between, end) in states.items():

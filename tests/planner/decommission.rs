@@ -68,14 +68,14 @@ impl<'a> Request<'a> {
 
         // Services that lose only some bases keep their shares.
         let drained = if self.bases.is_none() { self.services.clone() } else { Vec::new() };
-        let absent = bands::absent(&before, topology, |name| !self.services.contains(&name));
-        let caps = Caps::beside(topology, before.digits(), rules, drained.clone(), absent);
+        let kept = bands::Kept::absent(&before, topology, |name| !self.services.contains(&name));
+        let caps = Caps::beside(topology, before.digits(), rules, drained.clone(), &kept);
         for base in before.digits().bases() {
             self.judge_base(base, &before, &after, &caps);
         }
 
         let remaining = domains::drained(topology, drained);
-        let distance = judge::distance_beside(&after, &remaining, rules, tolerance, absent);
+        let distance = judge::distance_beside(&after, &remaining, rules, tolerance, &kept);
         DecommissionCost { moves: plan.moves() as u64, service_distance: distance.services }
     }
 

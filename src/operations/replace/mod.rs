@@ -126,7 +126,7 @@ impl PrefixMapping {
         let task = Task::new(self, topology, goal)?;
         let pairs = Pairs::resolve(&task, topology, &names)?;
         let planner = ReplacePlanner { pairs, topology, options: &rebalance };
-        Ok(planner.plan_with_rebalance(&task)?)
+        Ok(planner.plan_with_rebalance(self, &task)?)
     }
 
     /// Plans a replacement in which only the replicas of the old services move. `options` drain
@@ -176,7 +176,11 @@ struct ReplacePlanner<'a> {
 
 impl ReplacePlanner<'_> {
     /// Plans the exchange and a rebalance. `task` is that of the rebalance alone.
-    fn plan_with_rebalance(&self, task: &Task<'_>) -> Result<Plan, RebalanceError> {
+    fn plan_with_rebalance(
+        &self,
+        mapping: &PrefixMapping,
+        task: &Task<'_>,
+    ) -> Result<Plan, RebalanceError> {
         let exchanged = self.exchange(task, &task.mapping).mapping;
         let rest = exchanged.rebalance(self.topology, self.options)?;
         let after = exchanged.apply(&rest).expect("the plan is for this mapping");
@@ -195,8 +199,14 @@ impl ReplacePlanner<'_> {
         if count_moves(&changes) > count_moves(&rebalance_alone.changes) {
             return Ok(task.plan_from(Origin::Diff, changes, None));
         }
-        let proof = task.prove(&rebalance_alone);
-        Ok(task.plan(changes, Some(proof)))
+        let proof = Some(task.prove(&rebalance_alone));
+        if rest.counts_held() == task.shares.counts_held() {
+            return Ok(task.plan(changes, proof));
+        }
+        // The rest has aimed at other shares, so its loads may miss the bands of the proof.
+        let plan = task.plan(changes.clone(), proof);
+        let is_proven = plan.verify(mapping, self.topology).is_ok();
+        Ok(if is_proven { plan } else { task.plan_from(Origin::Diff, changes, None) })
     }
 
     /// Plans the exchange, and a decommission of the replicas that it leaves on the old services.

@@ -59,6 +59,8 @@ keys! {
     at_most_in: ByName<NonZeroU16>,
     drained: Set<Name>,
     held: Set<Name>,
+    /// Written only if it is true, since earlier releases reject the key.
+    counts_held: bool,
     held_bases: Set<BaseName>,
     leaving: Set<Name>,
     bases: Set<BaseName>,
@@ -152,6 +154,7 @@ impl Keys {
             weight: ByName::unless_empty(weights),
             max_load: ByName::unless_empty(plan.max_loads()),
             at_most_in: ByName::unless_empty(plan.at_most()),
+            counts_held: plan.settings.counts_held.then_some(true),
             renamed: alias_map_unless_empty(plan),
             copies: if plan.has_copies { None } else { Some(false) },
             starting_empty: base_set_unless_empty(plan.starting_empty()),
@@ -262,6 +265,7 @@ impl Keys {
             weights: weights.map(|(address, Weight(weight))| (address, weight)).collect(),
             max_loads: ByName::take(&mut self.max_load).collect(),
             caps: ByName::take(&mut self.at_most_in).collect(),
+            counts_held: self.counts_held.take().unwrap_or_default(),
         }
     }
 

@@ -65,7 +65,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
-use crate::placement::{Shares, Unsatisfiable};
+use crate::placement::{Held, Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
 use crate::util::{Brief, Shown, Written, debug_struct};
 
@@ -220,7 +220,8 @@ impl Certificate {
     ///
     /// The cost of a rebalance without held services or bases is its number of moves. If loads may
     /// have to be outside their bands, each replica outside the band of a service adds 2^40, and
-    /// each one outside that of a domain 2^20.
+    /// each one outside that of a domain 2^20. The bands are those of a new plan:
+    /// [`Plan::verify`](crate::Plan::verify) uses those that a stored plan was made for.
     ///
     /// The bound is computed from the arguments alone, in
     /// `O(bases * replicas^2 + services * log(services))`.
@@ -237,7 +238,8 @@ impl Certificate {
     ) -> Result<i128, CertificateError> {
         let (mapping, places) = mapping.located(topology);
         let topology = goal.drained(&mapping, topology)?;
-        let shares = goal.shares(&mapping, &topology).map_err(CertificateError::Unsatisfiable)?;
+        let shares =
+            goal.shares(&mapping, &topology, None).map_err(CertificateError::Unsatisfiable)?;
         let numbers = self.numbers(&topology)?;
         let terms = Terms::new((&mapping, places), &topology, &shares, goal)?;
         Ok(terms.bound(&numbers, None))
@@ -290,7 +292,8 @@ impl Certificate {
 
 impl Goal {
     /// The fair shares of a plan to the goal. The mapping must name known services by address, and
-    /// drained services must be unavailable in the topology.
+    /// drained services must be unavailable in the topology. `counts_held` is the choice that a plan
+    /// has made, or `None` for a new plan.
     ///
     /// If the available services have no room for all replicas, they share only those that don't
     /// stay on other services. So a site that is away doesn't block a repair in the other sites.
@@ -298,6 +301,7 @@ impl Goal {
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
+        counts_held: Option<bool>,
     ) -> Result<Shares, Unsatisfiable> {
         let digits = mapping.digits();
         let rules = self.rules();
@@ -308,7 +312,20 @@ impl Goal {
                 _ => return Err(proof),
             },
         };
-        Ok(shares.tolerance(self.tolerance()))
+        let shares = shares.tolerance(self.tolerance());
+
+        let held = match self {
+            Self::Rebalance(options) => Held::new(mapping, topology, &options.hold, &[]),
+            Self::Decommission { services, options } => {
+                Held::new(mapping, topology, &options.hold, services)
+            }
+        };
+        Ok(match held {
+            Some(held) if counts_held.unwrap_or_else(|| !shares.are_reached(topology, &held)) => {
+                shares.with_held(topology, digits, rules, &held)
+            }
+            _ => shares,
+        })
     }
 
     /// The topology after the services of the goal are drained.

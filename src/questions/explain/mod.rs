@@ -162,7 +162,7 @@ impl<'a> Context<'a> {
 
         let check_options =
             CheckOptions::new(options.rules).tolerance(options.tolerance).examples(0);
-        let report = mapping.check(&drained, &check_options);
+        let report = mapping.check_beside(&drained, &check_options, &options.hold);
         let mut loads = vec![0; drained.services().len()];
         for load in report.loads() {
             if let Some(service) = load.service() {
@@ -204,9 +204,14 @@ impl<'a> Context<'a> {
         self.shares.services()[service.index()]
     }
 
-    /// The share of the domain that contains a service, at a level.
+    /// Whether a service gets a part of the replicas that are divided. A held one keeps its load.
+    fn takes_part(&self, service: ServiceIndex) -> bool {
+        self.topology.at(service).is_available() && !self.shares.is_held(service)
+    }
+
+    /// The share of the domain that contains a service, at a level, with its held replicas.
     fn domain_share(&self, level: Level, service: ServiceIndex) -> Ratio {
-        self.shares.domains(level)[self.topology.domain_at(level, service)]
+        self.shares.with_absent(level)[self.topology.domain_at(level, service)]
     }
 
     /// The load of the domain that contains a service, at a level.

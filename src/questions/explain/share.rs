@@ -4,7 +4,7 @@
 //! the services of each domain. In both steps, the *water level* is the highest load per weight. A
 //! domain or service that no rule limits gets its weight times this level. One that gets less is in
 //! a full domain, and has the highest load per weight there. The coarsest such domain is reported
-//! as the limit.
+//! as the limit. Held services, and domains that have only held replicas, are left out.
 
 use std::fmt;
 use std::num::NonZeroU16;
@@ -55,7 +55,7 @@ impl Portion {
     /// The steps for a service: the share of its domain of the rules' level, and the part of the
     /// service in it.
     pub(super) fn for_service(context: &Context<'_>, service: ServiceIndex) -> Vec<Self> {
-        if context.share(service) == Ratio::ZERO {
+        if !gets_part(context, service) {
             return Vec::new();
         }
         let among_services = Self::among_services(context, service);
@@ -101,7 +101,13 @@ impl Portion {
     /// a service.
     fn among_domains(context: &Context<'_>, service: ServiceIndex) -> Self {
         let level = context.rules.get_level();
-        let shares = context.shares.domains(level);
+        let topology = &context.topology;
+        let has_part = |domain: &Domain| {
+            topology.members(domain).iter().any(|&member| gets_part(context, member))
+        };
+        let domains = topology.domains(level).iter().zip(context.shares.with_absent(level));
+        let shares: Vec<_> =
+            domains.filter(|(domain, _)| has_part(domain)).map(|(_, &share)| share).collect();
         let water = shares.iter().copied().max().unwrap_or(Ratio::ZERO);
 
         let share_of = |member| context.domain_share(level, member);
@@ -110,15 +116,15 @@ impl Portion {
         let levels = Level::ALL.into_iter().filter(|&other| other <= level);
         let limit_of = |member| limiting_domain(context, member, levels.clone(), share_of);
         let full = if is_limited { limit_of(service) } else { None };
-        let services = context.topology.by_location().iter().copied();
+        let services = topology.by_location().iter().copied();
         let lowest = services
-            .filter(|&member| share_of(member) > Ratio::ZERO)
+            .filter(|&member| gets_part(context, member))
             .min_by_key(|&member| share_of(member));
 
         Self {
-            replicas: Ratio::whole(all_replicas(context)),
+            replicas: sum(shares.iter().copied()),
             level: Some(level),
-            among: shares.iter().filter(|&&share| share > Ratio::ZERO).count(),
+            among: shares.len(),
             weight: None,
             unscaled_weight: None,
             weights: None,
@@ -231,8 +237,12 @@ impl Portion {
     }
 }
 
-fn all_replicas(context: &Context<'_>) -> u64 {
-    context.mapping.num_bases() as u64 * u64::from(context.rules.replicas())
+fn gets_part(context: &Context<'_>, service: ServiceIndex) -> bool {
+    context.takes_part(service) && context.share(service) > Ratio::ZERO
+}
+
+fn sum(shares: impl Iterator<Item = Ratio>) -> Ratio {
+    shares.fold(Ratio::ZERO, Ratio::plus).reduced()
 }
 
 /// Replicas, and the available services among which they are divided.
@@ -245,17 +255,14 @@ impl Pool {
     /// The pool of a service: its domain of the rules' level, or the whole cluster.
     fn around(context: &Context<'_>, service: ServiceIndex) -> Self {
         let topology = &context.topology;
-        let mut pool = if context.rules.is_cluster_level() {
-            let replicas = Ratio::whole(all_replicas(context));
-            Self { replicas, services: topology.by_location().to_vec() }
+        let level = context.rules.get_level();
+        let mut services = if context.rules.is_cluster_level() {
+            topology.by_location().to_vec()
         } else {
-            let level = context.rules.get_level();
-            let domain = &topology.domains(level)[topology.domain_at(level, service)];
-            let replicas = context.domain_share(level, service);
-            Self { replicas, services: topology.members(domain).to_vec() }
+            topology.members(&topology.domains(level)[topology.domain_at(level, service)]).to_vec()
         };
-        pool.services.retain(|&member| topology.at(member).is_available());
-        pool
+        services.retain(|&member| context.takes_part(member));
+        Self { replicas: sum(services.iter().map(|&member| context.share(member))), services }
     }
 }
 
@@ -267,7 +274,7 @@ fn one_service_per_share(
     share_of: impl Fn(ServiceIndex) -> Ratio,
 ) -> Vec<ServiceIndex> {
     let mut services = context.topology.members(domain).to_vec();
-    services.retain(|&service| context.share(service) > Ratio::ZERO);
+    services.retain(|&service| gets_part(context, service));
     services.sort_by_key(|&service| share_of(service));
     services.dedup_by_key(|service| share_of(*service));
     services
@@ -302,7 +309,8 @@ fn limiting_domain(
 
         let Ok(cap) = u16::try_from(room) else { continue };
         let domain = &topology.domains(level)[index];
-        let highest_share = topology.members(domain).iter().map(|&member| share_of(member)).max();
+        let members = topology.members(domain).iter().filter(|&&member| context.takes_part(member));
+        let highest_share = members.map(|&member| share_of(member)).max();
         if highest_share == Some(share_of(service)) {
             return Some(FullDomain { level, name: domain.name().to_owned(), cap });
         }

@@ -81,7 +81,8 @@ impl Promise<'_> {
             return true;
         }
         // Bases that break only the stricter rules don't count.
-        let check = new.after.check(&old.target, &CheckOptions::new(old.options.rules));
+        let options = CheckOptions::new(old.options.rules);
+        let check = new.after.check_beside(&old.target, &options, &old.options.hold);
         check.breaches() <= old.safety.check_after.breaches()
     }
 

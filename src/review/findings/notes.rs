@@ -28,7 +28,10 @@ impl Case<'_> {
     /// The note that the result has problems, with a rebalance that may repair them.
     pub(super) fn unfinished(&self, review: &Review) -> Option<Drawback> {
         if review.is_clean() {
-            return None;
+            // The loads are even beside the held services, but these don't have their own shares.
+            let moves = plural(least_moves(review.plan.shortfall()?.report()), "move");
+            let text = format!("the hold leaves at least {moves} for later");
+            return Some(Drawback::note(Concern::Unfinished, text));
         }
         let problem = worst_problem(&review.safety.check_after);
         if self.wish.is_check() {
@@ -199,6 +202,17 @@ fn higher_limits(max_moves: Option<usize>, max_per_base: Option<usize>) -> Vec<P
         }
     }
     proposals
+}
+
+/// A lower bound on the moves that a mapping with problems needs.
+fn least_moves(check: &CheckReport) -> u64 {
+    let (mut above, mut below) = (0, 0);
+    for load in check.loads() {
+        let Some(band) = load.band() else { continue };
+        above += load.load().saturating_sub(band.ceil);
+        below += band.floor.saturating_sub(load.load());
+    }
+    above.max(below).max(1)
 }
 
 /// The worst problem of a mapping that is not clean.

@@ -66,7 +66,8 @@ pub struct Safety {
     pub spread_before: Spread,
     /// The spread after the plan.
     pub spread_after: Spread,
-    /// The check before the plan, with three examples of each kind of breach. Serde leaves it out.
+    /// The check before the plan, with three examples of each kind of breach. Held services count
+    /// with their loads, like put-locked ones. Serde leaves it out.
     #[serde(skip)]
     pub check_before: CheckReport,
     /// The same after the plan, when drained services are unavailable.
@@ -79,9 +80,9 @@ impl Plan {
     /// rules. [`PrefixMapping::keep_tolerance`] and [`Rules::spread`](crate::Rules::spread) prevent
     /// it.
     ///
-    /// `mapping` and `topology` are those before the plan. Of the options, the rules, the tolerance
-    /// and the drained services count. Services that are down count as up, since people rebalance
-    /// when something is down. Takes a few passes over the table.
+    /// `mapping` and `topology` are those before the plan. Of the options, the rules, the tolerance,
+    /// and the drained and held services count. Services that are down count as up, since people
+    /// rebalance when something is down. Takes a few passes over the table.
     ///
     /// # Errors
     ///
@@ -105,26 +106,27 @@ impl Plan {
 impl Safety {
     pub(crate) fn new(before: State<'_>, after: State<'_>, options: &RebalanceOptions) -> Self {
         let rules = options.rules;
+        let hold = &options.hold;
         let check = CheckOptions::new(rules).tolerance(options.tolerance).examples(EXAMPLES);
-        let check_before = before.mapping.check(before.topology, &check);
-        let spread_before = before.mapping.spread(before.topology, rules);
+        let check_before = before.mapping.check_beside(before.topology, &check, hold);
+        let spread_before = before.mapping.spread_beside(before.topology, rules, hold);
 
         // An unchanged state needs no further passes over the table.
         let is_same = before.mapping == after.mapping && before.topology == after.topology;
         let check_after = if is_same {
             check_before.clone()
         } else {
-            after.mapping.check(after.topology, &check)
+            after.mapping.check_beside(after.topology, &check, hold)
         };
         let spread_after = if is_same {
             spread_before.clone()
         } else {
-            after.mapping.spread(after.topology, rules)
+            after.mapping.spread_beside(after.topology, rules, hold)
         };
         let crowded = if is_same || spread_after.crowded().is_empty() {
             0
         } else {
-            after.mapping.bases_more_crowded_than(before.mapping, after.topology, rules).len()
+            after.mapping.more_crowded_beside(before.mapping, after.topology, rules, hold).len()
         };
 
         let Decline { losses, confined, grown } = Decline::new(before.exposure, after);

@@ -237,14 +237,15 @@ fn new_addresses_take_over_without_a_copy() {
     assert!(report.contains("service 10.0.0.2:1 is still up"), "{report}");
 }
 
-/// A put-locked service keeps its load, so the growth can't be balanced.
+/// A held service keeps more than its share, which a put-locked one doesn't have.
 #[test]
 fn growth_beside_a_held_service_is_partly_done() {
     let (folder, path) = folder_with("m.json", &short_json(&circle(1, "a b", 1)));
     let cluster = topology("a:1=h1.v!locked b:1=h2.v");
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();
     let grow = "grow h{3..6}.v --services s.json --mapping m.json --digits 1 --replicas 1";
-    let report = answer(meta0(grow).current_dir(&folder), 0);
+    assert!(!answer(meta0(grow).current_dir(&folder), 0).contains("PARTLY"));
+    let report = answer(meta0(&format!("{grow} --hold b:1")).current_dir(&folder), 0);
     assert!(report.contains("  PARTLY\n"), "{report}");
     assert!(report.contains("\nnote: + h{3..6}.v: left: "), "{report}");
 }

@@ -29,6 +29,7 @@ use rand::{RngExt, SeedableRng};
 use self::draw::{Draw, Fit};
 pub(crate) use self::picks::Picks;
 pub(crate) use self::strategy::{first_seed, for_all, instances, satisfiable};
+use crate::bands::{Bands, Kept};
 use crate::judge::{self, Caps};
 use crate::{bands, notation};
 
@@ -129,6 +130,24 @@ impl Instance {
 
     pub(crate) fn caps(&self) -> Caps<'_> {
         Caps::new(&self.topology, self.mapping.digits(), self.rules)
+    }
+
+    /// What a rebalance keeps if it holds these services and the put-locked ones.
+    pub(crate) fn kept(&self, held: &[&str]) -> Kept {
+        let locked = self.topology.services().iter().filter(|service| service.is_put_locked());
+        let held = locked.map(meta0::Service::address).chain(held.iter().copied());
+        Kept::held(&self.mapping, &self.topology, (self.rules, self.tolerance), held)
+    }
+
+    pub(crate) fn caps_beside(&self, kept: &Kept) -> Caps<'_> {
+        Caps::beside(&self.topology, self.mapping.digits(), self.rules, [], kept)
+    }
+
+    #[track_caller]
+    pub(crate) fn bands_beside(&self, kept: &Kept) -> Bands {
+        let Self { topology, mapping, rules, tolerance, .. } = self;
+        Bands::beside(topology, mapping.digits(), *rules, *tolerance, kept)
+            .expect("satisfiable rules")
     }
 
     /// Plans a rebalance that drains nothing. `None` if its holds leave no room under the maximum

@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::STRATEGIES;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::notation::{base, filled, mapping, rules, topology, with_services};
+use crate::notation::{filled, mapping, rules, topology, with_services};
 use crate::oracle::{self, Restrictions};
 use crate::{bands, figures, judge};
 
@@ -111,24 +111,6 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
     });
     figures::quality("a lower maximum works too", excused);
     figures::coverage("refused", refused);
-}
-
-/// With a maximum of 5, the share of `s0` is 33 of 48 replicas, so its even cap is 3. With 6 or 7,
-/// the cap is 2, and the held `d` leaves too little room. The search for the maximum is binary.
-#[test]
-fn with_spread_a_lower_maximum_than_the_named_one_can_work() {
-    let topology =
-        topology("a=s0.r.h1.v b=s0.r.h2.v c=s0.r.h3.v<4 d=s1.r.h.v1<4 e=s1.r.h.v2<4 f=s2.r.h.v<4");
-    let before = mapping(1, "");
-    let options = RebalanceOptions::new(rules(3, 2).level(Level::Site).spread(true))
-        .hold(["d"])
-        .hold_bases([base(before.digits(), "F")]);
-    let refused = before.rebalance(&topology, &options);
-    let Err(RebalanceError::Unsatisfiable(error)) = refused else { panic!("{refused:?}") };
-    assert_eq!(error.max_load, Some(8));
-
-    let works = |&floor: &u64| before.rebalance(&raised(&topology, floor), &options).is_ok();
-    assert_eq!((4..=9).filter(works).collect_vec(), [5, 8, 9]);
 }
 
 #[test]

@@ -92,15 +92,14 @@ fn a_check_accepts_replicas_on_locked_services() {
     assert!(filled(1, &["a", "b", "c"], "").check(&topology, &options).is_clean());
 }
 
-/// The share of each service is 12 of the 48 replicas. `c` keeps its 16 replicas, and `d` gets
-/// those that `a` and `b` have above their shares.
+/// `c` keeps 16 of the 48 replicas, and the others share the rest.
 #[test]
 fn loads_are_balanced_around_locked_services() {
     let topology = topology("a=h1.v b=h2.v c=h3.v!locked d=h4.v");
     let before = filled(1, &["a", "b", "c"], "");
     let plan = before.rebalance(&topology, &RebalanceOptions::new(rules(3, 2))).unwrap();
     let after = before.apply(&plan).unwrap();
-    assert!(after.count_bases_by_service().eq([("a", 12), ("b", 12), ("c", 16), ("d", 8)]));
+    assert!(after.count_bases_by_service().eq([("a", 11), ("b", 11), ("c", 16), ("d", 10)]));
 }
 
 #[test]

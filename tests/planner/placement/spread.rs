@@ -48,7 +48,11 @@ impl Case {
     }
 
     fn even_caps(&self) -> EvenCaps<'_> {
-        EvenCaps::new(&self.topology, self.mapping.digits(), self.rules)
+        EvenCaps::beside(&self.topology, self.mapping.digits(), self.rules, &self.kept())
+    }
+
+    fn kept(&self) -> bands::Kept {
+        bands::Kept::held(&self.mapping, &self.topology, (self.rules, self.tolerance), &self.held)
     }
 
     /// The best result in which no base is crowded. `None` if some base has no room then.
@@ -82,7 +86,7 @@ impl Case {
     fn is_as_good(&self, best: &Least, planned: &Planned) -> bool {
         let Planned { plan, after } = planned;
         let distance =
-            judge::distance_from_bands(after, &self.topology, self.rules, self.tolerance);
+            judge::distance_beside(after, &self.topology, self.rules, self.tolerance, &self.kept());
         best.distance == distance && best.moves == plan.moves() as u64
     }
 }
@@ -106,8 +110,10 @@ proptest! {
         let Case { topology, mapping, rules, .. } = &case;
         let planned = case.plan(*rules);
         let more_crowded = case.even_caps().more_crowded(mapping, &planned.after);
-        let reported = planned.after.bases_more_crowded_than(mapping, topology, *rules);
-        prop_assert_eq!(&reported, &more_crowded);
+        if case.held.is_empty() {
+            let reported = planned.after.bases_more_crowded_than(mapping, topology, *rules);
+            prop_assert_eq!(&reported, &more_crowded);
+        }
 
         let best = case.best_without_more_crowding();
         if best.is_some_and(|best| case.is_as_good(&best, &planned)) {

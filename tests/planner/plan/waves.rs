@@ -7,6 +7,7 @@ use meta0::{Base, Change, Plan, PrefixMapping, RebalanceOptions, Rules, Topology
 
 use super::senders::copies;
 use super::{is_up, plans};
+use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
@@ -24,7 +25,8 @@ type Rows<'a> = BTreeMap<Base, Vec<&'a str>>;
 #[track_caller]
 pub(crate) fn assert_waves_are_safe(instance: &Instance, plan: &Plan) {
     let Instance { topology, mapping, rules, .. } = instance;
-    let caps = Caps::draining(topology, mapping.digits(), *rules, plan.drained());
+    let kept = Kept::of(plan, mapping, topology);
+    let caps = Caps::beside(topology, mapping.digits(), *rules, plan.drained(), &kept);
     let standing = |row: &[&str]| Standing::of(row.iter().copied(), &caps);
     let before = mapping.resolve(topology);
     let mut rows = rows_of(&before);

@@ -8,7 +8,7 @@ use meta0::{
     Tolerance, Topology,
 };
 
-use crate::bands::Bands;
+use crate::bands::Kept;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{filled, mapping, topology};
 use crate::{domains, figures, judge};
@@ -107,7 +107,7 @@ fn in_any_mapping_a_cost_is_one_move_exactly_if_a_single_move_is_allowed() {
         if !row.iter().all_unique() {
             return;
         }
-        let trial = Trial { instance: &instance, base, row, held };
+        let trial = Trial { instance: &instance, base, row, kept: instance.kept(&held), held };
         assert_lists_every_service(&explained, &trial);
         for alternative in explained.alternatives() {
             assert_has_cost_of_trial(alternative, &trial);
@@ -158,6 +158,7 @@ struct Trial<'a> {
     row: Vec<&'a str>,
     /// The services that the options hold.
     held: Vec<&'a str>,
+    kept: Kept,
 }
 
 impl Trial<'_> {
@@ -220,7 +221,7 @@ impl Trial<'_> {
     /// Whether no domain of a service has more replicas of the base than any rule allows.
     fn keeps_caps_around(&self, name: &str, mapping: &PrefixMapping) -> bool {
         let topology = &self.instance.topology;
-        let caps = self.instance.caps();
+        let caps = self.instance.caps_beside(&self.kept);
         let service = domains::find(topology, name).unwrap();
         let index = topology.find(name).unwrap();
         let peers = mapping.services_of(self.base).filter_map(|peer| topology.find(peer));
@@ -241,9 +242,8 @@ impl Trial<'_> {
 
     /// The distance of each available service and each domain from its band.
     fn distances_from_bands(&self, mapping: &PrefixMapping) -> Vec<u64> {
-        let Instance { topology, rules, tolerance, .. } = self.instance;
-        let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance).unwrap();
-        bands.distances(&judge::loads(mapping, topology))
+        let bands = self.instance.bands_beside(&self.kept);
+        bands.distances(&judge::loads(mapping, &self.instance.topology))
     }
 }
 
@@ -334,7 +334,7 @@ fn a_base_with_too_many_replicas_gets_no_others() {
 #[test]
 fn a_base_keeps_its_quorum_beside_held_services_that_are_down() {
     let topology = topology("a=h1.v b=h2.v c=h3.v d=h4.v!down e=h5.v!down f=h6.v");
-    let mapping = filled(1, &["a", "b", "c", "d", "e"], "");
+    let mapping = filled(1, &["a"], "0: a b c d e");
     let options = RebalanceOptions::new(Rules::new(1).unwrap()).hold(["d", "e"]);
     let explained = explain_first_base(&mapping, &topology, &options);
     // The base needs three replicas up, so a replica can go to `f`, and none has to be removed.

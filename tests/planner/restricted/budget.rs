@@ -50,10 +50,9 @@ pub(super) fn least_repairs_left(budget: &Budget) -> Repairs {
 }
 
 /// Whether these loads are no further from their bands than the loads of the instance.
-fn is_harmless(instance: &Instance, loads: &[u64]) -> bool {
-    let Instance { topology, mapping, rules, tolerance, .. } = instance;
-    let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance).unwrap();
-    !is_any_further(&bands.distances(loads), &distances(mapping, topology, &bands))
+fn is_harmless(instance: &Instance, bands: &Bands, loads: &[u64]) -> bool {
+    let before = distances(&instance.mapping, &instance.topology, bands);
+    !is_any_further(&bands.distances(loads), &before)
 }
 
 fn limited_plan(instance: &Instance, max_moves: usize) -> Plan {
@@ -123,7 +122,9 @@ fn bounds_agree_with_an_exhaustive_search_and_nearly_all_plans_are_optimal() {
     let mut quorums = Tally::default();
     for_all(600, satisfiable(Size::TINY), |instance, _| {
         let Some(curve) = exhaustive::curve(&instance, |_| true) else { return };
-        let harmless_curve = exhaustive::curve(&instance, |loads| is_harmless(&instance, loads));
+        let bands = instance.bands_beside(&instance.kept(&[]));
+        let harmless_curve =
+            exhaustive::curve(&instance, |loads| is_harmless(&instance, &bands, loads));
         let harmless_curve = harmless_curve.expect("the balanced mapping is harmless");
 
         for (max_moves, best) in curve.into_iter().enumerate() {

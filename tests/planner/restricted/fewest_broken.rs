@@ -148,14 +148,14 @@ fn assert_plan_is_optimal(
     let plan = mapping.rebalance(topology, &options);
 
     let remaining = &domains::drained(topology, drained.iter().copied());
-    let absent = bands::absent(mapping, remaining, |name| held.contains(&name));
-    if bands::shares_beside(remaining, mapping.digits(), *rules, absent).is_none() {
+    let kept = bands::Kept::held(mapping, remaining, (*rules, *tolerance), held);
+    if bands::shares_beside(remaining, mapping.digits(), *rules, &kept).is_none() {
         assert!(plan.is_err(), "the rules can't be satisfied");
         return;
     }
 
     let before = mapping.resolve(remaining);
-    let caps = Caps::beside(remaining, mapping.digits(), *rules, [], absent);
+    let caps = Caps::beside(remaining, mapping.digits(), *rules, [], &kept);
     let search = Search { caps, held: held.iter().copied().collect() };
     let ratings = search.best_ratings(&before);
 
@@ -176,7 +176,7 @@ fn assert_plan_is_optimal(
         coverage.bases_without_room += usize::from(!best.waived.is_empty());
     }
 
-    let distance = judge::distance_beside(&after, remaining, *rules, *tolerance, absent);
+    let distance = judge::distance_beside(&after, remaining, *rules, *tolerance, &kept);
     assert_eq!(distance, least.distance, "{restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
     assert!(plan.is_minimal(), "{:?}", plan.lower_bound());

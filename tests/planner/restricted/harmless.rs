@@ -3,10 +3,12 @@
 //! The judge tries every single move on the result of the plan.
 
 use itertools::Itertools;
-use meta0::{Base, BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Service, Topology};
+use meta0::{
+    Base, BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Service, Tolerance, Topology,
+};
 
 use super::{is_any_further, kept, moves_by_base, rebalanced, unrestricted};
-use crate::bands::Bands;
+use crate::bands::{Bands, Kept};
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps};
@@ -23,11 +25,17 @@ struct Judge<'a> {
 }
 
 impl<'a> Judge<'a> {
-    fn new(after: &PrefixMapping, topology: &'a Topology, options: &'a RebalanceOptions) -> Self {
+    fn new(
+        after: &PrefixMapping,
+        topology: &'a Topology,
+        options: &'a RebalanceOptions,
+        kept: &Kept,
+    ) -> Self {
         let after = after.resolve(topology);
         let rules = options.get_rules();
-        let caps = Caps::new(topology, after.digits(), rules);
-        let bands = Bands::new(topology, after.digits(), rules, options.get_tolerance()).unwrap();
+        let caps = Caps::beside(topology, after.digits(), rules, [], kept);
+        let bands =
+            Bands::beside(topology, after.digits(), rules, options.get_tolerance(), kept).unwrap();
         let loads = judge::loads(&after, topology);
         Self { topology, options, after, caps, bands, loads }
     }
@@ -94,6 +102,7 @@ fn judge_series(
     for _ in 0..4 {
         let Some(complete) = instance.rebalance(unlimited) else { break };
         let plan = instance.rebalance(&limited).unwrap();
+        let kept = Kept::of(&plan, &instance.mapping, &instance.topology);
         instance.mapping = instance.mapping.apply(&plan).unwrap();
         if !has_moves_to_spare(&plan, max_moves, &complete) {
             continue;
@@ -102,7 +111,7 @@ fn judge_series(
         let moves = moves_by_base(&plan);
         let may_move = |base: &Base| moves.get(base).is_none_or(|&moves| moves < per_base);
         let bases = instance.mapping.digits().bases().filter(may_move);
-        let judge = Judge::new(&instance.mapping, &instance.topology, unlimited);
+        let judge = Judge::new(&instance.mapping, &instance.topology, unlimited, &kept);
         assert_eq!(judge.harmless_move(bases), None);
         judged += 1;
     }
@@ -148,7 +157,6 @@ fn a_repair_pays_again_for_a_move_that_a_path_has_saved() {
     judge_series(instance, &options, 24, usize::MAX);
 }
 
-/// The complete plan takes `h` far above its band, to make up for the held `g` in its rack.
 #[test]
 fn a_series_with_a_held_service_ends_without_harmless_moves() {
     let cluster = topology(
@@ -166,5 +174,6 @@ fn a_series_with_a_held_service_ends_without_harmless_moves() {
     }
 
     let bases = mapping.digits().bases();
-    assert_eq!(Judge::new(&mapping, &cluster, &options).harmless_move(bases), None);
+    let kept = Kept::held(&mapping, &cluster, (rules, Tolerance::ZERO), ["g"]);
+    assert_eq!(Judge::new(&mapping, &cluster, &options, &kept).harmless_move(bases), None);
 }

@@ -55,8 +55,8 @@ fn compare_with_oracle(instance: &Instance, restrictions: Restrictions<'_>) -> b
     }
     assert!(!least.overloads, "{restrictions:?}");
     let remaining = domains::drained(topology, drained.iter().copied());
-    let absent = bands::absent(&before, topology, |name| held.contains(&name));
-    let distance = judge::distance_beside(&after, &remaining, *rules, *tolerance, absent);
+    let kept = bands::Kept::held(&before, &remaining, (*rules, *tolerance), held);
+    let distance = judge::distance_beside(&after, &remaining, *rules, *tolerance, &kept);
     assert_eq!(distance, least.distance, "the loads, by {restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
     true

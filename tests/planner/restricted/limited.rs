@@ -12,6 +12,7 @@ use proptest::prelude::*;
 
 use super::budget::{least_repairs_left, repairs_left};
 use super::{has_worse_load, lettered, read_fixture, read_topology, rebalanced, reported_budget};
+use crate::bands::Kept;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, count_invalid};
 use crate::notation::{digits, rules, topology};
@@ -25,7 +26,8 @@ fn makes_a_load_worse(
     rules: Rules,
 ) -> bool {
     let after = before.apply(plan).unwrap();
-    has_worse_load(before, &after, topology, rules, Tolerance::ZERO)
+    let kept = Kept::of(plan, before, topology);
+    has_worse_load(before, &after, topology, (rules, Tolerance::ZERO), &kept)
 }
 
 /// Bases E and F need a replica on `a`, which is above its band. Making room there takes a second
@@ -40,13 +42,13 @@ fn a_load_may_rise_beside_a_held_service_so_that_every_move_repairs_a_base() {
     assert_eq!(count_invalid(&after, &topology, rules), 0);
 }
 
-/// `d` is held below its band. The complete plan evens the sites out by taking `c` above its band.
+/// The bases of `a` are held. The complete plan evens the sites out by taking `b` below its band.
 #[test]
 fn a_limit_that_allows_the_complete_plan_still_makes_no_load_worse() {
     let topology = topology("a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h3.v d=s2.r.h4.v");
-    let mapping = lettered("a a a a a b b b b c c c c d d d");
+    let mapping = lettered("a a a a a a b b b b c c c d d d");
     let rules = Rules::new(1).unwrap();
-    let options = RebalanceOptions::new(rules).hold(["d"]);
+    let options = RebalanceOptions::new(rules).hold_bases(digits(1).bases().take(6));
 
     let complete = mapping.rebalance(&topology, &options).unwrap();
     assert!(makes_a_load_worse(&complete, &mapping, &topology, rules));
@@ -97,7 +99,7 @@ fn holding(instance: &Instance, seed: u64) -> RebalanceOptions {
 #[test]
 fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
-        let Instance { topology, mapping, rules, picks, .. } = &instance;
+        let Instance { topology, mapping, picks, .. } = &instance;
         let options = holding(&instance, seed).max_moves(picks.max_moves);
         let Some(plan) = instance.rebalance(&options) else { return };
         let verified = plan.verify(mapping, topology).unwrap();
@@ -107,8 +109,9 @@ fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
         };
 
         let after = mapping.apply(&plan).unwrap();
-        assert_eq!(budget.to_mend_before(), count_invalid(mapping, topology, *rules));
-        assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules));
+        let caps = instance.caps_beside(&Kept::of(&plan, mapping, topology));
+        assert_eq!(budget.to_mend_before(), judge::count_invalid_by(mapping, &caps));
+        assert_eq!(budget.to_mend(), judge::count_invalid_by(&after, &caps));
 
         assert!(repairs_left(budget) >= least_repairs_left(budget), "{budget:?}");
         if budget.to_mend() == budget.least_to_mend() {

@@ -11,9 +11,9 @@ use super::{
     assert_bases_and_max_loads_kept, assert_no_worse, distances, kept, lettered, moves_by_base,
     rebalanced, reported_budget, services_to_drain, unrestricted,
 };
-use crate::bands::Bands;
+use crate::bands::{Bands, Kept};
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::{self, count_invalid};
+use crate::judge::{self, Caps, count_invalid, count_invalid_by};
 use crate::notation::{digits, rules, topology};
 use crate::plan::assert_waves_are_safe;
 use crate::{domains, figures};
@@ -294,11 +294,9 @@ fn has_load_worse_than_both(
     after_complete: &PrefixMapping,
     topology: &Topology,
     rules: Rules,
+    kept: &Kept,
 ) -> bool {
-    // If only held services give the replicas room, no load has a band.
-    let Some(bands) = Bands::new(topology, before.digits(), rules, Tolerance::default()) else {
-        return false;
-    };
+    let bands = Bands::beside(topology, before.digits(), rules, Tolerance::ZERO, kept).unwrap();
     let new = distances(after, topology, &bands);
     let old = distances(before, topology, &bands);
     let complete = distances(after_complete, topology, &bands);
@@ -332,10 +330,11 @@ fn a_plan_with_holds_keeps_both_limits_and_rarely_makes_a_load_worse() {
         let after = mapping.apply(&plan).unwrap();
         let after_complete = mapping.apply(&complete).unwrap();
         let remaining = domains::drained(topology, drained);
-        assert_bases_and_max_loads_kept(mapping, &after, &remaining, *rules);
-        if has_load_worse_than_both(&after, mapping, &after_complete, &remaining, *rules) {
-            let invalid_before = count_invalid(mapping, &remaining, *rules);
-            assert!(count_invalid(&after, &remaining, *rules) < invalid_before);
+        let kept = &Kept::of(&plan, mapping, topology);
+        assert_bases_and_max_loads_kept(mapping, &after, &remaining, *rules, kept);
+        if has_load_worse_than_both(&after, mapping, &after_complete, &remaining, *rules, kept) {
+            let caps = Caps::beside(&remaining, mapping.digits(), *rules, [], kept);
+            assert!(count_invalid_by(&after, &caps) < count_invalid_by(mapping, &caps));
             if instance.has_further_rules() {
                 worse_with_further_rules += 1;
             } else {

@@ -23,7 +23,7 @@ use meta0::{
     Base, Level, MissingLocation, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology,
 };
 
-use crate::bands::Bands;
+use crate::bands::{Bands, Kept};
 use crate::instance::Instance;
 use crate::judge::{self, Caps, Standing};
 use crate::notation::{filled, mapping, rules, topology};
@@ -112,8 +112,9 @@ fn assert_no_worse(
     rules: Rules,
     tolerance: Tolerance,
 ) {
-    assert_bases_and_max_loads_kept(before, after, topology, rules);
-    assert!(!has_worse_load(before, after, topology, rules, tolerance), "a load is worse");
+    let kept = &Kept::default();
+    assert_bases_and_max_loads_kept(before, after, topology, rules, kept);
+    assert!(!has_worse_load(before, after, topology, (rules, tolerance), kept), "a load is worse");
 }
 
 /// Panics if a base gets a new breach, or loses a replica or its quorum. Also panics if a
@@ -124,12 +125,13 @@ fn assert_bases_and_max_loads_kept(
     after: &PrefixMapping,
     topology: &Topology,
     rules: Rules,
+    kept: &Kept,
 ) {
     let before = before.resolve(topology);
     let after = after.resolve(topology);
     judge::assert_max_loads_kept(&before, &after, topology);
 
-    let caps = Caps::new(topology, before.digits(), rules);
+    let caps = Caps::beside(topology, before.digits(), rules, [], kept);
     for base in before.digits().bases() {
         let old = Standing::of(before.services_of(base), &caps);
         let new = Standing::of(after.services_of(base), &caps);
@@ -142,10 +144,10 @@ fn has_worse_load(
     before: &PrefixMapping,
     after: &PrefixMapping,
     topology: &Topology,
-    rules: Rules,
-    tolerance: Tolerance,
+    (rules, tolerance): (Rules, Tolerance),
+    kept: &Kept,
 ) -> bool {
-    let bands = Bands::new(topology, before.digits(), rules, tolerance).unwrap();
+    let bands = Bands::beside(topology, before.digits(), rules, tolerance, kept).unwrap();
     is_any_further(&distances(after, topology, &bands), &distances(before, topology, &bands))
 }
 

@@ -8,9 +8,10 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
 use super::{assert_no_worse, crowded_rack, rebalanced};
+use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::count_invalid;
+use crate::judge::{count_invalid, count_invalid_by};
 use crate::notation::{base, digits, filled, mapping, rules, show, topology};
 
 #[test]
@@ -178,9 +179,9 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
         let options = RebalanceOptions::new(*rules).hold(instance.some_services());
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
 
-        let fewest_invalid = count_invalid(&mapping.apply(&complete).unwrap(), topology, *rules);
-        let is_repaired =
-            |end: &PrefixMapping| count_invalid(end, topology, *rules) <= fewest_invalid;
+        let caps = instance.caps_beside(&Kept::of(&complete, mapping, topology));
+        let fewest_invalid = count_invalid_by(&mapping.apply(&complete).unwrap(), &caps);
+        let is_repaired = |end: &PrefixMapping| count_invalid_by(end, &caps) <= fewest_invalid;
 
         // A dead base needs all its replicas at once, and perhaps a move that keeps loads even.
         let max_moves = usize::from(rules.replicas()) + 1;

@@ -7,7 +7,7 @@ use meta0::{
 };
 use serde_json::{Value, json};
 
-use crate::notation::{mapping, rules, topology};
+use crate::notation::{digits, mapping, rules, topology};
 
 /// A valid plan, and the input that it was made for.
 struct Example {
@@ -127,6 +127,7 @@ fn the_penalty_for_missed_bands_may_not_be_claimed_as_moves() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let before = mapping(1, "0: a b | 1: a b | 2: a b | 3: a b | 4: a b");
     let options = RebalanceOptions::new(Rules::new(2).unwrap()).hold(["a", "c"]).max_moves(1);
+    let options = options.hold_bases(digits(1).bases().skip(10));
     let plan = before.rebalance(&topology, &options).unwrap();
     assert!(plan.verify(&before, &topology).is_ok());
 

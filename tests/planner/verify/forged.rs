@@ -77,6 +77,11 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
 
     let goal = plan.goal().unwrap();
     let Some(best_plan) = plan_without_limits(instance, goal) else { return };
+    // A stored plan can have other shares beside held services than a new one, and so another goal.
+    let counts_held = |plan: &Plan| plan.to_json().contains("\"counts_held\"");
+    if counts_held(plan) != counts_held(&best_plan) {
+        return;
+    }
     if let Some(bound) = verified.lower_bound() {
         assert!(bound <= best_plan.moves(), "{bound} is above {}", best_plan.moves());
     }
@@ -94,7 +99,8 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
     assert_eq!(verified.report(), Some(&report));
     let best_report = check(&mapping.apply(&best_plan).unwrap(), &drained, goal);
     // A plan may keep or remove a duplicate of a held replica. So only valid results are compared.
-    if report.is_valid() && best_report.is_valid() {
+    // If held loads count, the plans aim at other bands than those of this check.
+    if report.is_valid() && best_report.is_valid() && !counts_held(plan) {
         assert_eq!(report.outside_band(), best_report.outside_band());
         assert_eq!(report.domains_outside_band(), best_report.domains_outside_band());
     }

@@ -207,8 +207,8 @@ fn reason_to_be_empty(earliest: &ServiceLoad, latest: &ServiceLoad) -> &'static 
         "drained"
     } else if !earliest.is_available() {
         "unavailable"
-    } else if latest.band().is_some_and(|band| band.ceil == 0) {
-        // An available service with an empty band is drained by the plan.
+    } else if !latest.is_available() {
+        // The plan drains it.
         "drained"
     } else {
         ""

@@ -4,6 +4,7 @@
 //! it is inside its band.
 
 mod exact;
+mod kept;
 mod room;
 mod shares;
 
@@ -11,7 +12,8 @@ use meta0::reports::Band;
 use meta0::{Digits, Level, Rules, Service, Tolerance, Topology};
 
 pub(crate) use self::exact::Exact;
-pub(crate) use self::room::{absent, has_room, is_satisfiable};
+pub(crate) use self::kept::Kept;
+pub(crate) use self::room::{has_room, is_satisfiable};
 pub(crate) use self::shares::{shares, shares_beside};
 use crate::domains;
 
@@ -47,20 +49,22 @@ impl Bands {
         rules: Rules,
         tolerance: Tolerance,
     ) -> Option<Self> {
-        Self::beside(topology, digits, rules, tolerance, 0)
+        Self::beside(topology, digits, rules, tolerance, &Kept::default())
     }
 
-    /// The bands for a plan that leaves some replicas [`absent`].
+    /// The bands for a plan that leaves some replicas in place.
     pub(crate) fn beside(
         topology: &Topology,
         digits: Digits,
         rules: Rules,
         tolerance: Tolerance,
-        absent: usize,
+        kept: &Kept,
     ) -> Option<Self> {
-        let shares = shares_beside(topology, digits, rules, absent)?;
-        let share_of =
-            |service: &Service| shares.get(service.address()).copied().unwrap_or(Exact::ZERO);
+        let shares = shares_beside(topology, digits, rules, kept)?;
+        // A held service that is down has a share, but its replicas are in no band.
+        let share_of = |service: &Service| {
+            if domains::is_available(service) { shares[service.address()] } else { Exact::ZERO }
+        };
         let tolerance = Exact::from(tolerance);
 
         let mut services = Vec::new();
@@ -68,6 +72,7 @@ impl Bands {
             let mut band = band_around(share_of(service), tolerance);
             if let Some(max_load) = service.max_load() {
                 band.ceil = band.ceil.min(max_load.get().into());
+                band.floor = band.floor.min(band.ceil);
             }
             services.push(band);
         }

@@ -1,9 +1,8 @@
 //! How many replicas a set of services can hold under the caps and the maximum loads.
 
-use std::collections::BTreeSet;
+use meta0::{Level, Rules, Service, Topology};
 
-use meta0::{Level, PrefixMapping, Rules, Service, Topology};
-
+use super::Kept;
 use crate::domains::{self, NamedCaps};
 
 /// Counts the room for a number of bases.
@@ -11,15 +10,38 @@ pub(super) struct Room<'a> {
     named_caps: NamedCaps<'a>,
     rules: Rules,
     bases: usize,
+    kept: Kept,
 }
 
 impl<'a> Room<'a> {
     pub(super) fn new(topology: &'a Topology, rules: Rules, bases: usize) -> Self {
-        Self { named_caps: NamedCaps::new(topology), rules, bases }
+        Self { named_caps: NamedCaps::new(topology), rules, bases, kept: Kept::default() }
+    }
+
+    /// The room if held services have exactly their loads.
+    pub(super) fn beside(self, kept: &Kept) -> Self {
+        Self { kept: kept.clone(), ..self }
+    }
+
+    /// The replicas that held services have in any case.
+    pub(super) fn held(&self, services: &[&Service]) -> usize {
+        services.iter().filter_map(|service| self.kept.held.get(service.address())).sum()
+    }
+
+    /// The services that are available or held.
+    pub(super) fn members<'s>(&self, services: &'s [Service]) -> Vec<&'s Service> {
+        let is_held = |service: &Service| self.kept.held.contains_key(service.address());
+        services
+            .iter()
+            .filter(|service| domains::is_available(service) || is_held(service))
+            .collect()
     }
 
     /// A service holds each base at most once.
     pub(super) fn of_service(&self, service: &Service) -> usize {
+        if let Some(&load) = self.kept.held.get(service.address()) {
+            return load;
+        }
         match service.max_load() {
             Some(max_load) => self.bases.min(max_load.get() as usize),
             None => self.bases,
@@ -34,7 +56,7 @@ impl<'a> Room<'a> {
         };
         let named_cap = self.named_caps.of(level, members[0]).unwrap_or(usize::MAX);
         let cap = domains::cap(self.rules, level).min(named_cap);
-        of_parts.min(self.bases * cap)
+        of_parts.min(self.bases * cap).max(self.held(members))
     }
 
     fn of_domains(&self, services: &[&Service], level: Level) -> usize {
@@ -42,9 +64,9 @@ impl<'a> Room<'a> {
         groups.iter().map(|members| self.of_domain(members, level)).sum()
     }
 
-    /// The room on all available services.
+    /// The room on all [members](Self::members).
     pub(super) fn of_cluster(&self, services: &[Service]) -> usize {
-        self.of_domains(&domains::available(services), Level::Site)
+        self.of_domains(&self.members(services), Level::Site)
     }
 
     /// Whether every base can have all its replicas.
@@ -55,28 +77,11 @@ impl<'a> Room<'a> {
 
 /// Whether one base can have all its replicas on these services, if no named domain has a cap.
 pub(crate) fn is_satisfiable(services: &[Service], rules: Rules) -> bool {
-    Room { named_caps: NamedCaps::default(), rules, bases: 1 }.is_enough(services)
+    Room { named_caps: NamedCaps::default(), rules, bases: 1, kept: Kept::default() }
+        .is_enough(services)
 }
 
 /// Whether this many bases can have all their replicas in a topology.
 pub(crate) fn has_room(topology: &Topology, rules: Rules, bases: usize) -> bool {
     Room::new(topology, rules, bases).is_enough(topology.services())
-}
-
-/// The number of *absent* replicas: a plan leaves them on unavailable or unknown services.
-///
-/// `stays` says whether the plan leaves the replicas of a service in place.
-pub(crate) fn absent(
-    mapping: &PrefixMapping,
-    topology: &Topology,
-    stays: impl Fn(&str) -> bool,
-) -> usize {
-    let available = domains::available(topology.services());
-    let addresses: BTreeSet<_> = available.iter().map(|service| service.address()).collect();
-    let mut count = 0;
-    for (_, row) in &mapping.resolve(topology) {
-        let names: BTreeSet<_> = row.collect();
-        count += names.difference(&addresses).filter(|name| stays(name)).count();
-    }
-    count
 }

@@ -6,15 +6,16 @@
 //!
 //! The filling runs twice. First it divides all replicas between the *units*, which are the domains
 //! of the rules' level, and have equal weights. Then it divides the share of each unit between its
-//! services.
+//! services. The share of a held service is its load. A unit with held replicas joins in when the
+//! others have grown as far.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use meta0::{Digits, Level, Rules, Service, Topology};
 
-use super::Exact;
 use super::room::Room;
+use super::{Exact, Kept};
 use crate::domains;
 
 /// The share of each available service, by address. `None` if the rules can't be satisfied.
@@ -23,21 +24,34 @@ pub(crate) fn shares(
     digits: Digits,
     rules: Rules,
 ) -> Option<BTreeMap<&str, Exact>> {
-    shares_beside(topology, digits, rules, 0)
+    shares_beside(topology, digits, rules, &Kept::default())
 }
 
-/// The shares for a plan that leaves some replicas [`absent`](super::absent).
-pub(crate) fn shares_beside(
-    topology: &Topology,
+/// The share of each available or held service, for a plan that leaves some replicas in place.
+pub(crate) fn shares_beside<'a>(
+    topology: &'a Topology,
     digits: Digits,
     rules: Rules,
-    absent: usize,
-) -> Option<BTreeMap<&str, Exact>> {
-    let available = domains::available(topology.services());
-    if available.is_empty() {
+    kept: &Kept,
+) -> Option<BTreeMap<&'a str, Exact>> {
+    let room = Room::new(topology, rules, digits.count());
+    let mut total = replicas_to_share(topology, digits.count(), rules, kept.absent);
+    if room.members(topology.services()).is_empty() || room.of_cluster(topology.services()) < total
+    {
         return None;
     }
-    let room = Room::new(topology, rules, digits.count());
+    let is_roomy = room.is_enough(topology.services());
+    let room = room.beside(kept);
+    let available = room.members(topology.services());
+    if !kept.held.is_empty() {
+        let held: usize = kept.held.values().sum();
+        let present = room.held(&domains::available(topology.services()));
+        let elsewhere = if is_roomy { held - present } else { kept.absent.max(held - present) };
+        let rest =
+            (digits.count() * usize::from(rules.replicas())).saturating_sub(present + elsewhere);
+        total = (room.held(&available) + rest).min(room.of_cluster(topology.services()));
+    }
+
     let mut units = vec![available.clone()];
     let mut levels_of_units = 0;
     if !rules.is_cluster_level() {
@@ -46,20 +60,22 @@ pub(crate) fn shares_beside(
     }
     let (coarse_levels, fine_levels) = Level::ALL.split_at(levels_of_units);
 
-    let total = replicas_to_share(topology, digits.count(), rules, absent);
     let one_of_each_unit = units.iter().map(|members| members[0]).collect_vec();
     let limits = limits_of_domains(&available, &one_of_each_unit, coarse_levels, &room);
-    let unit_shares = fill(&vec![1; units.len()], limits, Exact::whole(total))?;
+    let starts = units.iter().map(|members| Share::new(1, room.held(members))).collect();
+    let unit_shares = fill(starts, limits, Exact::whole(total));
 
     let mut shares = BTreeMap::new();
     for (members, unit_share) in units.iter().zip(unit_shares) {
         let mut limits = limits_of_domains(members, members, fine_levels, &room);
         for (index, service) in members.iter().enumerate() {
             let room = Exact::whole(room.of_service(service));
-            limits.push(Limit { growing: [index].into(), room });
+            limits.push(Limit { shares: vec![index], room });
         }
-        let weights = members.iter().map(|service| service.weight().get().into()).collect_vec();
-        for (service, share) in members.iter().zip(fill(&weights, limits, unit_share)?) {
+        let start =
+            |service: &&Service| Share::new(service.weight().get().into(), room.held(&[service]));
+        let starts = members.iter().map(start).collect();
+        for (service, share) in members.iter().zip(fill(starts, limits, unit_share)) {
             shares.insert(service.address(), share);
         }
     }
@@ -99,50 +115,78 @@ fn limits_of_domains(
             let addresses: BTreeSet<_> = members.iter().map(|member| member.address()).collect();
             let inside = owners.iter().positions(|owner| addresses.contains(owner.address()));
             let room = Exact::whole(room.of_domain(&members, level));
-            limits.push(Limit { growing: inside.collect(), room });
+            limits.push(Limit { shares: inside.collect(), room });
         }
     }
     limits
 }
 
+struct Share {
+    weight: usize,
+    /// Its size at the start, or the size at which it has stopped.
+    size: Exact,
+    state: State,
+}
+
+#[derive(PartialEq)]
+enum State {
+    /// The others have less for their weight.
+    Ahead,
+    Growing,
+    Stopped,
+}
+
+impl Share {
+    fn new(weight: usize, held: usize) -> Self {
+        Self { weight, size: Exact::whole(held), state: State::Ahead }
+    }
+
+    /// The share per unit of weight at which it starts to grow, if it hasn't yet.
+    fn start(&self) -> Option<Exact> {
+        (self.state == State::Ahead).then(|| self.size.over(self.weight))
+    }
+}
+
 /// A limit on the sum of some shares.
 struct Limit {
-    /// The indices of its shares that still grow.
-    growing: BTreeSet<usize>,
-    /// The limit minus its shares that have stopped.
+    /// Their indices.
+    shares: Vec<usize>,
     room: Exact,
 }
 
 impl Limit {
     /// The share per unit of weight at which the limit is reached. `None` if no share grows.
-    fn height(&self, weights: &[usize]) -> Option<Exact> {
-        let weight = self.growing.iter().map(|&index| weights[index]).sum1()?;
-        Some(self.room.over(weight))
-    }
-
-    fn stop(&mut self, index: usize, share: Exact) {
-        if self.growing.remove(&index) {
-            self.room = self.room - share;
-        }
+    fn height(&self, shares: &[Share]) -> Option<Exact> {
+        let inside = self.shares.iter().map(|&index| &shares[index]);
+        let (growing, others): (Vec<_>, Vec<_>) = inside.partition(|it| it.state == State::Growing);
+        let weight = growing.iter().map(|share| share.weight).sum1()?;
+        Some((self.room - others.iter().map(|share| share.size).sum()).over(weight))
     }
 }
 
-/// Divides `total` by weight, within the limits. `None` if the limits leave some of it over.
-fn fill(weights: &[usize], mut limits: Vec<Limit>, total: Exact) -> Option<Vec<Exact>> {
-    let mut shares = vec![Exact::ZERO; weights.len()];
-    limits.push(Limit { growing: (0..weights.len()).collect(), room: total });
-    while let Some(height) = limits.iter().filter_map(|limit| limit.height(weights)).min() {
-        let reached = limits.iter().filter(|limit| limit.height(weights) == Some(height));
-        let stopping: BTreeSet<usize> = reached.flat_map(|limit| limit.growing.clone()).collect();
-        for index in stopping {
-            shares[index] = height * Exact::whole(weights[index]);
-            for limit in &mut limits {
-                limit.stop(index, shares[index]);
+/// Divides `total` by weight, within the limits. These must have room for it.
+fn fill(mut shares: Vec<Share>, mut limits: Vec<Limit>, total: Exact) -> Vec<Exact> {
+    limits.push(Limit { shares: (0..shares.len()).collect(), room: total });
+    loop {
+        let heights = limits.iter().map(|limit| limit.height(&shares)).collect_vec();
+        let starts = shares.iter().filter_map(Share::start);
+        let Some(height) = heights.iter().flatten().copied().chain(starts).min() else { break };
+
+        let reached = limits.iter().zip(&heights).filter(|(_, at)| **at == Some(height));
+        for &index in reached.flat_map(|(limit, _)| &limit.shares) {
+            let share = &mut shares[index];
+            if share.state == State::Growing {
+                share.size = height * Exact::whole(share.weight);
             }
+            share.state = State::Stopped;
+        }
+        for share in shares.iter_mut().filter(|share| share.start() == Some(height)) {
+            share.state = State::Growing;
         }
     }
-    let sum: Exact = shares.iter().copied().sum();
-    (sum == total).then_some(shares)
+    let sizes = shares.iter().map(|share| share.size).collect_vec();
+    assert_eq!(sizes.iter().copied().sum::<Exact>(), total);
+    sizes
 }
 
 #[cfg(test)]
@@ -183,12 +227,27 @@ mod tests {
     fn absent_replicas_need_no_room() {
         let topology = topology("a=h1.v b=h2.v");
         let rules = Rules::new(3).unwrap();
-        let share_of_a = |absent| Some(shares_beside(&topology, digits(1), rules, absent)?["a"]);
+        let share_of_a = |absent| {
+            let kept = Kept { absent, ..Kept::default() };
+            Some(shares_beside(&topology, digits(1), rules, &kept)?["a"])
+        };
         // The two services have room for 32 of the 48 replicas.
         assert_eq!(share_of_a(0), None);
         assert_eq!(share_of_a(1), Some(Exact::whole(16)));
         assert_eq!(share_of_a(16), Some(Exact::whole(16)));
         assert_eq!(share_of_a(20), Some(Exact::whole(14)));
+    }
+
+    #[test]
+    fn a_unit_with_held_replicas_gets_more_when_the_others_have_as_many() {
+        let topology = topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v d=r3.h4.v");
+        let rules = Rules::new(2).unwrap().level(Level::Rack);
+        let shares = |load| {
+            let kept = Kept { absent: 0, held: [("a".to_owned(), load)].into() };
+            shares_beside(&topology, digits(1), rules, &kept).unwrap().into_values().collect_vec()
+        };
+        assert_eq!(shares(14), [14, 0, 9, 9].map(Exact::whole));
+        assert_eq!(shares(2), [6, 26, 32, 32].map(|thirds| Exact::new(thirds, 3)));
     }
 
     #[test]

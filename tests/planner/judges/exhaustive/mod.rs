@@ -24,8 +24,10 @@ fn best_rebalance(instance: &Instance, restrictions: Restrictions<'_>) -> Option
     let Restrictions { held, drained, held_bases } = restrictions;
     let topology = &domains::drained(topology, drained.iter().copied());
     let before = &mapping.resolve(topology);
-    let caps = Caps::new(topology, before.digits(), *rules);
-    let bands = Bands::new(topology, before.digits(), *rules, *tolerance)?;
+    Bands::new(topology, before.digits(), *rules, *tolerance)?;
+    let kept = bands::Kept::held(before, topology, (*rules, *tolerance), held);
+    let caps = Caps::beside(topology, before.digits(), *rules, [], &kept);
+    let bands = Bands::beside(topology, before.digits(), *rules, *tolerance, &kept)?;
 
     let is_open = |service: &Service| !held.contains(&service.address());
     let keeps = |base: Base, name: &str| held.contains(&name) || held_bases.contains(&base);
@@ -63,8 +65,8 @@ fn best_decommission(
         Some(_) => topology.clone(),
         None => domains::drained(topology, leaving.iter().copied()),
     };
-    let absent = bands::absent(before, &remaining, |name| !leaving.contains(&name));
-    let caps = Caps::beside(&remaining, before.digits(), *rules, [], absent);
+    let kept = bands::Kept::absent(before, &remaining, |name| !leaving.contains(&name));
+    let caps = Caps::beside(&remaining, before.digits(), *rules, [], &kept);
 
     let is_open = |service: &Service| !leaving.contains(&service.address());
     let is_selected = |base: Base| bases.is_none_or(|bases| bases.contains(&base));
@@ -72,7 +74,7 @@ fn best_decommission(
     let Some(choices) = Choices::new(before, &caps, is_open, keeps) else {
         return Decommission::TooMuchToTry;
     };
-    let Some(bands) = Bands::beside(&remaining, before.digits(), *rules, *tolerance, absent) else {
+    let Some(bands) = Bands::beside(&remaining, before.digits(), *rules, *tolerance, &kept) else {
         return Decommission::Impossible;
     };
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 use meta0::{Digits, Level, Rules, Service, Topology};
 
-use crate::bands::{self, Exact};
+use crate::bands::{self, Exact, Kept};
 use crate::domains::{self, NamedCaps, count_near};
 
 /// A rule that caps the replicas of a base in a domain.
@@ -51,23 +51,23 @@ impl<'a> Caps<'a> {
         rules: Rules,
         drained: impl IntoIterator<Item = &'n str>,
     ) -> Self {
-        Self::beside(topology, digits, rules, drained, 0)
+        Self::beside(topology, digits, rules, drained, &Kept::default())
     }
 
-    /// The caps for a plan that drains some services, and leaves some replicas [`bands::absent`].
+    /// The caps for a plan that drains some services, and leaves some replicas in place.
     pub(crate) fn beside<'n>(
         topology: &'a Topology,
         digits: Digits,
         rules: Rules,
         drained: impl IntoIterator<Item = &'n str>,
-        absent: usize,
+        kept: &Kept,
     ) -> Self {
         let mut caps = Self { topology, rules, named: NamedCaps::new(topology), even: Vec::new() };
         if !rules.is_spread() {
             return caps;
         }
         let remaining = domains::drained(topology, drained);
-        let Some(shares) = bands::shares_beside(&remaining, digits, rules, absent) else {
+        let Some(shares) = bands::shares_beside(&remaining, digits, rules, kept) else {
             return caps;
         };
         let services = topology.services().iter().collect_vec();

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use meta0::{PrefixMapping, Rules, Tolerance, Topology};
 
-use crate::bands::{Bands, Distance};
+use crate::bands::{Bands, Distance, Kept};
 
 /// The number of bases on each service, in the order of the topology.
 pub(crate) fn loads(mapping: &PrefixMapping, topology: &Topology) -> Vec<u64> {
@@ -45,19 +45,19 @@ pub(crate) fn distance_from_bands(
     rules: Rules,
     tolerance: Tolerance,
 ) -> Distance {
-    distance_beside(mapping, topology, rules, tolerance, 0)
+    distance_beside(mapping, topology, rules, tolerance, &Kept::default())
 }
 
-/// The distance after a plan that leaves some replicas [`absent`](crate::bands::absent).
+/// The distance after a plan that leaves some replicas in place.
 #[track_caller]
 pub(crate) fn distance_beside(
     mapping: &PrefixMapping,
     topology: &Topology,
     rules: Rules,
     tolerance: Tolerance,
-    absent: usize,
+    kept: &Kept,
 ) -> Distance {
-    let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, absent);
+    let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, kept);
     bands.expect("satisfiable rules").distance(&loads(mapping, topology))
 }
 

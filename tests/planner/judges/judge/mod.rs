@@ -37,8 +37,11 @@ pub(crate) fn assert_valid_and_balanced(
 
 /// The number of bases that break a rule.
 pub(crate) fn count_invalid(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> usize {
-    let caps = Caps::new(topology, mapping.digits(), rules);
-    mapping.digits().bases().filter(|&base| judge_base(mapping, &caps, base).is_err()).count()
+    count_invalid_by(mapping, &Caps::new(topology, mapping.digits(), rules))
+}
+
+pub(crate) fn count_invalid_by(mapping: &PrefixMapping, caps: &Caps<'_>) -> usize {
+    mapping.digits().bases().filter(|&base| judge_base(mapping, caps, base).is_err()).count()
 }
 
 /// Checks all rules for one base. The error describes its first fault.

@@ -115,9 +115,9 @@ impl Rebalance<'_> {
         let topology = &domains::drained(topology, drained.iter().copied());
         let before = &mapping.resolve(topology);
         let held = addresses(topology, held);
-        let absent = bands::absent(before, topology, |name| held.contains(name));
-        let bands = Bands::beside(topology, before.digits(), self.rules, self.tolerance, absent)?;
-        let caps = Caps::beside(topology, before.digits(), self.rules, [], absent);
+        let kept = bands::Kept::held(before, topology, (self.rules, self.tolerance), &held);
+        let bands = Bands::beside(topology, before.digits(), self.rules, self.tolerance, &kept)?;
+        let caps = Caps::beside(topology, before.digits(), self.rules, [], &kept);
 
         // All other replicas are placed anew. A replica that returns to its service is no move.
         let keeps = |base: Base, name: &str| held_bases.contains(&base) || held.contains(name);
@@ -204,9 +204,9 @@ pub(crate) fn least_decommission(
         Some(_) => topology.clone(),
         None => domains::drained(topology, services.iter().copied()),
     };
-    let absent = bands::absent(before, &remaining, |name| !leaving.contains(name));
-    let bands = Bands::beside(&remaining, before.digits(), rules, tolerance, absent)?;
-    let caps = Caps::beside(&remaining, before.digits(), rules, [], absent);
+    let kept = bands::Kept::absent(before, &remaining, |name| !leaving.contains(name));
+    let bands = Bands::beside(&remaining, before.digits(), rules, tolerance, &kept)?;
+    let caps = Caps::beside(&remaining, before.digits(), rules, [], &kept);
 
     let is_selected = |base: Base| bases.is_none_or(|bases| bases.contains(&base));
     let keeps = |base: Base, name: &str| !leaving.contains(name) || !is_selected(base);

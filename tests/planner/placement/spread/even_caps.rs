@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use meta0::{Base, Digits, Level, PrefixMapping, Rules, Topology};
 
-use crate::bands::{self, Exact};
+use crate::bands::{self, Exact, Kept};
+use crate::judge::Caps;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Domain {
@@ -24,7 +25,17 @@ pub(super) struct EvenCaps<'a> {
 
 impl<'a> EvenCaps<'a> {
     pub(super) fn new(topology: &'a Topology, digits: Digits, rules: Rules) -> Self {
-        let shares = bands::shares(topology, digits, rules).unwrap();
+        Self::beside(topology, digits, rules, &Kept::default())
+    }
+
+    pub(super) fn beside(
+        topology: &'a Topology,
+        digits: Digits,
+        rules: Rules,
+        kept: &Kept,
+    ) -> Self {
+        let shares = bands::shares_beside(topology, digits, rules, kept).unwrap();
+        let of_rules = Caps::new(topology, digits, rules.spread(false));
         let mut caps = BTreeMap::new();
         for level in Level::ALL {
             for (index, domain) in topology.domains(level).iter().enumerate() {
@@ -32,6 +43,9 @@ impl<'a> EvenCaps<'a> {
                 let names = members.map(|member| topology.services()[member.index()].address());
                 let share: Exact = names.filter_map(|name| shares.get(name)).copied().sum();
                 let cap = usize::try_from(share.over(digits.count()).ceil()).unwrap().max(1);
+                // Held replicas can have a larger share than the rules allow.
+                let member = &topology.services()[topology.members(domain)[0].index()];
+                let cap = cap.min(of_rules.of(level, member));
                 // As with `at_most`, a cap that admits all replicas is no cap.
                 if cap < rules.replicas().into() {
                     caps.insert(Domain { level, index }, cap);

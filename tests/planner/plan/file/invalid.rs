@@ -304,7 +304,7 @@ fn a_duplicate_key_is_refused() {
 
 #[test]
 fn a_missing_key_is_refused_unless_it_is_optional() {
-    let optional_keys = ["held_bases", "max_moves", "renamed"];
+    let optional_keys = ["counts_held", "held_bases", "max_moves", "renamed"];
     let file: Map<String, Value> = serde_json::from_str(&example_file()).unwrap();
     for key in file.keys() {
         let mut without_key = file.clone();

@@ -12,7 +12,7 @@ use meta0::proof::Budget;
 use meta0::{Base, Level, RebalanceOptions, Service};
 
 use super::{Tally, is_harmless, least_repairs_left, repairs_left};
-use crate::bands::Bands;
+use crate::bands::{Bands, Kept};
 use crate::exhaustive::Repairs;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
@@ -157,10 +157,9 @@ impl Search<'_> {
 
 /// Whether these loads are harmless, and none has crossed to the other side of its band. [`Budget`]
 /// is about such plans.
-fn stays_on_its_side(instance: &Instance, loads: &[u64]) -> bool {
-    let Instance { topology, mapping, rules, tolerance, .. } = instance;
-    let bands = Bands::new(topology, mapping.digits(), *rules, *tolerance).unwrap();
-    is_harmless(instance, loads) && !bands.is_any_crossed(&judge::loads(mapping, topology), loads)
+fn stays_on_its_side(instance: &Instance, bands: &Bands, loads: &[u64]) -> bool {
+    let before = judge::loads(&instance.mapping, &instance.topology);
+    is_harmless(instance, bands, loads) && !bands.is_any_crossed(&before, loads)
 }
 
 /// The best gain with acceptable loads, for each limit from 0 to [`MAX_MOVES`].
@@ -168,11 +167,13 @@ fn best_gains(
     instance: &Instance,
     held: &[&str],
     held_bases: &[Base],
-    accepts: fn(&Instance, &[u64]) -> bool,
+    accepts: fn(&Instance, &Bands, &[u64]) -> bool,
 ) -> Vec<Gain> {
     let mapping = instance.mapping.resolve(&instance.topology);
     let instance = &Instance { mapping, ..instance.clone() };
-    let search = Search { instance, caps: instance.caps(), held };
+    let kept = instance.kept(held);
+    let bands = instance.bands_beside(&kept);
+    let search = Search { instance, caps: instance.caps_beside(&kept), held };
     let reached = search.gains_by_cost(held_bases);
     let best_first = reached.into_iter().sorted_by_key(|(_, gain)| *gain).rev().collect_vec();
 
@@ -182,7 +183,7 @@ fn best_gains(
         for (load, change) in loads_before.iter().zip(cost.load_changes) {
             loads.push(load.checked_add_signed(change.into()).unwrap());
         }
-        accepts(instance, &loads)
+        accepts(instance, &bands, &loads)
     };
 
     let mut gains = Vec::new();
@@ -329,7 +330,7 @@ fn holding_a_base_that_needs_no_move_changes_no_count() {
         let limited = unlimited.max_moves(complete.moves() * sevenths / 7);
         let partial = mapping.rebalance(topology, &limited).unwrap();
 
-        let caps = instance.caps();
+        let caps = instance.caps_beside(&Kept::of(&complete, mapping, topology));
         let needs_no_move = |base: &Base| {
             judge::judge_base(&mapping.resolve(topology), &caps, *base).is_ok()
                 && !complete.changed_bases().contains(base)

@@ -1,7 +1,7 @@
 //! The first lines of an assessment: the verdict with the fact that matters most, and the plan.
 
 use meta0::Plan;
-use meta0::review::{self, Concern};
+use meta0::review::{self, Concern, Drawback};
 
 use super::Assessment;
 use crate::notes::plan::first_line_text;
@@ -104,7 +104,8 @@ impl Assessment<'_> {
     fn plan_head(&self, plan: &Plan) -> Head {
         let verdict = self.verdict;
         let problems = self.problems();
-        let state = problems.worst().unwrap_or(CLEAN);
+        let postponed = self.review.find(Concern::Unfinished).map(Drawback::fact);
+        let state = problems.worst().or(postponed).unwrap_or(CLEAN);
         let proof = proof_text(plan, self.bound);
         if plan.is_empty() {
             let reason = self.why_empty(plan);
@@ -131,7 +132,8 @@ impl Assessment<'_> {
 
     fn why_empty(&self, plan: &Plan) -> &'static str {
         if self.subject.check.is_clean() {
-            return "no change is needed";
+            let is_postponed = plan.shortfall().is_some();
+            return if is_postponed { "no change is needed now" } else { "no change is needed" };
         }
         match plan.shortfall() {
             Some(shortfall) if shortfall.moves() > 0 => "the limits allow no change",

@@ -356,9 +356,6 @@ impl<'a> Assessment<'a> {
     /// Notes about the holds that leave work undone.
     fn restrictions(&self) -> Vec<Note> {
         let Some(shortfall) = self.plan().and_then(Plan::shortfall) else { return Vec::new() };
-        if self.subject.check.is_clean() {
-            return Vec::new();
-        }
         let mut lines = Vec::new();
         if !shortfall.held().is_empty() {
             let services = plural(shortfall.held().len(), "held or put-locked service");
