@@ -17,9 +17,9 @@ impl PrefixMapping {
     /// guarantees.
     ///
     /// If a minimal plan makes no base more [crowded](crate::reports::Spread), the result is such a
-    /// plan. Otherwise few crowded bases are preferred. Further preferences are loads near their
-    /// shares, few copies between sites and racks, and hosts that share few bases. The same input
-    /// gives the same plan.
+    /// plan. Otherwise few crowded bases are preferred. Further preferences are bases that a run
+    /// can change, loads near their shares, few copies between sites and racks, and hosts that share
+    /// few bases. The same input gives the same plan.
     ///
     /// No wave makes a base break a rule that it kept. The plan names services
     /// [by address](Self::resolve).

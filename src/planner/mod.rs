@@ -23,6 +23,7 @@
 //! | fixed, leaving replica | has to stay; has to be removed |
 //! | short base | lacks replicas |
 //! | frozen base | must not change |
+//! | waiting base | keeps a replica that is down, so a run can't change it |
 //! | site | for copies: a domain of the coarsest level that has several |
 //! | tier | domains that cover all places, each with a cap |
 //! | exclusive domain | the largest domain around a service that has the cap 1 |

@@ -44,6 +44,7 @@ impl Task<'_> {
             floors: &self.floors,
             hosts: &self.hosts,
             fair: self.fair_loads(&fixed_loads),
+            waiting: &self.waiting,
             random: self.random(&survey.loads, &fixed_loads),
         };
         let caps = &self.caps;

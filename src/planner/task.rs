@@ -48,6 +48,9 @@ pub(crate) struct Task<'a> {
     pub(super) floors: Vec<Floors>,
     /// The number of the host of each place. Empty if there are no floors.
     pub(super) hosts: Vec<u16>,
+    /// Whether each base keeps a replica that is down. Empty if none does, and in a decommission,
+    /// which has no choice of bases.
+    pub(super) waiting: Vec<bool>,
     pub(crate) replicas: u16,
     /// Whether loads may have to be outside their bands.
     pub(crate) may_miss_bands: bool,
@@ -118,6 +121,7 @@ impl<'a> Task<'a> {
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),
             hosts: if floors.is_empty() { Vec::new() } else { host_numbers(&topology) },
+            waiting: waiting_bases(&mapping, &ids, &roles, &caps),
             floors,
             goal,
             mapping,
@@ -293,6 +297,25 @@ impl<'a> Task<'a> {
         };
         (names, changes.into_iter().map(renumber).collect())
     }
+}
+
+/// Computes [`Task::waiting`].
+fn waiting_bases(
+    mapping: &PrefixMapping,
+    ids: &TaskIndices,
+    roles: &Roles,
+    caps: &Caps,
+) -> Vec<bool> {
+    let stays_down = |&id: &TaskIndex| roles.role(id) == Role::Fixed && !caps.is_up(id);
+    if roles.is_decommission || roles.fixed_place.is_empty() || !ids.by_name.iter().any(stays_down)
+    {
+        return Vec::new();
+    }
+    let mut waiting = vec![false; mapping.num_bases()];
+    for base in mapping.tally(ids.by_name.iter().map(stays_down)).marked {
+        waiting[base] = true;
+    }
+    waiting
 }
 
 /// The number of the host of each place.

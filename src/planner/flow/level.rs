@@ -162,7 +162,7 @@ impl Solver<'_> {
             former_groups = groups;
 
             self.set_tree(tree_to_targets(members, &pool_totals));
-            self.take_all_paths(&[cap_kind]);
+            self.take_runnable_paths(&[cap_kind]);
             self.read_loads(members);
             if !self.has_source() {
                 break;

@@ -43,8 +43,8 @@
 //!    optimal. After the first raise, most paths are a single change of one base. The solver takes
 //!    these in passes over the table, without a search ([`direct`]).
 //! 5. Among the flows of minimum cost, the solver chooses one with few crowded bases ([`spread`]).
-//!    With a tolerance, it then brings loads near their shares ([`level`]). [`random`] numbers
-//!    break other ties.
+//!    It changes few bases that are [`waiting`] for a service. With a tolerance, it then brings
+//!    loads near their shares ([`level`]). [`random`] numbers break other ties.
 //! 6. In a small plan, second moves are transferred to bases without a move. A move is also
 //!    transferred if it lets two hosts share too many bases ([`transfers`]). Between these two
 //!    passes, bases take needless copies between sites back ([`traffic`]). Here and in
@@ -160,6 +160,7 @@ mod spread;
 mod traffic;
 mod transfers;
 mod vacancy;
+mod waiting;
 
 pub(crate) use bases::{Bases, Before, Changed};
 pub(crate) use load_tree::{LoadTree, NodeSpec};

@@ -29,6 +29,10 @@ pub(crate) struct Solver<'a> {
     pub(super) hosts: &'a [u16],
     /// See [`TieBreakers::fair`].
     pub(super) shares: Vec<RangeInclusive<i64>>,
+    /// See [`TieBreakers::waiting`].
+    pub(super) waiting: &'a [bool],
+    /// Whether paths give waiting bases no further move at the moment.
+    pub(crate) spares_waiting: bool,
     /// Whether few copies between sites are preferred. False if there is one site, or one service
     /// in each.
     pub(super) saves_traffic: bool,
@@ -83,6 +87,8 @@ impl<'a> Solver<'a> {
             floors: ties.floors,
             hosts: ties.hosts,
             shares: ties.fair,
+            waiting: ties.waiting,
+            spares_waiting: false,
             saves_traffic: (2..caps.places()).contains(&caps.sites.all().count()),
             cap_kind: CapKind::Rules,
             crowding: Crowding::default(),
@@ -131,7 +137,7 @@ impl<'a> Solver<'a> {
             passes = self.move_directly(mixing);
             // Large repairs leave many paths, which would undo the local copies of the direct moves.
             if has_broken_bases && self.saves_traffic {
-                self.take_rounds(CapKind::Local);
+                self.take_runnable_paths(&[CapKind::Local]);
             }
             self.take_all_paths(&USUAL_CAP_KINDS);
         }
@@ -156,6 +162,7 @@ impl<'a> Solver<'a> {
         let moves = debug_count_moves(&self.bases);
 
         self.uncrowd(mixing);
+        self.spare_waiting_bases();
         if mixing == Mixing::Free && self.bases.is_any_changed {
             self.level_loads();
         }
@@ -172,11 +179,12 @@ impl<'a> Solver<'a> {
         debug_assert_eq!(moves, debug_count_moves(&self.bases), "a tie was not free");
     }
 
-    /// Stops preferring the even caps, the floors and copies within sites. The number of moves
-    /// doesn't depend on them.
+    /// Stops preferring the even caps, the floors, bases that don't wait, and copies within sites.
+    /// The number of moves doesn't depend on them.
     pub(crate) const fn ignore_spread(&mut self) {
         self.even = None;
         self.floors = &[];
+        self.waiting = &[];
         self.saves_traffic = false;
     }
 
@@ -191,11 +199,25 @@ impl<'a> Solver<'a> {
     /// Takes paths of tight arcs until none is left, under each kind of caps in turn. The last one
     /// has to be the rules. If sources are left, the layers show what they reach.
     pub(crate) fn take_all_paths(&mut self, cap_kinds: &[CapKind]) {
+        self.take_paths_in_turns(cap_kinds, self.sparing_turns());
+    }
+
+    /// The same without further moves of waiting bases.
+    pub(super) fn take_runnable_paths(&mut self, cap_kinds: &[CapKind]) {
+        self.take_paths_in_turns(cap_kinds, &self.sparing_turns()[..1]);
+    }
+
+    fn take_paths_in_turns(&mut self, cap_kinds: &[CapKind], sparing_turns: &[bool]) {
         for &cap_kind in cap_kinds {
-            if self.differs(cap_kind) {
+            if !self.differs(cap_kind) {
+                continue;
+            }
+            for &spares_waiting in sparing_turns {
+                self.spares_waiting = spares_waiting;
                 self.take_rounds(cap_kind);
             }
         }
+        self.spares_waiting = false;
     }
 
     /// Takes rounds of paths that keep one kind of caps, until a round has no path.
@@ -241,10 +263,12 @@ impl<'a> Solver<'a> {
     /// Whether a base that loses the service `leaving` may get one that it did not hold before.
     pub(crate) fn may_move(&self, base: usize, leaving: Place) -> bool {
         let has_limit = self.max_moves_per_base < self.bases.width;
-        if !has_limit || self.bases.moves(base) < self.max_moves_per_base {
+        let is_at_limit = has_limit && self.bases.moves(base) >= self.max_moves_per_base;
+        let is_spared = self.spares_waiting && leaving.is_some() && self.is_waiting(base);
+        if !is_at_limit && !is_spared {
             return true;
         }
-        // Replacing a new service only redirects a move, so it is allowed at the limit too.
+        // Replacing a new service only redirects a move, so it is allowed even then.
         leaving.is_some() && self.bases.cost(base, leaving) == 1
     }
 
@@ -278,6 +302,8 @@ pub(crate) struct TieBreakers<'a> {
     pub(crate) hosts: &'a [u16],
     /// The share of each place without its fixed replicas, rounded. Empty without a tolerance.
     pub(crate) fair: Vec<RangeInclusive<i64>>,
+    /// Whether each base is [waiting](super::waiting). Empty if none is.
+    pub(crate) waiting: &'a [bool],
     pub(crate) random: Random,
 }
 

@@ -163,11 +163,14 @@ impl Solver<'_> {
         self.prepare_free_changes();
         let mut copies = Copies::default();
         for base in self.random.order(self.bases.changed.len()) {
-            if self.bases.is_changed(base) && !self.stays_in_its_sites(base) {
+            if self.bases.is_changed(base)
+                && !self.stays_in_its_sites(base)
+                && !self.is_waiting(base)
+            {
                 while self.take_back(base, &mut copies, &mut needless) {}
             }
         }
-        self.take_all_paths(&[CapKind::Local, self.strictest_cap_kind()]);
+        self.take_runnable_paths(&[CapKind::Local, self.strictest_cap_kind()]);
 
         let is_restored = !self.has_source();
         self.max_moves_per_base = real_limit;

@@ -7,7 +7,8 @@
 //! once.
 //!
 //! All these changes keep the even caps and the [floors](crate::planner::caps::Floors). Bases that
-//! are crowded or below a floor move first. Other bases and all new services are drawn at random.
+//! are crowded or below a floor move first. Other bases, except [waiting](super::waiting) ones, and
+//! all new services are drawn at random.
 //! A replica leaves its site only if the spread needs this, or if its site has too many replicas
 //! and the other site too few.
 //!
@@ -118,7 +119,11 @@ impl Solver<'_> {
             Mixing::Free => passes_to_mix(max_moves, self.bases.width, self.bases.changed.len()),
             Mixing::FewMovesPerBase | Mixing::None => 1,
         };
-        OptionalMoves { max_moves, badly_spread: [crowded, below_floors].concat(), mixing, passes }
+        let mut badly_spread = [crowded, below_floors].concat();
+        if !self.waiting.is_empty() {
+            badly_spread.sort_by_key(|&base| self.is_waiting(base as usize));
+        }
+        OptionalMoves { max_moves, badly_spread, mixing, passes }
     }
 
     /// Gives the receivers the replicas that bases lack, and those of the optional moves.
@@ -160,9 +165,9 @@ impl Solver<'_> {
         mover.spread_all(optional.badly_spread, optional.mixing);
         mover.leave_sites_to_floors();
         if optional.max_moves > 0 {
-            mover.relieve_domains(&mut self.random);
+            mover.relieve_domains(self.waiting, &mut self.random);
         }
-        mover.move_in_passes(optional.passes, &mut self.random);
+        mover.move_in_passes(optional.passes, self.waiting, &mut self.random);
     }
 }
 

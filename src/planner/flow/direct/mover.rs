@@ -250,14 +250,16 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
 
     /// Moves replicas out of the overloaded domains that have a floor. Only bases above the floor
     /// can make such a move, so each domain gets a pass of its own.
-    pub(super) fn relieve_domains(&mut self, random: &mut Random) {
+    pub(super) fn relieve_domains(&mut self, waiting: &[bool], random: &mut Random) {
         for (level, floors) in self.floors.iter().enumerate() {
             for &domain in &floors.large {
                 for base in random.order(self.changed.len()) {
                     if self.levels[level].excess_of(domain) <= 0 {
                         break;
                     }
-                    self.move_out_of(base, domain);
+                    if waiting.get(base) != Some(&true) {
+                        self.move_out_of(base, domain);
+                    }
                 }
             }
         }
@@ -293,7 +295,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
     }
 
     /// Divides the remaining moves equally among `passes` passes, and adds passes while they help.
-    pub(super) fn move_in_passes(&mut self, passes: usize, random: &mut Random) {
+    pub(super) fn move_in_passes(&mut self, passes: usize, waiting: &[bool], random: &mut Random) {
         let bases = self.changed.len();
         for pass in 0.. {
             let left_before = self.moves_left;
@@ -306,7 +308,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                 if self.moves_left == left_at_goal || self.receivers.is_empty() {
                     break;
                 }
-                if !may_move_again && self.is_changed(base) {
+                if (!may_move_again && self.is_changed(base)) || waiting.get(base) == Some(&true) {
                     continue;
                 }
                 if self.sites.is_some() {

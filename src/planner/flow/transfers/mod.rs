@@ -15,9 +15,12 @@ use super::solver::Solver;
 use crate::util::Place;
 
 impl Solver<'_> {
-    /// Whether both bases keep their spread if `base` makes the move and `giver` undoes it.
+    /// Whether a run can change `base`, and both bases keep their spread if `base` makes the move and
+    /// `giver` undoes it.
     fn can_take_over(&self, base: usize, giver: usize, from: Place, to: Place) -> bool {
-        self.keeps_spread(base, from, to) && self.keeps_spread(giver, to, from)
+        !self.is_waiting(base)
+            && self.keeps_spread(base, from, to)
+            && self.keeps_spread(giver, to, from)
     }
 
     /// The number of copies between sites that a change of a base adds: -1, 0 or 1.

@@ -137,7 +137,8 @@ mod tests {
 
         let tree = LoadTree::new(vec![NodeSpec::ROOT; hosts.len() + 1], &vec![0; hosts.len()], 0);
         let random = Random::new(0..0);
-        let ties = TieBreakers { even: None, floors: &[], hosts: &[], fair: vec![], random };
+        let ties =
+            TieBreakers { even: None, floors: &[], hosts: &[], fair: vec![], waiting: &[], random };
         let mut solver = Solver::new(&caps, ties, after_flow, tree, Vec::new());
         solver.spread_second_moves();
 

@@ -54,20 +54,22 @@ impl Draft<'_> {
         }
     }
 
-    /// Takes the paths of one price, those that keep the bases spread first.
+    /// Takes the paths of one price, first those that keep the bases spread and that a run can make.
     fn take_tight_paths(&mut self, target: Target, price: usize) -> End {
         let keeps_floors = target == Target::Bands && self.solver.differs(CapKind::Floors);
         let floors = keeps_floors.then_some(&CapKind::Floors);
         for &kind in floors.into_iter().chain(cap_kinds(&self.solver)) {
             self.solver.cap_kind = kind;
-            while !self.is_at(target) && self.solver.find_layers() {
-                if self.take_found_paths(target, price) {
-                    continue;
+            let mut is_blocked = false;
+            for &spares_waiting in self.solver.sparing_turns() {
+                self.solver.spares_waiting = spares_waiting;
+                is_blocked = false;
+                while !is_blocked && !self.is_at(target) && self.solver.find_layers() {
+                    is_blocked = !self.take_found_paths(target, price);
                 }
-                if kind == CapKind::Rules {
-                    return End::Blocked;
-                }
-                break;
+            }
+            if is_blocked && kind == CapKind::Rules {
+                return End::Blocked;
             }
         }
         if self.is_at(target) { End::AtTarget } else { End::NoPath }
