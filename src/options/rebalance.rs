@@ -19,8 +19,8 @@ use crate::util::{Brief, debug_struct};
 /// |---|---|---|
 /// | none, [`tolerance`](Self::tolerance), [`drain`](Self::drain) | has the fewest moves | nothing |
 /// | [`hold`](Self::hold), [`hold_bases`](Self::hold_bases) | has the fewest broken rules, then the loads nearest to their bands, then the fewest moves | rules that held replicas break, loads outside their bands |
-/// | [`max_moves`](Self::max_moves) | restores quorums, then makes bases valid, then balances loads, and has a proven limit on what other plans could do. Nothing gets worse | the rest |
-/// | [`max_moves_per_base`](Self::max_moves_per_base) | does the same, without a proven limit. Nothing gets worse | the rest |
+/// | [`max_moves`](Self::max_moves) | restores quorums, then makes bases valid, then relieves the fullest services, and has a proven limit on what other plans could do. Nothing gets worse, except a load that a repair beside a hold needs | the rest |
+/// | [`max_moves_per_base`](Self::max_moves_per_base) | does the same, without a proven limit | the rest |
 ///
 /// [`Plan::shortfall`] lists what is left, with the reasons.
 ///
@@ -151,7 +151,8 @@ impl RebalanceOptions {
     ///
     /// The plan first restores the quorum of bases that still have a replica on a service that is
     /// up. Then it replaces the replicas that are down or unknown, in the bases with the fewest replicas
-    /// up first. Then it makes bases valid, and then it balances the loads.
+    /// up first, and all of one base together. Then it makes bases valid. Then it balances the loads:
+    /// first those above their maximum, then the highest for their share.
     ///
     /// No base and no load ends up worse than before, since the cluster may stay in this state.
     /// There is one exception: if services or bases are held, a load may get further from its band

@@ -22,7 +22,7 @@ pub(crate) struct LoadNodes {
     /// For each level, the number of nodes for services and finer domains.
     finer_nodes: [usize; 4],
     /// The fixed replicas of each service, by place.
-    fixed: Vec<u64>,
+    pub(super) fixed: Vec<u64>,
 }
 
 impl LoadNodes {

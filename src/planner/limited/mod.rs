@@ -1,9 +1,8 @@
 //! Limited plans: rebalances with a maximum number of moves, in total or for each base.
 //!
 //! A limited plan ends the [`Danger`](crate::mapping::Danger) of bases first, then makes them valid,
-//! then balances the loads. The cluster
-//! may stay in the resulting state, so each load has to stay between its band and its value
-//! before the plan ([`loads`]).
+//! then balances the loads, the [`fullest`] services first. The cluster may stay in the resulting
+//! state, so each load has to stay between its band and its value before the plan ([`loads`]).
 //!
 //! The result is not always the best one, and a larger limit can give a worse one.
 //! [`Budget`](crate::proof::Budget) tells how far it can be from the best.
@@ -27,6 +26,7 @@
 
 mod curve;
 mod draft;
+mod fullest;
 mod harmless;
 mod held;
 mod invalid;
@@ -39,6 +39,7 @@ mod select;
 pub(crate) use curve::Milestone;
 
 use draft::{Draft, Unrepaired};
+use fullest::Fullest;
 use loads::{Loads, is_any_worse, widened};
 
 use super::flow::{Bases, Mixing, NodeSpec};
@@ -351,7 +352,8 @@ impl<'a> Problem<'a> {
         let fewer_moves = limits.at_most(optimum.moves - 1);
         let new_draft = || self.draft(fewer_moves, self.loads(LoadBound::AsBefore));
         let mut draft = new_draft();
-        let mut wastes_nothing = portion::take_portion(self.task, &mut draft, complete);
+        let mut wastes_nothing =
+            portion::take_portion(self.task, &mut draft, complete, self.fullest());
         // A portion has only complete repairs, which can move healthy replicas too.
         if draft.has_passed_over_danger() {
             draft = new_draft();
@@ -397,6 +399,10 @@ impl<'a> Problem<'a> {
     fn affords_all_repairs(&self, limits: MoveLimits) -> bool {
         let total: usize = self.start.lacking().sum();
         total <= limits.all && self.start.lacking().all(|lacking| lacking <= limits.per_base)
+    }
+
+    fn fullest(&self) -> Fullest {
+        Fullest::new(self.task, &self.load_nodes)
     }
 
     fn draft(&self, limits: MoveLimits, loads: Loads) -> Draft<'a> {

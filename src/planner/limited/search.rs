@@ -105,6 +105,7 @@ impl<'a> Problem<'a> {
 
     /// Spends the moves that are left after the repairs.
     fn finish(&self, mut draft: Draft<'a>) -> Attempt<'a> {
+        draft.relieve(self.fullest());
         draft.take_cheapest_paths(Target::Bands, ExtraMoves::Allowed);
         if draft.unrepaired().incomplete == 0 {
             draft.solver.spread_second_moves();

@@ -116,7 +116,7 @@ fn a_rest_that_refills_an_overloaded_service_has_no_goal() {
                 D: c | F: a c";
     let before = mapping(1, rows);
     let rules = Rules::new(2).unwrap().spread(true).at_most(Level::Host, 1).unwrap();
-    let held = digits(1).bases().filter(|base| [1, 6, 7, 11, 14].contains(&base.index()));
+    let held = digits(1).bases().filter(|base| [5, 6, 12, 14].contains(&base.index()));
     let options = RebalanceOptions::new(rules).hold_bases(held).max_moves_per_base(1);
     let plan = before.rebalance(&cluster, &options).unwrap();
     plan.verify(&before, &cluster).unwrap();

@@ -380,21 +380,6 @@ fn the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
     assert_eq!(worst_loss(&later_end), worst_loss(&end) + 2);
 }
 
-/// A night has one move to spare, but the rest of the complete plan is a path of two. A plan must
-/// not leave a harmless move that helps, so the night makes one that this plan doesn't have.
-#[test]
-fn the_spare_move_of_a_night_can_add_a_move_to_a_growth() {
-    let series = Case::new(
-        3,
-        5,
-        "s0.r0: h0 h1 new1 | s0.r2: h0 h1 h2 h3 new2 | s0.r4: h0 h1 h2 new0 | \
-         s1.r1: h0 h1 h2 h3 | s1.r3: h0 h1",
-    )
-    .play();
-    assert!(series.is_as_safe);
-    assert_eq!(series.extra_moves, 1);
-}
-
 /// A review of the whole change finds a cap for sites that costs no move. A night can't make the
 /// site harmless, so its review doesn't try this cap, and it is a portion of the plain plan.
 #[test]

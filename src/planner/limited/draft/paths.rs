@@ -6,6 +6,8 @@
 
 use super::{Draft, cap_kinds};
 use crate::planner::flow::CapKind;
+use crate::planner::limited::fullest::Fullest;
+use crate::util::Place;
 
 /// A search is not repeated if the bounds have allowed at most one in this many of the wanted paths.
 const MIN_YIELD: usize = 1024;
@@ -43,6 +45,37 @@ impl Draft<'_> {
             Target::Bounds => self.loads.tree_to_bounds(),
             Target::Bands => self.loads.tree_to_bands(),
         });
+        self.take_paths_by_price(target, extra_moves)
+    }
+
+    /// If the moves aren't enough for all services above their bands, spends them on the fullest.
+    pub(crate) fn relieve(&mut self, mut fullest: Fullest) {
+        let mut tree = self.loads.tree_to_bands();
+        if self.moves_left == 0 || tree.total_excess() <= self.moves_left {
+            return;
+        }
+        // Each service gets its excess back one by one, as long as it is the fullest.
+        let mut withheld = vec![0; self.loads.services().len()];
+        for (place, &load) in Place::all(withheld.len()).zip(self.loads.services()) {
+            let excess = &mut tree.excess[place.index()];
+            if *excess > 0 {
+                withheld[place.index()] = std::mem::take(excess);
+                fullest.push(place, load);
+            }
+        }
+        for _ in 0..self.moves_left {
+            let Some((place, load)) = fullest.pop() else { break };
+            tree.excess[place.index()] += 1;
+            if tree.excess[place.index()] < withheld[place.index()] {
+                fullest.push(place, load - 1);
+            }
+        }
+        self.solver.set_tree(tree);
+        self.take_paths_by_price(Target::Bands, ExtraMoves::Allowed);
+    }
+
+    /// Takes paths from the sources of the current load tree.
+    fn take_paths_by_price(&mut self, target: Target, extra_moves: ExtraMoves) -> End {
         let mut price = 0;
         loop {
             let end = self.take_tight_paths(target, price);

@@ -1,4 +1,4 @@
-//! Takes a portion of the complete plan, evenly from all over it.
+//! Takes a portion of the complete plan: its repairs, and then the moves of the fullest services.
 //!
 //! Moves that are chosen one night at a time can use up those that a later night needs, and the
 //! last night then has to crowd bases. After a portion, the rest of the complete plan is still a
@@ -13,11 +13,12 @@ use std::ops::Range;
 
 use self::steps::{Step, Steps, Swap, compact};
 use super::draft::Draft;
+use super::fullest::Fullest;
 use super::invalid::InvalidBase;
 use super::loads::Loads;
 use crate::planner::flow::{self, Bases};
 use crate::planner::task::Task;
-use crate::util::Place;
+use crate::util::{Lists, Place};
 
 /// The number of steps among which a path chooses its next one, and the number of paths that may
 /// fail in a pass. The limit keeps the time linear in the number of steps.
@@ -25,7 +26,12 @@ const TRIES: usize = 32;
 
 /// Makes steps of the `complete` flow in a new draft, as far as there are moves. Returns whether
 /// no move was spent on less than the most urgent repair, or on less than one misplaced replica.
-pub(super) fn take_portion(task: &Task<'_>, draft: &mut Draft<'_>, complete: &Bases<'_>) -> bool {
+pub(super) fn take_portion(
+    task: &Task<'_>,
+    draft: &mut Draft<'_>,
+    complete: &Bases<'_>,
+    fullest: Fullest,
+) -> bool {
     let steps = Steps::new(task, draft, complete);
     let repairs = steps.list.partition_point(|step| step.repair.is_some());
     let misplaced = draft.loads.tree_to_bands().total_deficit();
@@ -34,7 +40,11 @@ pub(super) fn take_portion(task: &Task<'_>, draft: &mut Draft<'_>, complete: &Ba
     portion.take_all(0..repairs, Choice::Repair);
     let repaired = portion.is_taken[..repairs].iter().filter(|&&is_taken| is_taken).count();
     if repaired == draft.invalid.len() {
-        portion.take_all(repairs..steps.list.len(), Choice::Direct);
+        let others = repairs..steps.list.len();
+        portion.relieve(others.clone(), fullest, &task.waiting);
+        if portion.moves_left > 0 {
+            portion.take_all(others, Choice::Direct);
+        }
     }
 
     for step in portion.taken.iter().map(|&index| &steps.list[index]) {
@@ -64,6 +74,15 @@ enum Choice {
     /// Those from a service that has to lose replicas to a service that has to gain some.
     Direct,
     Any,
+}
+
+/// How far a service has got in its steps. It passes them three times: for direct steps within the
+/// quotas of their receivers, for all direct steps, and for any step.
+#[derive(Debug, Clone, Copy, Default)]
+struct Sender {
+    pass: u8,
+    next: usize,
+    failures: usize,
 }
 
 /// The steps that are taken so far, and their result.
@@ -125,6 +144,62 @@ impl<'s> Portion<'s> {
             self.take_paths(of_rank, preferred, None);
         }
         self.take_paths(starts, Choice::Any, None);
+    }
+
+    /// Takes paths that start with one of these steps, each from the service that is then the fullest.
+    /// None starts in a `waiting` base.
+    fn relieve(&mut self, starts: Range<usize>, mut fullest: Fullest, waiting: &[bool]) {
+        let steps = self.steps;
+        let places = self.surplus.len();
+        let mut quotas = self.quotas(&steps.list[starts.clone()]);
+        let with_sender = starts.filter_map(|index| {
+            let step = &steps.list[index];
+            let from = steps.swaps_of(step)[0].from;
+            let can_start = from.is_some() && waiting.get(step.base()) != Some(&true);
+            can_start.then(|| (from.index(), compact(index)))
+        });
+        let by_sender = Lists::sorted(places, with_sender, 0);
+
+        let mut senders = vec![Sender::default(); places];
+        for place in Place::all(places).filter(|place| self.surplus[place.index()] > 0) {
+            fullest.push(place, self.loads.of(place.into()));
+        }
+        while self.moves_left > 0
+            && let Some((place, queued_load)) = fullest.pop()
+        {
+            let index = place.index();
+            // The path of another service may have changed the load.
+            let is_outdated = queued_load != self.loads.of(place.into());
+            let goes_on =
+                is_outdated || self.send(&mut senders[index], by_sender.get(index), &mut quotas);
+            if goes_on && self.surplus[index] > 0 {
+                fullest.push(place, self.loads.of(place.into()));
+            }
+        }
+    }
+
+    /// Takes the next path that starts with one of the steps of a service. Returns whether it could.
+    fn send(&mut self, sender: &mut Sender, starts: &[u32], quotas: &mut [u64]) -> bool {
+        let steps = self.steps;
+        while sender.pass < 3 {
+            let Some(&start) = starts.get(sender.next) else {
+                *sender = Sender { pass: sender.pass + 1, ..Sender::default() };
+                continue;
+            };
+            sender.next += 1;
+            let start = start as usize;
+            let quota = &mut quotas[steps.swaps_of(&steps.list[start])[0].to.index()];
+            let choice = if sender.pass < 2 { Choice::Direct } else { Choice::Any };
+            if (sender.pass == 0 && *quota == 0) || !self.can_take(start, choice) {
+                continue;
+            }
+            if self.take_path(start, choice, sender.failures < TRIES) {
+                *quota = quota.saturating_sub(1);
+                return true;
+            }
+            sender.failures += 1;
+        }
+        false
     }
 
     /// Divides the remaining moves among the services, as these steps divide their moves.

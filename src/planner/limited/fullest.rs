@@ -1,0 +1,61 @@
+//! The order in which a limited plan relieves services: those above their maximum load, then those
+//! with the highest load for their share.
+
+use std::collections::BinaryHeap;
+
+use crate::cluster::ServiceIndex;
+use crate::planner::load_nodes::LoadNodes;
+use crate::planner::task::Task;
+use crate::util::Place;
+
+/// A queue of services, the fullest first. All loads count only movable replicas.
+#[derive(Debug)]
+pub(super) struct Fullest {
+    /// By place.
+    sizes: Vec<Size>,
+    queue: BinaryHeap<Entry>,
+}
+
+#[derive(Debug)]
+struct Size {
+    fixed: u64,
+    max_load: i64,
+    /// The inverse of the share, with 32 bits after the point.
+    inverse_share: u64,
+}
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Entry {
+    is_above_max_load: bool,
+    load_for_share: u64,
+    place: Place,
+    load: i64,
+}
+
+impl Fullest {
+    /// An empty queue.
+    pub(super) fn new(task: &Task<'_>, load_nodes: &LoadNodes) -> Self {
+        let size = |(place, service): (usize, &ServiceIndex)| {
+            let (numerator, denominator) = task.shares.services()[service.index()].parts();
+            let inverse_share = (denominator << 32).checked_div(numerator).unwrap_or(u128::MAX);
+            Size {
+                fixed: load_nodes.fixed[place],
+                max_load: load_nodes.nodes[place].limit,
+                inverse_share: u64::try_from(inverse_share).unwrap_or(u64::MAX),
+            }
+        };
+        let sizes = task.topology.by_location().iter().enumerate().map(size).collect();
+        Self { sizes, queue: BinaryHeap::new() }
+    }
+
+    pub(super) fn push(&mut self, place: Place, load: i64) {
+        let Size { fixed, max_load, inverse_share } = self.sizes[place.index()];
+        let load_for_share = (fixed + load.unsigned_abs()).saturating_mul(inverse_share);
+        self.queue.push(Entry { is_above_max_load: load > max_load, load_for_share, place, load });
+    }
+
+    /// Takes the fullest service, with the load that it was added with.
+    pub(super) fn pop(&mut self) -> Option<(Place, i64)> {
+        self.queue.pop().map(|entry| (entry.place, entry.load))
+    }
+}
