@@ -36,7 +36,7 @@ pub(super) enum PartialRepairs {
 enum Aim {
     /// Restore quorums.
     Quorum,
-    /// Replace replicas that are down, until bases have this many up.
+    /// Replace replicas that are down, in the bases with fewer than this many up.
     Up { replicas: u16 },
     /// Make bases valid.
     Validity,
@@ -65,26 +65,25 @@ impl Aim {
 
     /// The number of moves that a base should have; `None` if the aim is not about this base.
     #[inline]
-    fn wanted_moves(self, base: &InvalidBase) -> Option<u16> {
+    fn wanted_moves(self, draft: &Draft<'_>, base: &InvalidBase) -> Option<u16> {
         match self {
             Self::Quorum => base.for_quorum,
             Self::Up { replicas } if base.up < replicas && replicas <= base.up + base.down => {
-                Some(replicas - base.up)
+                Some(if draft.replaces_together(base) { base.down } else { replicas - base.up })
             }
             Self::Validity if base.can_be_valid => Some(base.needed),
             Self::FewerBrokenRules if !base.can_be_valid => Some(base.needed),
             // A dead base is left out, since it has to start on all its services at once.
-            Self::Partial { moves } if base.needed > moves && !base.is_dead() => Some(moves),
+            Self::Partial { moves } if base.needed > moves && !base.is_dead() => {
+                (!draft.comes_later(base, moves)).then_some(moves)
+            }
             _ => None,
         }
     }
 
     /// The pending repairs of this aim that the limits allow, the cheapest first.
     fn pending(self, draft: &Draft<'_>) -> Vec<Repair> {
-        let is_partial = matches!(self, Self::Partial { .. });
-        draft.pending(|base| {
-            if is_partial && draft.grows_later(base) { None } else { self.wanted_moves(base) }
-        })
+        draft.pending(|base| self.wanted_moves(draft, base))
     }
 }
 

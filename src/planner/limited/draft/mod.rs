@@ -162,17 +162,35 @@ impl<'a> Draft<'a> {
         let Some(worst) = self.endangered().map(InvalidBase::danger).min() else { return false };
         let urgent_moves = |base: &InvalidBase| {
             let danger_after = |moves| InvalidBase { moves: Some(moves), ..*base }.danger();
-            (0..base.moves.unwrap_or(0)).filter(|&moves| danger_after(moves) <= worst).count()
+            // Moves that are made together are all as urgent as their first.
+            let first_together = base.for_quorum.unwrap_or(0);
+            let danger_of_move = |earlier: u16| {
+                let is_together = earlier < base.down && self.replaces_together(base);
+                danger_after(if is_together { earlier.min(first_together) } else { earlier })
+            };
+            (0..base.moves.unwrap_or(0)).filter(|&earlier| danger_of_move(earlier) <= worst).count()
         };
         self.invalid.iter().map(urgent_moves).sum::<usize>() < self.max_moves
     }
 
-    /// Whether a base that needs more replicas should get all of them in the next plan, and none of the
-    /// last moves of this one. With 4 replicas, it can survive fewer losses than with 3 or 5.
-    pub(super) fn grows_later(&self, base: &InvalidBase) -> bool {
-        let needed = usize::from(base.needed);
-        let fits_a_plan = needed <= self.max_moves.min(self.solver.max_moves_per_base);
-        base.replicas < self.task.replicas && fits_a_plan && self.moves_left < self.max_moves
+    /// Whether the limits allow a base this many moves in one plan.
+    fn fits_a_plan(&self, moves: u16) -> bool {
+        usize::from(moves) <= self.max_moves.min(self.solver.max_moves_per_base)
+    }
+
+    /// Whether the replicas of a base that are down are replaced all at once, beyond those for its
+    /// quorum. A run can't change a base that keeps one of them.
+    pub(super) fn replaces_together(&self, base: &InvalidBase) -> bool {
+        self.fits_a_plan(base.down)
+    }
+
+    /// Whether a base should get its moves together in the next plan, and not the last `moves` of this
+    /// one. It would keep a replica that is down, or it needs more replicas: with 4, it can survive
+    /// fewer losses than with 3 or 5.
+    pub(super) fn comes_later(&self, base: &InvalidBase, moves: u16) -> bool {
+        let grows = base.replicas < self.task.replicas && self.fits_a_plan(base.needed);
+        let keeps_dead_peer = moves < base.down && self.replaces_together(base);
+        (grows || keeps_dead_peer) && self.moves_left < self.max_moves
     }
 
     /// Whether each base that is still invalid has the wanted number of replicas up.
