@@ -180,8 +180,13 @@ impl Draft<'_> {
                 Some(goal) => self.find_service_towards(base, goal),
                 None => self.find_service(base),
             };
-            if place.is_none() && keeps_invalid && is_last_choice {
-                place = self.find_service_in_former_domains(base);
+            if keeps_invalid && is_last_choice {
+                // A base in danger doesn't wait for room in another domain.
+                let is_good =
+                    place.is_some_and(|place| invalid.down == 0 || self.loads.has_room(place));
+                if !is_good {
+                    place = self.find_service_in_former_domains(base, place);
+                }
             }
             let Some(place) = place else { return };
             // A partly repaired base can get an own service back, which isn't a move.
@@ -257,15 +262,25 @@ impl Draft<'_> {
     }
 
     /// The last resort for a partly repaired base. Each domain may have as many of its replicas as
-    /// before the plan. If there is still no room, the base also gives up its leaving replicas.
-    fn find_service_in_former_domains(&mut self, base: usize) -> Option<Place> {
-        let waiver = self.solver.bases.waivers.get_mut(&base)?;
-        waiver.had = known_places(self.task, self.task.ids_of(base));
-        if let Some(place) = self.find_service(base) {
-            return Some(place);
+    /// before the plan. `overloaded` is an allowed service without room, and is taken unless this
+    /// finds room. If no service is allowed, the base also gives up its leaving replicas.
+    fn find_service_in_former_domains(
+        &mut self,
+        base: usize,
+        overloaded: Option<Place>,
+    ) -> Option<Place> {
+        let former = known_places(self.task, self.task.ids_of(base));
+        let kept = std::mem::replace(&mut self.solver.bases.waivers.get_mut(&base)?.had, former);
+        let found = self.find_service(base);
+        if found.is_some_and(|place| overloaded.is_none() || self.loads.has_room(place)) {
+            return found;
         }
 
         let waiver = self.solver.bases.waivers.get_mut(&base)?;
+        if overloaded.is_some() {
+            waiver.had = kept;
+            return overloaded;
+        }
         waiver.stays.clear();
         self.find_service(base)
     }
