@@ -13,6 +13,7 @@ mod goal;
 mod settings;
 mod starting_empty;
 mod substitute;
+mod urgency;
 mod verify;
 
 mod subject;

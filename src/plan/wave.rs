@@ -4,7 +4,6 @@
 //! other. So a wave has at most one change per base, and no more per service than the caller
 //! allows.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
 
@@ -13,9 +12,10 @@ use serde::Serialize;
 use super::Plan;
 use super::schedule::{Capacity, arrange};
 use super::senders::{Candidates, Senders};
+use super::urgency::{Urgency, most_urgent_first};
 use crate::cluster::{Base, Topology};
-use crate::mapping::{Danger, PrefixMapping, RawChange, can_restore_quorum, distinct};
-use crate::util::{MappingIndex, PlanIndex, Shown, padded};
+use crate::mapping::{PrefixMapping, RawChange};
+use crate::util::{PlanIndex, Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.
 ///
@@ -91,7 +91,8 @@ impl Plan {
     /// The waves of the plan, in order. None is empty.
     ///
     /// Their number is the minimum: the number of changes of the most changed base. After
-    /// [`Plan::max_per_service`] there may be more. Takes `O(1)`.
+    /// [`Plan::max_per_service`] there may be more. And if the copy of a replica that is down would
+    /// wait for a wave with healthy changes, such copies get the first waves alone. Takes `O(1)`.
     ///
     /// # Examples
     ///
@@ -216,7 +217,7 @@ impl Plan {
     ///
     /// `mapping` is the one that the plan is for. Takes a sort of the changes.
     pub fn max_per_wave_on(
-        mut self,
+        self,
         most: usize,
         mapping: &PrefixMapping,
         topology: &Topology,
@@ -224,75 +225,53 @@ impl Plan {
         if self.waves().all(|wave| wave.len() <= most) {
             return self;
         }
-        let order = most_urgent_first(&self.dangers(&self.changes, mapping, topology));
-        // Each new wave is a part of an old one, so it keeps the limits per service.
-        let wave_of = |index: usize| self.ends.partition_point(|&end| end <= index);
+        let order = most_urgent_first(&self.urgencies(&self.changes, mapping, topology));
+        self.in_order(&order, order.len()).max_per_wave(most).with_sorted_waves()
+    }
+
+    /// Gives the urgent changes waves of their own, if one of them would wait for another change.
+    pub(crate) fn with_urgent_waves(self, mapping: &PrefixMapping, topology: &Topology) -> Self {
+        if self.ends.len() < 2 {
+            return self;
+        }
+        let is_up = topology.are_up(&topology.locate(&self.names));
+        let replaces_down = |change: &RawChange<PlanIndex>| {
+            change.to.is_some() && is_up.get(change.from.index()) == Some(&false)
+        };
+        let Some(last) = self.changes[self.ends[0]..].iter().rposition(replaces_down) else {
+            return self;
+        };
+
+        let urgencies = self.urgencies(&self.changes, mapping, topology);
+        let earlier = self.end_of(self.wave_of(self.ends[0] + last));
+        if !urgencies[..earlier].contains(&Urgency::NONE) {
+            return self;
+        }
+        let (urgent, others): (Vec<_>, Vec<_>) =
+            (0..urgencies.len()).partition(|&index| urgencies[index] != Urgency::NONE);
+        let border = urgent.len();
+        self.in_order(&[urgent, others].concat(), border)
+    }
+
+    /// The wave of the change with this index.
+    fn wave_of(&self, index: usize) -> usize {
+        self.ends.partition_point(|&end| end <= index)
+    }
+
+    /// Reorders the changes. Each new wave is a part of an old one, so it keeps the limits per
+    /// service. A wave also ends after the first `border` changes.
+    fn in_order(mut self, order: &[usize], border: usize) -> Self {
+        let is_same_wave = |&a: &usize, &b: &usize| self.wave_of(a) == self.wave_of(b);
+        let (first, rest) = order.split_at(border);
         let mut end = 0;
         let mut ends = Vec::new();
-        for part in order.chunk_by(|&a, &b| wave_of(a) == wave_of(b)) {
+        for part in first.chunk_by(is_same_wave).chain(rest.chunk_by(is_same_wave)) {
             end += part.len();
             ends.push(end);
         }
-        self.changes = reordered(&self.changes, &order);
+        self.changes = reordered(&self.changes, order);
         self.ends = ends;
-        self.max_per_wave(most).with_sorted_waves()
-    }
-
-    /// The danger that each change lessens, or that a later change of its base does. The changes of a
-    /// base must be in their order.
-    fn dangers(
-        &self,
-        changes: &[RawChange<PlanIndex>],
-        mapping: &PrefixMapping,
-        topology: &Topology,
-    ) -> Vec<Danger> {
-        let mut dangers = vec![Danger::None; changes.len()];
-        let mapping = mapping.renamed(&self.aliases);
-        let is_up_in_mapping = topology.are_up(&topology.locate(mapping.boxed_names()));
-        if mapping.digits() != self.digits || !is_up_in_mapping.contains(&false) {
-            return dangers;
-        }
-
-        let is_up = topology.are_up(&topology.locate(&self.names));
-        let count = |row: &[MappingIndex]| {
-            (
-                distinct(row).count(),
-                distinct(row).filter(|name| is_up_in_mapping[name.index()]).count(),
-            )
-        };
-        let mut counts: Vec<_> = mapping.rows().map(count).collect();
-        let mut repeats = repeated_names(&mapping);
-        let mut is_changed = vec![false; counts.len()];
-        for (change, danger) in changes.iter().zip(&mut dangers) {
-            let (replicas, up) = &mut counts[usize::from(change.base)];
-            // A base keeps a service that it names twice.
-            let is_repeat = self
-                .names
-                .get(change.from.index())
-                .is_some_and(|name| repeats.remove(&(change.base.into(), &**name)));
-            let is_old_up = is_up.get(change.from.index()).copied().filter(|_| !is_repeat);
-            let is_new_up = is_up.get(change.to.index()).copied();
-            if is_old_up == Some(false) || can_restore_quorum(*replicas, *up) {
-                *danger = Danger::of(*replicas, *up);
-            }
-            // Each base without a quorum gets its first copy before any base gets a second one.
-            if std::mem::replace(&mut is_changed[usize::from(change.base)], true) {
-                *danger = (*danger).max(Danger::NoQuorum { up: usize::MAX });
-            }
-            // A caller can give another mapping than that of the plan.
-            *replicas = (*replicas + usize::from(is_new_up.is_some()))
-                .saturating_sub(is_old_up.is_some().into());
-            *up = (*up + usize::from(is_new_up == Some(true)))
-                .saturating_sub((is_old_up == Some(true)).into());
-        }
-
-        let mut worst_later = vec![Danger::None; counts.len()];
-        for (change, danger) in changes.iter().zip(&mut dangers).rev() {
-            let worst = &mut worst_later[usize::from(change.base)];
-            *worst = (*worst).min(*danger);
-            *danger = *worst;
-        }
-        dangers
+        self
     }
 
     /// Divides the changes into new waves, with at most `limit` changes for each service. If the
@@ -313,9 +292,9 @@ impl Plan {
             // The senders are chosen while the changes still ascend by base.
             let mut senders = choose_senders(&self, &changes);
             if let Some((mapping, topology)) = cluster {
-                let dangers = self.dangers(&changes, mapping, topology);
-                urgent = dangers.iter().filter(|&&danger| danger != Danger::None).count();
-                let order = most_urgent_first(&dangers);
+                let urgencies = self.urgencies(&changes, mapping, topology);
+                urgent = urgencies.iter().filter(|&&urgency| urgency != Urgency::NONE).count();
+                let order = most_urgent_first(&urgencies);
                 changes = reordered(&changes, &order);
                 senders.by_change = reordered(&senders.by_change, &order);
             }
@@ -336,24 +315,6 @@ impl Plan {
         }
         self
     }
-}
-
-/// The index of each base that names a service twice, with this service.
-fn repeated_names(mapping: &PrefixMapping) -> BTreeSet<(usize, &str)> {
-    let mut repeats = BTreeSet::new();
-    for (base, row) in mapping.rows().enumerate() {
-        for pair in row.windows(2).filter(|pair| pair[0] == pair[1]) {
-            repeats.insert((base, &*mapping.boxed_names()[pair[0].index()]));
-        }
-    }
-    repeats
-}
-
-/// The indices of the changes with these dangers. Equally urgent ones keep their order.
-fn most_urgent_first(dangers: &[Danger]) -> Vec<usize> {
-    let mut order: Vec<_> = (0..dangers.len()).collect();
-    order.sort_by_key(|&index| dangers[index]);
-    order
 }
 
 fn reordered<T: Copy>(items: &[T], order: &[usize]) -> Vec<T> {

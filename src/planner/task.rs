@@ -242,7 +242,11 @@ impl<'a> Task<'a> {
     pub(crate) fn plan(&self, changes: Vec<RawChange<TaskIndex>>, proof: Option<Proof>) -> Plan {
         let origin = Origin::Goal(Box::new(self.goal.clone()));
         let settings = Settings::of(&self.topology, &self.shares);
-        self.plan_from(origin, changes, proof).with_settings(settings)
+        let plan = self.plan_from(origin, changes, proof).with_settings(settings);
+        if self.ids.by_name.iter().all(|&id| self.caps.is_up(id)) {
+            return plan;
+        }
+        plan.with_urgent_waves(&self.mapping, &self.topology)
     }
 
     /// Like `plan`, for any origin.

@@ -1,0 +1,97 @@
+//! How urgent each change of a plan is, from the replicas that its base has up at that moment.
+
+use std::collections::BTreeSet;
+
+use super::Plan;
+use crate::cluster::Topology;
+use crate::mapping::{Danger, PrefixMapping, RawChange, can_restore_quorum, distinct};
+use crate::util::{MappingIndex, PlanIndex};
+
+/// The most urgent sorts first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Urgency {
+    /// Each base without a quorum gets its first copy before any other change is made.
+    follows_first_copies: bool,
+    /// The danger that the change lessens.
+    danger: Danger,
+}
+
+impl Urgency {
+    /// That of a change whose base is in no danger.
+    pub(super) const NONE: Self = Self { follows_first_copies: true, danger: Danger::None };
+}
+
+impl Plan {
+    /// The urgency of each change, or that of a later change of its base if it is more urgent. The
+    /// changes of a base must be in their order.
+    pub(super) fn urgencies(
+        &self,
+        changes: &[RawChange<PlanIndex>],
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Vec<Urgency> {
+        let mut urgencies = vec![Urgency::NONE; changes.len()];
+        let mapping = mapping.renamed(&self.aliases);
+        let is_up_in_mapping = topology.are_up(&topology.locate(mapping.boxed_names()));
+        if mapping.digits() != self.digits || !is_up_in_mapping.contains(&false) {
+            return urgencies;
+        }
+
+        let is_up = topology.are_up(&topology.locate(&self.names));
+        let count = |row: &[MappingIndex]| {
+            (
+                distinct(row).count(),
+                distinct(row).filter(|name| is_up_in_mapping[name.index()]).count(),
+            )
+        };
+        let mut counts: Vec<_> = mapping.rows().map(count).collect();
+        let mut repeats = repeated_names(&mapping);
+        let mut is_changed = vec![false; counts.len()];
+        for (change, urgency) in changes.iter().zip(&mut urgencies) {
+            let (replicas, up) = &mut counts[usize::from(change.base)];
+            // A base keeps a service that it names twice.
+            let is_repeat = self
+                .names
+                .get(change.from.index())
+                .is_some_and(|name| repeats.remove(&(change.base.into(), &**name)));
+            let is_old_up = is_up.get(change.from.index()).copied().filter(|_| !is_repeat);
+            let is_new_up = is_up.get(change.to.index()).copied();
+            if is_old_up == Some(false) || can_restore_quorum(*replicas, *up) {
+                urgency.danger = Danger::of(*replicas, *up);
+            }
+            let is_first = !std::mem::replace(&mut is_changed[usize::from(change.base)], true);
+            urgency.follows_first_copies = !is_first || !can_restore_quorum(*replicas, *up);
+            // A caller can give another mapping than that of the plan.
+            *replicas = (*replicas + usize::from(is_new_up.is_some()))
+                .saturating_sub(is_old_up.is_some().into());
+            *up = (*up + usize::from(is_new_up == Some(true)))
+                .saturating_sub((is_old_up == Some(true)).into());
+        }
+
+        let mut worst_later = vec![Urgency::NONE; counts.len()];
+        for (change, urgency) in changes.iter().zip(&mut urgencies).rev() {
+            let worst = &mut worst_later[usize::from(change.base)];
+            *worst = (*worst).min(*urgency);
+            *urgency = *worst;
+        }
+        urgencies
+    }
+}
+
+/// The index of each base that names a service twice, with this service.
+fn repeated_names(mapping: &PrefixMapping) -> BTreeSet<(usize, &str)> {
+    let mut repeats = BTreeSet::new();
+    for (base, row) in mapping.rows().enumerate() {
+        for pair in row.windows(2).filter(|pair| pair[0] == pair[1]) {
+            repeats.insert((base, &*mapping.boxed_names()[pair[0].index()]));
+        }
+    }
+    repeats
+}
+
+/// The indices of the changes with these urgencies. Equally urgent ones keep their order.
+pub(super) fn most_urgent_first(urgencies: &[Urgency]) -> Vec<usize> {
+    let mut order: Vec<_> = (0..urgencies.len()).collect();
+    order.sort_by_key(|&index| urgencies[index]);
+    order
+}
