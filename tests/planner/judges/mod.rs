@@ -15,7 +15,7 @@
 pub(crate) mod bands;
 pub(crate) mod domains;
 pub(crate) mod exhaustive;
-mod flow;
+pub(crate) mod flow;
 pub(crate) mod judge;
 pub(crate) mod oracle;
 pub(crate) mod sites;

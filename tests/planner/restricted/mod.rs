@@ -5,6 +5,7 @@
 
 mod budget;
 mod fewest_broken;
+mod growths;
 mod harmless;
 mod holds;
 mod limited;
