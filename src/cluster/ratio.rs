@@ -51,6 +51,11 @@ impl Ratio {
         Self { numerator: numerator as u128, denominator: denominator as u128 }
     }
 
+    /// The same for larger terms. The denominator must not be 0.
+    pub(crate) const fn wide(numerator: u128, denominator: u128) -> Self {
+        Self { numerator, denominator }
+    }
+
     /// Creates a whole number.
     #[must_use]
     pub const fn whole(number: u64) -> Self {
@@ -76,6 +81,20 @@ impl Ratio {
     pub fn to_f64(self) -> f64 {
         let (numerator, denominator) = self.parts();
         numerator as f64 / denominator as f64
+    }
+
+    /// The number for people, rounded to at most so many decimals: `13107.2`, or `4`.
+    ///
+    /// More than 9 decimals count as 9.
+    #[must_use]
+    pub fn to_decimal(self, decimals: u32) -> String {
+        let width = decimals.min(9);
+        let scale = 10_u128.pow(width);
+        let Self { numerator, denominator } = self.rounded();
+        // The fixed-point number is rounded down, which must not decide a half.
+        let scaled = ((numerator + 1) * scale + denominator / 2) / denominator;
+        let text = format!("{}.{:02$}", scaled / scale, scaled % scale, width as usize);
+        text.trim_end_matches('0').trim_end_matches('.').to_owned()
     }
 
     /// The numerator and the denominator in lowest terms.

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::share::{MixedNumber, Portion};
+use super::share::{Portion, decimal};
 use super::{Context, ServiceState};
 use crate::cluster::{Base, Domain, Level, Ratio, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct};
@@ -293,7 +293,7 @@ impl fmt::Display for ExplainedLoad {
         if self.unavailable > 0 {
             write!(f, ", {} of them on unavailable services", self.unavailable)?;
         }
-        writeln!(f, ", share {}", MixedNumber(self.share))?;
+        writeln!(f, ", share {}", decimal(self.share))?;
 
         for portion in &self.portions {
             writeln!(f, "{portion}")?;

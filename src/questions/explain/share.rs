@@ -318,28 +318,14 @@ fn limiting_domain(
     None
 }
 
-/// Prints a fraction as a mixed number: `5461 1/3`.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct MixedNumber(pub(super) Ratio);
-
-impl fmt::Display for MixedNumber {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (numerator, denominator) = self.0.parts();
-        let whole = numerator / denominator;
-        let rest = numerator % denominator;
-        if rest == 0 {
-            write!(f, "{whole}")
-        } else if whole == 0 {
-            write!(f, "{rest}/{denominator}")
-        } else {
-            write!(f, "{whole} {rest}/{denominator}")
-        }
-    }
+/// A number of replicas for people: `5461.3`. A small one gets a further decimal.
+pub(super) fn decimal(replicas: Ratio) -> String {
+    replicas.to_decimal(if replicas < Ratio::whole(10) { 2 } else { 1 })
 }
 
 impl fmt::Display for Portion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let replicas = MixedNumber(self.replicas);
+        let replicas = decimal(self.replicas);
         let plural = if self.among == 1 { "" } else { "s" };
         write!(f, "{replicas} replicas for {} ", self.among)?;
         match self.level {
@@ -347,8 +333,8 @@ impl fmt::Display for Portion {
             None => write!(f, "service{plural}, ")?,
         }
 
-        let water = MixedNumber(self.water);
-        let share = MixedNumber(self.share);
+        let water = decimal(self.water);
+        let share = decimal(self.share);
         let each = match self.unscaled_weight {
             Some(weight) => format!("for weight {weight}"),
             None => "each".to_owned(),
@@ -362,13 +348,13 @@ impl fmt::Display for Portion {
             }
             None if self.water == self.proportional_part() => write!(f, "{water} {each}"),
             None => {
-                write!(f, "{water} {each} instead of {}", MixedNumber(self.proportional_part()))?;
+                write!(f, "{water} {each} instead of {}", decimal(self.proportional_part()))?;
                 match &self.full_elsewhere {
                     Some(domain) => write!(f, ", because of at most {domain}")?,
                     None => f.write_str(", because others are full")?,
                 }
                 let Some((domain, replicas)) = &self.filled else { return Ok(()) };
-                write!(f, "; at most {domain} makes {} there", MixedNumber(*replicas))
+                write!(f, "; at most {domain} makes {} there", decimal(*replicas))
             }
         }
     }
