@@ -173,7 +173,8 @@ pub mod reports {
     //! rules can't be satisfied.
 
     pub use crate::check::{
-        Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, OverCap, ServiceLoad, Spread,
+        Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, HighestLoad, OverCap,
+        ServiceLoad, Spread,
     };
     pub use crate::placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
 

@@ -33,6 +33,7 @@
 //! many domains as its weakest base. This is exact, since each base can be considered alone.
 
 mod breach;
+mod highest;
 mod inspection;
 mod load;
 mod operation;
@@ -48,6 +49,7 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::{Rules, Tolerance};
 
 pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
+pub use highest::HighestLoad;
 pub use load::{DomainLoad, ServiceLoad};
 pub use report::{CheckReport, CheckSummary};
 pub use spread::Spread;

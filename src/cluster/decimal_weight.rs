@@ -8,7 +8,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-use super::ratio::{common_divisor, whole};
+use super::ratio::{Ratio, common_divisor, whole};
 use crate::util::{Shown, padded};
 
 /// The maximum number of digits after the point.
@@ -56,6 +56,17 @@ impl DecimalWeight {
     #[must_use]
     pub const fn is_negligible_beside(self, other: Self) -> bool {
         self.0 < other.0 / 1000
+    }
+
+    /// The largest power of ten that isn't above the weight, and at least 1.
+    pub(crate) fn magnitude(self) -> u64 {
+        let whole = u64::try_from(self.0 / ONE).unwrap_or(u64::MAX);
+        10_u64.pow(whole.max(1).ilog10())
+    }
+
+    /// The part of an amount that falls to `unit` of this weight.
+    pub(crate) fn share_of(self, amount: u64, unit: u64) -> Ratio {
+        Ratio::wide(u128::from(amount) * ONE, (self.0 / u128::from(unit)).max(1))
     }
 
     /// Whole numbers up to 65,535 with the same proportions, in the same order.

@@ -262,18 +262,6 @@ impl Unsatisfiable {
         }
     }
 
-    /// Describes the rule that sets the cap of a level.
-    fn describe_rule(&self, level: Level) -> String {
-        let rules = self.rules;
-        let cap = rules.cap(level);
-        let rule = CapRule::ALL.into_iter().find(|&rule| rules.cap_of(rule, level) == Some(cap));
-        match rule {
-            Some(CapRule::MinDist) => format!("min_dist {}", rules.get_min_dist()),
-            Some(CapRule::Degradation) => format!("degradation {}", rules.get_degradation()),
-            Some(CapRule::AtMost) | None => format!("at_most {level}={cap}"),
-        }
-    }
-
     /// Describes the domains of a level that have the cap of the rules, if there are any.
     fn describe_level(&self, level: Level) -> Option<String> {
         let cap = self.rules.cap(level);
@@ -284,7 +272,7 @@ impl Unsatisfiable {
             1 => format!("1 {level}"),
             count => format!("each of {count} {level}s"),
         };
-        let rule = self.describe_rule(level);
+        let rule = self.rules.describe_cap(level);
         let names = first_few(domains.map(FullDomain::shown_name), SHOWN);
         Some(format!("{rule} allows {cap} in {how_many} ({names})"))
     }
@@ -297,6 +285,19 @@ impl Unsatisfiable {
             return None;
         }
         Some(format!("at_most allows {}", first_few(named.into_iter(), SHOWN)))
+    }
+}
+
+impl Rules {
+    /// Describes the rule that sets the cap of a level.
+    pub(crate) fn describe_cap(self, level: Level) -> String {
+        let cap = self.cap(level);
+        let rule = CapRule::ALL.into_iter().find(|&rule| self.cap_of(rule, level) == Some(cap));
+        match rule {
+            Some(CapRule::MinDist) => format!("min_dist {}", self.get_min_dist()),
+            Some(CapRule::Degradation) => format!("degradation {}", self.get_degradation()),
+            Some(CapRule::AtMost) | None => format!("at_most {level}={cap}"),
+        }
     }
 }
 

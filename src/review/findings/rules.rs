@@ -2,7 +2,7 @@
 
 use super::shares::{makes_loads_unequal, unequal_loads};
 use crate::check::{CheckOptions, CheckReport, Spread};
-use crate::cluster::{Digits, Level, MinDist, Rules, Topology};
+use crate::cluster::{Digits, Level, MinDist, Rules, Service, Topology};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::options::RebalanceOptions;
 use crate::placement::Shares;
@@ -102,9 +102,11 @@ impl Case<'_> {
         notes
     }
 
-    /// Whether unequal shares are news: the mapping has no problem, and any plan has caused them.
+    /// Whether unequal shares are news: the mapping has no problem, and any plan has caused them or
+    /// tries a purchase.
     fn is_about_shares(&self, review: &Review) -> bool {
-        review.is_clean() && (!self.wish.has_moves() || makes_loads_unequal(review))
+        let is_purchase = self.topology.services().iter().any(Service::is_imagined);
+        review.is_clean() && (!self.wish.has_moves() || is_purchase || makes_loads_unequal(review))
     }
 
     /// The note about a vital host, with the name and the harm of the worst one.

@@ -4,93 +4,98 @@ use std::num::NonZeroU16;
 
 use itertools::Itertools;
 
-use crate::check::{CheckReport, ServiceLoad};
-use crate::cluster::{Digits, Level, Ratio, Rules, Service, ServiceIndex, Topology, service_label};
+use crate::check::{CheckReport, HighestLoad};
+use crate::cluster::{Digits, Level, Ratio, Rules, Service, ServiceIndex, Topology};
 use crate::placement::Shares;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
-use crate::util::{Shown, plural};
+use crate::util::Shown;
 
-/// The minimum ratio of two loads that is a drawback, in percent.
-const NOTABLE: u128 = 200;
+/// The minimum ratio of two loads that is a drawback.
+const NOTABLE: Ratio = Ratio::whole(2);
 
 /// The same if services have weights. Whoever gives weights expects the loads to follow them.
-const NOTABLE_WITH_WEIGHTS: u128 = 125;
+const NOTABLE_WITH_WEIGHTS: Ratio = Ratio::new(5, 4);
 
-/// Loads below this ratio count as equal, in percent.
-const EQUAL: u128 = 105;
+/// Shares are compared as whole numbers, in this many parts of a replica.
+const PARTS: u16 = u16::MAX;
 
 /// How far the fair shares of some rules are from loads by weight.
 struct Imbalance {
     shares: Shares,
-    /// The services with the highest and the lowest load for their weight.
-    high: ServiceIndex,
-    low: ServiceIndex,
-    /// The ratio of their loads for their weight.
-    percent: u128,
+    /// Of the shares. A service at its maximum load doesn't count, since its low load is intended.
+    highest: HighestLoad,
+    /// The ratio of `highest`, rounded to the nearest percent.
+    percent: u64,
     /// Whether available services differ in weight, and equal weights would give the same shares.
     ignores_weights: bool,
 }
 
-/// The fair share of a service divided by its weight, as a fixed-point number.
-struct RelativeLoad {
-    service: ServiceIndex,
-    value: u128,
-}
-
-impl RelativeLoad {
-    /// `None` for a service whose low load is intended: it is unavailable, or at its maximum load.
-    fn new(cluster: &Topology, shares: &Shares, index: ServiceIndex) -> Option<Self> {
-        let service = cluster.at(index);
-        let share = shares.services()[index.index()];
-        let is_full =
-            service.max_load().is_some_and(|max_load| share == Ratio::whole(max_load.get().into()));
-        if is_full || !service.is_available() {
-            return None;
-        }
-        let (numerator, denominator) = share.parts();
-        let load = numerator.saturating_mul(1 << 48) / denominator;
-        Some(Self { service: index, value: load / u128::from(service.weight().get()) })
-    }
+fn percent(ratio: Ratio) -> u64 {
+    ratio.times(200).floor().div_ceil(2)
 }
 
 impl Imbalance {
     fn new(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Self> {
         let shares = Shares::new(cluster, digits, rules).ok()?;
-        let services = cluster.by_location().iter();
-        let loads: Vec<_> =
-            services.filter_map(|&service| RelativeLoad::new(cluster, &shares, service)).collect();
-        // Both searches take the first of equals by location.
-        let highest = loads.iter().rev().max_by_key(|load| load.value)?;
-        let lowest = loads.iter().min_by_key(|load| load.value)?;
-        // The relative loads are rounded down, so the ratio is rounded to the nearest percent.
-        let percent = (200 * highest.value / lowest.value.max(1)).div_ceil(2);
+        let load = |&service: &ServiceIndex| {
+            let share = shares.services()[service.index()];
+            let max_load = cluster.at(service).max_load();
+            let is_full =
+                max_load.is_some_and(|max_load| share == Ratio::whole(max_load.get().into()));
+            (!is_full).then(|| (service, share.times(PARTS).floor()))
+        };
+        let highest = HighestLoad::new(cluster, cluster.by_location().iter().filter_map(load), 0)?;
+
         let available = cluster.services().iter().filter(|service| service.is_available());
         let has_weights = !available.map(Service::weight).all_equal();
         let ignores_weights = has_weights && !weights_have_effect(cluster, digits, rules, &shares);
-        Some(Self { shares, high: highest.service, low: lowest.service, percent, ignores_weights })
-    }
-
-    /// The ratio, such as `2.4 times`.
-    fn times(&self) -> String {
-        let tenths = (self.percent + 5) / 10;
-        format!("{}.{} times", tenths / 10, tenths % 10).replace(".0", "")
+        Some(Self { shares, percent: percent(highest.ratio), highest, ignores_weights })
     }
 
     /// What these shares promise, if they are clearly more even than the `old` ones.
     fn improvement_on(&self, old: &Self, has_weights: bool) -> Option<String> {
         // The ratio has to fall by more than a tenth.
-        let is_lower = 10 * self.percent < 9 * old.percent;
+        let is_lower = self.percent.saturating_mul(10) < old.percent.saturating_mul(9);
         let uses_weights = old.ignores_weights && !self.ignores_weights;
         if !is_lower && !uses_weights {
             return None;
         }
-        let promise = match self.percent {
-            ..EQUAL if has_weights => "gives each service a load by its weight".to_owned(),
-            ..EQUAL => "gives all services the same load".to_owned(),
-            _ if is_lower => format!("lowers the difference in load to {}", self.times()),
+        let ratio = self.highest.ratio.to_decimal(1);
+        let promise = match self.highest.place {
+            None if has_weights => "gives each service a load by its weight".to_owned(),
+            None => "gives all services the same load".to_owned(),
+            _ if is_lower => format!("lowers the difference in load to {ratio} times"),
             _ => "lets the weights take effect".to_owned(),
         };
         Some(promise)
+    }
+
+    /// The parts of the fullest services: `33% of the replicas to 6% of the space`.
+    fn parts(&self, cluster: &Topology, all_replicas: u64) -> String {
+        let weight = |service: &Service| u64::from(service.weight().get());
+        let fullest = self.highest.services.iter();
+        let of_fullest = fullest.clone().map(|&service| weight(cluster.at(service))).sum();
+        let available = cluster.services().iter().filter(|service| service.is_available());
+        let space = Ratio::new(of_fullest, available.map(weight).sum());
+
+        let shares =
+            fullest.map(|service| self.shares.services()[service.index()].times(PARTS).floor());
+        let replicas = Ratio::new(shares.sum(), all_replicas * u64::from(PARTS));
+        let [replicas, space] = [replicas, space].map(|part| {
+            let decimals = if part < Ratio::new(1, 100) { 2 } else { 0 };
+            part.times(100).to_decimal(decimals)
+        });
+        let whole = if cluster.has_weights() { "space" } else { "services" };
+        format!("{replicas}% of the replicas to {space}% of the {whole}")
+    }
+}
+
+impl HighestLoad {
+    /// Whether a review would mention such a difference between the loads of this cluster.
+    #[must_use]
+    pub fn is_notable(&self, topology: &Topology) -> bool {
+        let notable = if topology.has_weights() { NOTABLE_WITH_WEIGHTS } else { NOTABLE };
+        self.place.is_some() && percent(self.ratio) >= percent(notable)
     }
 }
 
@@ -104,52 +109,52 @@ pub(in crate::review) fn more_even_loads(old: &Review, new: &Review) -> Option<S
 
 /// Whether the loads of services differ clearly more after a plan than before it.
 pub(super) fn makes_loads_unequal(review: &Review) -> bool {
-    let percent = |check: &CheckReport| {
-        let by_weight = |load: &ServiceLoad| {
-            let weight = load.weight().map_or(1, NonZeroU16::get);
-            (u128::from(load.load()) << 48) / u128::from(weight)
-        };
-        let loads = || check.loads().iter().map(by_weight).filter(|&load| load > 0);
-        Some(100 * loads().max()? / loads().min()?)
-    };
-    match (percent(&review.safety.check_before), percent(&review.safety.check_after)) {
-        (Some(before), Some(after)) => 100 * after >= NOTABLE_WITH_WEIGHTS * before,
+    let ratio = |check: &CheckReport| Some(check.highest_load(&review.target)?.ratio);
+    match (ratio(&review.safety.check_before), ratio(&review.safety.check_after)) {
+        (Some(before), Some(after)) => after.times(4) >= before.times(5),
         _ => true,
     }
 }
 
-/// The note about unequal shares.
+/// The note about unequal shares. It names the domains that fill up first, and the rule that causes
+/// this.
 ///
 /// Either domains of different sizes get equal loads, or a cap limits a large domain. The shares
 /// for the whole cluster show which, since only the caps affect them.
 pub(super) fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Drawback> {
     let current = Imbalance::new(cluster, digits, rules)?;
-    let has_weights = cluster.has_weights();
-    let notable = if has_weights { NOTABLE_WITH_WEIGHTS } else { NOTABLE };
-    if current.percent < notable && !current.ignores_weights {
+    let highest = &current.highest;
+    if !highest.is_notable(cluster) && !current.ignores_weights {
         return None;
     }
 
+    let has_weights = cluster.has_weights();
     let by_service = RulesByService::new(rules, cluster)?;
     let best = Imbalance::new(cluster, digits, by_service.rules)?;
     let promise = best.improvement_on(&current, has_weights);
-    let cause = match promise {
-        Some(_) => format!("all {}s get equal loads", rules.get_level()),
-        None => limiting_cap(cluster, digits, by_service.rules, &best.shares, best.low),
-    };
+    let full = full_domain(cluster, digits, by_service.rules, &best.shares, best.highest.lowest);
+    let level = rules.get_level();
 
-    let names = [current.high, current.low].map(|service| cluster.at(service).address());
-    let [high, low] = names.map(|name| Shown(service_label(name)));
-    let fact = format!("{high} gets {} the load of {low}", current.times());
-    let note = if current.ignores_weights {
-        Drawback::note(Concern::Weight, "weights have no effect")
-    } else if has_weights {
-        Drawback::note(Concern::Weight, format!("for its weight, {fact}")).with_names(names)
-    } else {
-        Drawback::note(Concern::Unequal, fact).with_names(names)
+    let cause = match (&promise, full) {
+        (Some(_), _) => format!("equal loads on all {level}s give"),
+        (None, Some(full)) => format!("{} gives", full.rule(rules)),
+        (None, None) => "the rules give".to_owned(),
     };
+    let parts = current.parts(cluster, digits.count() as u64 * u64::from(rules.replicas()));
+
+    let fullest = highest.place.as_ref().map(|place| {
+        let fills = if highest.domains == 1 { "fills" } else { "fill" };
+        format!("{place} {fills} up first, {} times as fast as others", highest.lead.to_decimal(1))
+    });
+    let ignored = current.ignores_weights.then_some("weights have no effect");
+    let fact = ignored.into_iter().chain(fullest.as_deref()).join(", so ");
+    let names = [highest.service, highest.lowest].map(|service| cluster.at(service).address());
+    let concern = if has_weights { Concern::Weight } else { Concern::Unequal };
+    let note = Drawback::note(concern, fact).because(format!("{cause} {parts}"));
+    // The lack of names tells a program that the weights have no effect.
+    let note = if current.ignores_weights { note } else { note.with_names(names) };
     let proposal = promise.map(|promise| Proposal::new(by_service.settings, promise));
-    Some(note.because(cause).with_proposals(proposal))
+    Some(note.with_proposals(proposal))
 }
 
 /// The level at which each service gets a load by its weight. `None` is the whole cluster: equal
@@ -191,29 +196,39 @@ impl RulesByService {
     }
 }
 
-/// The words for the cap that keeps a service from getting a larger share.
-fn limiting_cap(
-    cluster: &Topology,
+/// A domain that has as many replicas of each base as its cap allows.
+#[derive(Clone, Copy)]
+struct Full<'a> {
+    level: Level,
+    name: &'a str,
+    cap: u16,
+}
+
+impl Full<'_> {
+    /// The rule that sets the cap.
+    fn rule(self, rules: Rules) -> String {
+        if self.cap < rules.cap(self.level) {
+            return format!("at_most {}={}", Shown(self.name), self.cap);
+        }
+        rules.describe_cap(self.level)
+    }
+}
+
+/// The domain whose cap keeps a service from getting a larger share.
+fn full_domain<'a>(
+    cluster: &'a Topology,
     digits: Digits,
     rules: Rules,
     shares: &Shares,
     service: ServiceIndex,
-) -> String {
-    for level in Level::ALL {
-        let Some(domain) = cluster.domain_of(level, service) else { continue };
+) -> Option<Full<'a>> {
+    Level::ALL.into_iter().find_map(|level| {
+        let domain = cluster.domain_of(level, service)?;
         let cap = cluster.caps(rules, level)(domain);
         let capacity = Ratio::whole(digits.count() as u64 * u64::from(cap));
         let is_full = cap < rules.replicas() && shares.domains(level)[domain] == capacity;
-        if is_full {
-            let subject = match cluster.domains(level)[domain].name() {
-                "-" => format!("the services without a {level}"),
-                name => format!("{level} {}", Shown(name)),
-            };
-            let replicas = plural(cap.into(), "replica");
-            return format!("{subject} can hold only {replicas} of each base");
-        }
-    }
-    "the rules leave no choice".to_owned()
+        is_full.then(|| Full { level, name: cluster.domains(level)[domain].name(), cap })
+    })
 }
 
 /// Whether the shares differ from those without weights.

@@ -101,7 +101,10 @@ fn weights_without_effect_have_their_hint_even_if_problems_remain() {
         };
         let text = run("--all");
         let (_, below) = text.split_once("weights have no effect").expect(&text);
-        assert!(below.lines().nth(1).unwrap().contains("--level cluster"), "{text}");
+        assert!(
+            below.lines().find(|line| line.contains("hint: ")).unwrap().contains("--level cluster"),
+            "{text}"
+        );
         assert!(!run("--all --level cluster").contains("weights have no effect"), "{command}");
     }
 }

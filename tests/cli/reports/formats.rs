@@ -31,8 +31,8 @@ fn the_json_of_a_small_check() {
     let json = check_three("--format json");
     let (counts, findings) = json.split_once(r#""drawbacks":"#).unwrap();
     let notes = concat!(
-        r#"{"severity":"note","about":"unequal","text":"c:1 gets 2 times the load of a:1: "#,
-        r#"host r1.h1 can hold only 1 replica of each base"}]}"#,
+        r#"{"severity":"note","about":"unequal","text":"rack r2 fills up first, 2 times as fast as "#,
+        r#"others: min_dist 2 gives 50% of the replicas to 33% of the services"}]}"#,
         "\n"
     );
     assert!(findings.ends_with(notes), "{findings}");

@@ -88,7 +88,7 @@ fn a_plan_leaves_out_what_was_true_before() {
 #[test]
 fn weights_without_effect_are_in_the_first_line() {
     let text = Cluster::new(SITES).text("rebalance --weight h1=2.5");
-    assert!(text.lines().next().unwrap().ends_with("weights have no effect"), "{text}");
+    assert!(text.lines().next().unwrap().contains("weights have no effect, so "), "{text}");
 }
 
 #[test]

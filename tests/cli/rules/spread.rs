@@ -101,7 +101,10 @@ fn a_note_on_unequal_loads_names_an_option_only_if_it_helps() {
     let by_level = note("a=h1.v1 b=h1.v2 c=h1.v3 d=h2.v1 e=h2.v2 f=h2.v3 g=h3.v1").unwrap();
     assert!(by_level["hint"].as_str().unwrap().contains("--level volume"));
     let by_cap = note("a=h1.v1 b=h1.v2 c=h1.v3 d=h2.v1").unwrap();
-    assert!(by_cap["hint"].is_null() && by_cap["text"].as_str().unwrap().contains("host h1"));
+    assert!(
+        by_cap["hint"].is_null()
+            && by_cap["text"].as_str().unwrap().starts_with("host h2 fills up first")
+    );
     assert_eq!(note("a=h1.v1 b=h2.v1 c=h3.v1"), None);
 }
 

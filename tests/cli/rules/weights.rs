@@ -191,13 +191,16 @@ fn weights_without_effect_are_noted() {
     let folder = folder();
     let command = "bootstrap --services s.json --weight a:1=5";
     let text = answer(meta0(command).current_dir(&folder), 0);
-    assert!(text.contains("weights have no effect: all volumes get equal loads"), "{text}");
+    assert!(
+        text.contains("weights have no effect, so ") && text.contains("equal loads on all volumes"),
+        "{text}"
+    );
     let text = answer(meta0(&format!("{command} --level site")).current_dir(&folder), 0);
     assert!(!text.contains("no effect"), "{text}");
     let text =
         answer(meta0(&format!("{command} --replicas 4 --level site")).current_dir(&folder), 0);
     assert!(
-        text.contains("weights have no effect: volume r1.h1.d can hold only 1 replica"),
+        text.contains("weights have no effect, so ") && text.contains("min_dist 1 gives 75% "),
         "{text}"
     );
 }

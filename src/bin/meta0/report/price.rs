@@ -1,72 +1,50 @@
 //! What a plan or a suggested change does to the loads, in words.
 
-use itertools::Itertools;
-use meta0::reports::{Band, ServiceLoad};
-use meta0::{CheckReport, Location, Service};
+use meta0::reports::{Band, HighestLoad, ServiceLoad};
+use meta0::{CheckReport, Location, Topology};
 
 use crate::report::Checks;
-use crate::text::words::grouped;
+use crate::text::words::{escaped, grouped};
 
 /// Says how the highest load changes between two checks, and compares it with the lowest one.
-pub(crate) fn load_change(before: &CheckReport, after: &CheckReport) -> Option<String> {
+/// `topology` is that of the check `after`.
+pub(crate) fn load_change(
+    before: &CheckReport,
+    after: &CheckReport,
+    topology: &Topology,
+) -> Option<String> {
     let available: Vec<_> = after.loads().iter().filter(|load| load.is_available()).collect();
-    // `max_by_key` takes the last of equal loads. In reverse order, that is the first by name.
-    let highest = available.iter().copied().rev().max_by_key(|load| relative_load(load))?;
-    let lowest = available.iter().copied().min_by_key(|load| relative_load(load))?;
+    let figures = after.highest_load(topology)?;
+    let load_of = |service| {
+        let address = topology.service(service)?.address();
+        after.loads().iter().find(|load| load.name() == address)
+    };
+    let highest = load_of(figures.service)?;
 
     let change = Group::around(highest, &available, before).change();
-    let Some(ratio) = ratio_text(highest, lowest) else { return Some(change) };
+    if figures.place.is_none() {
+        return Some(change);
+    }
     let weighted = if highest.weight().is_some() { " for their weight" } else { "" };
-    let least_loaded = Group::around(lowest, &available, before).name;
+    let least_loaded = Group::around(load_of(figures.lowest)?, &available, before).name;
+    let ratio = figures.ratio.to_decimal(1);
     Some(format!("{change},{weighted} {ratio} times the load of {least_loaded}"))
 }
 
 /// The highest load for its weight after a plan and before it, each compared with the lowest:
-/// `32.0 bases per weight 1, 4.5 times the lowest load; before: 26.0, 3.6 times`.
+/// `32 bases per weight 1 in site b, 4.5 times the lowest load; before: 26, 3.6 times`.
 pub(super) fn highest_load(checks: Checks<'_>) -> Option<String> {
     let Checks { topology, before, state } = checks;
-    // Weights can be bytes. Added services don't change the unit, so purchases can be compared.
-    let listed = topology.services().iter().filter(|service| !service.is_imagined());
-    let smallest = listed.map(Service::unscaled_weight).min()?.to_string();
-    let zeros = smallest.split('.').next()?.len() - 1;
-    let unit = 10_u64.checked_pow(zeros.try_into().ok()?)?;
-
-    let figures = |check: &CheckReport| {
-        let loads = check.loads().iter().filter(|load| load.service().is_some() && load.load() > 0);
-        let (lowest, highest) = loads.minmax_by_key(|load| relative_load(load)).into_option()?;
-        let weight = topology.service(highest.service()?)?.unscaled_weight();
-        let units: f64 = format!("{weight}e-{zeros}").parse().ok()?;
-        let bases = f64::from(u32::try_from(highest.load()).ok()?) / units;
-        Some((bases, ratio_text(highest, lowest).unwrap_or_else(|| "1".to_owned())))
-    };
-    let (old_bases, old_ratio) = figures(before?)?;
-    let (bases, ratio) = figures(state)?;
+    let figures = |load: &HighestLoad| [load.bases, load.ratio].map(|figure| figure.to_decimal(1));
+    let [old_bases, old_ratio] = figures(&before?.highest_load(topology)?);
+    let highest = state.highest_load(topology)?;
+    let [bases, ratio] = figures(&highest);
+    let place = highest.place.map(|place| format!(" in {}", escaped(&place))).unwrap_or_default();
+    let noun = if bases == "1" { "base" } else { "bases" };
     Some(format!(
-        "{bases:.1} bases per weight {}, {ratio} times the lowest load; before: {old_bases:.1}, {old_ratio} times",
-        grouped(unit)
+        "{bases} {noun} per weight {}{place}, {ratio} times the lowest load; before: {old_bases}, {old_ratio} times",
+        grouped(highest.unit)
     ))
-}
-
-/// The ratio of two loads, rounded to a tenth: `1.5` or `2`. `None` if the lowest load is 0, or if
-/// the difference isn't worth a word.
-fn ratio_text(highest: &ServiceLoad, lowest: &ServiceLoad) -> Option<String> {
-    let twentieths = (20 * relative_load(highest)).checked_div(relative_load(lowest))?;
-    let tenths = twentieths.div_ceil(2);
-    let are_alike = highest.band() == lowest.band() && highest.weight() == lowest.weight();
-    if tenths <= 10 || are_alike {
-        return None;
-    }
-    let whole = tenths / 10;
-    match tenths % 10 {
-        0 => Some(whole.to_string()),
-        decimal => Some(format!("{whole}.{decimal}")),
-    }
-}
-
-/// The load of a service for its weight, in fixed point.
-fn relative_load(load: &ServiceLoad) -> u128 {
-    let weight = load.weight().map_or(1, |weight| u128::from(weight.get()));
-    (u128::from(load.load()) << 32) / weight
 }
 
 /// The services of a domain that all have the same band.

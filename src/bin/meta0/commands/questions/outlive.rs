@@ -171,10 +171,11 @@ impl Outlived<'_> {
         let changes =
             with_additions(way, self.cluster, (!options.is_empty()).then(|| options.clone()));
         let mut prices = risk_lines(outlook.warnings());
-        prices.extend(load_change(current, outlook.report()));
+        let planned = way.additions().iter().flat_map(Addition::planned);
+        let grown = Topology::new(self.cluster.services().iter().chain(planned.clone()).cloned());
+        prices.extend(grown.ok().and_then(|grown| load_change(current, outlook.report(), &grown)));
         let text = format!("{changes}, with {}{removals}", plural(plan.moves(), "move"));
-        let remark =
-            trial(way.additions().iter().flat_map(Addition::planned), self.cluster, &options);
+        let remark = trial(planned, self.cluster, &options);
         Hint { remark, ..Hint::from(text).with_prices(prices) }
     }
 

@@ -1,0 +1,153 @@
+//! The highest load for a weight: where it is, and how it compares with the other loads.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use super::CheckReport;
+use crate::cluster::{DecimalWeight, Level, Ratio, Service, ServiceIndex, Topology, service_label};
+use crate::util::{Brief, Shown, debug_struct, plural};
+
+/// Loads count as equal if the lower one is at least this many percent of the higher one.
+const EQUAL: u64 = 95;
+
+/// The highest load for a weight. The services with this load fill up first, so only more space
+/// beside them lowers it. [`CheckReport::highest_load`] finds it.
+///
+/// # Examples
+///
+/// ```
+/// use meta0::{BootstrapOptions, CheckOptions, Level, PrefixMapping, Ratio, Rules, Service, Topology};
+///
+/// let service = |name: &str| Service::new(name, format!("{}.r.{name}.d", &name[..1]).parse().unwrap());
+/// let cluster = Topology::new(["a1", "a2", "a3", "a4", "b1"].map(service))?;
+/// let rules = Rules::new(2)?.at_most(Level::Site, 1)?;
+/// let mapping = PrefixMapping::bootstrap(&cluster, 2.try_into()?, &BootstrapOptions::new(rules))?;
+///
+/// let report = mapping.check(&cluster, &CheckOptions::new(rules));
+/// let highest = report.highest_load(&cluster).ok_or("no load")?;
+/// assert_eq!((highest.bases, highest.ratio), (Ratio::whole(256), Ratio::whole(4)));
+/// assert_eq!(highest.place.as_deref(), Some("site b"));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HighestLoad {
+    /// The service with this load. Of several, the first by location.
+    pub service: ServiceIndex,
+    /// The same for the lowest load above 0.
+    pub lowest: ServiceIndex,
+    /// The highest load, in bases for the weight `unit`.
+    pub bases: Ratio,
+    /// The power of ten that is next below the smallest weight, or 1. Planned services don't change
+    /// it, so purchases can be compared.
+    pub unit: u64,
+    /// The highest load for a weight, divided by the lowest.
+    pub ratio: Ratio,
+    /// The services that are about as full as the fullest, ascending.
+    pub services: Vec<ServiceIndex>,
+    /// Their coarsest domains in words, such as `site paris`. `None` if all services are about as full.
+    pub place: Option<String>,
+    /// The highest load for a weight, divided by the highest outside that place.
+    pub(crate) lead: Ratio,
+    /// The number of domains in `place`.
+    pub(crate) domains: usize,
+}
+
+impl fmt::Debug for HighestLoad {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct! { f, self => HighestLoad {
+            service, lowest, bases, unit, ratio, services: Brief(services), place, lead, domains,
+        }}
+    }
+}
+
+impl CheckReport {
+    /// The highest load for a weight. It depends only on the mapping and the weights. `topology` is that
+    /// of the check. `None` if none of its services has a replica.
+    #[must_use]
+    pub fn highest_load(&self, topology: &Topology) -> Option<HighestLoad> {
+        let known =
+            self.loads().iter().filter_map(|load| Some((topology.find(load.name())?, load.load())));
+        HighestLoad::new(topology, known, 1)
+    }
+}
+
+impl HighestLoad {
+    /// Compares the loads of some services. They are below 2^40, and `rounding` is one replica if they
+    /// are rounded, and 0 otherwise.
+    pub(crate) fn new(
+        topology: &Topology,
+        loads: impl Iterator<Item = (ServiceIndex, u64)>,
+        rounding: u64,
+    ) -> Option<Self> {
+        let weight = |service| u64::from(topology.at(service).weight().get());
+        let per_weight = |&(service, load): &(ServiceIndex, u64)| Ratio::new(load, weight(service));
+        let mut loads: Vec<_> = loads.filter(|&(_, load)| load > 0).collect();
+        loads.sort_by_key(|&(service, _)| topology.place(service));
+
+        // `max_by_key` takes the last of equals.
+        let (service, load) = loads.iter().copied().rev().max_by_key(per_weight)?;
+        let lowest = loads.iter().copied().min_by_key(per_weight)?;
+        let times =
+            |(other, other_load)| Ratio::new(load * weight(other), other_load * weight(service));
+        let least = Ratio::new(EQUAL * load, 100 * weight(service));
+        let (fullest, others): (Vec<_>, Vec<_>) = loads
+            .iter()
+            .partition(|&&(other, load)| per_weight(&(other, load + rounding)) >= least);
+
+        let services: BTreeSet<_> = fullest.iter().map(|&(service, _)| service).collect();
+        let next = others.iter().copied().max_by_key(per_weight);
+        let outside = others.iter().map(|&(service, _)| service).collect();
+        let names =
+            if next.is_some() { place_names(topology, &services, &outside) } else { Vec::new() };
+
+        let listed = topology.services().iter().filter(|service| !service.is_imagined());
+        let unit = listed.map(Service::unscaled_weight).min().map_or(1, DecimalWeight::magnitude);
+        Some(Self {
+            service,
+            lowest: lowest.0,
+            bases: topology.at(service).unscaled_weight().share_of(load, unit),
+            unit,
+            ratio: times(lowest),
+            services: services.into_iter().collect(),
+            place: listed_names(&names),
+            lead: next.map_or(Ratio::whole(1), times),
+            domains: names.len(),
+        })
+    }
+}
+
+/// Names the coarsest domains that have some of these services, and none of those `outside`.
+fn place_names(
+    topology: &Topology,
+    services: &BTreeSet<ServiceIndex>,
+    outside: &BTreeSet<ServiceIndex>,
+) -> Vec<String> {
+    let mut left = services.clone();
+    let mut names = Vec::new();
+    for level in Level::ALL {
+        for domain in topology.domains(level).iter().filter(|domain| domain.name() != "-") {
+            let members = topology.members(domain);
+            let is_place = members.iter().any(|member| left.contains(member))
+                && !members.iter().any(|member| outside.contains(member));
+            if is_place {
+                names.push(format!("{level} {}", Shown(domain.name())));
+                for member in members {
+                    left.remove(member);
+                }
+            }
+        }
+    }
+    let label = |service| Shown(service_label(topology.at(service).address())).to_string();
+    names.extend(left.into_iter().map(label));
+    names
+}
+
+fn listed_names(names: &[String]) -> Option<String> {
+    Some(match names {
+        [] => return None,
+        [name] => name.clone(),
+        [first, second] => format!("{first} and {second}"),
+        [first, others @ ..] => format!("{first} and {}", plural(others.len() as u64, "other")),
+    })
+}
