@@ -73,7 +73,7 @@ fn a_picture_names_planned_hosts_and_explains_the_colour_of_survivors() {
         fs::read_to_string(folder.path().join("p.svg")).unwrap()
     };
     let grown = picture("rebalance --add lyon.r1.storage-10.nvme0");
-    assert!(grown.contains(">+r1.storage-10.nvme0<"), "{grown}");
+    assert!(grown.contains(">+storage-10.nvme0<"), "{grown}");
     let lost = picture("lose h1");
     assert!(lost.contains("class=\"unjudged stops") && lost.contains("without a band"), "{lost}");
 }

@@ -141,7 +141,7 @@ impl<'a> ClusterView<'a> {
             let start = start.take();
             let check = start.as_ref().unwrap_or(check);
             let effect = LossEffects::new(placement);
-            pictures.pictures.push(Picture::new(caption, check, &effect));
+            pictures.pictures.push(Picture::new(caption, check, placement.1, &effect));
             effects.push(effect);
         }
 

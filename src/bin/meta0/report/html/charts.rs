@@ -8,8 +8,9 @@ use askama::Template;
 use meta0::questions::{Curve, CurvePoint};
 use meta0::{CheckReport, Plan};
 
+use crate::report::html::label::clipped;
 use crate::report::html::layout::{Block, Content, PANEL, Position, Scale, blocks};
-use crate::report::html::picture::{clipped, colour};
+use crate::report::html::picture::colour;
 use crate::text::words::plural;
 
 /// The height of all ribbons together, in pixels.

@@ -10,6 +10,7 @@ use std::slice::Iter;
 use meta0::reports::{DomainLoad, ServiceLoad};
 use meta0::{CheckReport, Level};
 
+use super::label::{Font, MARGIN};
 use crate::report::distinct_levels;
 use crate::text::words::natural_key;
 
@@ -188,6 +189,20 @@ impl<'a> Block<'a> {
         Self { content, parts, x: 0, y: 0, width: 0, height: 0 }
     }
 
+    /// The name of a block with parts, and its font. `depth` is the number of blocks around it.
+    pub(super) fn heading(&self, depth: usize) -> (&'a str, Font) {
+        let font = if depth == 0 { Font::Heading } else { Font::Plain };
+        let name = match self.content {
+            Content::Domain(domain) if depth == 0 => domain.name(),
+            // The blocks around an inner domain show the beginning of its name.
+            Content::Domain(domain) => domain.name().rsplit('.').next().unwrap_or_default(),
+            Content::Service(load) => load.name(),
+            Content::Cluster => "services",
+            Content::Unknown => "not in the list",
+        };
+        (name, font)
+    }
+
     /// The position in the picture, if the block around this one is at `origin`.
     pub(crate) const fn position_from(&self, origin: Position) -> Position {
         Position { x: origin.x + self.x, y: origin.y + self.y }
@@ -217,6 +232,10 @@ impl<'a> Block<'a> {
             }
         }
         self.width = extent.width + 2 * gap;
+        if scale.name_height(depth) > 0 {
+            let (name, font) = self.heading(depth);
+            self.width = self.width.max(max_width.min(font.width(name) + 2 * MARGIN));
+        }
         self.height = extent.bottom + gap;
     }
 }

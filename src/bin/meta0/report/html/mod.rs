@@ -7,6 +7,7 @@
 //! drawn in whole pixels and never scaled, so that they stay readable on phones.
 
 mod charts;
+mod label;
 mod layout;
 mod picture;
 

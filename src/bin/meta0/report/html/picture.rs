@@ -4,20 +4,23 @@
 use std::collections::BTreeMap;
 
 use askama::Template;
+use meta0::parts::ServiceIndex;
 use meta0::questions::{Harm, WorstOptions};
 use meta0::reports::{Band, DomainLoad, ServiceLoad};
-use meta0::{CheckReport, Level};
+use meta0::{CheckReport, Level, Topology};
 
 use crate::input::Placement;
+use crate::report::html::label::{Font, MARGIN};
 use crate::report::html::layout::{Block, Cells, Content, Position, Scale, blocks, place};
-use crate::text::words::{agree, escaped, plural, service_label};
+use crate::text::words::{agree, plural, service_label};
 
 /// The classes of the colours, and their meanings.
-pub(crate) const LEGEND: [(&str, &str); 11] = [
+pub(crate) const LEGEND: [(&str, &str); 12] = [
     ("less3", "over 33% too few"),
     ("less2", "over 10% too few"),
     ("less1", "slightly too few"),
     ("fair", "in its band"),
+    ("fullest", "in its band, but fills up first"),
     ("more1", "slightly too many"),
     ("more2", "over 10% too many"),
     ("more3", "over 33% too many"),
@@ -35,9 +38,27 @@ pub(crate) struct Picture {
 }
 
 impl Picture {
-    pub(crate) fn new(caption: &'static str, state: &CheckReport, effects: &LossEffects) -> Self {
-        Self { caption, panels: Shape::all(state, effects) }
+    pub(crate) fn new(
+        caption: &'static str,
+        state: &CheckReport,
+        topology: &Topology,
+        effects: &LossEffects,
+    ) -> Self {
+        // While loads are outside their bands, it is too early to say which is the highest.
+        let is_balanced = state.outside_band() == Some(0);
+        let highest =
+            state.highest_load(topology).filter(|it| is_balanced && it.is_notable(topology));
+        let fullest = highest.map(|highest| highest.services).unwrap_or_default();
+        Self { caption, panels: Shape::all(state, Marks { effects, fullest: &fullest }) }
     }
+}
+
+/// What a picture shows besides the loads.
+#[derive(Clone, Copy)]
+struct Marks<'a> {
+    effects: &'a LossEffects,
+    /// The services that fill up first, ascending.
+    fullest: &'a [ServiceIndex],
 }
 
 /// A block and its parts, as SVG.
@@ -64,20 +85,17 @@ struct Line {
 
 impl Shape {
     /// The outermost blocks of a cluster, in the order of its locations.
-    pub(crate) fn all(state: &CheckReport, effects: &LossEffects) -> Vec<Self> {
+    fn all(state: &CheckReport, marks: Marks<'_>) -> Vec<Self> {
         let scale = Scale::new(state.loads().len());
         let mut blocks = blocks(state);
         place(&mut blocks, scale);
-        blocks
-            .iter()
-            .map(|block| Self::new(block, effects, scale, 0, Position::default()))
-            .collect()
+        blocks.iter().map(|block| Self::new(block, marks, scale, 0, Position::default())).collect()
     }
 
     /// `depth` is the number of blocks around this one, and `origin` is the position of its parent.
     fn new(
         block: &Block<'_>,
-        effects: &LossEffects,
+        marks: Marks<'_>,
         scale: Scale,
         depth: usize,
         origin: Position,
@@ -94,16 +112,20 @@ impl Shape {
         let parts = block
             .parts
             .iter()
-            .map(|part| Self::new(part, effects, scale, depth + 1, position))
+            .map(|part| Self::new(part, marks, scale, depth + 1, position))
             .collect();
-        let class = css_class(block, effects, depth);
-        Self { class, title: title(block, effects), x, y, width, height, lines, parts }
+        let class = css_class(block, marks, depth);
+        Self { class, title: title(block, marks.effects), x, y, width, height, lines, parts }
     }
 }
 
 /// The CSS classes of a block: its colour, and a mark if its loss stops bases.
-fn css_class(block: &Block<'_>, effects: &LossEffects, depth: usize) -> String {
+fn css_class(block: &Block<'_>, Marks { effects, fullest }: Marks<'_>, depth: usize) -> String {
+    let is_fullest = |service| fullest.binary_search(&service).is_ok();
     let colour = match block.content {
+        Content::Service(load) if load.is_available() && load.service().is_some_and(is_fullest) => {
+            "fullest".to_owned()
+        }
         Content::Service(load) => colour(load).to_owned(),
         _ => format!("d{depth}"),
     };
@@ -113,20 +135,26 @@ fn css_class(block: &Block<'_>, effects: &LossEffects, depth: usize) -> String {
     if is_marked { colour + " stops" } else { colour }
 }
 
-/// The space between a text and the left or right edge of its block.
-const MARGIN: u32 = 6;
-
 /// The text of a block, with positions from its upper left corner.
 fn lines(block: &Block<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line> {
-    let heading = |text: &str| Line { class: "name", x: MARGIN, y: 19, text: text.to_owned() };
-    match block.content {
-        Content::Service(load) => service_lines(load, scale.cells, width),
-        // At this depth, the scale has no room for a name.
-        _ if scale.name_height(depth) == 0 => Vec::new(),
-        Content::Domain(domain) => domain_lines(domain, running_load(block), scale, depth, width),
-        Content::Cluster => vec![heading("services")],
-        Content::Unknown => vec![heading("not in the list")],
+    if let Content::Service(load) = block.content {
+        return service_lines(load, scale.cells, width);
     }
+    // At this depth, the scale may have no room for a name.
+    let Some(y) = scale.name_height(depth).checked_sub(5) else { return Vec::new() };
+    let (name, font) = block.heading(depth);
+    let name = font.fitted(name, width);
+    let room = width.saturating_sub(font.width(&name) + 3 * MARGIN);
+    let class = if depth == 0 { "name" } else { "soft" };
+    let mut lines = vec![Line { class, x: MARGIN, y, text: name }];
+
+    if let Content::Domain(domain) = block.content {
+        let text = load_label(running_load(block), domain.band());
+        if Font::Plain.width(&text) <= room {
+            lines.push(Line { class: "soft end", x: width - MARGIN, y, text });
+        }
+    }
+    lines
 }
 
 /// The replicas on the services of a block that are up. Those of drained services have to move too.
@@ -147,8 +175,12 @@ fn service_lines(load: &ServiceLoad, cells: Cells, width: u32) -> Vec<Line> {
             } else {
                 format!("down, {}", load.load())
             };
+            let with_weight =
+                load.unscaled_weight().map(|weight| format!("{state}, weight {weight}"));
+            let fits = |text: &String| Font::Plain.width(text) + 2 * MARGIN <= width;
+            let state = with_weight.filter(fits).unwrap_or(state);
             vec![
-                Line { class: "", x: MARGIN, y: 14, text: service_name(load.name()) },
+                Line { class: "", x: MARGIN, y: 14, text: service_name(load.name(), width) },
                 Line { class: "", x: MARGIN, y: 27, text: state },
             ]
         }
@@ -161,42 +193,17 @@ fn service_lines(load: &ServiceLoad, cells: Cells, width: u32) -> Vec<Line> {
 
 /// The name of a service, short enough for its block. A planned service has `+` and the end of its
 /// location, since the blocks around it show the beginning.
-fn service_name(address: &str) -> String {
-    const MAX_LETTERS: usize = 21;
+fn service_name(address: &str, width: u32) -> String {
     let mut label = service_label(address);
     if label == address {
-        return clipped(address, MAX_LETTERS);
+        return Font::Plain.fitted(address, width);
     }
-    while label.chars().count() >= MAX_LETTERS
+    while Font::Plain.width(&format!("+{label}")) + 2 * MARGIN > width
         && let Some((_, finer)) = label.split_once('.')
     {
         label = finer;
     }
-    clipped(&format!("+{label}"), MAX_LETTERS)
-}
-
-/// The name of a domain, and its load if the block is wide enough.
-fn domain_lines(
-    domain: &DomainLoad,
-    load: u64,
-    scale: Scale,
-    depth: usize,
-    width: u32,
-) -> Vec<Line> {
-    // The blocks around an inner domain show the beginning of its name.
-    let full_name = domain.name();
-    let name =
-        if depth == 0 { full_name } else { full_name.rsplit('.').next().unwrap_or(full_name) };
-    let class = if depth == 0 { "name" } else { "soft" };
-    let max_letters = usize::try_from(width / 12).unwrap_or_default().max(4);
-    let y = scale.name_height(depth) - 5;
-
-    let mut lines = vec![Line { class, x: MARGIN, y, text: clipped(name, max_letters) }];
-    if width > 100 {
-        let text = load_label(load, domain.band());
-        lines.push(Line { class: "soft end", x: width - MARGIN, y, text });
-    }
-    lines
+    Font::Plain.fitted(&format!("+{label}"), width)
 }
 
 /// A load with its distance from the band: `12 +2`.
@@ -296,19 +303,6 @@ fn loss_text(effect: LossEffect) -> String {
     }
 }
 
-/// Shortens a name in the middle, since its end distinguishes it from others.
-pub(crate) fn clipped(name: &str, max_letters: usize) -> String {
-    let letters: Vec<_> = escaped(name).chars().collect();
-    if letters.len() <= max_letters {
-        return letters.into_iter().collect();
-    }
-    let end_length = max_letters / 2;
-    let start_length = max_letters - end_length - 1;
-    let start = &letters[..start_length];
-    let end = &letters[letters.len() - end_length..];
-    start.iter().chain(&['…']).chain(end).collect()
-}
-
 /// The number of bases that a loss hurts, without those that are hurt already.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct LossEffect {
@@ -349,4 +343,44 @@ fn effects_by_domain(
         effects.entry(loss.domains().collect()).or_default().dead = loss.hurt();
     }
     effects
+}
+
+#[cfg(test)]
+mod tests {
+    use meta0::{BootstrapOptions, CheckOptions, Digits, PrefixMapping, Rules, Service};
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn assert_labels_apart(shape: &Shape) {
+        let mut right_edges = BTreeMap::new();
+        for line in &shape.lines {
+            let font = if line.class == "name" { Font::Heading } else { Font::Plain };
+            let width = font.width(&line.text);
+            let left = if line.class.ends_with("end") { line.x - width } else { line.x };
+            let taken = right_edges.insert(line.y, left + width).unwrap_or(shape.x);
+            assert!(taken < left && left + width < shape.x + shape.width, "{shape:?}");
+        }
+        shape.parts.iter().for_each(assert_labels_apart);
+    }
+
+    proptest! {
+        #![proptest_config(crate::depth::config(400))]
+
+        #[test]
+        fn each_label_has_room_in_its_block(name in "[a-zA-Z0-9-]{1,40}", hosts in 2..30_u32, disks in 1..4_u32) {
+            let service = |n: u32| {
+                let host = n / disks;
+                let location = format!("{name}{}.r{}.{name}{host}.d{n}", host % 2, host % 3);
+                Service::new(format!("{name}:{n}"), location.parse().unwrap())
+            };
+            let rules = Rules::new(1).unwrap();
+            let old = Topology::new([service(0)]).unwrap();
+            let mapping = PrefixMapping::bootstrap(&old, Digits::MAX, &BootstrapOptions::new(rules));
+            let topology = Topology::new((0..hosts * disks).map(service)).unwrap();
+            let state = mapping.unwrap().check(&topology, &CheckOptions::new(rules));
+            let picture = Picture::new("", &state, &topology, &LossEffects(Default::default()));
+            picture.panels.iter().for_each(assert_labels_apart);
+        }
+    }
 }
