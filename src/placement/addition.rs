@@ -49,7 +49,7 @@ impl fmt::Debug for Addition {
 impl Addition {
     /// The services with which advice was planned, with their locations, weights and maximum loads.
     ///
-    /// All new hosts of an addition are copies of a usual host around them. Its racks or
+    /// All new hosts of an addition are copies of the largest host around them. Its racks or
     /// sites have equal sizes, and are large enough for a usual load. The list is empty in a
     /// [`Remedy`](crate::reports::Remedy), which only counts the fewest services. Serde leaves it out.
     #[must_use]

@@ -1,8 +1,8 @@
 //! New hardware that is like the hardware of a cluster.
 //!
-//! A new host is a copy of the largest host of its site. A new rack or site is as large as its
-//! neighbours, and consists of the kind of host that has most of their weight. Domains of equal size
-//! get equal shares, so the new services carry a usual load.
+//! A new host is a copy of the largest host of its site, or of the cluster if the site is new. A new
+//! rack or site has the space of a lost one, or else of its neighbours. So the new services carry a
+//! usual load.
 
 use std::collections::BTreeMap;
 use std::num::{NonZeroU16, NonZeroU32};
@@ -71,27 +71,26 @@ impl<'a> Models<'a> {
         let (lost, working): (Vec<_>, Vec<_>) =
             neighbours.into_iter().partition(|members| room_of(members) == 0);
 
-        // A lost domain is the model of its successor. But the successor is at least as large as the
-        // smallest working domain, or its services would have the highest load.
-        let (model, neighbour) = match lost.last() {
-            Some(lost) => (like(lost).with_size_of(topology, lost), working.first()),
-            None => (like(around), working.get(working.len() / 2)),
-        };
-        let Some(neighbour) = neighbour else { return Design { replicas: model.hosts, ..model } };
-        let lost_weight = lost.last().map_or(0, |lost| weight_of(topology, lost));
-        match lost_weight / weight_of(topology, neighbour) {
-            0 => Design { replicas: room_of(neighbour), ..model.with_size_of(topology, neighbour) },
-            times => Design { replicas: model.hosts.min(times) * room_of(neighbour), ..model },
+        let model = like(around);
+        match (lost.last(), working.get(working.len() / 2)) {
+            (Some(lost), _) => {
+                let successor = model.with_size_of(topology, lost);
+                Design { replicas: successor.hosts, ..successor }
+            }
+            (None, Some(neighbour)) => {
+                Design { replicas: room_of(neighbour), ..model.with_size_of(topology, neighbour) }
+            }
+            (None, None) => Design { replicas: model.hosts, ..model },
         }
     }
 }
 
 impl Design {
-    /// The design with about the weight of some services, and as many racks if its hosts suffice.
+    /// The design with at least the weight of some services, and as many racks if its hosts suffice.
     fn with_size_of(self, topology: &Topology, services: &[ServiceIndex]) -> Self {
         let models: Vec<_> = self.volumes.iter().filter_map(|volume| volume.model).collect();
         let of_host = weight_of(topology, &models).max(1);
-        let hosts = ((weight_of(topology, services) + of_host / 2) / of_host).max(1);
+        let hosts = weight_of(topology, services).div_ceil(of_host).max(1);
         let racks = domains_of(topology, services, Level::Rack).count() as u64;
         Self { racks: racks.clamp(1, hosts), hosts, ..self }
     }
@@ -224,13 +223,8 @@ fn usual_volumes(
     let rank = |hosts: &Vec<Vec<ServiceIndex>>| {
         let weight = weight_of(topology, &hosts[0]);
         let count = hosts.len() as u64;
-        match level {
-            // To match the weight of a site would take dozens of its smallest hosts.
-            Level::Site | Level::Rack => (count * weight, weight),
-            // Nobody buys the disks of an older generation.
-            Level::Host => (weight, count),
-            Level::Volume => (count, weight),
-        }
+        // Nobody buys the hosts of an older generation.
+        if level == Level::Volume { (count, weight) } else { (weight, count) }
     };
     let Some(hosts) = hosts_by_kind.into_values().max_by_key(rank) else {
         return vec![Volume { model: None, max_load: default_max_load }];

@@ -106,7 +106,7 @@ fn a_bootstrap_keeps_within_the_caps() {
     let (safe, looser) =
         text.split_once("hint: --at-most site=2,host=1 gives a plan\n").expect(&text);
     assert!(
-        safe.contains("hint: add 1 site with 3 hosts, 1 volume per host\n")
+        safe.contains("hint: add 1 site with 2 hosts, 2 volumes per host\n")
             && looser.starts_with("    less safe: "),
         "{text}"
     );
