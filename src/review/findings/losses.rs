@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::check::ServiceLoad;
 use crate::cluster::{InputError, Level, RulesError};
-use crate::impact::Harm;
+use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
 use crate::review::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
@@ -71,9 +72,44 @@ impl Case<'_> {
         Loss::all(&decline).map(|loss| self.loss_drawback(loss, review)).collect()
     }
 
+    /// What a loss after the plan is compared with. `domain` names the lost domain, unless it is any.
+    pub(super) fn baseline(
+        &self,
+        loss: LossKind,
+        domain: Option<&str>,
+        review: &Review,
+    ) -> Baseline {
+        let is_down = |load: &ServiceLoad| load.service().is_some() && !load.is_up();
+        if !review.safety.check_before.loads().iter().any(|load| is_down(load) && load.load() > 0) {
+            return Baseline::Before;
+        }
+        let now = (loss.domains == 1).then(|| {
+            let examples = if domain.is_some() { usize::MAX } else { 1 };
+            let options = WorstOptions::new(loss.level, 1).harm(loss.harm).examples(examples);
+            let losses = self.mapping.worst_losses(&self.topology, &options);
+            let is_meant =
+                |lost: &&DomainsLost| domain.is_none_or(|name| lost.domains().eq([name]));
+            losses.worst().iter().find(is_meant).map_or(0, DomainsLost::hurt)
+        });
+        Baseline::BeforeOutage { now }
+    }
+
     /// The drawback for a loss, with a proposal or with the reason why there is none.
     fn loss_drawback(&self, loss: Loss<'_>, review: &Review) -> Drawback {
-        let mut drawback = loss.warning(Baseline::Before);
+        let plain = loss.warning(Baseline::Before);
+        let baseline = match (loss, plain.loss) {
+            // This number is for all domains of the level together.
+            (Loss::Destroys(Confined { domain: None, level, .. }), Some(kind)) => {
+                let now = review.safety.spread_before.confined(*level).try_into().ok();
+                match self.baseline(kind, None, review) {
+                    Baseline::Before => Baseline::Before,
+                    _ => Baseline::BeforeOutage { now },
+                }
+            }
+            (_, Some(kind)) => self.baseline(kind, plain.domain(), review),
+            (_, None) => Baseline::Before,
+        };
+        let mut drawback = loss.warning(baseline);
         let proposal = match loss {
             Loss::Destroys(loss) => self.against_data_loss(loss, &review.safety.confined),
             Loss::Stops(loss) => self.against_quorum_loss(loss),
@@ -82,7 +118,7 @@ impl Case<'_> {
                 // Read alone, the count of a milder domain would pass for the worst one.
                 if loss.bases < review.exposure.harmed(loss.level, loss.harm, None) {
                     let fact = format!("more bases depend on a single {}", loss.level);
-                    drawback = Drawback { text: fact, ..drawback }.because(loss);
+                    drawback = Drawback { text: fact, ..drawback }.because(loss.sentence(baseline));
                 }
                 return drawback.with_proposals(self.against_loss(loss, review));
             }

@@ -34,7 +34,12 @@ impl Case<'_> {
             Harm::WithoutQuorum => Concern::WorstLoss,
         };
         let has_comparison = !self.wish.is_bootstrap() && loss.bases != loss.before;
-        let text = if has_comparison { loss.to_string() } else { loss.effect() };
+        let text = if has_comparison {
+            let kind = LossKind::single(loss.level, loss.harm);
+            loss.sentence(self.baseline(kind, Some(&loss.domain), review))
+        } else {
+            loss.effect()
+        };
         let note = Drawback::note(concern, text).about(loss);
         if self.wish.has_moves() {
             return note.unchanged_if(loss.bases <= loss.before);

@@ -32,6 +32,9 @@ pub(crate) struct State<'a> {
 pub(crate) enum Baseline {
     /// The mapping before the plan.
     Before,
+    /// The same while services are down, which count as up. `now` is the number of bases that the loss
+    /// harms without them, if it is known.
+    BeforeOutage { now: Option<u32> },
     /// The result without the advice.
     WithoutAdvice,
 }
@@ -39,9 +42,14 @@ pub(crate) enum Baseline {
 impl Baseline {
     /// The end of a sentence, with the number of bases that the baseline has.
     fn comparison(self, bases: u32) -> String {
-        let bases = if bases == 0 { "none".to_owned() } else { grouped(bases.into()) };
+        let count = |bases: u32| if bases == 0 { "none".to_owned() } else { grouped(bases.into()) };
+        let bases = count(bases);
         match self {
             Self::Before => format!("({bases} before)"),
+            Self::BeforeOutage { now: None } => format!("({bases} before the outage)"),
+            Self::BeforeOutage { now: Some(now) } => {
+                format!("({} now, {bases} before the outage)", count(now))
+            }
             Self::WithoutAdvice => format!("instead of {bases}"),
         }
     }

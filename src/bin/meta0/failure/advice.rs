@@ -83,6 +83,9 @@ impl Wording<'_> {
         } else {
             format!("{}. That {effect}", instructions.imperative())
         };
+        if holds_services(advice) {
+            text += IF_THEY_RETURN;
+        }
         if instructions.has_command() {
             text += KEEP_OPTIONS;
         }
@@ -97,8 +100,8 @@ impl Wording<'_> {
         } else {
             instructions.imperative()
         };
-        if advice.proposal.settings.iter().any(|setting| matches!(setting, Setting::Hold(_))) {
-            text += ", if these services will return";
+        if holds_services(advice) {
+            text += IF_THEY_RETURN;
         }
         let services = advice.review.topology.services().iter();
         let added = services.filter(|service| self.cluster.find(service.address()).is_none());
@@ -176,6 +179,13 @@ impl Wording<'_> {
         }
         format!("leave out {}", limits.join(" and "))
     }
+}
+
+/// The end of a hint that leaves replicas on services that are down.
+const IF_THEY_RETURN: &str = ", if these services will return";
+
+fn holds_services(advice: &Advice) -> bool {
+    advice.proposal.settings.iter().any(|setting| matches!(setting, Setting::Hold(_)))
 }
 
 /// The step that unlocks services with the score 0.
