@@ -131,7 +131,7 @@ impl Case<'_> {
 
     /// The moves of a replacement that don't go from an old service to a new one.
     fn balance(&self, review: &Review) -> Option<Drawback> {
-        if self.wish.joining().is_empty() || self.wish.moves_nothing_else() {
+        if self.wish.joining().is_empty() {
             return None;
         }
         let plan = &review.plan;
@@ -141,6 +141,19 @@ impl Case<'_> {
             let receivers = plan.changes().filter_map(|change| change.to);
             receivers.filter(|receiver| new_services.contains(receiver)).count()
         };
+        let kept_off = (bare_plan.moves() - moves_to_new(&bare_plan)) as u64;
+        let refusal = (kept_off > 0).then(|| {
+            let replicas = plural(bare_plan.moves() as u64, "replica");
+            let fact = format!(
+                "other services than the new ones get {} of the {replicas}",
+                grouped(kept_off)
+            );
+            Drawback::note(Concern::Balance, fact)
+                .because("the rules don't allow them on the new ones")
+        });
+        if self.wish.moves_nothing_else() {
+            return refusal;
+        }
         let extra = plan.moves().saturating_sub(bare_plan.moves()) as u64;
         let diverted = moves_to_new(&bare_plan).saturating_sub(moves_to_new(plan)) as u64;
 
@@ -151,11 +164,12 @@ impl Case<'_> {
             let diverted = grouped(diverted);
             format!("for balance, other services than the new ones get {diverted} of {moves}")
         } else {
-            return None;
+            return refusal;
         };
         let effect = "replaces the old services and moves nothing else";
         let proposal = Proposal::new([Setting::Only(true)], effect);
-        Some(Drawback::note(Concern::Balance, text).with_proposals([proposal]))
+        let note = refusal.unwrap_or_else(|| Drawback::note(Concern::Balance, text));
+        Some(note.with_proposals([proposal]))
     }
 
     /// Emptied services that can still get replicas.

@@ -3,4 +3,5 @@
 pub(crate) mod added;
 pub(crate) mod locations;
 pub(crate) mod planned;
+pub(crate) mod states;
 pub(crate) mod topology;

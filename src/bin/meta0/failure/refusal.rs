@@ -11,6 +11,7 @@ use super::Failure;
 use super::advice::{MaxLoads, Wording, drain_instead, too_low};
 use crate::cluster::locations::{level_remedy, location_as_cause};
 use crate::cluster::planned::short_location_as_cause;
+use crate::cluster::states::down_text;
 use crate::cluster::topology::with_own_domains;
 use crate::text::note::{Hint, Note};
 
@@ -41,7 +42,9 @@ impl Failure {
             }
             ReviewError::Operation(Decommission(error @ DecommissionError::NowhereToGo { .. })) => {
                 let cause = location_as_cause(cluster, setup.options.get_rules());
-                let note = Note::new("", "no plan").because(error.to_string()).hints(cause);
+                let note = Note::new("", "no plan")
+                    .because(with_outage(error.to_string(), setup))
+                    .hints(cause);
                 Self::of_impossible(with_remedies(note, remedies))
             }
             ReviewError::Operation(error @ ReplaceError::Unpaired { .. }) => {
@@ -72,7 +75,15 @@ fn unsatisfiable_note(proof: &Unsatisfiable, wording: Wording<'_>, setup: &Setup
     }
     let cause = short_location_as_cause(&setup.topology)
         .or_else(|| wrong_locations(proof, wording.cluster, setup));
-    Note::new("", "the rules can't be satisfied").because(reason).hints(cause)
+    Note::new("", "the rules can't be satisfied").because(with_outage(reason, setup)).hints(cause)
+}
+
+/// A reason, after the services that are down. They may return, so that nothing has to be bought.
+fn with_outage(reason: String, setup: &Setup) -> String {
+    match down_text(&setup.topology) {
+        Some(down) => format!("{down}. With the others, {reason}"),
+        None => reason,
+    }
 }
 
 /// Adds the remedies below the hints of a note. If the library has found none, a cluster lacks more

@@ -1,7 +1,5 @@
 //! Notes about the list of services: their states and their locations.
 
-use std::collections::BTreeSet;
-
 use meta0::{CheckReport, Level, Rules, Service, Topology};
 
 use crate::args::no_effect::{GivenCaps, host_option_note, loose_rule_notes};
@@ -9,7 +7,8 @@ use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, level_remedy,
     location_mistakes, location_note,
 };
-use crate::cluster::topology::{has_level, take_domains};
+use crate::cluster::states::state_text;
+use crate::cluster::topology::has_level;
 use crate::input::Cluster;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_n, plural, sorted_names};
@@ -71,42 +70,23 @@ pub(crate) fn unknown_services_note(state: &CheckReport, expected: &[String]) ->
 /// The services that are down, put-locked or have score 0.
 fn state_notes(cluster: &Topology) -> Vec<Note> {
     let mut notes = Vec::new();
-    if let Some(text) = state_text(cluster, |service| !service.is_up(), "down") {
+    if let Some(text) = state_text(cluster, |service| !service.is_up(), "down", 2) {
         notes.push(Note::new("down", text));
     }
 
     let put_locked = "put-locked and can get no new replicas";
-    if let Some(text) = state_text(cluster, Service::is_put_locked, put_locked) {
+    if let Some(text) = state_text(cluster, Service::is_put_locked, put_locked, 2) {
         notes.push(Note::new("put_locked", text));
     }
 
     // If all services are locked, `service_notes` says so in a note of its own.
     let has_score_0 = |service: &Service| service.is_up() && !service.is_available();
-    if let Some(text) = state_text(cluster, has_score_0, "unavailable, with score 0")
+    if let Some(text) = state_text(cluster, has_score_0, "unavailable, with score 0", 2)
         && !are_all_locked(cluster)
     {
         notes.push(Note::with_hint("score", text, UNLOCK_SOME));
     }
     notes
-}
-
-/// Counts and names the services in a state: `4 services are down: all of h1, 10.0.2.1:6111`.
-/// `None` if there is no such service.
-fn state_text(cluster: &Topology, has_state: fn(&Service) -> bool, state: &str) -> Option<String> {
-    let indices = cluster.by_location().iter().copied();
-    let mut services: BTreeSet<_> =
-        indices.filter(|&index| cluster.service(index).is_some_and(has_state)).collect();
-    let services_are = agree(services.len(), "service is", "services are");
-
-    // Whole domains come first. Their services leave the set, and the rest is named by address.
-    let domains = take_domains(cluster, &mut services, |_| true, 2);
-    let mut names = sorted_names(domains.into_iter().map(|name| format!("all of {name}")));
-    let other_services = services.iter().filter_map(|&index| cluster.service(index));
-    names.extend(sorted_names(other_services.map(|service| service.address().to_owned())));
-    if names.is_empty() {
-        return None;
-    }
-    Some(format!("{services_are} {state}: {}", first_n(3, names.iter())))
 }
 
 /// Says that all services are in one domain, if they are.
