@@ -7,7 +7,7 @@ use super::PrefixMapping;
 use crate::cluster::{
     Domain, InputError, Level, Location, Service, ServiceIndex, Topology, names_of,
 };
-use crate::util::{first_few, plural};
+use crate::util::{Shown, first_few, plural};
 
 /// The maximum number of locations that are listed for an ambiguous name.
 const MAX_LISTED_LOCATIONS: usize = 8;
@@ -260,7 +260,15 @@ impl<'a> Naming<'a> {
         if is_service && members.iter().any(|member| service != Some(*member)) {
             let count = plural(members.len() as u64, "service");
             let reason = format!("{name:?} is both a service and a location of {count}");
-            let hint = "name the service by its address, or the location by all of its parts";
+            let address = service.map(|service| self.cluster.at(service).address());
+            let hint = match address.filter(|&address| address != name) {
+                Some(address) => format!(
+                    "name the service by its address, {}. To name the location, rename the key or column of the IDs in the list",
+                    Shown(address)
+                ),
+                None => "name the services of the location one by one, each by its own location"
+                    .to_owned(),
+            };
             return Err(InputError::new(reason).with_hint(hint));
         }
         Ok(is_service || !members.is_empty())

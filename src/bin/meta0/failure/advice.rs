@@ -8,16 +8,13 @@ use meta0::review::{Advice, Concern, Drawback, Setting};
 use meta0::{RebalanceOptions, Service, Topology};
 
 use crate::text::hardware::{purchase, trial};
-use crate::text::note::Hint;
+use crate::text::note::{Hint, KEEP_OPTIONS};
 use crate::text::words::{
     agree, first_n, first_names, grouped, joined_caps, quoted, quoted_option, repeated_option,
 };
 
 /// The maximum number of services that a command in a hint names.
 const IN_COMMAND: usize = 4;
-
-/// The end of a hint that names another command without its input.
-pub(crate) const KEEP_OPTIONS: &str = " (keep your other options)";
 
 /// The hint for old services that can't be paired with new ones.
 pub(crate) fn drain_instead(leavers: &[String]) -> String {

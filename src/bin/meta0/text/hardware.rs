@@ -7,6 +7,7 @@ use itertools::Itertools;
 use meta0::reports::Addition;
 use meta0::{Level, Location, Service, Topology};
 
+use crate::text::note::KEEP_OPTIONS;
 use crate::text::words::{first_names, grouped, natural_key, plural, repeated_option};
 
 /// What to buy, and where: `6 hosts with 3 volumes each, one in each rack`.
@@ -122,7 +123,8 @@ fn places(counts: &BTreeMap<Option<&str>, usize>, new_level: Level, cluster: &To
 }
 
 /// The line below a hint with the options that add planned services to a cluster, and the
-/// `other_options` of the hint. `None` if there are no services, or if `--add` can't spell their locations.
+/// `other_options` of the hint, which can be a command in backticks. `None` if there are no services, or
+/// if `--add` can't spell their locations.
 pub(crate) fn trial<'a>(
     services: impl IntoIterator<Item = &'a Service>,
     cluster: &Topology,
@@ -158,10 +160,12 @@ pub(crate) fn trial<'a>(
             patterns(&locations)?.into_iter().map(plain).map(|name| format!("{name}={value}"));
         options.push(repeated_option(option, values));
     }
-    if !other_options.is_empty() {
-        options.push(other_options.to_owned());
-    }
-    Some(format!("to try it first: {}", options.join(" ")))
+    let options = options.join(" ");
+    let line = match other_options.strip_suffix('`') {
+        Some(command) => format!("{command} {options}`{KEEP_OPTIONS}"),
+        None => format!("{options} {other_options}"),
+    };
+    Some(format!("to try it first: {}", line.trim_end()))
 }
 
 /// Patterns that stand for exactly these locations. `None` if a location has a character that no

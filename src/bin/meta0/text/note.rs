@@ -9,6 +9,9 @@ use crate::text::words::escaped;
 /// The subject of a note about bases whose newest data may be on services that are down.
 pub(crate) const LAST_COPIES: &str = "last_copies";
 
+/// The end of a hint that names another command without its input.
+pub(crate) const KEEP_OPTIONS: &str = " (keep your other options)";
+
 /// The maximum number of characters of a text with its reason. A longer reason gets its own line.
 const MAX_SENTENCE_LENGTH: usize = 125;
 

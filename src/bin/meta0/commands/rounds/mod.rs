@@ -17,11 +17,10 @@ use crate::args::{Dead, Locations, PageArgs, ReportArgs};
 use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
-use crate::failure::advice::KEEP_OPTIONS;
 use crate::input::Cluster;
 use crate::notes::plan::{first_line_text, plain_note};
 use crate::report::{Cell, Fact, Miniature, Report, Section, Snapshot, Table, Verdict};
-use crate::text::note::Note;
+use crate::text::note::{KEEP_OPTIONS, Note};
 use crate::text::selection::Detail;
 use crate::text::words::{escaped, fitting, plural, repeated_option};
 

@@ -6,12 +6,11 @@ use meta0::review::{Concern, Review};
 use super::{Json, LoseArgs, Outage};
 use crate::args::Dead;
 use crate::failure::Failure;
-use crate::failure::advice::KEEP_OPTIONS;
 use crate::report::{
     Assessment, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Snapshot, Tables, Verdict,
     survived_losses,
 };
-use crate::text::note::{Note, Role, Severity};
+use crate::text::note::{KEEP_OPTIONS, Note, Role, Severity};
 use crate::text::words::repeated_option;
 
 impl LoseArgs {
