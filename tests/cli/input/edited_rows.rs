@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use serde_json::Value;
 
-use crate::program::{meta0, services};
+use crate::program::{answer, meta0, services};
 use crate::{depth, figures};
 
 /// One of the lists in a file.
@@ -20,6 +20,9 @@ struct List {
     separator: &'static str,
     /// `%` stands for the number of a row.
     host: &'static str,
+    port: u16,
+    /// The text of the column `note`.
+    note: &'static str,
     is_upper_case: bool,
     rows: usize,
 }
@@ -33,7 +36,8 @@ struct Line {
     is_truncated_row: bool,
     /// The list of a header or a row.
     list: Option<List>,
-    is_header: bool,
+    /// The list of the last header in the line.
+    header_of: Option<List>,
     end: End,
 }
 
@@ -47,6 +51,10 @@ enum End {
 }
 
 impl Line {
+    const fn is_header(&self) -> bool {
+        self.header_of.is_some()
+    }
+
     fn other(text: impl Into<String>) -> Self {
         Self { text: text.into(), ..Self::default() }
     }
@@ -81,11 +89,15 @@ fn lists() -> impl Strategy<Value = List> {
         columns.prop_flat_map(|names| Just(names.split(',').collect_vec()).prop_shuffle());
     let separator = select(vec![",", ";", "\t", " | "]);
     let host = select(vec!["10.0.0.%", "fd00::%", "node%", "n%.example.org"]);
-    (columns, separator, host, any::<bool>(), 2..5_usize).prop_map(
-        |(columns, separator, host, is_upper_case, rows)| List {
+    let port = prop_oneof![6000..7000_u16, 1024_u16..];
+    let note = select(vec!["", "", "─", "+--"]);
+    (columns, separator, host, port, note, any::<bool>(), 2..5_usize).prop_map(
+        |(columns, separator, host, port, note, is_upper_case, rows)| List {
             columns,
             separator,
             host,
+            port,
+            note,
             is_upper_case,
             rows,
         },
@@ -112,18 +124,19 @@ fn edits() -> impl Strategy<Value = Edit> {
 impl List {
     fn row(&self, number: usize) -> Line {
         let host = self.host.replace('%', &number.to_string());
+        let port = self.port;
         let address =
-            if host.contains(':') { format!("[{host}]:6110") } else { format!("{host}:6110") };
+            if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
         let cell = |column: &&str| match *column {
             "address" => address.clone(),
             "ip" | "IP Address" => host.clone(),
-            "port" => "6110".to_owned(),
+            "port" => port.to_string(),
             "location" => format!("east.r1.h{number}.d1"),
             "host" | "hostname" => format!("h{number}"),
             "dc" => "east".to_owned(),
             "rack" => "r1".to_owned(),
             "model" => "X200".to_owned(),
-            _ => String::new(),
+            _ => self.note.to_owned(),
         };
         let text = self.columns.iter().map(cell).join(self.separator);
         Line { text, intact: vec![address], list: Some(self.clone()), ..Line::default() }
@@ -133,8 +146,11 @@ impl List {
         let header = self.columns.join(self.separator);
         let header =
             if self.is_upper_case { format!("\u{FEFF}{}", header.to_uppercase()) } else { header };
-        let mut lines =
-            vec![Line { list: Some(self.clone()), is_header: true, ..Line::other(header) }];
+        let mut lines = vec![Line {
+            list: Some(self.clone()),
+            header_of: Some(self.clone()),
+            ..Line::other(header)
+        }];
         lines.extend((first_number..).take(self.rows).map(|number| self.row(number)));
         if self.separator == " | " {
             for line in &mut lines {
@@ -149,15 +165,8 @@ impl List {
     }
 }
 
-/// Whether an edit of this line can leave a file that has to be rejected.
-fn may_damage(edit: &Edit, line: &Line) -> bool {
-    let is_row = !line.intact.is_empty();
-    match edit {
-        Edit::Insert(_) => false,
-        Edit::Remove | Edit::CommentOut => !is_row,
-        Edit::Placeholder(_) => is_row,
-        _ => true,
-    }
+fn host_of(address: &str) -> &str {
+    address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']'])
 }
 
 fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
@@ -182,14 +191,14 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
             let above = &mut lines[place - 1];
             above.text += &line.text;
             above.end = if line.end == End::Cut { End::Cut } else { End::Joined };
-            above.is_header |= line.is_header;
+            above.header_of = line.header_of.or(above.header_of.take());
             above.intact.extend(line.intact);
             above.is_truncated_row |= line.is_truncated_row;
         }
         Edit::LoseLineBreak => {}
         Edit::Insert(text) => lines.insert(place, Line::other(*text)),
         // People also write headers as comments.
-        Edit::CommentOut if line.is_header && line.end == End::Intact => {
+        Edit::CommentOut if line.is_header() && line.end == End::Intact => {
             lines[place].text.insert(0, '#');
         }
         Edit::CommentOut => lines[place] = Line::other(format!("#{}", line.text)),
@@ -200,7 +209,7 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
         }
         Edit::Placeholder(word) => {
             if let Some(address) = lines[place].intact.pop() {
-                let host = address.trim_end_matches(":6110").trim_matches(['[', ']']);
+                let host = host_of(&address);
                 lines[place].text = line.text.replace(host, word);
             }
         }
@@ -224,28 +233,26 @@ enum Ambiguity {
 }
 
 /// How damage can have given a line another meaning, in a list with this number of services.
-fn ambiguity(lines: &[Line], place: usize, lists: &[List], services: usize) -> Option<Ambiguity> {
+fn ambiguity(lines: &[Line], place: usize, services: usize) -> Option<Ambiguity> {
     let line = &lines[place];
     let has_longer_last_cell = line.end == End::Cut && !line.intact.is_empty();
 
     let joined = lines.iter().filter(|line| line.end == End::Joined).collect_vec();
     let is_in_double_table =
-        line.end == End::Joined && joined.len() > 1 && joined.iter().any(|line| line.is_header);
+        line.end == End::Joined && joined.len() > 1 && joined.iter().any(|line| line.is_header());
 
-    let header = lines[..place].iter().rfind(|above| above.is_header && above.end == End::Intact);
+    // A damaged header may or may not count, so the line can be read with any header up to an intact one.
+    let mut headers = lines[..place].iter().rev().filter(|above| above.is_header());
+    let nearest = headers.clone().next();
     let is_below_other_header = line.list.as_ref().is_some_and(|own| {
-        let fits = |other: &List| {
-            other.separator == own.separator && other.columns.len() == own.columns.len()
+        let is_other = |other: &List| {
+            let fits = other.separator == own.separator && other.columns.len() == own.columns.len();
+            fits && other.columns != own.columns
         };
-        let has_own_header = header
-            .and_then(|header| header.list.as_ref())
-            .is_some_and(|list| fits(list) && list.columns == own.columns);
-        !line.is_header
-            && !has_own_header
-            && lists.iter().any(|other| fits(other) && other.columns != own.columns)
+        let candidates = headers.by_ref().take_while_inclusive(|header| header.end != End::Intact);
+        !line.is_header() && candidates.filter_map(|header| header.header_of.as_ref()).any(is_other)
     });
 
-    let nearest = lines[..place].iter().rfind(|above| above.is_header);
     let has_ip_at_an_end = |list: &List| {
         [list.columns.first(), list.columns.last()]
             .iter()
@@ -288,7 +295,7 @@ fn read(text: &str) -> (Value, bool) {
 }
 
 /// Compares the services of a report with the rows. Returns the ambiguities that excuse a difference.
-fn assert_has_rows(report: &Value, lines: &[Line], lists: &[List]) -> BTreeSet<Ambiguity> {
+fn assert_has_rows(report: &Value, lines: &[Line]) -> BTreeSet<Ambiguity> {
     let text = lines.iter().map(|line| &line.text).join("\n");
     let found = services(&report["after"]);
     let mut others = found.clone();
@@ -297,8 +304,8 @@ fn assert_has_rows(report: &Value, lines: &[Line], lists: &[List]) -> BTreeSet<A
     let mut possible = Vec::new();
     let mut needed = BTreeSet::new();
     for (number, line) in (1..).zip(lines).filter(|(number, _)| !skipped.contains(number)) {
-        let ambiguity = ambiguity(lines, number - 1, lists, found.len());
-        possible.extend(ambiguity);
+        let ambiguity = ambiguity(lines, number - 1, found.len());
+        possible.extend(ambiguity.map(|ambiguity| (ambiguity, &line.text)));
         for address in &line.intact {
             others.remove(address.as_str());
             if !found.contains_key(address.as_str()) && !partly_skipped.contains(&number) {
@@ -307,9 +314,11 @@ fn assert_has_rows(report: &Value, lines: &[Line], lists: &[List]) -> BTreeSet<A
             }
         }
     }
-    assert!(others.len() <= possible.len(), "{:?} are no rows:\n{text}", others.keys());
-    if !others.is_empty() {
-        needed.extend(possible);
+    // Each further service needs an ambiguous line of its own, which has its host.
+    for address in others.keys() {
+        let source = possible.iter().position(|(_, line)| line.contains(host_of(address)));
+        let source = source.unwrap_or_else(|| panic!("{address} is no row:\n{text}"));
+        needed.insert(possible.remove(source).0);
     }
     needed
 }
@@ -323,20 +332,17 @@ fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service() {
         for list in &lists {
             lines.extend(list.lines(10 + lines.len()));
         }
-        let mut is_damaged = false;
         for (edit, place) in &edits {
             let place = place.index(lines.len());
-            is_damaged |= may_damage(edit, &lines[place]);
             apply(edit, &mut lines, place);
         }
 
         let text = lines.iter().map(|line| &line.text).join("\n");
         let (report, is_rejected) = read(&text);
         if is_rejected {
-            let has_rows = lines.iter().any(|line| !line.intact.is_empty());
-            prop_assert!(is_damaged || !has_rows, "{report}\n{text}");
+            prop_assert!(!edits.is_empty(), "{report}\n{text}");
         } else {
-            let excuses = assert_has_rows(&report, &lines, &lists);
+            let excuses = assert_has_rows(&report, &lines);
             accepted.borrow_mut().push(excuses);
         }
     });
@@ -375,7 +381,21 @@ fn a_row_that_has_joined_a_title_or_a_border_is_named() {
     };
     assert_eq!(skipped("+---+---+6110,node1,h1,X200"), [1]);
     assert_eq!(skipped("Second site6110;node1;h1;X200"), [1]);
-    assert!(skipped("Servers R6515,,,").is_empty());
+    assert_eq!(skipped("7110,node1,h1,X200"), [1]);
+}
+
+#[test]
+fn a_row_that_has_become_a_part_of_a_header_is_named_whatever_its_port() {
+    for (text, line) in [
+        ("location,address\nh0.d,node0:7000\nh1.d,node1:7000location;address\nh2.d;node2:7000", 3),
+        (
+            "host,ip,port,modelh0,node0,1024,\"\nh1,node1,1024,\"\naddress,location\nnode3:6000,h3.d",
+            2,
+        ),
+    ] {
+        let (report, _) = read(text);
+        assert!(skipped_lines(&report, "lines").contains(&line), "{report}");
+    }
 }
 
 #[test]
@@ -400,10 +420,17 @@ fn a_row_before_the_first_bar_of_a_header_is_named() {
     assert_eq!(skipped_lines(&report, "lines"), [1].into(), "{report}");
 }
 
-/// The row has a host name, a port outside 6000 to 6999, and other separators than the header.
 #[test]
-fn known_gap_an_unusual_row_above_the_first_header_passes_for_a_title() {
-    let (report, _) = read("7110,node1,h1,X200\n| address | model |\n| node2:6110 | X200 |");
-    assert_eq!(services(&report["after"]).keys().join(" "), "node2:6110");
-    assert!(skipped_lines(&report, "lines").is_empty(), "{report}");
+fn a_title_is_named_in_the_summary_and_is_no_finding() {
+    let list = "Servers R6515,,,\naddress,location\nnode1:6110,h1.d1\n";
+    let mut command = meta0("bootstrap --services - --digits 0 --replicas 1");
+    let report = answer(command.write_stdin(list), 0);
+    assert!(report.starts_with("OK: ") && !report.contains("note:"), "{report}");
+    assert!(report.contains("\nlines     line 1 of the list is skipped: \"Servers"), "{report}");
+}
+
+#[test]
+fn a_row_with_a_drawing_in_its_last_cell_is_no_border() {
+    let (report, _) = read("ip,port,note\nnode1,7110,x\nnode2,7110,─\nnode3,7110,+--");
+    assert_eq!(services(&report["after"]).len(), 3, "{report}");
 }

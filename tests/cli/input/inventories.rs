@@ -35,7 +35,7 @@ fn a_paste_gives_its_services_and_names_its_other_lines() {
     let other = "+--+--+\n| Name | Size |\n+--+--+\n| c:1 | 12 |\n+--+--+\n";
     let pastes: [(String, &[usize]); 14] = [
         (after("> > ", TABLE), &[]),
-        (after("2024-05-01 10:30:00,123 INFO ", TABLE), &[]),
+        (after("2024-05-01 10:30:00,123 INFO ", TABLE), &[1, 2, 3, 6]),
         (after("2024-05-01 10:30:00,123 INFO ", CSV), &[]),
         (after("node_1 | ", CSV), &[]),
         (TABLE.replace('|', "│").replace('-', "─").replace('+', "┼"), &[]),

@@ -29,7 +29,10 @@ const PLACEHOLDERS: [&str; 19] = [
 ];
 
 /// The ports that the services of `OpenIO` usually have.
-const USUAL_PORTS: Range<u16> = 6000..7000;
+pub(super) const USUAL_PORTS: Range<u16> = 6000..7000;
+
+/// The first four digits of any port that a service may have.
+pub(super) const ANY_PORTS: Range<u16> = 1000..10_000;
 
 /// Whether a cell stands for an unknown value, such as `?`, `NULL` or `x.x.x.x`.
 pub(super) fn is_placeholder(cell: &str) -> bool {
@@ -133,7 +136,8 @@ pub(super) fn has_port(text: &str) -> bool {
 }
 
 /// Whether a cell may have a row with other separators. A sentence about a service is none.
-pub(super) fn has_row(cell: &str) -> bool {
+pub(super) fn has_row(cell: &str, ports: &Range<u16>) -> bool {
+    let starts_with_port = |text: &str| starts_with_one_of(text, ports);
     let pauses = cell.matches(", ").count() + cell.matches("; ").count();
     let separators = cell.matches(BARS).count() + cell.matches([',', ';', '\t']).count() - pauses;
     let is_sentence = cell.contains(' ') && separators < 3;
@@ -150,7 +154,12 @@ pub(super) fn has_row(cell: &str) -> bool {
 
 /// After a lost line break, the next line follows a port directly.
 fn starts_with_port(text: &str) -> bool {
+    starts_with_one_of(text, &USUAL_PORTS)
+}
+
+fn starts_with_one_of(text: &str, ports: &Range<u16>) -> bool {
     let Some((digits, rest)) = text.split_at_checked(4) else { return false };
-    let is_quantity = rest.starts_with(|letter: char| letter == ' ' || letter.is_ascii_digit());
-    !is_quantity && port(digits).is_some_and(|port| USUAL_PORTS.contains(&port))
+    let is_longer =
+        rest.starts_with(|letter: char| letter.is_ascii_digit()) && *ports == USUAL_PORTS;
+    !is_longer && !rest.starts_with(' ') && port(digits).is_some_and(|port| ports.contains(&port))
 }

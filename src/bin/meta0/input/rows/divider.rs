@@ -2,7 +2,7 @@
 
 use meta0::parts::ServiceIndex;
 
-use super::address::{has_address, may_be_service};
+use super::address::{ANY_PORTS, has_address, has_row, may_be_service};
 use super::frame::{INCOMPLETE_HINT, check_frame, is_of, is_wrapped_header, top_border};
 use super::header::{has_header, is_header, missing_header};
 use super::lines::{Line, Lines, Row, RowsError, is_comment};
@@ -32,7 +32,9 @@ pub(super) fn divide(text: &str, max_bytes: usize) -> Result<Option<Page<'_>>, R
         bytes: 0,
     };
     while let Some(line) = divider.lines.next() {
+        let below = divider.lines.clone();
         divider.add(line)?;
+        divider.skip_quoted_rows(below);
         divider.check_limits(line, max_bytes)?;
     }
     divider.end_section()?;
@@ -65,7 +67,7 @@ impl<'a> Divider<'a> {
             let error = line.error(format!("has more than {} bytes", grouped(MAX_ROW_BYTES)));
             return Err(error.hint("put each service on a line of its own, or remove the line"));
         }
-        if line.border().is_some() {
+        if line.border().is_some() && !self.has_cells_of_row(line) {
             self.add_border(line);
             return Ok(());
         }
@@ -89,11 +91,34 @@ impl<'a> Divider<'a> {
         self.lines.clone().next()
     }
 
+    /// Whether a line has text, and the cells of the current header. A drawing is then one of its values.
+    fn has_cells_of_row(&mut self, line: Line<'a>) -> bool {
+        let Some(section) = self.current.as_ref().filter(|_| !line.is_empty()) else {
+            return false;
+        };
+        let width = section.header.cells.len();
+        width > 1 && self.splitter.row(line, &section.syntax).cells.len() == width
+    }
+
+    /// Skips the text before a border or a header. It is usually a time stamp, but can be a row.
+    fn skip_margin(&mut self, line: Line<'a>) {
+        self.bytes += LINE_BYTES;
+        let Page { outside, stamped, .. } = &mut self.page;
+        if may_be_service(line.text) { outside } else { stamped }.push(line);
+    }
+
+    /// Names the rows that a quote has swallowed. `below` begins after the line with the quote.
+    fn skip_quoted_rows(&mut self, below: Lines<'a>) {
+        let end = self.peek().map_or(usize::MAX, |next| next.number);
+        let quoted = below.take_while(|line| line.number < end);
+        for line in quoted.filter(|line| has_row(line.text, &ANY_PORTS)) {
+            self.skip_margin(line);
+        }
+    }
+
     fn add_border(&mut self, line: Line<'a>) {
-        // What stands before the border is usually a time stamp, but can be a row.
-        if !line.is_empty() && may_be_service(line.text) {
-            self.bytes += LINE_BYTES;
-            self.page.outside.push(line);
+        if !line.is_empty() {
+            self.skip_margin(line);
         }
         self.is_interrupted |= self.border_above.is_some();
         self.border_above = Some(line);
@@ -128,10 +153,13 @@ impl<'a> Divider<'a> {
     fn has_addresses_below(&mut self, header: &Row<'_>, syntax: &Syntax) -> bool {
         let column = header.cells.iter().position(|name| Meaning::of_any(name).is_some());
         let below = self.lines.clone().take(100);
-        for line in below.filter(|line| line.border().is_none() && !is_comment(line.text)) {
+        for line in below.filter(|line| !is_comment(line.text)) {
             let row = self.splitter.row(line, syntax);
-            if is_header(&row) || has_address(line.text) {
-                return column.is_some_and(|column| has_address(row.cell(column)));
+            if column.is_some_and(|column| has_address(row.cell(column))) {
+                return true;
+            }
+            if line.border().is_none() && (is_header(&row) || has_address(line.text)) {
+                return false;
             }
         }
         // All addresses can be plain names.
@@ -164,9 +192,9 @@ impl<'a> Divider<'a> {
         }
         self.end_section()?;
 
-        // As before a border, the text before the first bar can be a row.
-        if matches!(syntax, Syntax::Framed { .. }) && may_be_service(header.line.text) {
-            self.page.outside.push(header.line);
+        let has_joined_row = header.filled().any(|name| has_row(name, &ANY_PORTS));
+        if has_joined_row || matches!(syntax, Syntax::Framed { has_margin: true, .. }) {
+            self.skip_margin(header.line);
         }
 
         let top = top_border(&syntax, border_above, next);

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use itertools::Itertools;
 use meta0::{Level, Location};
 
-use super::address::{is_address, is_placeholder, may_be_service};
+use super::address::{USUAL_PORTS, has_row, is_address, is_placeholder, may_be_service};
 use super::columns::Columns;
 use super::ignored::{DomainSizes, Ignored};
 use super::lines::{Line, Row, is_comment};
@@ -23,6 +23,8 @@ const MAX_NAMES: usize = 100;
 pub(super) struct Findings<'a> {
     /// The skipped lines that may be services.
     doubtful: Vec<Line<'a>>,
+    /// The skipped lines that look like titles, or like the stamps of a log. They are part of the summary.
+    titles: Vec<Line<'a>>,
     /// The other skipped lines.
     remarks: Vec<Line<'a>>,
     /// The columns of locations, in words.
@@ -52,6 +54,10 @@ impl<'a> Findings<'a> {
         lines.push(line);
     }
 
+    pub(super) fn add_title(&mut self, line: Line<'a>) {
+        self.titles.push(line);
+    }
+
     pub(super) fn add_service(
         &mut self,
         columns: &Columns<'_>,
@@ -61,7 +67,7 @@ impl<'a> Findings<'a> {
     ) {
         self.services += 1;
         if let Some(cell) = columns.hidden_row(row) {
-            self.has_second_row |= !is_address(cell);
+            self.has_second_row |= !is_address(cell) && has_row(cell, &USUAL_PORTS);
             self.doubled.push(row.line.number);
         }
         let parts: Rc<[String]> = match location {
@@ -120,6 +126,7 @@ impl<'a> Findings<'a> {
             }
         }
         notes.extend(skipped_text(self.remarks, "").map(|text| Note::new("lines", text)));
+        notes.extend(skipped_text(self.titles, "").map(|text| Note::fact("lines", text)));
         for origin in &self.origins {
             notes.push(Note::fact("columns", format!("locations from {origin}")));
         }

@@ -7,12 +7,14 @@ use super::lines::{Line, Row, RowsError, is_one_of};
 use super::names::{Meaning, normalized};
 use super::syntax::Syntax;
 
-/// All lines of a text, except empty rows and borders.
+/// All lines of a text, except pure drawings.
 #[derive(Default)]
 pub(super) struct Page<'a> {
     pub(super) sections: Vec<Section<'a>>,
     /// Titles, other tables, and the text around tables.
     pub(super) outside: Vec<Line<'a>>,
+    /// The borders and headers after a text that looks like the stamp of a log.
+    pub(super) stamped: Vec<Line<'a>>,
 }
 
 impl Page<'_> {
