@@ -144,12 +144,14 @@ pub struct ServiceList {
     /// The number of skipped services of each type.
     other_types: BTreeMap<String, usize>,
     without_score: usize,
+    blank_weights: Vec<String>,
 }
 
 impl fmt::Debug for ServiceList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => ServiceList {
             services: Brief(services), passed_over, other_types, without_score,
+            blank_weights: Brief(blank_weights),
         }}
     }
 }
@@ -195,6 +197,10 @@ impl ServiceList {
             None => Service::DEFAULT_SCORE,
         };
 
+        if let Some(Field::Absent) = fields.first(&WEIGHT_KEYS) {
+            self.blank_weights.push(address.to_owned());
+        }
+
         let mut service = Service::new(address, location)
             .with_score(score)
             .with_put_locked(state.is_put_locked)
@@ -232,6 +238,13 @@ impl ServiceList {
     #[must_use]
     pub const fn without_score(&self) -> usize {
         self.without_score
+    }
+
+    /// The addresses of the services whose weight is `null`, `"n/a"` or empty, in the order of the list.
+    /// They have the weight 1, which may be far too low. A service without the key is not among them.
+    #[must_use]
+    pub fn blank_weights(&self) -> &[String] {
+        &self.blank_weights
     }
 
     /// Rejects a list without any score, since every service would be unavailable.
@@ -290,8 +303,10 @@ fn read_up(address: &str, fields: Fields<'_>) -> Result<bool, ServiceListError> 
     }
 }
 
+const WEIGHT_KEYS: [&str; 2] = ["weight", "Weight"];
+
 fn read_weight(address: &str, fields: Fields<'_>) -> Result<NonZeroU16, ServiceListError> {
-    let field = fields.get(&["weight", "Weight"]);
+    let field = fields.get(&WEIGHT_KEYS);
     let refused =
         || ServiceListError::Weight { address: address.to_owned(), text: field.to_json() };
     let Some(number) = field.integer().map_err(|_| refused())? else {

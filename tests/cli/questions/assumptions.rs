@@ -17,25 +17,30 @@ f:1,z,r2,f.example.org,3
 
 const WITHOUT_RACKS: &str = "address,site,host\na:1,x,a\nb:1,x,b\nc:1,x,c\nd:1,y,d\ne:1,y,e\n";
 
-struct Cluster {
+pub(super) struct Cluster {
     folder: TempDir,
     input: String,
 }
 
 impl Cluster {
-    fn new(list: &str, rules: &str) -> Self {
+    pub(super) fn new(list: &str, rules: &str) -> Self {
         let (folder, _) = folder_with("s", list);
         let input = format!("--services s --digits 1 {rules}");
         answer(meta0(&format!("bootstrap {input} -o m")).current_dir(&folder), 0);
         Self { folder, input: input + " --mapping m" }
     }
 
-    fn with_three_sites() -> Self {
+    /// The same files with further options, which replace earlier ones.
+    pub(super) fn with_options(self, options: &str) -> Self {
+        Self { input: format!("{} {options}", self.input), ..self }
+    }
+
+    pub(super) fn with_three_sites() -> Self {
         Self::new(THREE_SITES, "--level cluster --at-most site=1 --weight-from tb")
     }
 
     #[track_caller]
-    fn text(&self, command: &str, status: i32) -> String {
+    pub(super) fn text(&self, command: &str, status: i32) -> String {
         let mut program = meta0(&format!("{command} {}", self.input));
         let output = program.current_dir(&self.folder).output().unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
@@ -44,7 +49,7 @@ impl Cluster {
     }
 
     #[track_caller]
-    fn assert_says(&self, command: &str, status: i32, words: &str) {
+    pub(super) fn assert_says(&self, command: &str, status: i32, words: &str) {
         let text = self.text(command, status);
         assert!(text.contains(words), "{command}: {text}");
     }
@@ -108,7 +113,8 @@ fn a_cluster_without_racks_gets_no_word_about_them() {
 
 #[test]
 fn a_plan_shows_the_highest_load_for_its_weight() {
-    let figures = "2.0 bases per weight 1, 2 times the lowest load; before: 4.0, 4 times";
+    let figures =
+        "2 bases per weight 1 in site y and site z, 2 times the lowest load; before: 4, 4 times";
     Cluster::with_three_sites().assert_says("rebalance --add z.r1.g.d --weight g=4", 0, figures);
 }
 
@@ -150,7 +156,7 @@ fn a_picture_has_plain_colours_and_the_bands_of_the_plan() {
     cluster.text("rebalance --drain e:1 --svg p", 0);
     let picture = fs::read_to_string(cluster.folder.path().join("p")).unwrap();
     assert!(!picture.contains("var("));
-    assert!(picture.contains(">4 +4<") && picture.contains(">12 -4<"), "{picture}");
+    assert!(picture.contains(">4 +4, weight 1<") && picture.contains(">12 -4, "), "{picture}");
 }
 
 #[test]

@@ -5,4 +5,5 @@ mod compare_outlive;
 mod explain;
 mod lose;
 mod manual;
+mod purchases;
 mod scenario;

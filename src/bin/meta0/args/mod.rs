@@ -12,6 +12,7 @@ pub(crate) mod no_effect;
 mod output;
 mod rules;
 mod target;
+mod weight;
 
 use std::iter;
 use std::num::NonZeroU32;
@@ -21,7 +22,6 @@ use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
-use meta0::files::DecimalWeight;
 use meta0::parts::{LocationError, RulesError};
 use meta0::{Level, Rules};
 
@@ -35,6 +35,7 @@ pub(crate) use self::output::{
 };
 pub(crate) use self::rules::{RuleArgs, RulesSource, default_rules_file};
 pub(crate) use self::target::TargetArgs;
+pub(crate) use self::weight::{Weight, weight};
 use crate::input::Input;
 
 /// The everyday options for a cluster with a mapping.
@@ -170,19 +171,6 @@ pub(crate) fn at_least(
             return Ok(number);
         }
         Err(format!("expected a whole number, {min} to {}", u32::MAX))
-    }
-}
-
-/// Parses `SERVICE=N`. The weight has no maximum here, since with --weight-from it is in the unit
-/// of the list.
-pub(crate) fn weight(text: &str) -> Result<(String, DecimalWeight), &'static str> {
-    const EXPECTED: &str =
-        "expected a service or location and its weight above 0, like 10.0.0.1:6001=2 or host1=3.64";
-    let (name, number) = text.rsplit_once('=').ok_or(EXPECTED)?;
-    let name = name.trim();
-    match number.trim().parse() {
-        Ok(weight) if !name.is_empty() => Ok((name.to_owned(), weight)),
-        _ => Err(EXPECTED),
     }
 }
 

@@ -8,6 +8,7 @@ mod rows;
 mod services;
 mod text;
 pub(crate) mod volume;
+pub(crate) mod weights;
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -23,7 +24,7 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde_path_to_error::Segment;
 
 use self::not_json::WrongContent;
-pub(crate) use self::rows::ListOptions;
+pub(crate) use self::rows::{ListOptions, Unit};
 pub(crate) use self::services::Cluster;
 pub(crate) use self::text::FileKind;
 use self::text::{Decoder, Pieces, ReadError};

@@ -3,7 +3,7 @@
 use meta0::parts::{ServiceList, ServiceListError};
 use meta0::{Location, MissingLocation, Service, Topology};
 
-use super::rows::{self, List, ListOptions, RowsError};
+use super::rows::{self, List, ListOptions, RowsError, Unit};
 use super::{FileKind, Input};
 use crate::failure::{Failure, Kind};
 use crate::text::note::Note;
@@ -19,6 +19,12 @@ pub(crate) struct Cluster {
     pub(crate) is_host_option_unused: bool,
     /// The list as JSON, which has the numbers for --weight-from.
     pub(crate) list: String,
+    /// The columns of the list that have different sizes with units.
+    pub(crate) size_columns: Vec<String>,
+    /// The unit of the column of --weight-from, if it has sizes with units.
+    pub(crate) unit: Option<Unit>,
+    /// The addresses of the services whose weight is blank in the list.
+    pub(crate) blank_weights: Vec<String>,
     /// A note about names of the rules file that the list lacks.
     pub(crate) obsolete: Option<Note>,
     /// Warnings about the locations of planned services. They come first in a report, since it may
@@ -34,6 +40,9 @@ impl Cluster {
             notes: Vec::new(),
             is_host_option_unused: false,
             list: "[]".to_owned(),
+            size_columns: Vec::new(),
+            unit: None,
+            blank_weights: Vec::new(),
             obsolete: None,
             warnings: Vec::new(),
         }
@@ -64,6 +73,7 @@ impl Input {
             return Err(self.without_services(&services, &list.notes));
         }
         list.notes.extend(list_notes(&services));
+        let blank_weights = services.blank_weights().to_vec();
         let mut topology = Topology::new(services).map_err(|error| self.failure(&error))?;
 
         // `--location-from-address` has two effects: it reads bare names as hosts, and it has given
@@ -80,6 +90,9 @@ impl Input {
             notes: list.notes,
             is_host_option_unused,
             list: list.json,
+            size_columns: list.size_columns,
+            unit: list.unit,
+            blank_weights,
             obsolete: None,
             warnings: Vec::new(),
         })

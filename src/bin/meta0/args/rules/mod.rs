@@ -9,7 +9,7 @@ use std::num::NonZeroU32;
 
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
-use meta0::files::{DecimalWeight, Degradation, Setup};
+use meta0::files::{Degradation, Setup};
 use meta0::parts::Naming;
 use meta0::{
     Base, Digits, Level, Location, MinDist, MissingLocation, PrefixMapping, RebalanceError,
@@ -18,10 +18,11 @@ use meta0::{
 
 pub(crate) use self::rules_file::{RulesSource, default_rules_file};
 use crate::args::{
-    Caps, LoadLevel, at_most, file, load_level, max_load, name, replicas, weight, whole,
+    Caps, LoadLevel, Weight, at_most, file, load_level, max_load, name, replicas, weight, whole,
 };
 use crate::cluster::topology::with_changed;
 use crate::failure::Failure;
+use crate::input::weights::blank_weight_note;
 use crate::input::{Cluster, Input, ListOptions, bases};
 use crate::live::NamespaceArgs;
 use crate::output::Named;
@@ -108,10 +109,10 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "BASE", value_delimiter = ',', value_parser = name())]
     pub(crate) hold_base: Vec<String>,
 
-    /// Weight of a service, such as 2 or 3.64. Within a domain of --level, twice the weight gives
-    /// twice the bases. Address, ID or location; can be repeated [default: 1]
+    /// Weight of a service, such as 2, 3.64, or 960GB beside such sizes. Within a domain of --level, twice
+    /// the weight gives twice the bases. Address, ID or location; can be repeated [default: 1]
     #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
-    pub(crate) weight: Vec<(String, DecimalWeight)>,
+    pub(crate) weight: Vec<(String, Weight)>,
 
     /// Take the weights from a number in the list of services, such as tag.capacity or a column of
     /// CSV. --weight overrides it
@@ -254,10 +255,13 @@ impl RuleArgs {
     /// A listed cluster with the values of [`Self::weigh`], and the note about obsolete names.
     pub(crate) fn applied_to(
         &self,
-        listed: Cluster,
+        mut listed: Cluster,
         mapping: Option<&PrefixMapping>,
     ) -> Result<Cluster, Failure> {
         let topology = self.weigh(&listed, mapping)?;
+        if self.weight_from.is_none() {
+            listed.notes.extend(blank_weight_note(&listed.blank_weights, &topology));
+        }
         let obsolete = self.obsolete_note(Naming { cluster: &topology, mapping });
         Ok(Cluster { topology, obsolete, ..listed })
     }
@@ -278,6 +282,9 @@ impl RuleArgs {
         cluster: &Cluster,
         mapping: Option<&PrefixMapping>,
     ) -> Result<Topology, Failure> {
+        for (name, weight) in &self.weight {
+            weight.check_unit(name, cluster.unit)?;
+        }
         let naming = Naming { cluster: &cluster.topology, mapping };
         let weighed = naming.weigh(&self.to_file_for(naming), &cluster.list, None);
         weighed.map_err(|mut error| {

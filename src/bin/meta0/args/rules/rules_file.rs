@@ -11,6 +11,7 @@ use meta0::parts::Naming;
 use serde::Serialize;
 
 use super::RuleArgs;
+use crate::args::Weight;
 use crate::args::gone::gone_note;
 use crate::args::{Caps, LoadLevel};
 use crate::cluster::topology::find_service;
@@ -206,7 +207,7 @@ impl RuleArgs {
         weights.extend(loaded.decimal_weight);
 
         // If a name has several numbers, the last one counts. So those of the file come first.
-        self.weight.splice(..0, weights);
+        self.weight.splice(..0, weights.into_iter().map(|(name, number)| (name, number.into())));
         self.max_load.splice(..0, loaded.max_load);
 
         self.drain.extend(loaded.drained);
@@ -338,9 +339,9 @@ fn has_name(rules: &RulesFile, name: &String) -> bool {
 }
 
 /// Gives a file the last weight of each name. The file keeps whole weights apart from the others.
-fn set_weights(file: &mut RulesFile, weights: Vec<(String, DecimalWeight)>) {
+fn set_weights(file: &mut RulesFile, weights: Vec<(String, Weight)>) {
     let last_weights: BTreeMap<_, _> = weights.into_iter().collect();
-    for (name, weight) in last_weights {
+    for (name, Weight { number: weight, .. }) in last_weights {
         if let Some(whole) = weight.whole() {
             file.weight.insert(name, whole);
         } else {

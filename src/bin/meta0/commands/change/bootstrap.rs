@@ -9,6 +9,7 @@ use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::cluster::added::added_and_drained;
 use crate::failure::Failure;
 use crate::input::Cluster;
+use crate::input::weights::size_column_note;
 use crate::live::Namespace;
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
@@ -16,8 +17,8 @@ use crate::report::{Assessment, Snapshot, Verdict};
 use crate::text::note::Note;
 use crate::text::words::escaped;
 
-const EVERYDAY: &str = "services namespace proxy rules digits replicas min-dist level degradation \
-                        upload output html format";
+const EVERYDAY: &str = "services namespace proxy rules digits replicas min-dist level at-most \
+                        weight-from upload output html format";
 
 const FIRST_CONTAINER: &str =
     "the services load it within a minute: until then, no container can be created";
@@ -88,6 +89,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), setup.options.get_rules());
+    notes.extend(size_column_note(&cluster));
     notes.extend(ignored);
     notes.extend(added_and_drained(topology, setup.options.get_drain()));
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));

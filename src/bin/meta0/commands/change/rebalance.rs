@@ -15,8 +15,8 @@ use crate::report::{Cell, Chart, Fact, Report, Section, Table, Verdict};
 use crate::system::terminal::STRONG;
 use crate::text::words::{agree, if_any, plural};
 
-const EVERYDAY: &str =
-    "INPUT level at-most weight add down drain max-moves max-per-service plan output html format";
+const EVERYDAY: &str = "INPUT level at-most weight weight-from add down drain max-moves \
+     max-per-service plan output html format";
 
 const HELP: &str = "\
 Examples: first look at the result of draining a host, then write the plan:

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use meta0::{Level, MissingLocation};
 
-use super::address::{self, has_address, has_row, is_address, is_host};
+use super::address::{self, ANY_PORTS, has_address, has_row, is_address, is_host};
 use super::lines::{Row, RowsError, is_one_of};
 use super::names::{Meaning, address_column, normalized};
 use super::sections::Section;
@@ -295,7 +295,8 @@ impl<'s> Columns<'s> {
     /// The first or the last cell, if it may have a row of another list after a lost line break.
     pub(super) fn hidden_row<'r>(&self, row: &'r Row<'_>) -> Option<&'r str> {
         let ends = [row.cell(0), row.cell(self.header.cells.len() - 1)];
-        ends.into_iter().find(|cell| has_row(cell) && self.stated_address(row) != Some(cell))
+        ends.into_iter()
+            .find(|cell| has_row(cell, &ANY_PORTS) && self.stated_address(row) != Some(cell))
     }
 
     fn stated_address<'r>(&self, row: &'r Row<'_>) -> Option<&'r str> {

@@ -1,7 +1,7 @@
 //! Lists of services as rows below a header: tables and CSV.
 //!
-//! Each line and each column is used, named as skipped, or rejected with its number. Only titles,
-//! empty rows, borders and the columns of `openio` need no word.
+//! Each line and each column is used, named as skipped, or rejected with its number. Only pure drawings
+//! and the columns of `openio` need no word. Guesses decide only how urgently a line is named.
 //!
 //! [`divider`] divides the lines among their headers. Each row with an address then becomes the
 //! JSON object that means the same, and the library reads these.
@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use meta0::MissingLocation;
 use serde_json::{Map, Value};
 
-use self::address::{has_address, has_port, has_row, may_be_service};
+use self::address::{USUAL_PORTS, has_address, has_port, has_row, may_be_service};
 use self::columns::Columns;
 use self::findings::Findings;
 pub(super) use self::header::has_header;
@@ -37,6 +37,7 @@ use self::names::Meaning;
 use self::numbers::Numbers;
 use self::sections::Section;
 use self::syntax::Splitter;
+pub(crate) use self::units::Unit;
 use crate::text::note::Note;
 use crate::text::words::grouped;
 
@@ -55,6 +56,10 @@ pub(super) struct List {
     pub(super) lines: BTreeMap<String, usize>,
     /// The findings about lines and columns.
     pub(super) notes: Vec<Note>,
+    /// The columns that have different sizes with units.
+    pub(super) size_columns: Vec<String>,
+    /// The unit of the column of `--weight-from`, if it has sizes with units.
+    pub(super) unit: Option<Unit>,
 }
 
 /// Reads the rows of a text. `None` if it is neither a table nor CSV. The JSON can have
@@ -71,6 +76,7 @@ pub(super) fn read(
         let columns = Columns::new(section, options.without_location)?;
         if tables.is_empty() {
             skip_outside(&page.outside, section, &columns, &mut findings)?;
+            page.stamped.iter().for_each(|&line| findings.add_title(line));
         }
         let rows = service_rows(section, &columns, &mut findings)?;
         tables.push((columns, rows));
@@ -86,11 +92,14 @@ pub(super) fn read(
     }
     list.json.push(']');
     list.notes = findings.into_notes(options.weight_from);
-    list.notes.extend(numbers.unit_note());
+    list.unit = numbers.unit_of_weights();
+    let unit_text = list.unit.map(|unit| format!("the unit of --weight is {}", unit.name()));
+    list.notes.extend(unit_text.map(|text| Note::fact("weights", text)));
+    list.size_columns = numbers.size_columns();
     Ok(Some(list))
 }
 
-/// Names the lines outside all sections, except the titles above the `first` section.
+/// Names the lines outside all sections. Those above the `first` section can be titles.
 fn skip_outside<'a>(
     outside: &[Line<'a>],
     first: &Section<'_>,
@@ -122,9 +131,11 @@ fn skip_outside<'a>(
             return Err(error.hint("put the header above the first row"));
         }
         // A spreadsheet adds empty cells to a title.
-        let has_other_row = has_row(text.trim_end_matches([',', ';', '\t']));
+        let has_other_row = has_row(text.trim_end_matches([',', ';', '\t']), &USUAL_PORTS);
         if has_cells || has_other_row || row.line.has_bars() || may_be_service(text) {
             findings.skip(row.line);
+        } else {
+            findings.add_title(line);
         }
     }
     Ok(())
@@ -177,6 +188,10 @@ impl List {
             // A web page has no-break spaces in `put=80 get=80`.
             let text = numbers.plain(key, &cell.replace('\u{A0}', " "), row.line)?;
             object.insert(key.to_owned(), text.into());
+        }
+        // An empty cell is a gap in its column, unlike an absent key of JSON.
+        if numbers.has_weights() {
+            object.entry("weight").or_insert(Value::Null);
         }
         if columns.cell(row, Meaning::Type).is_some() {
             object.insert("type".to_owned(), "meta1".into());

@@ -9,7 +9,6 @@ use super::lines::{Line, Row, RowsError};
 use super::names::{Meaning, normalized};
 use super::units::Unit;
 use crate::input::not_json::shortened;
-use crate::text::note::Note;
 
 /// About the square root of 1000. A number that is this many times larger than 1.92 is nearer to
 /// 1920.
@@ -39,6 +38,8 @@ struct Evidence {
     /// The common unit of the numbers that have one.
     unit: Option<Unit>,
     has_bare_number: bool,
+    /// Up to two different numbers with their units.
+    samples: Vec<(String, Option<Unit>)>,
 }
 
 impl Evidence {
@@ -46,6 +47,10 @@ impl Evidence {
         let (cell, unit) = Unit::split(cell);
         let Readings { with_point, with_comma } = Readings::of(cell);
         let Some(number) = with_point.as_ref().or(with_comma.as_ref()) else { return };
+        if self.samples.len() < 2 {
+            self.samples.push((number.clone(), unit));
+            self.samples.dedup();
+        }
         match unit {
             Some(unit) => self.unit = Some(unit.common(self.unit.unwrap_or(unit))),
             None => self.has_bare_number = true,
@@ -90,10 +95,22 @@ impl Numbers {
         column.unit.filter(|_| !column.has_bare_number && Meaning::of(key).is_none())
     }
 
-    /// Names the unit of the weights, if their column has units.
-    pub(super) fn unit_note(&self) -> Option<Note> {
-        let unit = self.unit_of(self.weight_from.as_ref()?)?;
-        Some(Note::fact("weights", format!("the unit of --weight is {}", unit.name())))
+    /// The unit of the weights, if their column has units.
+    pub(super) fn unit_of_weights(&self) -> Option<Unit> {
+        self.unit_of(self.weight_from.as_ref()?)
+    }
+
+    /// Whether some row has a cell in the column `weight`.
+    pub(super) fn has_weights(&self) -> bool {
+        self.columns.contains_key("weight")
+    }
+
+    /// The normalized names of the columns that have different sizes with units.
+    pub(super) fn size_columns(&self) -> Vec<String> {
+        let has_sizes = |(key, column): &(&String, &Evidence)| {
+            column.samples.len() > 1 && self.unit_of(key).is_some() && normalized(key) == **key
+        };
+        self.columns.iter().filter(has_sizes).map(|(key, _)| key.clone()).collect()
     }
 
     /// A cell as the library reads it. A text that is no number stays as it is.

@@ -5,7 +5,7 @@ const DECIMALS: u32 = 12;
 
 /// `base` to the power of `exponent` bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Unit {
+pub(crate) struct Unit {
     base: u128,
     exponent: u32,
 }
@@ -15,7 +15,7 @@ impl Unit {
     const TIB: Self = Self { base: 1024, exponent: 4 };
 
     /// Splits a cell into its number and its unit, if it ends with a unit.
-    pub(super) fn split(cell: &str) -> (&str, Option<Self>) {
+    pub(crate) fn split(cell: &str) -> (&str, Option<Self>) {
         let number = cell.trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
         match Self::named(&cell[number.len()..]) {
             Some(unit) => (number.trim_end(), Some(unit)),
@@ -38,7 +38,7 @@ impl Unit {
 
     /// The unit of a column with this unit and another. It doesn't depend on the sizes, so a new row
     /// doesn't change what a stored weight means.
-    pub(super) const fn common(self, other: Self) -> Self {
+    pub(crate) const fn common(self, other: Self) -> Self {
         if self.base == Self::TIB.base && other.base == Self::TIB.base {
             Self::TIB
         } else {
@@ -47,12 +47,12 @@ impl Unit {
     }
 
     /// The name of a [common](Self::common) unit.
-    pub(super) fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         if self == Self::TIB { "TiB" } else { "TB" }
     }
 
     /// Converts a plain number of this unit to another. `None` if it is no number, or too large.
-    pub(super) fn convert(self, number: &str, to: Self) -> Option<String> {
+    pub(crate) fn convert(self, number: &str, to: Self) -> Option<String> {
         let (whole, decimals) = number.split_once('.').unwrap_or((number, ""));
         let width = DECIMALS as usize;
         let fixed_point: u128 = format!("{whole}{decimals:0<width$.width$}").parse().ok()?;
