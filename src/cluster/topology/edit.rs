@@ -5,6 +5,7 @@ use std::num::NonZeroU16;
 use std::sync::Arc;
 
 use super::{Topology, TopologyError};
+use crate::cluster::location::{Level, Location};
 use crate::cluster::service::{Service, ServiceIndex};
 
 impl Topology {
@@ -221,6 +222,16 @@ impl Topology {
     #[must_use]
     pub fn has_weights(&self) -> bool {
         self.services.windows(2).any(|pair| pair[0].weight() != pair[1].weight())
+    }
+
+    /// Whether the racks say nothing more than the sites: each site is one rack, and at least one of
+    /// them is [`Location::ONLY_RACK`]. Reports then name no rack. `O(services)`.
+    #[must_use]
+    pub fn has_sites_without_racks(&self) -> bool {
+        let is_filler =
+            |service: &Service| service.location().token(Level::Rack) == Some(Location::ONLY_RACK);
+        self.domains(Level::Rack).len() == self.domains(Level::Site).len()
+            && self.services.iter().any(is_filler)
     }
 
     /// The [weight](crate::Service::with_weight) that most services have.

@@ -13,14 +13,17 @@ use std::sync::Arc;
 use itertools::Itertools;
 
 use crate::check::withstands;
-use crate::cluster::{Level, Location, Topology};
+use crate::cluster::{Level, Topology};
 use crate::impact::Harm;
 use crate::mapping::{PrefixMapping, distinct};
 use crate::util::MappingIndex;
 
 /// The effects of losses on a mapping, at each level.
 #[derive(Debug, Clone)]
-pub(crate) struct Exposure([LevelExposure; 4]);
+pub(crate) struct Exposure {
+    levels: [LevelExposure; 4],
+    has_sites_without_racks: bool,
+}
 
 /// The effects of losing domains of one level.
 #[derive(Debug, Clone)]
@@ -149,22 +152,19 @@ impl Exposure {
                 used.push(*domains);
             }
         }
-        Self(Level::ALL.map(|level| tallies[level.index()].finish(topology, level, &used)))
+        Self {
+            levels: Level::ALL.map(|level| tallies[level.index()].finish(topology, level, &used)),
+            has_sites_without_racks: topology.has_sites_without_racks(),
+        }
     }
 
     /// Whether a level is that of the racks in a cluster without any: each site is one rack then.
     pub(super) fn repeats_sites(&self, level: Level) -> bool {
-        let racks = &self.at(Level::Rack).domains;
-        let is_filler = |rack: &DomainExposure| {
-            rack.name.split_once('.').is_some_and(|(_, name)| name == Location::ONLY_RACK)
-        };
-        level == Level::Rack
-            && racks.len() == self.at(Level::Site).domains.len()
-            && racks.iter().any(is_filler)
+        level == Level::Rack && self.has_sites_without_racks
     }
 
     pub(super) const fn at(&self, level: Level) -> &LevelExposure {
-        &self.0[level.index()]
+        &self.levels[level.index()]
     }
 
     /// The number of domains of a level that can fail while every intact base keeps its quorum.

@@ -6,8 +6,6 @@ use std::iter;
 use meta0::parts::ServiceIndex;
 use meta0::{Level, Location, Service, Topology};
 
-use crate::text::hardware::has_sites_without_racks;
-
 /// The service with this address or ID.
 pub(crate) fn find_service<'a>(cluster: &'a Topology, name: &str) -> Option<&'a Service> {
     cluster.service(cluster.find(name)?)
@@ -40,7 +38,7 @@ pub(crate) fn has_level(cluster: &Topology, level: Level) -> bool {
 /// The levels that the locations have, the coarsest first.
 pub(crate) fn named_levels(cluster: &Topology) -> impl Iterator<Item = Level> {
     let levels = Level::ALL.into_iter().filter(|&level| has_level(cluster, level));
-    levels.filter(|&level| level != Level::Rack || !has_sites_without_racks(cluster))
+    levels.filter(|&level| level != Level::Rack || !cluster.has_sites_without_racks())
 }
 
 /// The coarsest level that has a domain with this name.

@@ -21,12 +21,6 @@ pub(crate) fn purchase(additions: &[Addition], cluster: &Topology) -> String {
     clauses.join(", and ")
 }
 
-/// Whether the racks of a cluster only fill a gap in its locations, so that no text names them.
-pub(crate) fn has_sites_without_racks(cluster: &Topology) -> bool {
-    let mut racks = cluster.services().iter().map(|service| service.location().token(Level::Rack));
-    racks.all(|rack| rack == Some(Location::ONLY_RACK))
-}
-
 /// Whether the user has given weights, even if all are equal.
 fn has_weights(cluster: &Topology) -> bool {
     let mut weights = cluster.services().iter().map(Service::unscaled_weight);
@@ -72,7 +66,7 @@ impl Kind {
         let mut counts = BTreeMap::<_, usize>::new();
         for addition in additions {
             let mut place = addition.domain.as_deref();
-            if has_sites_without_racks(cluster) {
+            if cluster.has_sites_without_racks() {
                 place = place.and_then(|name| name.split('.').next());
             }
             *counts.entry(place).or_default() += addition.count;
@@ -113,7 +107,7 @@ fn places(counts: &BTreeMap<Option<&str>, usize>, new_level: Level, cluster: &To
         (fewest, most) if fewest == most => grouped(most),
         (fewest, most) => format!("{} to {}", grouped(fewest), grouped(most)),
     };
-    let are_in_racks = new_level == Level::Host && !has_sites_without_racks(cluster);
+    let are_in_racks = new_level == Level::Host && !cluster.has_sites_without_racks();
     let level = if are_in_racks { Level::Rack } else { Level::Site };
     if counts.len() == cluster.domains(level).len() {
         return format!("{count} in each {level}");
