@@ -21,3 +21,4 @@ pub use report::{
     Audit, Hindrance, NewerTable, OldCopies, Preview, Retention, RunError, RunProgress, RunReport,
     StuckBase,
 };
+pub use times::LINK_TIME;

@@ -23,8 +23,8 @@ pub(super) const SHARDING_TIME: Duration = Duration::from_secs(3600);
 // How long things usually take.
 
 /// The time after which a link without an answer has usually ended. Links that overlap lose
-/// updates, which the run then has to make again.
-pub(super) const LINK_TIME: Duration = Duration::from_secs(5);
+/// updates, so wait this long before you send `meta0_force` again.
+pub const LINK_TIME: Duration = Duration::from_secs(5);
 
 /// The time in which a client usually finishes a deletion or a creation. Until then, the row and the
 /// files of its container disagree.

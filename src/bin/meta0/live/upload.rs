@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use meta0::PrefixMapping;
 use meta0::proxy::{Answer, Request};
-use meta0::run::Run;
+use meta0::run::{LINK_TIME, Run};
 
 use super::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
 use super::{Driver, Event, Namespace};
@@ -15,9 +15,6 @@ use crate::text::words::escaped;
 
 /// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;
-
-/// The time after which meta0 has finished a link request, even if its answer was an error.
-const LINK_TIME: Duration = Duration::from_secs(5);
 
 /// How long an upload tries to update a meta0 service.
 const UPDATE_TIME: Duration = Duration::from_secs(10);
