@@ -1,6 +1,7 @@
 //! One error for programs that use many operations.
 
-use std::io;
+use std::error::Error as _;
+use std::{fmt, io, iter};
 
 use thiserror::Error;
 
@@ -26,7 +27,8 @@ use crate::util::WordError;
 ///
 /// All other errors convert into it, so a function that returns it can use `?` on all operations.
 ///
-/// Prints as the error that it contains.
+/// Prints as the error that it contains. `Debug` adds its sources on the same line, so that a `main`
+/// that returns this type ends with the whole message.
 ///
 /// # Examples
 ///
@@ -43,7 +45,7 @@ use crate::util::WordError;
 /// assert!(matches!(moves("[]"), Err(AnyError::Json(_))));
 /// # Ok::<(), AnyError>(())
 /// ```
-#[derive(Debug, Error)]
+#[derive(Error)]
 #[error(transparent)]
 #[non_exhaustive]
 pub enum AnyError {
@@ -113,4 +115,12 @@ pub enum AnyError {
     Word(#[from] WordError),
     /// `serde_json` failed to read or write a value, such as a rules file.
     Serde(#[from] serde_json::Error),
+}
+
+impl fmt::Debug for AnyError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")?;
+        let mut sources = iter::successors(self.source(), |&error| error.source());
+        sources.try_for_each(|source| write!(f, ": {source}"))
+    }
 }

@@ -1,5 +1,6 @@
 //! `Debug` prints a summary of a large value, and all of a small one.
 
+use std::error::Error;
 use std::fmt::Debug;
 
 use itertools::Itertools;
@@ -30,7 +31,15 @@ fn a_refusal_prints_no_plans_of_its_advice() {
     let file: RulesFile = serde_json::from_str(r#"{"digits": 2, "min_dist": 4}"#).unwrap();
     let refusal = file.bootstrap(&serde_json::to_string(&cluster(12)).unwrap()).unwrap_err();
     assert_shorter(&refusal.advice[0].review, 1_000);
-    assert_shorter(&AnyError::from(refusal), 8_000);
+    assert_shorter(&refusal, 8_000);
+}
+
+/// This is what a `main` prints that returns the error.
+#[test]
+fn any_error_prints_its_message_and_its_causes_on_one_line() {
+    let error = PrefixMapping::from_json("{,", digits(1)).unwrap_err();
+    let expected = format!("{error}: {}", error.source().unwrap());
+    assert_eq!(format!("{:?}", AnyError::from(error)), expected);
 }
 
 #[test]
