@@ -1,18 +1,76 @@
-//! `check` on random mappings. [`naive`] recounts its findings, and this file tests that a report is
-//! consistent with its rules, its JSON and its summary.
+//! `check` against a slow recount that follows the definitions.
 
 mod examples;
+mod inputs;
+mod json;
 mod losses;
-mod naive;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
-use meta0::reports::{Breach, BreachKind, BrokenRule, CheckSummary};
-use meta0::{CheckOptions, CheckReport, Level, Service, Topology};
-use serde_json::{Value, json};
+use meta0::reports::{Breach, BreachKind, BrokenRule};
+use meta0::{
+    Base, CheckOptions, CheckReport, Level, PrefixMapping, Rules, Service, Tolerance, Topology,
+};
+use proptest::collection::vec;
+use proptest::prelude::*;
 
-use crate::domains;
+use self::inputs::{clusters, many_replicas, patterns};
+use crate::bands::Bands;
 use crate::instance::{Instance, Size, for_all, instances};
-use crate::judge::{Caps, Rule};
+use crate::judge::{Caps, Rule, Standing};
+use crate::placement::share::some_rules;
+use crate::{depth, domains};
+
+/// Only these instances have the rule `spread`, caps of named domains and maximum loads.
+#[test]
+fn the_check_agrees_on_the_instances_of_the_planner() {
+    for_all(1_000, instances(Size::SMALL), |instance, seed| {
+        let examples = usize::try_from(seed % 3).unwrap();
+        assert_agrees(&instance.topology, &instance.mapping, instance.rules, examples);
+    });
+}
+
+proptest! {
+    #![proptest_config(depth::config(2000))]
+
+    #[test]
+    fn the_check_agrees_on_bases_with_arbitrary_names(
+        cluster in clusters(),
+        rules in some_rules(10),
+        digits in 0..=2_u8,
+        damage in vec((0..256_usize, vec(any::<u16>(), 0..=12)), 0..20),
+    ) {
+        let mut mapping = cluster.regular_mapping(rules, digits);
+        for (index, codes) in damage {
+            cluster.assign(&mut mapping, index, &codes);
+        }
+        assert_agrees(&cluster.topology(), &mapping, rules, 5);
+    }
+
+    /// Most of these bases are valid, and they differ in the losses that they survive.
+    #[test]
+    fn the_check_agrees_on_bases_with_many_replicas(case in many_replicas()) {
+        assert_agrees(&case.topology(), &case.mapping(), case.rules(), 1);
+    }
+
+    /// The check has shortcuts for bases that are alike. Repeated rows make it take them.
+    #[test]
+    fn the_check_agrees_on_repeated_rows(
+        cluster in clusters(),
+        rules in some_rules(10),
+        patterns in vec(patterns(), 6),
+        pattern_of_each_base in vec(0..6_usize, 16),
+        examples in 0..3_usize,
+    ) {
+        let mut mapping = cluster.regular_mapping(rules, 1);
+        for (index, pattern) in pattern_of_each_base.into_iter().enumerate() {
+            let codes = cluster.codes_of(&patterns[pattern], rules);
+            cluster.assign(&mut mapping, index, &codes);
+        }
+        assert_agrees(&cluster.topology(), &mapping, rules, examples);
+    }
+}
 
 /// The report of an instance, with every breach as an example.
 fn full_report(instance: &Instance) -> CheckReport {
@@ -62,94 +120,146 @@ fn assert_rule_is_broken(breach: &Breach, caps: &Caps<'_>) {
     }
 }
 
-#[test]
-fn the_json_of_a_report_has_its_breaches_loads_and_totals() {
-    for_all(300, instances(Size::SMALL), |instance, _| {
-        let report = full_report(&instance);
-        let json = json!(report);
-        for kind in BreachKind::ALL {
-            assert_has_breaches(&json, &report, kind);
-        }
-        assert_eq!(json["services"], services_json(&report, &instance.topology));
+/// Panics unless `check` finds the same as the recount, both before and after IDs are resolved.
+#[track_caller]
+fn assert_agrees(topology: &Topology, mapping: &PrefixMapping, rules: Rules, examples: usize) {
+    let recount = Recount::new(mapping, topology, rules);
+    let bands = Bands::new(topology, mapping.digits(), rules, Tolerance::default());
+    let options = CheckOptions::new(rules).examples(examples);
+    for mapping in [&mapping.resolve(topology), mapping] {
+        let report = mapping.check(topology, &options);
+        recount.assert_same_breaches(&report, examples);
+        recount.assert_same_loads(&report);
         for level in Level::ALL {
-            let key = level.to_string();
-            assert_eq!(json["domains"][&key], domains_json(&report, &instance.topology, level));
-            assert_eq!(json["tolerated"][&key], json!(report.tolerated(level)));
+            assert_eq!(report.tolerated(level), recount.tolerated[level.index()], "{level}");
         }
-        assert_eq!(json["outside_band"], json!(report.outside_band()));
-        assert_eq!(json["domains_outside_band"], json!(report.domains_outside_band()));
-        assert_eq!(json["unsatisfiable"], json!(report.unsatisfiable()));
-    });
+        assert_eq!(report.unsatisfiable().is_some(), bands.is_none());
+        match &bands {
+            Some(bands) => recount.assert_same_bands(&report, bands),
+            None => assert_no_bands(&report),
+        }
+    }
+}
+
+/// The findings of a check, from the definitions.
+struct Recount<'a> {
+    topology: &'a Topology,
+    /// For each kind of breach, by its key in a report: the base of each breach, in ascending order.
+    breaches: BTreeMap<&'static str, Vec<Base>>,
+    /// The number of bases by address, for all services and all unknown names.
+    loads: BTreeMap<String, u64>,
+    /// For each level, the number of domains whose loss every base survives. `None` if a base has no
+    /// quorum.
+    tolerated: [Option<u32>; 4],
+}
+
+impl<'a> Recount<'a> {
+    fn new(mapping: &PrefixMapping, topology: &'a Topology, rules: Rules) -> Self {
+        let services = topology.services().iter();
+        let mut recount = Self {
+            topology,
+            breaches: BTreeMap::new(),
+            loads: services.map(|service| (service.address().to_owned(), 0)).collect(),
+            tolerated: [Some(u32::MAX); 4],
+        };
+        let caps = Caps::new(topology, mapping.digits(), rules);
+        for (base, row) in mapping {
+            let address_of = |name| find(topology, name).map_or(name, Service::address);
+            let addresses = row.map(address_of).collect_vec();
+            recount.add_breaches(base, &Standing::of(addresses.iter().copied(), &caps));
+            recount.add_replicas(&addresses.into_iter().collect());
+        }
+        recount
+    }
+
+    fn add_breaches(&mut self, base: Base, standing: &Standing) {
+        let mut counts = standing.breaches.clone();
+        if standing.replicas > 0 && !standing.has_quorum() {
+            counts.insert("without_quorum", 1);
+            counts.insert("dead", usize::from(standing.up == 0));
+        }
+        for (kind, count) in counts {
+            self.breaches.entry(kind).or_default().extend(vec![base; count]);
+        }
+    }
+
+    fn add_replicas(&mut self, addresses: &BTreeSet<&str>) {
+        for &address in addresses {
+            *self.loads.entry(address.to_owned()).or_default() += 1;
+        }
+        let known = addresses.iter().filter_map(|address| find(self.topology, address));
+        let up = known.filter(|service| service.is_up()).collect_vec();
+        let quorum = addresses.len() / 2 + 1;
+        for level in Level::ALL {
+            let sizes = domains::group(&up, level).iter().map(Vec::len).collect_vec();
+            // `None` is less than any number.
+            let tolerated = &mut self.tolerated[level.index()];
+            *tolerated = tolerated_losses(&sizes, quorum).min(*tolerated);
+        }
+    }
+
+    #[track_caller]
+    fn assert_same_breaches(&self, report: &CheckReport, max_examples: usize) {
+        for kind in BreachKind::ALL {
+            let bases = self.breaches.get(&*kind.to_string()).map_or(&[][..], Vec::as_slice);
+            assert_eq!(report.count(kind), bases.len() as u64, "{kind}");
+            let examples = report.examples(kind).iter().map(Breach::base).collect_vec();
+            assert_eq!(examples, bases[..bases.len().min(max_examples)], "{kind}");
+        }
+    }
+
+    #[track_caller]
+    fn assert_same_loads(&self, report: &CheckReport) {
+        let found = report.loads().iter().map(|load| (load.name().to_owned(), load.load()));
+        itertools::assert_equal(found, self.loads.clone());
+    }
+
+    #[track_caller]
+    fn assert_same_bands(&self, report: &CheckReport, bands: &Bands) {
+        let services = self.topology.services();
+        let loads = services.iter().map(|service| self.loads[service.address()]).collect_vec();
+        let distance = bands.distance(&loads);
+        assert_eq!(report.outside_band(), Some(distance.services));
+        assert_eq!(report.domains_outside_band(), Some(distance.domains));
+
+        for level in Level::ALL {
+            for (index, domain) in self.topology.domains(level).iter().enumerate() {
+                let members = self.topology.members(domain).iter().map(|member| member.index());
+                let available = members.filter(|&member| domains::is_available(&services[member]));
+                let found = &report.domain_loads(level)[index];
+                assert_eq!(found.load(), available.map(|member| loads[member]).sum::<u64>());
+                assert_eq!(found.band(), Some(bands.domains(level)[index]));
+            }
+        }
+    }
+}
+
+/// The service with this address or ID. Unlike [`domains::find`], it uses no index of the library.
+fn find<'a>(topology: &'a Topology, name: &str) -> Option<&'a Service> {
+    let mut services = topology.services().iter();
+    services.find(|service| service.address() == name || service.id() == Some(name))
+}
+
+/// The largest number of domains whose loss leaves a quorum, whichever domains are lost.
+///
+/// `sizes` has the number of replicas in each domain. `None` if they are no quorum to begin with.
+fn tolerated_losses(sizes: &[usize], quorum: usize) -> Option<u32> {
+    let replicas: usize = sizes.iter().sum();
+    let is_tolerated = |losses: &usize| {
+        let mut choices = sizes.iter().combinations(*losses);
+        choices.all(|lost| replicas - lost.into_iter().sum::<usize>() >= quorum)
+    };
+    let most = (0..=sizes.len()).take_while(is_tolerated).last()?;
+    Some(most.try_into().unwrap())
 }
 
 #[track_caller]
-fn assert_has_breaches(json: &Value, report: &CheckReport, kind: BreachKind) {
-    let key = kind.to_string();
-    assert_eq!(json["breaches"][&key], report.count(kind));
-    let entries = json["examples"][&key].as_array().map_or(&[][..], Vec::as_slice);
-    assert_eq!(entries.len(), report.examples(kind).len());
-    for (entry, breach) in entries.iter().zip(report.examples(kind)) {
-        assert_eq!(entry["base"], breach.base().first_prefix().to_string());
-        assert_eq!(entry["kind"], json!(kind));
-        assert_eq!(entry["services"], json!(breach.services()));
+fn assert_no_bands(report: &CheckReport) {
+    assert!(report.loads().iter().all(|load| load.band().is_none()));
+    for level in Level::ALL {
+        assert!(report.domain_loads(level).iter().all(|load| load.band().is_none()));
     }
-}
-
-/// The expected value of the key `services`.
-fn services_json(report: &CheckReport, topology: &Topology) -> Value {
-    let mut entries = Vec::new();
-    for load in report.loads() {
-        let service = domains::find(topology, load.name());
-        let mut entry = json!({
-            "addr": load.name(),
-            "location": service.map(|service| service.location().to_string()),
-            "score": service.map_or(0, Service::score),
-            "up": service.is_some_and(Service::is_up),
-            "load": load.load(),
-            "floor": load.band().map(|band| band.floor),
-            "ceil": load.band().map(|band| band.ceil),
-        });
-        if let Some(service) = service
-            && topology.has_weights()
-        {
-            entry["weight"] = json!(service.weight());
-        }
-        if let Some(max_load) = service.and_then(Service::max_load) {
-            entry["max_load"] = json!(max_load);
-        }
-        entries.push(entry);
-    }
-    entries.into()
-}
-
-/// The expected value of the key `domains`, for one level.
-fn domains_json(report: &CheckReport, topology: &Topology, level: Level) -> Value {
-    let mut entries = Vec::new();
-    for (domain, load) in topology.domains(level).iter().zip(report.domain_loads(level)) {
-        assert_eq!(load.name(), domain.name());
-        assert_eq!(load.level(), domain.level());
-        entries.push(json!({
-            "name": domain.name(),
-            "load": load.load(),
-            "unavailable": load.unavailable(),
-            "floor": load.band().map(|band| band.floor),
-            "ceil": load.band().map(|band| band.ceil),
-        }));
-    }
-    entries.into()
-}
-
-#[test]
-fn a_summary_has_the_numbers_of_its_report() {
-    for_all(300, instances(Size::SMALL), |instance, _| {
-        let report = full_report(&instance);
-        let summary = report.summary();
-        assert_eq!(summary.clean, report.is_clean());
-        let report_json = json!(report);
-        let summary_json = json!(summary);
-        for key in ["breaches", "outside_band", "domains_outside_band", "tolerated"] {
-            assert_eq!(summary_json[key], report_json[key], "{key}");
-        }
-        assert_eq!(serde_json::from_value::<CheckSummary>(summary_json).unwrap(), summary);
-    });
+    assert_eq!(report.outside_band(), None);
+    assert_eq!(report.domains_outside_band(), None);
+    assert!(!report.is_clean());
 }
