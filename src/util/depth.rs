@@ -29,6 +29,12 @@ pub(crate) fn config(deep: u32) -> Config {
     Config { cases: cases(deep), ..seeded() }
 }
 
+/// The same for a property of prefixes, JSON or one of the four operations. Each run has at least
+/// the 256 cases that are usual for proptest.
+pub(crate) fn core_config(deep: u32) -> Config {
+    Config { cases: cases(deep).max(256), ..seeded() }
+}
+
 /// The settings of `proptest!` for a test that is cheap enough to have the same cases in both depths.
 pub(crate) fn seeded() -> Config {
     Config {

@@ -12,6 +12,7 @@ mod rules;
 mod usage;
 
 #[path = "../../src/util/depth.rs"]
+#[expect(dead_code, reason = "the properties of the core are elsewhere")]
 mod depth;
 #[path = "../support/figures.rs"]
 mod figures;

@@ -30,7 +30,7 @@ fn bootstrap(topology: &Topology, digits: Digits, rules: Rules, seed: u64) -> Pr
 
 /// Many random rules can't be satisfied, and some tests reject these cases.
 fn config(cases: u32) -> ProptestConfig {
-    ProptestConfig { max_global_rejects: 10 * cases, ..depth::config(cases) }
+    ProptestConfig { max_global_rejects: 10 * cases, ..depth::core_config(cases) }
 }
 
 proptest! {
@@ -167,13 +167,13 @@ fn replicas_per_domain(
     topology.domains(level).iter().map(range).collect()
 }
 
-/// Up to 200 services, of which up to 30 % are unavailable.
+/// Up to 200 services in a deep run, of which up to 30 % are unavailable.
 fn topologies() -> impl Strategy<Value = Topology> {
     let widths = [1..=6_u8, 1..=5, 1..=8, 1..=6];
     let settings = (widths, 1..=4_usize, 0..=30_u8);
     let services = settings.prop_flat_map(|(widths, depth, percent_unavailable)| {
         let is_available = (0..100_u8).prop_map(move |roll| roll >= percent_unavailable);
-        prop::collection::vec((locations(widths, depth), is_available), 1..=200)
+        prop::collection::vec((locations(widths, depth), is_available), 1..=depth::pick(30, 200))
     });
     services.prop_map(|drawn| {
         let mut services = Vec::new();
@@ -194,9 +194,11 @@ fn locations(widths: [u8; 4], depth: usize) -> impl Strategy<Value = String> {
 
 /// Four digits are rare, since they take long to judge.
 fn any_digits() -> impl Strategy<Value = Digits> {
-    prop_oneof![9 => 0..=2_u8, 9 => Just(2), 6 => Just(3), 1 => Just(4)].prop_map(notation::digits)
+    let few = depth::pick(120, 9);
+    prop_oneof![few => 0..=2_u8, 9 => Just(2), 6 => Just(3), 1 => Just(4)]
+        .prop_map(notation::digits)
 }
 
 fn few_digits() -> impl Strategy<Value = Digits> {
-    (0..=2_u8).prop_map(notation::digits)
+    (0..=depth::pick(1, 2_u8)).prop_map(notation::digits)
 }

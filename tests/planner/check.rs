@@ -17,7 +17,7 @@ use proptest::prelude::*;
 
 use self::inputs::{clusters, many_replicas, patterns};
 use crate::bands::Bands;
-use crate::instance::{Instance, Size, for_all, instances};
+use crate::instance::{Instance, Size, for_all_core, instances};
 use crate::judge::{Caps, Rule, Standing};
 use crate::placement::share::some_rules;
 use crate::{depth, domains};
@@ -25,14 +25,14 @@ use crate::{depth, domains};
 /// Only these instances have the rule `spread`, caps of named domains and maximum loads.
 #[test]
 fn the_check_agrees_on_the_instances_of_the_planner() {
-    for_all(1_000, instances(Size::SMALL), |instance, seed| {
+    for_all_core(1_000, instances(Size::SMALL), |instance, seed| {
         let examples = usize::try_from(seed % 3).unwrap();
         assert_agrees(&instance.topology, &instance.mapping, instance.rules, examples);
     });
 }
 
 proptest! {
-    #![proptest_config(depth::config(2000))]
+    #![proptest_config(depth::core_config(2000))]
 
     #[test]
     fn the_check_agrees_on_bases_with_arbitrary_names(
@@ -80,7 +80,7 @@ fn full_report(instance: &Instance) -> CheckReport {
 
 #[test]
 fn a_breach_states_the_rule_that_its_services_break() {
-    for_all(300, instances(Size::SMALL), |instance, _| {
+    for_all_core(300, instances(Size::SMALL), |instance, _| {
         let report = full_report(&instance);
         let caps = instance.caps();
         for breach in BreachKind::ALL.into_iter().flat_map(|kind| report.examples(kind)) {

@@ -9,7 +9,7 @@ use meta0::{
 };
 
 use crate::examples::vectors::vectors;
-use crate::instance::{Instance, Leavers, Size, for_all, satisfiable};
+use crate::instance::{Instance, Leavers, Size, for_all, for_all_core, satisfiable};
 use crate::judge::{self, Caps};
 use crate::notation::{base, digits, mapping, rules, show, topology};
 use crate::oracle::{self, DecommissionCost};
@@ -126,16 +126,17 @@ fn the_vectors_have_their_proven_costs() {
 #[test]
 fn the_loads_are_as_close_to_their_bands_as_the_oracles() {
     let mut planned = 0;
-    for (size, cases) in [(Size::TINY, 2_000), (Size::SMALL, 4_000), (Size::MIDDLE, 100)] {
-        for_all(cases, satisfiable(size), |instance, seed| {
-            let leavers = instance.leavers(seed);
-            let request = Request::drawn(&instance, &leavers);
-            let plan = request.plan();
-            let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
-            assert_eq!(cost, request.least_cost(), "{leavers:?}: {:?}", plan.err());
-            planned += u32::from(plan.is_ok_and(|plan| !plan.is_empty()));
-        });
-    }
+    let mut test = |instance: Instance, seed| {
+        let leavers = instance.leavers(seed);
+        let request = Request::drawn(&instance, &leavers);
+        let plan = request.plan();
+        let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
+        assert_eq!(cost, request.least_cost(), "{leavers:?}: {:?}", plan.err());
+        planned += u32::from(plan.is_ok_and(|plan| !plan.is_empty()));
+    };
+    for_all_core(2_000, satisfiable(Size::TINY), &mut test);
+    for_all_core(4_000, satisfiable(Size::SMALL), &mut test);
+    for_all(100, satisfiable(Size::MIDDLE), &mut test);
     figures::coverage("planned", planned);
 }
 
@@ -163,7 +164,7 @@ fn only_the_named_bases_move() {
 #[test]
 fn a_second_drain_never_refills_the_first() {
     let mut planned = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all_core(3_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let [first, .., second] = topology.services() else { return };
         let first = first.address();

@@ -9,7 +9,7 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use crate::examples::vectors::vectors;
-use crate::instance::{Instance, Size, for_all, instances, satisfiable};
+use crate::instance::{Instance, Size, for_all, for_all_core, instances, satisfiable};
 use crate::notation::{digits, mapping, rules, show, topology, with_services};
 use crate::oracle;
 use crate::{depth, judge};
@@ -55,19 +55,20 @@ fn the_vectors_take_their_fewest_moves() {
 
 #[test]
 fn moves_are_as_few_as_the_oracles() {
-    for (size, seeds) in [(Size::TINY, 2_000), (Size::SMALL, 3_000), (Size::MIDDLE, 100)] {
-        for_all(seeds, satisfiable(size), |instance, seed| {
-            let Instance { topology, mapping, rules, tolerance, .. } = instance;
-            let (plan, _) = rebalance_within(&mapping, &topology, rules, tolerance);
-            let least = oracle::least_moves(&mapping, &topology, rules, tolerance);
-            assert_eq!(plan.moves() as u64, least, "seed {seed} of {size:?}");
-        });
-    }
+    let test = |instance, _| {
+        let Instance { topology, mapping, rules, tolerance, .. } = instance;
+        let (plan, _) = rebalance_within(&mapping, &topology, rules, tolerance);
+        let least = oracle::least_moves(&mapping, &topology, rules, tolerance);
+        assert_eq!(plan.moves() as u64, least);
+    };
+    for_all_core(2_000, satisfiable(Size::TINY), test);
+    for_all_core(3_000, satisfiable(Size::SMALL), test);
+    for_all(100, satisfiable(Size::MIDDLE), test);
 }
 
 #[test]
 fn rules_that_cannot_be_satisfied_are_refused() {
-    for_all(2_000, instances(Size::SMALL), |instance, _| {
+    for_all_core(2_000, instances(Size::SMALL), |instance, _| {
         let plan =
             instance.mapping.rebalance(&instance.topology, &RebalanceOptions::new(instance.rules));
         assert_eq!(plan.is_ok(), instance.is_satisfiable());
@@ -76,7 +77,7 @@ fn rules_that_cannot_be_satisfied_are_refused() {
 
 #[test]
 fn a_second_rebalance_moves_nothing() {
-    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all_core(1_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (_, after) = rebalance(&mapping, &topology, rules);
         let (again, same) = rebalance(&after, &topology, rules);
@@ -88,7 +89,7 @@ fn a_second_rebalance_moves_nothing() {
 
 #[test]
 fn shuffled_input_gives_the_same_plan() {
-    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all_core(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (plan, after) = rebalance(&mapping, &topology, rules);
         let (topology, mapping) = shuffled(&topology, &mapping, seed);
@@ -116,7 +117,7 @@ fn shuffled(topology: &Topology, mapping: &PrefixMapping, seed: u64) -> (Topolog
 
 #[test]
 fn no_base_leaves_a_service_to_come_back() {
-    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all_core(1_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (plan, _) = rebalance(&mapping, &topology, rules);
         let left: BTreeSet<_> =
@@ -219,7 +220,7 @@ fn a_plan_that_moves_nothing_is_empty() {
 /// The table of a mapping stays wide after a base had more replicas.
 #[test]
 fn plans_do_not_depend_on_how_a_mapping_was_made() {
-    for_all(300, satisfiable(Size::SMALL), |instance, _| {
+    for_all_core(300, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let base = mapping.digits().base(0).unwrap();
         let mut wide = mapping.clone();

@@ -8,6 +8,7 @@ mod requests;
 mod steps;
 
 #[path = "../../src/util/depth.rs"]
+#[expect(dead_code, reason = "the properties of the core are elsewhere")]
 mod depth;
 #[path = "../support/figures.rs"]
 mod figures;

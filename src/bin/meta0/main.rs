@@ -30,6 +30,7 @@ mod cluster;
 mod commands;
 #[cfg(test)]
 #[path = "../../util/depth.rs"]
+#[expect(dead_code, reason = "the properties of the core are elsewhere")]
 mod depth;
 mod failure;
 mod input;

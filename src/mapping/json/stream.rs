@@ -154,7 +154,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(depth::config(4000))]
+        #![proptest_config(depth::core_config(4000))]
 
         #[test]
         fn a_piece_of_any_size_makes_no_difference(

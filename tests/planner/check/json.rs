@@ -6,11 +6,11 @@ use serde_json::{Value, json};
 
 use super::full_report;
 use crate::domains;
-use crate::instance::{Size, for_all, instances};
+use crate::instance::{Size, for_all_core, instances};
 
 #[test]
 fn the_json_of_a_report_has_its_breaches_loads_and_totals() {
-    for_all(300, instances(Size::SMALL), |instance, _| {
+    for_all_core(300, instances(Size::SMALL), |instance, _| {
         let report = full_report(&instance);
         let json = json!(report);
         for kind in BreachKind::ALL {
@@ -87,7 +87,7 @@ fn domains_json(report: &CheckReport, topology: &Topology, level: Level) -> Valu
 
 #[test]
 fn a_summary_has_the_numbers_of_its_report() {
-    for_all(300, instances(Size::SMALL), |instance, _| {
+    for_all_core(300, instances(Size::SMALL), |instance, _| {
         let report = full_report(&instance);
         let summary = report.summary();
         assert_eq!(summary.clean, report.is_clean());

@@ -4,7 +4,7 @@ use itertools::Itertools;
 use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Rules, Topology};
 
 use crate::figures;
-use crate::instance::{Instance, Size, for_all, instances, satisfiable};
+use crate::instance::{Instance, Size, for_all_core, instances, satisfiable};
 
 /// The bases that have no quorum after the loss of some domains, for any choice of these domains.
 fn left_without_quorum(
@@ -36,7 +36,7 @@ fn left_without_quorum(
 
 #[test]
 fn bases_at_risk_are_those_that_some_loss_stops() {
-    for_all(300, satisfiable(Size::SMALL), |instance, _| {
+    for_all_core(300, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let report = mapping.check(&topology, &CheckOptions::new(rules));
         for (level, losses) in Level::ALL.into_iter().cartesian_product(0..=3) {
@@ -52,7 +52,7 @@ fn bases_at_risk_are_those_that_some_loss_stops() {
 #[test]
 fn a_bootstrap_survives_the_losses_that_its_rules_tolerate() {
     let mut bootstrapped = 0;
-    for_all(1_000, instances(Size::SMALL), |instance, _| {
+    for_all_core(1_000, instances(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         for (level, losses) in Level::ALL.into_iter().cartesian_product(1..=2) {
             let Ok(rules) = rules.tolerating(level, losses) else {

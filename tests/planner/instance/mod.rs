@@ -28,7 +28,7 @@ use rand::{RngExt, SeedableRng};
 
 use self::draw::{Draw, Fit};
 pub(crate) use self::picks::Picks;
-pub(crate) use self::strategy::{first_seed, for_all, instances, satisfiable};
+pub(crate) use self::strategy::{first_seed, for_all, for_all_core, instances, satisfiable};
 use crate::bands::{Bands, Kept};
 use crate::judge::{self, Caps};
 use crate::{bands, notation};

@@ -18,17 +18,26 @@ use crate::depth;
 #[track_caller]
 #[expect(clippy::needless_pass_by_value, reason = "it uses up the seeds")]
 pub(crate) fn for_all(cases: u32, instances: Instances, test: impl FnMut(Instance, u64)) {
-    if let Err(error) = run(cases, &instances, test) {
+    if let Err(error) = run(depth::config(cases), &instances, test) {
+        panic!("{error}");
+    }
+}
+
+/// The same for a property of the core, which has [more cases](depth::core_config) in a quick run.
+#[track_caller]
+#[expect(clippy::needless_pass_by_value, reason = "it uses up the seeds")]
+pub(crate) fn for_all_core(cases: u32, instances: Instances, test: impl FnMut(Instance, u64)) {
+    if let Err(error) = run(depth::core_config(cases), &instances, test) {
         panic!("{error}");
     }
 }
 
 pub(super) fn run(
-    cases: u32,
+    config: ProptestConfig,
     instances: &Instances,
     test: impl FnMut(Instance, u64),
 ) -> Result<(), TestError<Box<Case>>> {
-    let config = ProptestConfig { max_shrink_iters: 5000, ..depth::config(cases) };
+    let config = ProptestConfig { max_shrink_iters: 5000, ..config };
     let test = RefCell::new(test);
     TestRunner::new(config).run(instances, |case| {
         test.borrow_mut()(case.instance, case.seed);

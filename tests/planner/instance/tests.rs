@@ -12,7 +12,7 @@ use super::rows::{self, Start};
 use super::strategy::{Instances, run};
 use super::{Instance, Picks, Size, for_all, instances, satisfiable};
 use crate::judge::{self, Standing};
-use crate::{bands, domains, figures, notation};
+use crate::{bands, depth, domains, figures, notation};
 
 #[test]
 fn every_kind_of_breach_occurs() {
@@ -112,7 +112,7 @@ fn a_balanced_start_is_balanced() {
 
 /// The instance to which a test shrinks if it fails under this condition.
 fn smallest_failure(instances: &Instances, fails: impl Fn(&Instance) -> bool) -> Instance {
-    match run(50, instances, |instance, _| assert!(!fails(&instance))) {
+    match run(depth::config(50), instances, |instance, _| assert!(!fails(&instance))) {
         Err(TestError::Fail(_, case)) => case.instance,
         _ => panic!("no instance fails"),
     }

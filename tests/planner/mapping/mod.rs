@@ -1,14 +1,16 @@
-//! A mapping in memory. This file has fixed examples of its prefixes, its size limits, its errors
-//! and its digest.
+//! A mapping in memory. This file has fixed examples of its size limits, its errors and its digest.
 
 mod json;
+mod prefixes;
 mod quorums;
 mod rows;
 
-use meta0::parts::{AssignError, generate_short_prefixes, prefix_siblings};
-use meta0::{Base, Digits, Prefix, PrefixMapping, generate_prefixes};
+use meta0::parts::AssignError;
+use meta0::{Base, Digits, PrefixMapping};
+use proptest::prelude::{Strategy, prop_oneof};
 use proptest::string::{RegexGeneratorStrategy, string_regex};
 
+use crate::depth;
 use crate::notation::{digits, mapping};
 
 const ONE_DIGIT: Digits = Digits::new(1).unwrap();
@@ -27,46 +29,14 @@ pub(crate) fn matching(regex: &str) -> RegexGeneratorStrategy<String> {
     string_regex(regex).unwrap()
 }
 
+/// The digits of a mapping to write. With few digits, each base fills thousands of keys.
+fn written_digits() -> impl Strategy<Value = u8> {
+    prop_oneof![depth::pick(60, 2) => 3..=4_u8, 1 => 0..=2_u8]
+}
+
 /// Consecutive numbers as names.
 fn numbered_names(first: usize, count: usize) -> impl Iterator<Item = String> {
     (first..first + count).map(|number| format!("{number:05}"))
-}
-
-#[test]
-fn serde_writes_bases_and_prefixes_as_hex_and_digits_as_a_number() {
-    let base = Base::parse("BE", digits(2)).unwrap();
-    let prefix: Prefix = "00af".parse().unwrap();
-    let json = serde_json::to_string(&(base, prefix, ONE_DIGIT)).unwrap();
-    assert_eq!(json, r#"["BE00","00AF",1]"#);
-
-    let (read_base, read_prefix, read_digits): (Prefix, Prefix, Digits) =
-        serde_json::from_str(&json).unwrap();
-    assert_eq!(read_base, base.first_prefix());
-    assert_eq!(read_prefix, prefix);
-    assert_eq!(read_digits, ONE_DIGIT);
-}
-
-#[test]
-fn serde_refuses_a_short_prefix_and_too_many_digits() {
-    let refused = serde_json::from_str::<Prefix>("\"0AF\"").unwrap_err().to_string();
-    assert_eq!(refused, "invalid value: string \"0AF\", expected 4 hex digits at line 1 column 5");
-
-    let refused = serde_json::from_str::<Digits>("5").unwrap_err().to_string();
-    assert_eq!(refused, "invalid value: integer `5`, expected 0 to 4");
-}
-
-#[test]
-fn iterators_over_prefixes_and_bases_end_with_the_last_one() {
-    for digits in (0..=4).map(digits) {
-        let last_base = digits.bases().next_back().unwrap();
-        assert_eq!(last_base.index() + 1, digits.count());
-        assert_eq!(last_base.prefixes().next_back().unwrap().to_string(), "FFFF");
-
-        let first_prefix = last_base.first_prefix();
-        assert_eq!(generate_prefixes(digits).next_back(), Some(first_prefix));
-        assert_eq!(generate_short_prefixes(digits).next_back(), Some(last_base));
-        assert_eq!(prefix_siblings(first_prefix, digits).len(), digits.siblings());
-    }
 }
 
 #[test]

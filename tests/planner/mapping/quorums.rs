@@ -7,7 +7,7 @@ use itertools::Itertools;
 use meta0::{Base, CheckOptions, Digits, PrefixMapping, Service, Topology};
 use proptest::prelude::*;
 
-use crate::instance::{Instance, Size, for_all, instances};
+use crate::instance::{Instance, Size, for_all_core, instances};
 use crate::notation::digits;
 use crate::{depth, domains, figures};
 
@@ -35,7 +35,7 @@ fn count_replicas(mapping: &PrefixMapping, topology: &Topology, base: Base) -> R
 fn dead_bases_and_bases_without_quorum_match_a_recount() {
     let mut total_dead = 0;
     let mut total_without_quorum = 0;
-    for_all(2_000, instances(Size::SMALL), |instance, _| {
+    for_all_core(2_000, instances(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let mut dead = Vec::new();
         let mut without_quorum = Vec::new();
@@ -69,13 +69,13 @@ fn dead_bases_and_bases_without_quorum_match_a_recount() {
 /// Whether all bases that share their first `digits` have the same services.
 fn siblings_agree(mapping: &PrefixMapping, digits: Digits) -> bool {
     let coarse = |base: Base| Base::of(base.first_prefix(), digits);
-    let pairs = mapping.digits().bases().cartesian_product(mapping.digits().bases());
-    let mut siblings = pairs.filter(|&(a, b)| coarse(a) == coarse(b));
-    siblings.all(|(a, b)| mapping.services_of(a).eq(mapping.services_of(b)))
+    let mut neighbours = mapping.digits().bases().tuple_windows();
+    neighbours
+        .all(|(a, b)| coarse(a) != coarse(b) || mapping.services_of(a).eq(mapping.services_of(b)))
 }
 
 proptest! {
-    #![proptest_config(depth::config(200))]
+    #![proptest_config(depth::core_config(200))]
 
     #[test]
     fn coarser_digits_are_the_fewest_at_which_siblings_agree(

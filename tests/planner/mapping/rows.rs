@@ -10,7 +10,7 @@ use meta0::{Base, PrefixMapping};
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 
-use super::{ONE_DIGIT, base, matching};
+use super::{ONE_DIGIT, base, matching, written_digits};
 use crate::{depth, notation};
 
 /// A base and the names of its services.
@@ -98,7 +98,7 @@ where
 }
 
 proptest! {
-    #![proptest_config(depth::config(2000))]
+    #![proptest_config(depth::core_config(2000))]
 
     #[test]
     fn from_rows_equals_single_assignments_or_names_the_first_error(rows in rows()) {
@@ -171,10 +171,10 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(depth::config(24))]
+    #![proptest_config(depth::core_config(256))]
 
     #[test]
-    fn serde_writes_the_wire_format(rows in rows(), digit_count in 0..=2_u8) {
+    fn serde_writes_the_wire_format(rows in rows(), digit_count in written_digits()) {
         prop_assume!(first_error(&rows).is_none());
         let digits = notation::digits(digit_count);
         let names = rows.into_iter().map(|row| row.names);
@@ -191,7 +191,7 @@ proptest! {
 struct Stored(#[serde(with = "meta0::files::with_digits")] PrefixMapping);
 
 proptest! {
-    #![proptest_config(depth::config(1000))]
+    #![proptest_config(depth::core_config(1000))]
 
     #[test]
     fn a_mapping_that_is_stored_with_its_digits_is_read_back(rows in rows()) {

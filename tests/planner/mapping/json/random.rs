@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use super::naive;
 use crate::depth;
-use crate::mapping::matching;
+use crate::mapping::{matching, written_digits};
 use crate::notation::digits;
 
 /// One key of a document, with its array.
@@ -108,10 +108,10 @@ fn edited(text: &str, edits: &[Edit]) -> String {
 }
 
 proptest! {
-    #![proptest_config(depth::config(256))]
+    #![proptest_config(depth::core_config(256))]
 
     #[test]
-    fn a_written_mapping_is_read_back(entries in entries(), digit_count in 0..=4_u8) {
+    fn a_written_mapping_is_read_back(entries in entries(), digit_count in written_digits()) {
         let digits = digits(digit_count);
         let mut mapping = PrefixMapping::new(digits);
         for entry in &entries {
@@ -126,7 +126,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(depth::config(2000))]
+    #![proptest_config(depth::core_config(2000))]
 
     #[test]
     fn key_order_and_case_make_no_difference(
