@@ -12,17 +12,22 @@ use super::rows::{self, Start};
 use super::strategy::{Instances, run};
 use super::{Instance, Picks, Size, for_all, instances, satisfiable};
 use crate::judge::{self, Standing};
-use crate::{bands, depth, domains, figures, notation};
+use crate::{bands, depth, domains, notation};
+
+/// The first instances of the seed 0. Every run has the same, so a test can demand a kind of case.
+fn sample() -> impl Iterator<Item = Instance> {
+    (0..300).map(|seed| Instance::satisfiable(seed, Size::SMALL))
+}
 
 #[test]
 fn every_kind_of_breach_occurs() {
     let mut found = BTreeSet::new();
-    for_all(300, satisfiable(Size::SMALL), |instance, _| {
+    for instance in sample() {
         let caps = instance.caps();
         for (_, row) in &instance.mapping.resolve(&instance.topology) {
             found.extend(Standing::of(row, &caps).breaches.into_keys());
         }
-    });
+    }
     let kinds = [
         "crowded",
         "degradation",
@@ -34,9 +39,7 @@ fn every_kind_of_breach_occurs() {
         "unavailable",
         "unknown",
     ];
-    for kind in kinds {
-        figures::coverage(kind, found.iter().filter(|found| **found == kind).count());
-    }
+    assert_eq!(found.into_iter().collect_vec(), kinds);
 }
 
 fn capped_levels(rules: Rules) -> Vec<Level> {
@@ -53,7 +56,7 @@ fn has_binding_cap(rules: Rules) -> bool {
 
 #[test]
 fn every_kind_of_cap_occurs_and_none_dominates() {
-    let drawn = (0..300).map(|seed| Instance::satisfiable(seed, Size::SMALL).rules).collect_vec();
+    let drawn = sample().map(|instance| instance.rules).collect_vec();
     let assert_common = |kind: &str, has_kind: fn(Rules) -> bool| {
         let count = drawn.iter().filter(|rules| has_kind(**rules)).count();
         assert!((10..=200).contains(&count), "{count} of 300 rules have {kind}");
@@ -77,26 +80,22 @@ fn every_kind_of_cap_occurs_and_none_dominates() {
 
 #[test]
 fn spread_named_caps_and_maximum_loads_occur_and_bind() {
-    let mut spread_binds = 0;
-    let mut named_caps_bind = 0;
-    let mut max_loads_bind = 0;
-    for_all(300, satisfiable(Size::SMALL), |instance, _| {
-        let Instance { topology, mapping, rules, .. } = &instance;
-        let invalid = |rules| judge::count_invalid(mapping, topology, rules);
-        spread_binds += usize::from(invalid(*rules) > invalid(rules.spread(false)));
+    assert!(sample().any(|Instance { topology, mapping, rules, .. }| {
+        let invalid = |rules| judge::count_invalid(&mapping, &topology, rules);
+        invalid(rules) > invalid(rules.spread(false))
+    }));
 
-        let shares = |topology| bands::shares(topology, mapping.digits(), *rules);
-        let without_caps = Topology::new(topology.services().to_vec()).unwrap();
-        named_caps_bind += usize::from(shares(topology) != shares(&without_caps));
-
+    let changes_shares = |loosen: fn(&Topology) -> Topology| {
+        sample().any(|Instance { topology, mapping, rules, .. }| {
+            let shares = |topology| bands::shares(topology, mapping.digits(), rules);
+            shares(&topology) != shares(&loosen(&topology))
+        })
+    };
+    assert!(changes_shares(|topology| Topology::new(topology.services().to_vec()).unwrap()));
+    assert!(changes_shares(|topology| {
         let unlimited = |service: &Service| service.clone().with_max_load(None);
-        let without_max_loads =
-            notation::with_services(topology, topology.services().iter().map(unlimited));
-        max_loads_bind += usize::from(shares(topology) != shares(&without_max_loads));
-    });
-    figures::coverage("spread binds", spread_binds);
-    figures::coverage("named caps bind", named_caps_bind);
-    figures::coverage("max loads bind", max_loads_bind);
+        notation::with_services(topology, topology.services().iter().map(unlimited))
+    }));
 }
 
 #[test]
