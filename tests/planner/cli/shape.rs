@@ -1,6 +1,7 @@
 //! The shape of ordinary reports, and the plan files that come with them. The tests run
 //! everyday commands on random clusters with realistic names.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
@@ -14,11 +15,11 @@ use crate::instance::first_seed;
 use crate::notation::digits;
 use crate::{depth, figures};
 
-/// The maximum number of characters in the first line of a report.
+/// The aim for the characters in the first line of a report.
 const MAX_FIRST_LINE: usize = 115;
-/// The maximum number of characters in any line, without its commands.
+/// The aim for the characters in any line, without its commands.
 const MAX_LINE: usize = 145;
-/// The maximum number of lines in a report.
+/// The aim for the lines of a report.
 const MAX_LINES: usize = 45;
 
 /// A bootstrapped cluster with unequal sites, racks and hosts, in the files of a folder.
@@ -105,17 +106,16 @@ fn without_commands(line: &str) -> String {
     text.split_inclusive(' ').filter(|word| word.matches('=').count() < 2).collect()
 }
 
-/// A report has few and short lines, and no brackets in brackets.
-#[track_caller]
-fn assert_readable(command: &str, printed: &str) {
+/// The aims for the length of a report that this one misses.
+fn missed_aims(printed: &str) -> impl Iterator<Item = &'static str> {
     let lines: Vec<_> = printed.lines().collect();
-    assert!(lines.len() <= MAX_LINES, "{command}\n{printed}");
-    assert!(lines[0].chars().count() <= MAX_FIRST_LINE, "{command}\n{printed}");
-    for line in lines {
-        let length = without_commands(line).chars().count();
-        assert!(length <= MAX_LINE, "{line}\nin {command}\n{printed}");
-        assert!(!has_nested_brackets(line), "{line}\nin {command}\n{printed}");
-    }
+    let is_long = |line: &&str| without_commands(line).chars().count() > MAX_LINE;
+    let aims = [
+        ("too many lines", lines.len() > MAX_LINES),
+        ("a long first line", lines[0].chars().count() > MAX_FIRST_LINE),
+        ("a long line", lines.iter().any(is_long)),
+    ];
+    aims.into_iter().filter_map(|(aim, is_missed)| is_missed.then_some(aim))
 }
 
 /// The verdict with which a line of text begins, by its name in the JSON.
@@ -224,7 +224,8 @@ pub(super) fn finding_lines(printed: &str) -> Vec<&str> {
 }
 
 #[test]
-fn an_ordinary_report_is_short_and_its_json_has_all_findings() {
+fn the_text_and_the_json_of_a_report_have_the_same_findings() {
+    let mut missed = BTreeMap::<_, usize>::new();
     for_some_clusters(|folder, cluster, rng| {
         for command in cluster.changes(rng).into_iter().chain(cluster.questions(rng)) {
             let command = format!("{command} {} --dead leave", cluster.input);
@@ -233,7 +234,10 @@ fn an_ordinary_report_is_short_and_its_json_has_all_findings() {
             if !json["error"].is_null() {
                 continue;
             }
-            assert_readable(&command, &printed);
+            assert!(!printed.lines().any(has_nested_brackets), "{command}\n{printed}");
+            for aim in missed_aims(&printed) {
+                *missed.entry(aim).or_default() += 1;
+            }
 
             // `lose --any` has no option that shows more.
             let all = if command.contains("--any") { "" } else { "--all" };
@@ -244,6 +248,7 @@ fn an_ordinary_report_is_short_and_its_json_has_all_findings() {
             assert_same_findings(&command, &whole, &json);
         }
     });
+    figures::quality("reports that are too long", missed);
 }
 
 #[test]

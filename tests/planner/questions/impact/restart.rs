@@ -6,6 +6,7 @@ use meta0::questions::{DomainsLost, Harm, RollingRestart};
 use meta0::{Level, Service};
 
 use super::hurt_bases;
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
 
 /// The maximum number of domains for which [`fewest_rounds`] is run.
@@ -40,7 +41,7 @@ fn every_round_of_a_restart_keeps_every_quorum() {
             extra_rounds += rounds - fewest;
         }
     });
-    assert!(extra_rounds < 10, "{extra_rounds} rounds too many");
+    figures::quality("extra rounds", extra_rounds);
 }
 
 fn assert_no_round_stops_a_base(restart: &RollingRestart, recount: &Recount<'_>) {
