@@ -245,7 +245,7 @@ fn hardly_any_copy_crosses_if_no_site_gains_load() {
 /// The copies that cross racks in a cluster with one site. The flow judges the same mappings on a
 /// cluster in which each rack is a site.
 #[test]
-fn few_more_copies_cross_the_racks_of_one_site_than_in_the_best_flow() {
+fn copies_between_the_racks_of_one_site_count_like_those_between_sites() {
     let cluster = |racks: &[usize], pattern: &str| {
         let services = racks.iter().enumerate().map(|(host, rack)| {
             let location = format!("{}.h{host}.v", pattern.replace('#', &rack.to_string()));

@@ -117,7 +117,7 @@ fn assert_repair_bound_fits_search(budget: &Budget, best: Repairs) {
 }
 
 #[test]
-fn bounds_agree_with_an_exhaustive_search_and_nearly_all_plans_are_optimal() {
+fn bounds_agree_with_an_exhaustive_search() {
     let mut optimal = Tally::default();
     let mut quorums = Tally::default();
     for_all(600, satisfiable(Size::TINY), |instance, _| {
@@ -155,7 +155,7 @@ fn reaches_its_bounds(budget: &Budget) -> bool {
 }
 
 #[test]
-fn bounds_agree_with_the_curve_and_most_plans_reach_them() {
+fn bounds_agree_with_the_curve() {
     let mut reached = Tally::default();
     let mut quorums = Tally::default();
     let mut raised_by_loads = Tally::default();
@@ -193,7 +193,7 @@ struct Effort {
 }
 
 #[test]
-fn a_series_of_limited_plans_reaches_the_goal_with_few_extra_moves() {
+fn a_series_of_limited_plans_ends() {
     let mut minimum = Effort::default();
     let mut actual = Effort::default();
     let mut stalled = 0;

@@ -32,7 +32,7 @@ fn assert_limit_per_base_kept(plan: &Plan, per_base: usize) {
 }
 
 #[test]
-fn a_plan_keeps_its_limit_and_makes_nearly_all_allowed_moves() {
+fn a_plan_keeps_its_limit() {
     let mut made = 0;
     let mut allowed = 0;
     for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
@@ -306,7 +306,7 @@ fn has_load_worse_than_both(
 /// A load may get worse than in the complete plan only if no base could be repaired otherwise. This
 /// is rare.
 #[test]
-fn a_plan_with_holds_keeps_both_limits_and_rarely_makes_a_load_worse() {
+fn a_plan_with_holds_keeps_both_limits() {
     let mut worse_with_basic_rules = 0;
     let mut worse_with_further_rules = 0;
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {

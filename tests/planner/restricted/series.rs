@@ -219,7 +219,7 @@ struct Series {
 
 /// Without caps, the spread of a series is a preference.
 #[test]
-fn each_series_ends_and_few_are_less_safe_than_their_complete_plans() {
+fn each_series_ends() {
     for change in Change::ALL {
         let mut less_safe = 0;
         let mut extra_moves = 0;

@@ -207,7 +207,7 @@ fn verified_budget(instance: &Instance, options: &RebalanceOptions) -> Option<Bu
 }
 
 #[test]
-fn no_plan_that_keeps_the_loads_beats_the_bound_and_nearly_always_one_reaches_it() {
+fn no_plan_that_keeps_the_loads_beats_the_bound() {
     let mut exact = Tally::default();
     let mut raised_by_loads = 0;
     let mut excused = 0;
