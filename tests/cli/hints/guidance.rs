@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::depth;
 use crate::program::{answer, complaint, meta0};
 
 const INPUT: &str = "--services s.json --mapping m.json --digits 1";
@@ -123,7 +124,7 @@ fn a_plan_shows_what_services_give_and_get_and_each_change_on_request() {
 #[test]
 fn the_routes_of_steps_have_no_dot_segments() {
     let folder = cluster("H.D");
-    for namespace in [".", ".."] {
+    for namespace in ["..", "."].into_iter().take(depth::pick(1, 2)) {
         run(
             &folder,
             &format!("decommission h1 {INPUT} --plan p.json --steps --namespace {namespace}"),

@@ -143,24 +143,36 @@ impl Case {
 
     /// Plans the change at once, and in a series.
     fn play(self) -> Series {
-        let Self { mut mapping, topology, options, nights, name } = self;
-        let complete = mapping.rebalance(&topology, &options).unwrap();
+        let Self { topology, options, nights, name, .. } = &self;
+        let mut mapping = self.mapping.clone();
+        let complete = mapping.rebalance(topology, options).unwrap();
         let end = mapping.apply(&complete).unwrap();
         let mut accepted = fatal_losses(&mapping);
         accepted.extend(fatal_losses(&end));
-        let spread = end.spread(&complete.target(&topology), options.get_rules());
+        let spread = end.spread(&complete.target(topology), options.get_rules());
 
-        let nightly = options.max_moves((complete.moves() / nights).max(3));
+        let nightly = options.clone().max_moves((complete.moves() / nights).max(3));
         let mut moves = 0;
         let mut is_as_safe = true;
+        let mut fatal_nights = 0;
         for _ in 0..4 * nights {
-            let plan = mapping.rebalance(&topology, &nightly).unwrap();
-            mapping = mapping.apply(&plan).unwrap();
+            let plan = mapping.rebalance(topology, &nightly).unwrap();
+            let after = mapping.apply(&plan).unwrap();
+            if makes_a_level_fatal(&mapping, &after) {
+                self.assert_warns_or_avoids_it(&mapping, &nightly);
+                fatal_nights += 1;
+            }
+            mapping = after;
             moves += plan.moves();
             is_as_safe &= fatal_losses(&mapping).is_subset(&accepted);
             if plan.shortfall().is_none() {
                 let has_to_crowd = !spread.crowded().is_empty();
-                return Series { is_as_safe, extra_moves: moves - complete.moves(), has_to_crowd };
+                return Series {
+                    is_as_safe,
+                    extra_moves: moves - complete.moves(),
+                    has_to_crowd,
+                    fatal_nights,
+                };
             }
         }
         panic!("{name}: the series doesn't end");
@@ -169,6 +181,17 @@ impl Case {
     fn review(&self, mapping: &PrefixMapping, options: &RebalanceOptions) -> Review {
         let setup = Setup::new(self.topology.clone(), mapping.clone(), options.clone());
         setup.review(&Wish::rebalance()).unwrap()
+    }
+
+    fn assert_warns_or_avoids_it(&self, mapping: &PrefixMapping, nightly: &RebalanceOptions) {
+        let review = self.review(mapping, nightly);
+        let warns = |concern| review.find(concern).is_some_and(|drawback| drawback.is_warning);
+        let is_avoided = !makes_a_level_fatal(mapping, &review.after);
+        assert!(
+            is_avoided || warns(Concern::QuorumLoss) || warns(Concern::DataLoss),
+            "{}",
+            self.name
+        );
     }
 
     /// Does what the guide tells a program to do. Panics if the program would have to ask a person
@@ -215,11 +238,14 @@ struct Series {
     extra_moves: usize,
     /// Whether the complete plan leaves bases crowded.
     has_to_crowd: bool,
+    /// The number of nights that make a level fatal.
+    fatal_nights: usize,
 }
 
 /// Without caps, the spread of a series is a preference.
 #[test]
-fn each_series_ends() {
+fn each_series_ends_and_a_night_that_makes_a_level_fatal_warns() {
+    let mut fatal_nights = 0;
     for change in Change::ALL {
         let mut less_safe = 0;
         let mut extra_moves = 0;
@@ -227,10 +253,16 @@ fn each_series_ends() {
             let series = Case::draw(change, seed).play();
             less_safe += usize::from(!series.is_as_safe);
             extra_moves += series.extra_moves;
+            fatal_nights += series.fatal_nights;
         }
         figures::quality(&format!("{change:?}, less safe"), less_safe);
         figures::quality(&format!("{change:?}, extra moves"), extra_moves);
     }
+    figures::coverage("nights with a new fatal loss", fatal_nights);
+}
+
+fn makes_a_level_fatal(before: &PrefixMapping, after: &PrefixMapping) -> bool {
+    !fatal_levels(after).is_subset(&fatal_levels(before))
 }
 
 /// The depth of each domain whose loss is fatal, and whether the loss destroys data.
@@ -239,38 +271,6 @@ fn fatal_levels(mapping: &PrefixMapping) -> BTreeSet<(usize, bool)> {
         .iter()
         .map(|loss| (loss.domain.matches('.').count(), loss.destroys))
         .collect()
-}
-
-#[test]
-fn each_series_ends_and_a_night_that_makes_a_level_fatal_warns() {
-    let mut warned = 0;
-    for change in Change::ALL {
-        for seed in (first_seed()..).take(depth::pick(2, 200)) {
-            let case = Case::draw(change, seed);
-            let complete = case.mapping.rebalance(&case.topology, &case.options).unwrap();
-            let nightly = case.options.clone().max_moves((complete.moves() / case.nights).max(3));
-            let mut mapping = case.mapping.clone();
-            for night in 1.. {
-                assert!(night <= 4 * case.nights, "{}: the series doesn't end", case.name);
-                let review = case.review(&mapping, &nightly);
-                if !fatal_levels(&review.after).is_subset(&fatal_levels(&mapping)) {
-                    let warns =
-                        |concern| review.find(concern).is_some_and(|drawback| drawback.is_warning);
-                    assert!(
-                        warns(Concern::QuorumLoss) || warns(Concern::DataLoss),
-                        "{}, night {night}",
-                        case.name
-                    );
-                    warned += 1;
-                }
-                if review.plan.shortfall().is_none() {
-                    break;
-                }
-                mapping = review.after;
-            }
-        }
-    }
-    figures::coverage("nights with a new fatal loss", warned);
 }
 
 #[test]
