@@ -54,7 +54,7 @@ jobs:
       - run: cargo semver-checks --default-features --release-type minor --baseline-rev "$BASE"
         env:
           # The commit of the last release.
-          BASE: ebad0616bc65a83a483637b6d495ba80fb5ba681
+          BASE: 08acdc3645f6892c89982359f809712c7e20753c
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -1,5 +1,5 @@
 //! The files of released versions open, whole. Version 0.5.1 has written the rules and the plan in
-//! `tests/released/`. With the services and the mapping, the rules are also a dump.
+//! `tests/released/`, and 0.8.0 the limited plan. With the services and the mapping, the rules are also a dump.
 
 use std::fs;
 use std::path::Path;
@@ -43,6 +43,13 @@ fn a_dump_has_the_same_fewest_moves() {
 fn a_plan_is_still_proven() {
     let report = json_of(&format!("plan verify plan.json {CLUSTER} --format json"));
     assert_eq!([&report["moves"], &report["lower_bound"]], [9, 9]);
+}
+
+/// Its shares don't count the held service with its load, as those of a new plan do.
+#[test]
+fn a_limited_plan_with_a_hold_still_verifies() {
+    let report = json_of(&format!("plan verify limited.json {CLUSTER} --down h1 --format json"));
+    assert_eq!(report["moves"], 5);
 }
 
 #[test]
