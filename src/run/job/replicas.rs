@@ -125,7 +125,7 @@ pub(in crate::run) struct Roles {
     /// The masters that they name.
     pub(super) masters: Peers,
     /// The services that need the row to join, and can't reach their own proxies.
-    pub(super) without_proxy: Peers,
+    pub(in crate::run) without_proxy: Peers,
 }
 
 /// The replicas of one database, as one task can ask them.

@@ -163,6 +163,13 @@ fn a_single_replica_survives_a_lost_leave_beside_a_proxy_without_a_flush() {
     }
 }
 
+/// After its restart, the service can't open a file that stores no peers.
+#[test]
+fn a_single_replica_behind_a_dead_proxy_is_not_taken_for_an_unfinished_creation() {
+    let defects = [(0, Defect::HungDisk(0)), (30, Defect::DeadProxy(0))];
+    assert_variants_hold(&moving_single_replica(&defects));
+}
+
 #[test]
 fn each_pair_of_lasting_faults_spares_a_single_replica() {
     let all = KINDS.into_iter().cartesian_product(0..2).map(|(kind, service)| kind(service));

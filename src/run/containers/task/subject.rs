@@ -217,6 +217,15 @@ impl<'a> Subject<'a> {
             }
             return Ok(Hindrance::Stranded.into());
         }
+        // A service that can't find its peers shows an empty file too. The question starts an election,
+        // which would create the files that are missing.
+        if !self.is_dry()
+            && row.is_subset(&files.held)
+            && let Ok(roles) = replicas.roles(row).await
+            && let Some(service) = roles.without_proxy.into_iter().next()
+        {
+            return Ok(Hindrance::OwnProxy { service }.into());
+        }
         Ok(Outcome::Uninitialized)
     }
 
