@@ -178,6 +178,7 @@ fn steps_in_a_plan_file_are_verified_with_it() {
     {
         assert_eq!(refusal(&|steps| steps[2][key] = json!("x")), format!("steps[2].{key}"));
     }
+    assert_eq!(refusal(&|steps| steps[0]["route"] = json!("x")), "steps[0].route");
     assert_eq!(refusal(&|steps| steps[9]["more"] = json!(1)), "steps[9]");
     assert_eq!(refusal(&|steps| drop(steps.pop())), "steps");
     assert_eq!(refusal(&|steps| steps.push(steps[0].clone())), format!("steps[{count}]"));
