@@ -261,7 +261,13 @@ impl<'a> Solver<'a> {
     }
 
     /// Whether a base that loses the service `leaving` may get one that it did not hold before.
+    #[inline]
     pub(crate) fn may_move(&self, base: usize, leaving: Place) -> bool {
+        let is_restricted = self.max_moves_per_base < self.bases.width || self.spares_waiting;
+        !is_restricted || self.may_move_despite_restrictions(base, leaving)
+    }
+
+    fn may_move_despite_restrictions(&self, base: usize, leaving: Place) -> bool {
         let has_limit = self.max_moves_per_base < self.bases.width;
         let is_at_limit = has_limit && self.bases.moves(base) >= self.max_moves_per_base;
         let is_spared = self.spares_waiting && leaving.is_some() && self.is_waiting(base);

@@ -127,7 +127,8 @@ impl Solver<'_> {
         if !self.bases.is_changed(base) {
             return None;
         }
-        self.bases.own(base).find(|&service| is_wanted(service) && !self.bases.holds(base, service))
+        let mut displaced = self.bases.displaced(base);
+        displaced.find(|&service| is_wanted(service) && !self.bases.holds(base, service))
     }
 
     /// Like [`Self::find_lost`], but skips services in `full_domains`, which must be those of

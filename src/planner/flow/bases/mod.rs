@@ -186,6 +186,17 @@ impl<'a> Bases<'a> {
         })
     }
 
+    /// The own services of a base that aren't in their old cells. Only these can be lost, and most
+    /// bases have few.
+    #[inline]
+    pub(crate) fn displaced(&self, base: usize) -> impl Iterator<Item = Place> {
+        let row = self.row(base);
+        self.before.names(base).iter().enumerate().filter_map(|(cell, name)| {
+            let own = self.before.own.get(name.index())?;
+            (row.get(cell) != Some(own) && own.is_some()).then_some(*own)
+        })
+    }
+
     /// The own services that a base doesn't hold, without repeats.
     #[inline]
     pub(crate) fn lost(&self, base: usize) -> impl Iterator<Item = Place> {

@@ -29,6 +29,7 @@ impl Solver<'_> {
     }
 
     /// The sealed domains that are not within another sealed domain.
+    #[cold]
     fn find_sealed(&self) -> Vec<CappedDomain> {
         let Some(caps) = self.caps_of_all_bases() else { return Vec::new() };
         // A base with an empty row has no arc from a service.
