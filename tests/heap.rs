@@ -43,7 +43,7 @@ const LIMITS: [(&str, Limit); 31] = [
     ("compare", Limit { replicas_16: 16 * 40, service: 1600, ..NOTHING }),
     ("outlive", Limit { replicas_16: 16 * 24, service: 1600, ..NOTHING }),
     // Their clusters grow tenfold, and are counted once.
-    ("rebalance-limited", Limit { replicas_16: 16 * 76, service: 8000, ..NOTHING }),
+    ("rebalance-limited", Limit { replicas_16: 16 * 72, service: 8000, ..NOTHING }),
     (
         "rebalance-join-tenfold",
         Limit { replicas_16: 16 * 11, service: 8000, change: 24, ..NOTHING },

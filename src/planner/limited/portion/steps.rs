@@ -121,6 +121,7 @@ impl Steps {
             }
         }
 
+        steps.swaps.shrink_to_fit();
         steps.list.reserve_exact(turns.iter().map(Vec::len).sum());
         for (rank, turn) in turns.into_iter().enumerate() {
             for index in turn {
