@@ -263,7 +263,8 @@ impl<'a> Naming<'a> {
             let address = service.map(|service| self.cluster.at(service).address());
             let hint = match address.filter(|&address| address != name) {
                 Some(address) => format!(
-                    "name the service by its address, {}. To name the location, rename the key or column of the IDs in the list",
+                    "name the service by its address, {}. To name the location, rename the key or \
+                     column of the IDs in the list",
                     Shown(address)
                 ),
                 None => "name the services of the location one by one, each by its own location"

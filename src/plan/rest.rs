@@ -98,8 +98,8 @@ impl Plan {
     /// - A change takes a replica away, or adds one beyond the rules. A plan without a goal may add
     ///   as many as other bases have.
     /// - A change breaks a cap of the plan or [of `locations`](crate::files::RulesFile::cap), puts more
-    ///   replicas on one host, or more in a rack or site than any base has there. Without a goal, or with [`Rules::spread`](crate::Rules::spread), no domain
-    ///   may get a second replica.
+    ///   replicas on one host, or more in a rack or site than any base has there. Without a goal, or with
+    ///   [`Rules::spread`](crate::Rules::spread), no domain may get a second replica.
     /// - A change [without a copy](Plan::has_copies) leads to an address that is in use.
     ///
     /// Without `locations`, the addresses show only the hosts, and **no cap of a rack or site is checked**.

@@ -56,7 +56,8 @@ pub(crate) struct AuditArgs {
     #[command(flatten)]
     rules: RuleArgs,
 
-    /// Make services fetch their missing files, correct the peers that they store, and remove the stray files except kept copies
+    /// Make services fetch their missing files, correct the peers that they store, and remove the stray
+    /// files except kept copies
     #[arg(long, help_heading = "Repair")]
     repair: bool,
 
