@@ -10,6 +10,7 @@
 use std::ops::RangeInclusive;
 
 use crate::planner::caps::{CappedDomain, Caps};
+use crate::planner::flow::bases::Bases;
 use crate::planner::flow::solver::{CapKind, Solver};
 use crate::planner::flow::sorted_services::Layer;
 use crate::util::Place;
@@ -17,6 +18,14 @@ use crate::util::Place;
 /// Finding the sealed domains takes a pass over the table. So a search does this only after it has
 /// visited `1 / PATIENCE` of the bases.
 const PATIENCE: usize = 32;
+
+/// The number of rows that are counted together, which is several times faster than one by one.
+const BLOCK_ROWS: usize = 64;
+
+/// A base with an empty row has no arc from a service.
+fn is_empty(row: &[Place]) -> bool {
+    row.iter().all(|place| place.is_none())
+}
 
 impl Solver<'_> {
     /// Counts a visited base, and finds the sealed domains once the search turns out to be long.
@@ -32,11 +41,9 @@ impl Solver<'_> {
     #[cold]
     fn find_sealed(&self) -> Vec<CappedDomain> {
         let Some(caps) = self.caps_of_all_bases() else { return Vec::new() };
-        // A base with an empty row has no arc from a service.
-        let all_rows = self.bases.rows.chunks_exact(self.bases.width);
-        let rows = all_rows.filter(|row| row.iter().any(|place| place.is_some()));
         // Every base has a replica in a sealed domain, so one row shows all domains to test.
-        let first_row = rows.clone().next().unwrap_or_default();
+        let mut rows = self.bases.rows.chunks_exact(self.bases.width);
+        let first_row = rows.find(|row| !is_empty(row)).unwrap_or_default();
 
         let mut sealed = Vec::<CappedDomain>::new();
         // Coarsest first, so that the domains within a sealed one need no pass over the table.
@@ -44,15 +51,32 @@ impl Solver<'_> {
             for domain in first_row.iter().filter_map(|&place| tier.around(place)) {
                 let is_covered = sealed.iter().any(|outer| outer.has(domain.first));
                 // A domain that the current path has entered has room again if the path is undone.
-                if is_covered || self.has_path_entered(domain) {
-                    continue;
-                }
-                if rows.clone().all(|row| domain.count_in(row) >= domain.cap.into()) {
+                if !is_covered && !self.has_path_entered(domain) && self.is_sealed(domain) {
                     sealed.push(domain);
                 }
             }
         }
         sealed
+    }
+
+    fn is_sealed(&self, domain: CappedDomain) -> bool {
+        let Bases { width, rows, before, waivers, .. } = &self.bases;
+        let cap = usize::from(domain.cap);
+        let is_rule = self.caps.tiers.iter().any(|tier| tier.around(domain.first) == Some(domain));
+        let is_never_exceeded = is_rule && before.fixed.is_empty() && waivers.is_empty();
+
+        rows.chunks(BLOCK_ROWS * width).all(|block| {
+            let mut rows = block.chunks_exact(*width);
+            // If no row is above the cap, the total shows whether all have reached it.
+            if is_never_exceeded {
+                debug_assert!(rows.clone().all(|row| domain.count_in(row) <= cap));
+                let total: u32 = block.iter().map(|&place| u32::from(domain.has(place))).sum();
+                if total as usize == rows.len() * cap {
+                    return true;
+                }
+            }
+            rows.all(|row| domain.count_in(row) >= cap || is_empty(row))
+        })
     }
 
     /// Caps that the current search applies to every base; `None` if there are no such caps.
