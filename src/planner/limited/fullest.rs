@@ -1,7 +1,7 @@
 //! The order in which a limited plan relieves services: those above their maximum load, then those
 //! with the highest load for their share.
 
-use std::collections::BinaryHeap;
+use std::collections::binary_heap::{BinaryHeap, PeekMut};
 
 use crate::cluster::ServiceIndex;
 use crate::planner::load_nodes::LoadNodes;
@@ -49,13 +49,27 @@ impl Fullest {
     }
 
     pub(super) fn push(&mut self, place: Place, load: i64) {
-        let Size { fixed, max_load, inverse_share } = self.sizes[place.index()];
-        let load_for_share = (fixed + load.unsigned_abs()).saturating_mul(inverse_share);
-        self.queue.push(Entry { is_above_max_load: load > max_load, load_for_share, place, load });
+        self.queue.push(self.sizes[place.index()].entry(place, load));
     }
 
-    /// Takes the fullest service, with the load that it was added with.
-    pub(super) fn pop(&mut self) -> Option<(Place, i64)> {
-        self.queue.pop().map(|entry| (entry.place, entry.load))
+    /// The fullest service, with the load that it has in the queue.
+    pub(super) fn first(&self) -> Option<(Place, i64)> {
+        self.queue.peek().map(|entry| (entry.place, entry.load))
+    }
+
+    /// Gives the fullest service another load. Without one, it leaves the queue.
+    pub(super) fn update_first(&mut self, load: Option<i64>) {
+        let Some(mut first) = self.queue.peek_mut() else { return };
+        match load {
+            Some(load) => *first = self.sizes[first.place.index()].entry(first.place, load),
+            None => _ = PeekMut::pop(first),
+        }
+    }
+}
+
+impl Size {
+    const fn entry(&self, place: Place, load: i64) -> Entry {
+        let load_for_share = (self.fixed + load.unsigned_abs()).saturating_mul(self.inverse_share);
+        Entry { is_above_max_load: load > self.max_load, load_for_share, place, load }
     }
 }

@@ -64,11 +64,10 @@ impl Draft<'_> {
             }
         }
         for _ in 0..self.moves_left {
-            let Some((place, load)) = fullest.pop() else { break };
+            let Some((place, load)) = fullest.first() else { break };
             tree.excess[place.index()] += 1;
-            if tree.excess[place.index()] < withheld[place.index()] {
-                fullest.push(place, load - 1);
-            }
+            let has_more = tree.excess[place.index()] < withheld[place.index()];
+            fullest.update_first(has_more.then_some(load - 1));
         }
         self.solver.set_tree(tree);
         self.take_paths_by_price(Target::Bands, ExtraMoves::Allowed);

@@ -165,16 +165,15 @@ impl<'s> Portion<'s> {
             fullest.push(place, self.loads.of(place.into()));
         }
         while self.moves_left > 0
-            && let Some((place, queued_load)) = fullest.pop()
+            && let Some((place, queued_load)) = fullest.first()
         {
             let index = place.index();
             // The path of another service may have changed the load.
             let is_outdated = queued_load != self.loads.of(place.into());
             let goes_on =
                 is_outdated || self.send(&mut senders[index], by_sender.get(index), &mut quotas);
-            if goes_on && self.surplus[index] > 0 {
-                fullest.push(place, self.loads.of(place.into()));
-            }
+            let stays = goes_on && self.surplus[index] > 0;
+            fullest.update_first(stays.then(|| self.loads.of(place.into())));
         }
     }
 
