@@ -35,10 +35,10 @@ impl Held {
         services.dedup();
 
         let mut held = Self { services, loads: vec![0; topology.services().len()], unknown: 0 };
-        let mapping = mapping.resolved(topology);
+        let (mapping, places) = mapping.located(topology);
         let loads = mapping.tally(mapping.names().map(|_| false)).loads;
-        for (name, load) in mapping.names().zip(loads) {
-            match topology.find(name) {
+        for ((name, load), place) in mapping.names().zip(loads).zip(places) {
+            match topology.index_at(place) {
                 Some(service) => held.loads[service.index()] = load.into(),
                 None if names.iter().any(|held| held == name) => held.unknown += u64::from(load),
                 None => {}
