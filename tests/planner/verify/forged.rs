@@ -15,8 +15,9 @@ use meta0::{
 pub(crate) use self::forger::Forger;
 pub(crate) use self::forgeries::{FORGERIES, reorder_changes};
 use self::forgeries::{Forgery, append_exchange};
+use crate::bands::{Bands, Kept};
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::assert_valid_and_balanced;
+use crate::judge::{assert_valid_and_balanced, loads};
 use crate::notation::with_services;
 use crate::{domains, figures};
 
@@ -77,30 +78,41 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
 
     let goal = plan.goal().unwrap();
     let Some(best_plan) = plan_without_limits(instance, goal) else { return };
-    // A stored plan can have other shares beside held services than a new one, and so another goal.
+    // After an edit of its holds, a plan can have other shares than a new one, as stored plans do.
     let counts_held = |plan: &Plan| plan.to_json().contains("\"counts_held\"");
-    if counts_held(plan) != counts_held(&best_plan) {
-        return;
-    }
-    if let Some(bound) = verified.lower_bound() {
+    let has_same_shares = counts_held(plan) == counts_held(&best_plan);
+    if let Some(bound) = verified.lower_bound().filter(|_| has_same_shares) {
         assert!(bound <= best_plan.moves(), "{bound} is above {}", best_plan.moves());
     }
     if has_limit_on_moves(goal) || !verified.is_minimal() {
         return;
     }
 
-    assert_eq!(plan.moves(), best_plan.moves());
     let drained = domains::drained(topology, plan.drained());
     if !goal.may_miss_bands() {
         assert_valid_and_balanced(&after, &drained, goal.rules(), goal.tolerance());
     }
-
     let report = check(&after, &drained, goal);
     assert_eq!(verified.report(), Some(&report));
-    let best_report = check(&mapping.apply(&best_plan).unwrap(), &drained, goal);
+    if !has_same_shares {
+        return;
+    }
+
+    assert_eq!(plan.moves(), best_plan.moves());
+    let best_after = mapping.apply(&best_plan).unwrap();
+    let best_report = check(&best_after, &drained, goal);
     // A plan may keep or remove a duplicate of a held replica. So only valid results are compared.
-    // If held loads count, the plans aim at other bands than those of this check.
-    if report.is_valid() && best_report.is_valid() && !counts_held(plan) {
+    if !report.is_valid() || !best_report.is_valid() {
+        return;
+    }
+    if counts_held(plan) {
+        let kept = Kept::of(plan, mapping, topology);
+        let bands =
+            Bands::beside(&drained, mapping.digits(), goal.rules(), goal.tolerance(), &kept)
+                .unwrap();
+        let distance = |mapping| bands.distance(&loads(mapping, &drained));
+        assert_eq!(distance(&after), distance(&best_after));
+    } else {
         assert_eq!(report.outside_band(), best_report.outside_band());
         assert_eq!(report.domains_outside_band(), best_report.domains_outside_band());
     }
