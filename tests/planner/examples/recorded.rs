@@ -6,7 +6,6 @@
 //! figures is intended, set `UPDATE_REPORTS=1` and run the test with `META0_DEEP=1`.
 
 use std::fmt::Write;
-use std::ops::Range;
 use std::path::Path;
 use std::{env, fs};
 
@@ -18,18 +17,22 @@ use meta0::{
 use crate::depth;
 use crate::instance::{Instance, Size};
 
-const HEADER: &str = "seed moves problems crowded between-sites bootstrap-and-check";
+const HEADER: &str = "seed moves problems crowded between-sites bootstrap-and-check plans";
+
+/// Clusters that reach rare steps: loads that are levelled across domains, and a limited plan that
+/// could have as many moves as the complete one.
+const RARE: [u64; 2] = [1325, 1493];
 
 #[test]
 fn the_results_of_the_operations_are_as_recorded() {
-    assert_recorded("recorded.txt", 0..300);
+    assert_recorded("recorded.txt", (0..300).chain(RARE));
     if depth::is_deep() {
         assert_recorded("recorded-deep.txt", 300..6_000);
     }
 }
 
 /// Compares the figures of the clusters with these seeds with the lines of a file.
-fn assert_recorded(file: &str, seeds: Range<u64>) {
+fn assert_recorded(file: &str, seeds: impl Iterator<Item = u64>) {
     let lines: Vec<_> = seeds.map(line_of).collect();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planner/examples").join(file);
     if env::var_os("UPDATE_REPORTS").is_some() {
@@ -61,6 +64,8 @@ fn line_of(seed: u64) -> String {
     let mut problems = 0;
     let mut crowded = 0;
     let mut between_sites = 0;
+    // The figures miss a change of a proof, or of the choice among equally good moves.
+    let mut files = String::new();
     for plan in plans(&instance) {
         let after = mapping.apply(&plan).unwrap();
         let target = plan.target(topology);
@@ -69,6 +74,7 @@ fn line_of(seed: u64) -> String {
         problems += report.breaches() + report.outside_band().unwrap_or(0);
         crowded += after.spread(&target, *rules).crowded().len();
         between_sites += plan.cross_site_copies(mapping, topology);
+        files += &plan.to_json();
     }
 
     // A bootstrap and a check have only one right result, so a digest shows any change.
@@ -76,8 +82,8 @@ fn line_of(seed: u64) -> String {
     let first_mapping = PrefixMapping::bootstrap(topology, mapping.digits(), &bootstrap);
     let first_mapping = first_mapping.map_or_else(|error| error.to_string(), |new| new.to_json());
     let report = serde_json::to_string(&mapping.check(topology, &check)).unwrap();
-    let digest = digest(&(first_mapping + &report));
-    format!("{seed} {moves} {problems} {crowded} {between_sites} {digest:04x}")
+    let [exact, files] = [first_mapping + &report, files].map(|text| digest(&text));
+    format!("{seed} {moves} {problems} {crowded} {between_sites} {exact:04x} {files:04x}")
 }
 
 /// The plans of all operations that have one.

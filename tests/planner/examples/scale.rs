@@ -3,12 +3,12 @@
 
 use meta0::parts::ServiceIndex;
 use meta0::{
-    BootstrapOptions, CheckOptions, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions,
-    Rules, Service, Topology,
+    BootstrapOptions, CheckOptions, DecommissionOptions, Plan, PrefixMapping, RebalanceError,
+    RebalanceOptions, Rules, Service, Topology,
 };
 
 use crate::depth;
-use crate::notation::{digits, rules};
+use crate::notation::{digits, filled, rules};
 
 #[expect(dead_code, reason = "the benches have more clusters")]
 #[path = "../../../benches/case/cluster.rs"]
@@ -103,4 +103,11 @@ fn a_base_may_be_on_the_maximum_number_of_services() {
     assert_eq!(plan.removals(), 65_534);
     assert_eq!(on_all.apply(&plan).unwrap(), on_last);
     assert_eq!(on_last.apply(&plan.inverse()).unwrap(), on_all);
+}
+
+#[test]
+fn one_name_more_than_the_maximum_is_refused() {
+    let on_unknown = filled(0, &["unknown"], "");
+    let result = on_unknown.rebalance(&largest_cluster(), &RebalanceOptions::new(rules(3, 1)));
+    assert_eq!(result.err(), Some(RebalanceError::TooManyNames { count: ServiceIndex::LIMIT + 1 }));
 }

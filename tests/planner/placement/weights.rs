@@ -3,6 +3,7 @@
 //! Most tests give the services of a random cluster other weights, and compare the results.
 
 use itertools::Itertools;
+use meta0::files::DecimalWeight;
 use meta0::plans::VerifyError;
 use meta0::reports::{ServiceLoad, Shares};
 use meta0::{
@@ -158,4 +159,17 @@ fn the_largest_weights_are_exact() {
     let options = BootstrapOptions::new(rules);
     let mapping = PrefixMapping::bootstrap(&topology, Digits::MAX, &options).unwrap();
     assert!(mapping.check(&topology, &CheckOptions::new(rules)).is_clean());
+}
+
+#[test]
+fn decimal_and_large_weights_keep_their_proportions() {
+    let scaled = |text: &str| {
+        let weights = text.split(' ').map(|weight| weight.parse().unwrap()).collect_vec();
+        DecimalWeight::scale(&weights).iter().join(" ")
+    };
+    assert_eq!(scaled("2 4 65535"), "2 4 65535");
+    assert_eq!(scaled("1 1.5"), "2 3");
+    assert_eq!(scaled("100000 300000"), "1 3");
+    assert_eq!(scaled("1 500001 1000000"), "1 500 1000");
+    assert_eq!(scaled("1 4.000001"), "16384 65535");
 }

@@ -130,11 +130,12 @@ fn a_host_is_replaced_disk_by_disk() {
     let before = filled(1, &["a1", "b"], "0: a2 c | 1: a2 b | 2: a2 c");
     let options = RebalanceOptions::new(rules(2, 2).level(Level::Volume));
     let options = options.tolerance("100%".parse().unwrap());
-    let plan = before.replace(&topology, "h1", "h9", &options).unwrap();
-
-    let moves = plan.count_changes_between(|name| name);
-    assert_eq!(moves, [(Some("a1"), Some("n1"), 13), (Some("a2"), Some("n2"), 3)]);
-    assert!(plan.is_minimal());
+    for options in [options.clone(), options.hold(["c"])] {
+        let plan = before.replace(&topology, "h1", "h9", &options).unwrap();
+        let moves = plan.count_changes_between(|name| name);
+        assert_eq!(moves, [(Some("a1"), Some("n1"), 13), (Some("a2"), Some("n2"), 3)]);
+        assert!(plan.is_minimal());
+    }
 }
 
 #[test]
