@@ -5,7 +5,6 @@ use std::fs;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::depth;
 use crate::program::{answer, complaint, meta0};
 
 const INPUT: &str = "--services s.json --mapping m.json --digits 1";
@@ -124,11 +123,9 @@ fn a_plan_shows_what_services_give_and_get_and_each_change_on_request() {
 #[test]
 fn the_routes_of_steps_have_no_dot_segments() {
     let folder = cluster("H.D");
-    for namespace in ["..", "."].into_iter().take(depth::pick(1, 2)) {
-        run(
-            &folder,
-            &format!("decommission h1 {INPUT} --plan p.json --steps --namespace {namespace}"),
-        );
+    for namespace in ["..", "."] {
+        let drain = "rebalance --drain h1 --max-moves 1 --plan p.json --steps";
+        run(&folder, &format!("{drain} {INPUT} --namespace {namespace}"));
         let plan: Value =
             serde_json::from_slice(&fs::read(folder.path().join("p.json")).unwrap()).unwrap();
         let routes =

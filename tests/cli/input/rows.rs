@@ -291,6 +291,7 @@ fn rows_that_are_in_doubt_are_rejected() {
 }
 
 #[test]
+#[ignore = "writes 100 MB; `.ci/deep` runs it"]
 fn a_long_header_does_not_make_a_huge_list() {
     let rows = (0..2_000).map(|port| format!("a:{port},1")).join("\n");
     let list = format!("address,{}\n{rows}", "x".repeat(60_000));
