@@ -220,7 +220,7 @@ fn a_plan_that_moves_nothing_is_empty() {
 /// The table of a mapping stays wide after a base had more replicas.
 #[test]
 fn plans_do_not_depend_on_how_a_mapping_was_made() {
-    for_all_core(300, satisfiable(Size::SMALL), |instance, _| {
+    for_all_core(300, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let base = mapping.digits().base(0).unwrap();
         let mut wide = mapping.clone();
@@ -228,7 +228,10 @@ fn plans_do_not_depend_on_how_a_mapping_was_made() {
         wide.assign_services(base, mapping.services_of(base)).unwrap();
         assert_eq!(&wide, mapping);
         assert_eq!(wide.digest(), mapping.digest());
-        assert_eq!(wide.to_json(), mapping.to_json());
+        // The text has all 65,536 prefixes, and takes far longer than the plans.
+        if seed.is_multiple_of(depth::pick(64, 1)) {
+            assert_eq!(wide.to_json(), mapping.to_json());
+        }
 
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         for options in [options.clone(), options.clone().max_moves(3), options.hold_bases([base])] {

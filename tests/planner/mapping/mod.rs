@@ -29,9 +29,15 @@ pub(crate) fn matching(regex: &str) -> RegexGeneratorStrategy<String> {
     string_regex(regex).unwrap()
 }
 
-/// The digits of a mapping to write. With few digits, each base fills thousands of keys.
+/// The digits of a mapping to write. With few digits, each base fills thousands of keys, and with
+/// four the table is large. A quick run has few such cases.
 fn written_digits() -> impl Strategy<Value = u8> {
-    prop_oneof![depth::pick(60, 2) => 3..=4_u8, 1 => 0..=2_u8]
+    prop_oneof![depth::pick(100, 1) => 3..=3_u8, 1 => 4..=4_u8, 1 => 0..=2_u8]
+}
+
+/// The digits with which a short document is read. A quick run has few large tables.
+fn read_digits() -> impl Strategy<Value = u8> {
+    prop_oneof![depth::pick(30, 3) => 0..=2_u8, 2 => 3..=4_u8]
 }
 
 /// Consecutive numbers as names.

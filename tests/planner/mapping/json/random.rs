@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use super::naive;
 use crate::depth;
-use crate::mapping::{matching, written_digits};
+use crate::mapping::{matching, read_digits, written_digits};
 use crate::notation::digits;
 
 /// One key of a document, with its array.
@@ -134,7 +134,7 @@ proptest! {
         case_bits: u32,
         space in "[ \n\r\t]{0,3}",
         byte_order_mark in "\u{FEFF}?",
-        digit_count in 0..=4_u8,
+        digit_count in read_digits(),
     ) {
         let read = |text: String| {
             PrefixMapping::from_json(text, digits(digit_count)).map_err(|error| error.to_string())
@@ -150,7 +150,7 @@ proptest! {
         case_bits: u32,
         space in "[ \n]?",
         edits in vec(edit(), 0..4),
-        digit_count in 0..=4_u8,
+        digit_count in read_digits(),
     ) {
         let digits = digits(digit_count);
         let text = edited(&document(&entries, case_bits, &space), &edits);
