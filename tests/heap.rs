@@ -80,6 +80,7 @@ const LIMITS: [(&str, Limit); 31] = [
 ];
 
 #[test]
+#[ignore = "plans 65,536 bases for each limit; `.ci/run` runs it"]
 fn every_operation_stays_within_its_limit() {
     let with_limit = |case: Case| {
         let place = LIMITS.iter().position(|(name, _)| case.name.starts_with(name));
