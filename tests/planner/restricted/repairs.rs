@@ -140,7 +140,10 @@ fn a_quorum_is_restored_by_a_copy_and_not_by_removals() {
     assert_eq!(plan.moves(), 1);
     assert_eq!(plan.bases_without_steps(&mapping, &topology), Ok(vec![]));
     assert_eq!(mapping.apply(&plan).unwrap().bases_without_quorum(&topology).len(), 1);
-    assert_eq!(plan.shortfall().unwrap().budget().unwrap().least_to_revive(), 1);
+    for options in [options.clone(), options.hold(["a"])] {
+        let plan = mapping.rebalance(&topology, &options).unwrap();
+        assert_eq!(plan.shortfall().unwrap().budget().unwrap().least_to_revive(), 1);
+    }
 }
 
 /// `a` is only drained, but the copies on `d` are lost.
