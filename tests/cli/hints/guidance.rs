@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::depth;
 use crate::program::{answer, complaint, meta0};
 
 const INPUT: &str = "--services s.json --mapping m.json --digits 1";
@@ -124,8 +125,8 @@ fn a_plan_shows_what_services_give_and_get_and_each_change_on_request() {
 fn the_routes_of_steps_have_no_dot_segments() {
     let folder = cluster("H.D");
     for namespace in ["..", "."] {
-        let drain = "rebalance --drain h1 --max-moves 1 --plan p.json --steps";
-        run(&folder, &format!("{drain} {INPUT} --namespace {namespace}"));
+        let drain = depth::pick("rebalance --drain h1 --max-moves 1", "decommission h1");
+        run(&folder, &format!("{drain} {INPUT} --plan p.json --steps --namespace {namespace}"));
         let plan: Value =
             serde_json::from_slice(&fs::read(folder.path().join("p.json")).unwrap()).unwrap();
         let routes =

@@ -158,8 +158,9 @@ fn a_plan_is_verified() {
 fn steps_in_a_plan_file_are_verified_with_it() {
     let folder = folder_with_rebalance();
     let rebalance = "rebalance --services services.json --mapping mapping.json --digits 1 \
-        --replicas 2 --max-moves 2 --plan plan.json --steps --namespace A/B";
-    answer(meta0(rebalance).current_dir(&folder), 0);
+        --replicas 2 --plan plan.json --steps --namespace A/B";
+    let limit = depth::pick("--max-moves 2", "");
+    answer(meta0(&format!("{rebalance} {limit}")).current_dir(&folder), 0);
     let verify = "verify plan.json --services services.json --mapping mapping.json";
     let text = answer(&mut plan(&folder, verify), 0);
     let honest: Value = serde_json::from_str(&read(&folder, "plan.json")).unwrap();

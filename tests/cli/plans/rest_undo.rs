@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
+use crate::depth;
 use crate::notation::{filled, mapping, short_json, topology};
 use crate::program::{answer, complaint, meta0};
 
@@ -61,7 +62,8 @@ fn replicas_that_go_to_a_locked_service_are_noted() {
 /// The mapping doesn't say that the peers of some bases are half set.
 #[test]
 fn a_wave_that_was_interrupted_comes_first() {
-    let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &["b:1", "c:1"], "0: a:1 b:1");
+    let rows = depth::pick(["b:1", "c:1"], ["a:1", "b:1"]);
+    let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &rows, "0: a:1 b:1");
     let steps = "plan rest p.json --mapping m.json --services s.json --plan steps.json --steps";
     run(&folder, steps);
     let plan = fs::read(folder.path().join("steps.json")).unwrap();
