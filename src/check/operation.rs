@@ -3,9 +3,10 @@
 use super::CheckOptions;
 use super::inspection::Inspection;
 use super::report::CheckReport;
-use crate::cluster::Topology;
+use super::spread::{CappedServices, Spread};
+use crate::cluster::{Base, Rules, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::Shares;
+use crate::placement::{Held, Shares, Unsatisfiable};
 
 /// # Check
 impl PrefixMapping {
@@ -48,5 +49,84 @@ impl PrefixMapping {
         let shares = Shares::of_mapping(self, topology, (options.rules, options.tolerance), hold);
         let findings = Inspection::new(self, topology, options).run(shares.as_ref().ok());
         CheckReport::new(topology, shares, findings)
+    }
+
+    /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
+    #[must_use]
+    pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
+        self.spread_beside(topology, rules, &[])
+    }
+
+    /// The spread with the even caps of a plan that holds some services.
+    pub(crate) fn spread_beside(
+        &self,
+        topology: &Topology,
+        rules: Rules,
+        hold: &[String],
+    ) -> Spread {
+        let shares = Shares::of_mapping(self, topology, (rules, Tolerance::ZERO), hold);
+        CappedServices::even(topology, rules, shares.ok()).spread(self)
+    }
+
+    /// The bases that have more replicas in a domain than its even cap, and than they have in
+    /// another mapping; ascending. With the mapping before a plan, these are the bases that the
+    /// plan crowds.
+    ///
+    /// If the other mapping has other digits, all its bases count as missing.
+    #[must_use]
+    pub fn bases_more_crowded_than(
+        &self,
+        other: &Self,
+        topology: &Topology,
+        rules: Rules,
+    ) -> Vec<Base> {
+        self.more_crowded_beside(other, topology, rules, &[])
+    }
+
+    /// The same with the even caps of a plan that holds some services.
+    pub(crate) fn more_crowded_beside(
+        &self,
+        other: &Self,
+        topology: &Topology,
+        rules: Rules,
+        hold: &[String],
+    ) -> Vec<Base> {
+        let shares = Shares::of_mapping(self, topology, (rules, Tolerance::ZERO), hold);
+        CappedServices::even(topology, rules, shares.ok()).more_crowded(self, other)
+    }
+}
+
+impl Shares {
+    /// The shares by which a mapping is judged, beside put-locked services and the held ones in `names`.
+    pub(crate) fn of_mapping(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        (rules, tolerance): (Rules, Tolerance),
+        names: &[String],
+    ) -> Result<Self, Unsatisfiable> {
+        let shares = Self::new(topology, mapping.digits(), rules)?.tolerance(tolerance);
+        Ok(match Held::new(mapping, topology, names, &[]) {
+            Some(held) if !shares.are_met(mapping, topology, rules, &held) => {
+                shares.with_held(topology, mapping.digits(), rules, &held)
+            }
+            _ => shares,
+        })
+    }
+
+    /// Whether a mapping is valid and balanced by these shares.
+    ///
+    /// Held loads then must not count: they would shift the other bands by their rounding, and so a
+    /// put lock alone could unbalance a mapping. Balance is not enough for this. A repair could
+    /// leave the bands, and the next plan would then have other shares, and further moves.
+    pub(crate) fn are_met(
+        &self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        rules: Rules,
+        held: &Held,
+    ) -> bool {
+        let options = CheckOptions::new(rules).examples(0);
+        self.are_reached(topology, held)
+            && Inspection::new(mapping, topology, &options).run(Some(self)).breaches.is_empty()
     }
 }

@@ -10,7 +10,7 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use super::shape::Path;
-use crate::cluster::{Base, Level, Rules, Tolerance, Topology};
+use crate::cluster::{Base, Level, Rules, Topology};
 use crate::mapping::{PrefixMapping, with_rows};
 use crate::placement::Shares;
 use crate::util::{Brief, MappingIndex, Place, debug_struct, serialize_object};
@@ -86,65 +86,6 @@ impl Serialize for Spread {
     }
 }
 
-impl PrefixMapping {
-    /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
-    #[must_use]
-    pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
-        self.spread_beside(topology, rules, &[])
-    }
-
-    /// The spread with the even caps of a plan that holds some services.
-    pub(crate) fn spread_beside(
-        &self,
-        topology: &Topology,
-        rules: Rules,
-        hold: &[String],
-    ) -> Spread {
-        CappedServices::even(self, topology, rules, hold).spread(self)
-    }
-
-    /// The bases that have more replicas in a domain than its even cap, and than they have in
-    /// another mapping; ascending. With the mapping before a plan, these are the bases that the
-    /// plan crowds.
-    ///
-    /// If the other mapping has other digits, all its bases count as missing.
-    #[must_use]
-    pub fn bases_more_crowded_than(
-        &self,
-        other: &Self,
-        topology: &Topology,
-        rules: Rules,
-    ) -> Vec<Base> {
-        self.more_crowded_beside(other, topology, rules, &[])
-    }
-
-    /// The same with the even caps of a plan that holds some services.
-    pub(crate) fn more_crowded_beside(
-        &self,
-        other: &Self,
-        topology: &Topology,
-        rules: Rules,
-        hold: &[String],
-    ) -> Vec<Base> {
-        let services = CappedServices::even(self, topology, rules, hold);
-        let mut crowded = services.spread(self).crowded;
-        if other.digits() != self.digits() {
-            return crowded;
-        }
-
-        let name_places = topology.locate(self.boxed_names());
-        let other_name_places = topology.locate(other.boxed_names());
-        let mut places = Vec::new();
-        let mut other_places = Vec::new();
-        crowded.retain(|base| {
-            locate(self.row(base.index()), &name_places, &mut places);
-            locate(other.row(base.index()), &other_name_places, &mut other_places);
-            services.is_more_crowded(&places, &other_places)
-        });
-        crowded
-    }
-}
-
 /// A service with the caps of its domains.
 #[derive(Debug, Clone, Copy)]
 struct CappedService {
@@ -161,18 +102,10 @@ pub(super) struct CappedServices<'a> {
 }
 
 impl<'a> CappedServices<'a> {
-    /// With the even caps. There are none if the rules can't be satisfied.
-    fn even(
-        mapping: &PrefixMapping,
-        topology: &'a Topology,
-        rules: Rules,
-        hold: &[String],
-    ) -> Self {
-        let caps = match Shares::of_mapping(mapping, topology, (rules, Tolerance::ZERO), hold) {
-            Ok(shares) => Level::ALL.map(|level| shares.even_caps(level, rules)),
-            Err(_) => Default::default(),
-        };
-        Self::new(topology, &caps)
+    /// With the even caps. `shares` is `None` if the rules can't be satisfied.
+    pub(super) fn even(topology: &'a Topology, rules: Rules, shares: Option<Shares>) -> Self {
+        let caps = shares.map(|shares| Level::ALL.map(|level| shares.even_caps(level, rules)));
+        Self::new(topology, &caps.unwrap_or_default())
     }
 
     /// `caps` are by level and domain. They are empty for a level without any.
@@ -220,6 +153,25 @@ impl<'a> CappedServices<'a> {
         // A base that is confined at a level is also confined at all coarser levels.
         let confined = Level::ALL.map(|level| by_depth[level.index() + 1..].iter().sum());
         Spread { crowded, confined }
+    }
+
+    /// The bases that exceed these caps, and by more than in `other`.
+    pub(super) fn more_crowded(&self, mapping: &PrefixMapping, other: &PrefixMapping) -> Vec<Base> {
+        let mut crowded = self.spread(mapping).crowded;
+        if other.digits() != mapping.digits() {
+            return crowded;
+        }
+
+        let name_places = self.topology.locate(mapping.boxed_names());
+        let other_name_places = self.topology.locate(other.boxed_names());
+        let mut places = Vec::new();
+        let mut other_places = Vec::new();
+        crowded.retain(|base| {
+            locate(mapping.row(base.index()), &name_places, &mut places);
+            locate(other.row(base.index()), &other_name_places, &mut other_places);
+            self.is_more_crowded(&places, &other_places)
+        });
+        crowded
     }
 
     /// The number of levels at which the services that are up are all in one domain. `None` if no

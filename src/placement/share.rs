@@ -11,7 +11,6 @@ use super::filling::fair_shares;
 use super::held::Held;
 use super::room::{Room, Unsatisfiable};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
-use crate::mapping::PrefixMapping;
 use crate::util::{Brief, debug_struct, each_brief, padded};
 
 /// The cap of a domain in which a base may have any number of replicas.
@@ -63,8 +62,8 @@ impl fmt::Display for Band {
 /// Shares are exact fractions. A topology and rules have exactly one set of shares.
 ///
 /// All operations use these shares. So a mapping that one of them calls balanced is balanced for
-/// all. If a mapping misses their bands, a held or put-locked service has its load as its share
-/// instead, and the other services share the rest in the same way.
+/// all. Unless a mapping is valid and balanced by them, a held or put-locked service has its load
+/// as its share instead, and the other services share the rest in the same way.
 ///
 /// # Examples
 ///
@@ -174,24 +173,7 @@ impl Shares {
         Ok(Self { services, domains, max_loads, bases, tolerance, absent, held: None })
     }
 
-    /// The shares by which a mapping is judged, beside put-locked services and the held ones in `names`.
-    pub(crate) fn of_mapping(
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        (rules, tolerance): (Rules, Tolerance),
-        names: &[String],
-    ) -> Result<Self, Unsatisfiable> {
-        let shares = Self::new(topology, mapping.digits(), rules)?.tolerance(tolerance);
-        Ok(match Held::new(mapping, topology, names, &[]) {
-            Some(held) if !shares.are_reached(topology, &held) => {
-                shares.with_held(topology, mapping.digits(), rules, &held)
-            }
-            _ => shares,
-        })
-    }
-
-    /// Whether all loads are in their bands. Held loads then must not count: they would shift the
-    /// other bands by their rounding, and so a put lock alone could unbalance a mapping.
+    /// Whether the loads of all services and domains are in their bands.
     pub(crate) fn are_reached(&self, topology: &Topology, held: &Held) -> bool {
         let load = |service: &ServiceIndex| {
             if topology.at(*service).is_available() { held.loads[service.index()] } else { 0 }

@@ -320,12 +320,10 @@ impl Goal {
                 Held::new(mapping, topology, &options.hold, services)
             }
         };
-        Ok(match held {
-            Some(held) if counts_held.unwrap_or_else(|| !shares.are_reached(topology, &held)) => {
-                shares.with_held(topology, digits, rules, &held)
-            }
-            _ => shares,
-        })
+        let Some(held) = held else { return Ok(shares) };
+        let counts_held =
+            counts_held.unwrap_or_else(|| !shares.are_met(mapping, topology, rules, &held));
+        Ok(if counts_held { shares.with_held(topology, digits, rules, &held) } else { shares })
     }
 
     /// The topology after the services of the goal are drained.

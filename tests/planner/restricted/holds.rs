@@ -256,15 +256,15 @@ fn a_surplus_replica_stays_if_the_held_ones_have_no_quorum() {
     assert!(mapping(0, ": a b c").rebalance(&topology, &options).unwrap().is_empty());
 }
 
-/// The loads begin in their plain bands, so the first plan doesn't count the load of `d`. They end
-/// outside, so the second plan counts it, and finds further work. It should be empty.
+/// The loads begin in the bands that they have without a hold, but the repairs leave these bands.
 #[test]
-fn known_gap_a_second_plan_beside_a_hold_can_have_other_shares_and_further_moves() {
+fn a_second_plan_is_empty_if_a_repair_beside_a_hold_has_changed_balanced_loads() {
     let topology = topology("a=s1.r0.h0.v0 b=h0.v0 c=r0.h0.v0 d=v0!down");
     let short = "0: c d | 1: b c | 2: a b d | 4: a c d | 7: a b d | 9: a c d | D: a c d";
     let before = filled(1, &["a", "b", "c", "d"], short);
     let rules = rules(4, 2).level(Level::Volume).degradation(1).unwrap().spread(true);
     let options = RebalanceOptions::new(rules).tolerance("20%".parse().unwrap()).hold(["d"]);
     let after = rebalanced(&before, &topology, &options);
-    assert_eq!(after.rebalance(&topology, &options).unwrap().moves(), 6);
+    assert!(after != before);
+    assert!(after.rebalance(&topology, &options).unwrap().is_empty());
 }

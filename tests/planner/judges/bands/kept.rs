@@ -40,7 +40,7 @@ impl Kept {
         Self::held(mapping, &remaining, (goal.rules(), goal.tolerance()), plan.held())
     }
 
-    /// For a rebalance that holds some services. They don't count if the loads are balanced already.
+    /// For a rebalance that holds some services. They don't count if nothing has to move.
     pub(crate) fn held(
         mapping: &PrefixMapping,
         topology: &Topology,
@@ -58,7 +58,8 @@ impl Kept {
         let mapping = mapping.resolve(topology);
         let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, &kept);
         let loads = judge::loads(&mapping, topology);
-        if bands.is_some_and(|bands| bands.distance(&loads) != Distance::ZERO) {
+        let is_valid = || judge::count_invalid(&mapping, topology, rules) == 0;
+        if bands.is_some_and(|bands| bands.distance(&loads) != Distance::ZERO || !is_valid()) {
             for name in held {
                 let bases: BTreeSet<_> = mapping.managed_bases(&name).collect();
                 kept.held.insert(name, bases.len());
