@@ -16,6 +16,7 @@ use proptest::prelude::*;
 
 use self::cluster::{Cluster, Incident, clusters, incidents};
 use crate::notation::digits;
+use crate::plan::is_up;
 use crate::{depth, figures};
 
 #[derive(Debug, Clone)]
@@ -121,8 +122,8 @@ impl Life<'_> {
         self.count("lost replicas that a limit could replace", down_before.min(limit));
 
         let waiting = down - down_before.saturating_sub(limit);
-        if waiting > 0 {
-            assert!(!budget.is_best());
+        assert!(waiting == 0 || !budget.is_best());
+        if waiting > recount::room_for_greater_danger(&self.mapping, review) {
             assert_eq!(recount::harmless_replacement(&self.mapping, review), None);
             self.count("of these, held back by the loads", waiting);
         }
@@ -187,6 +188,26 @@ fn one_night_replaces_a_host_that_dies_during_any_change() {
         let divided = whole.max_per_wave_on(limit, &before, &topology);
         assert_eq!(lost(&before.apply_waves(&divided, 1).unwrap()), 0, "{change:?}");
     }
+}
+
+/// Only the new hosts have room. They are in one rack, which can't get both copies of every base.
+#[test]
+fn a_move_makes_room_for_a_base_that_has_lost_two_replicas_while_those_with_one_wait() {
+    use Incident::{Death, Join};
+    let mut cluster = Cluster::new(1, &[2, 2, 2, 4, 3, 3, 4], 5, true);
+    let options = BootstrapOptions::new(cluster.options().get_rules());
+    let before = PrefixMapping::bootstrap(&cluster.topology(), digits(2), &options).unwrap();
+    for incident in [Join(0), Join(0), Death(6), Death(10)] {
+        cluster.suffer(&incident);
+    }
+    let topology = cluster.topology();
+    let lost_two = |mapping: &PrefixMapping| {
+        let down = mapping.iter().map(|(_, row)| row.filter(|name| !is_up(&topology, name)));
+        down.map(Iterator::count).filter(|&lost| lost == 2).count()
+    };
+    // 17 bases need two moves, and the next one needs three.
+    let night = before.rebalance(&topology, &cluster.options().max_moves(37)).unwrap();
+    assert_eq!(lost_two(&before) - lost_two(&before.apply(&night).unwrap()), 18);
 }
 
 #[test]

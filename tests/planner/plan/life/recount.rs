@@ -96,6 +96,28 @@ pub(super) fn lost_replicas(
     mapping.digits().bases().map(|base| lost(mapping, base, topology, options)).sum()
 }
 
+/// The number of healthy moves that make room for bases with several lost replicas. These bases
+/// come before those that have lost one.
+pub(super) fn room_for_greater_danger(before: &PrefixMapping, review: &Review) -> usize {
+    let Review { plan, options, .. } = review;
+    let target = plan.target(&review.topology);
+    let (mut healthy, copies): (Vec<_>, Vec<_>) =
+        plan.changes().partition(|change| change.from.is_some_and(|from| is_up(&target, from)));
+    let urgent = copies.iter().filter(|copy| lost(before, copy.base, &target, options) > 1);
+    let mut receivers = urgent.filter_map(|copy| copy.to).collect_vec();
+
+    // Each replica that a service receives explains one that it passes on.
+    let mut moves = 0;
+    while let Some(receiver) = receivers.pop() {
+        let passes_on = |change: &Change<'_>| change.from == Some(receiver) && change.to.is_some();
+        if let Some(index) = healthy.iter().position(passes_on) {
+            receivers.extend(healthy.swap_remove(index).to);
+            moves += 1;
+        }
+    }
+    moves
+}
+
 /// Finds a base that a plan leaves alone, and a service that could replace its lost replica. The
 /// service has room even if none of the plan's moves has made any.
 pub(super) fn harmless_replacement(before: &PrefixMapping, review: &Review) -> Option<String> {
