@@ -196,9 +196,25 @@ fn one_replica_more_may_save_half_the_moves() {
     assert_eq!(ways.iter().map(moves).collect_vec(), [16, 32]);
 }
 
+/// A fourth replica allows no higher cap, so it is not tried. But it changes the shares, and here the
+/// loads then need fewer moves.
 #[test]
-fn no_number_of_replicas_is_cheaper_than_the_first_way() {
+fn a_number_of_replicas_that_only_suits_the_loads_is_no_way() {
+    let cluster = topology("a=r2.h1.v*500 b=r1.h0.v*7 c=r2.h0.v d=r0.h0.v*2 e=r0.h1.v");
+    let mapping = filled(1, &["c", "e"], "0: c | 8: e | A: e");
+    let with = |replicas| {
+        let rules = Rules::new(replicas).unwrap().level(Level::Rack);
+        RebalanceOptions::new(rules).tolerance("100%".parse().unwrap())
+    };
+    let ways = mapping.ways_to_outlive(&cluster, Level::Host, 1, &with(1)).unwrap();
+    assert_eq!((replicas(&ways[0]), moves(&ways[0])), (3, 36));
+    assert_eq!(mapping.rebalance(&cluster, &with(4)).unwrap().moves(), 35);
+}
+
+#[test]
+fn the_first_way_is_compared_with_other_numbers_of_replicas() {
     let mut tried = 0;
+    let mut cheaper = 0;
     let mut with_odd_replicas = 0;
     for_all(600, satisfiable(Size::SMALL), |instance, seed| {
         let losses = if seed % 3 == 2 { 2 } else { 1 };
@@ -215,12 +231,15 @@ fn no_number_of_replicas_is_cheaper_than_the_first_way() {
                 continue;
             };
             let fewest = moves(first_way.expect("a way without new services"));
-            assert!(fewest <= plan.moves(), "{fewest}, and {} by {rules}", plan.moves());
+            // The requested number is always a candidate.
+            assert!(extra_replicas > 0 || fewest <= plan.moves(), "{fewest}, and {}", plan.moves());
+            cheaper += u32::from(plan.moves() < fewest);
             tried += 1;
         }
     });
     figures::coverage("tried", tried);
     figures::coverage("with odd replicas", with_odd_replicas);
+    figures::quality("other numbers with fewer moves", cheaper);
 }
 
 #[test]
