@@ -240,9 +240,9 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
     require(limited or not (hard and costs), line)
     if "strategy" in plan and plan["certificate"] is lower is None: return line, "bound: none"
     require("strategy" not in plan and (rest == lower == moves or limited and
-            lower <= size * replicas and (lower == max(bound, 0) or bound >= lower and (lower > moves
-            if hard else not (more := (bound - lower) % 2**20) or moves < lower <= size * replicas -
-            more))), f"the bound is {rest} of {moves} moves, not {lower}")
+            lower <= size * replicas and (hard and lower == max(bound, 0) or bound >= lower and (
+            lower > moves if hard else not (more := (bound - lower) % 2**20) or moves < lower <=
+            size * replicas - more))), f"the bound is {rest} of {moves} moves, not {lower}")
     return line, f"bound: every such plan has {lower} moves or more, this one {moves - lower} more"
 def verify(services, mapping, plan):  # The three lines on a plan that is what it says.
     (*known, ids), plan = read_services(read(services)), read(plan)

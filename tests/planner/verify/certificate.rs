@@ -108,6 +108,23 @@ fn both_verifiers_count_no_more_replicas_than_there_are() {
     assert_eq!(cases.assert_verifiers_agree(), 1);
 }
 
+/// A bound of 0 is always true, but beside a hold the certificate also has to bound the penalty.
+#[test]
+#[ignore = "needs python3"]
+fn both_verifiers_refuse_a_negative_bound_of_a_limited_plan_beside_a_hold() {
+    let topology = topology("a=h1 b=h2 c=h3");
+    let mapping = filled(1, &["a", "b", "c"], "");
+    let options = RebalanceOptions::new(Rules::new(2).unwrap()).hold(["a"]).max_moves(3);
+    let plan = mapping.rebalance(&topology, &options).unwrap();
+    assert_eq!(plan.lower_bound(), Some(0));
+
+    let mut forged: Value = serde_json::from_str(&plan.to_json()).unwrap();
+    forged["certificate"]["service"]["b"] = json!(1_i64 << 60);
+    let mut cases = Cases::new("negative");
+    cases.add("service".to_owned(), &topology, &mapping, &forged.to_string());
+    assert_eq!(cases.assert_verifiers_agree(), 0);
+}
+
 /// So many services are down that the others can't satisfy the rules.
 #[test]
 #[ignore = "needs python3"]
@@ -180,7 +197,8 @@ fn both_verifiers_refuse_the_same_forged_plans() {
     let mut cases = Cases::new("forged");
     for (index, forgery) in all_forgeries().into_iter().enumerate() {
         for_all(120, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
-            let Some(mut forger) = Forger::new(instance, seed * 7 + index as u64) else { return };
+            let own_seed = seed.wrapping_mul(7).wrapping_add(index as u64);
+            let Some(mut forger) = Forger::new(instance, own_seed) else { return };
             forgery(&mut forger);
             let Instance { topology, mapping, .. } = &forger.instance;
             cases.add(format!("{index}-{seed}"), topology, mapping, &forger.plan.to_string());
