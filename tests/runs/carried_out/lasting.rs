@@ -323,3 +323,17 @@ fn a_peer_that_returns_to_a_restored_base_gets_its_peers_by_a_repeat() {
             "replicas": 3, "seed": 268680, "state": "Healthy", "writes": 100}"#,
     ]);
 }
+
+/// The volume of `b` is full, so it can't catch up, and the writes of a half-changed base fail. With
+/// little patience, the report asks for a restart of `a`. It should name `b`.
+#[test]
+fn known_gap_a_full_volume_can_be_reported_as_a_base_without_a_master() {
+    let json = r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+        "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs": [{"incidents": [[62,
+        {"Defect": {"FullVolume": 1}}], [78, {"Defect": {"ReadOnlyVolume": 1}}]], "scope":
+        "Whole"}], "patience": 1, "release": "V4_8", "replicas": 3, "seed": 676341, "state":
+        "Healthy", "writes": 20}"#;
+    let verdict = tally::play(&serde_json::from_str(json).unwrap()).verdict;
+    let rule = verdict.err().map(|breach| breach.rule);
+    assert_eq!(rule, Some("a report names no fault that was injected"));
+}
