@@ -5,7 +5,7 @@ use super::memory::Raise;
 use super::permit::{self, Check, Link, StorePeers};
 use super::step::{Action, Decision, Step, Then};
 use super::view::View;
-use crate::plan::Peers;
+use crate::plan::{Peers, has_quorum};
 use crate::run::report::Hindrance;
 
 /// Changes the peers to `next`, which is adjacent to the row and to the lists of the master.
@@ -59,6 +59,11 @@ fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>
         && let Some(step) = view.load(next)
     {
         return Ok(Some(step));
+    }
+    // If only the election is left, it doesn't wait for a minority. The dropped service refuses
+    // writes, so the present master may have no majority without the peer that is behind.
+    if next == row && lead.stored == *next && has_quorum(next, |peer| facts.is_current(peer)) {
+        return Ok(None);
     }
     let drops = [row, &lead.stored, &lead.cached].iter().any(|peers| !peers.is_subset(next));
     let needed = if drops {

@@ -1,16 +1,18 @@
 //! Schedules with faults that last, for the judge of progress in `progress.rs`.
 
 use itertools::Itertools;
+use meta0::run::Hindrance;
 use proptest::prelude::*;
 use proptest::sample::select;
 
 use super::defect::Defect;
+use super::examples::{self, complete, options, run};
 use super::moment::Moment;
 use super::rare::assert_all_hold;
 use super::schedule::{Drain, Incident, Leg, Schedule, Scope, Shape};
 use super::{assert_holds, holds, tally};
 use crate::depth;
-use crate::namespace::{Faults, Release};
+use crate::namespace::{Faults, Release, Settings};
 
 /// The first service of two bases leaves, and the next free one joins. Each defect begins after its
 /// number of requests.
@@ -324,16 +326,41 @@ fn a_peer_that_returns_to_a_restored_base_gets_its_peers_by_a_repeat() {
     ]);
 }
 
-/// The volume of `b` is full, so it can't catch up, and the writes of a half-changed base fail. With
-/// little patience, the report asks for a restart of `a`. It should name `b`.
+/// The first run ends when the full volume becomes read-only. That can leave the election of a move
+/// undone.
 #[test]
-fn known_gap_a_full_volume_can_be_reported_as_a_base_without_a_master() {
-    let json = r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
-        "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs": [{"incidents": [[62,
-        {"Defect": {"FullVolume": 1}}], [78, {"Defect": {"ReadOnlyVolume": 1}}]], "scope":
-        "Whole"}], "patience": 1, "release": "V4_8", "replicas": 3, "seed": 676341, "state":
-        "Healthy", "writes": 20}"#;
-    let verdict = tally::play(&serde_json::from_str(json).unwrap()).verdict;
-    let rule = verdict.err().map(|breach| breach.rule);
-    assert_eq!(rule, Some("a report names no fault that was injected"));
+fn a_full_volume_is_named_by_the_repeat_of_an_unfinished_move() {
+    let moments = (52..72).cartesian_product(66..90).step_by(depth::pick(60, 1));
+    for (seed, (start, gap)) in (0..).zip(moments) {
+        let defects = [(start, Defect::FullVolume(1)), (gap, Defect::ReadOnlyVolume(1))];
+        let faults = Faults { races: 20, ..Faults::default() };
+        let (patience, writes) = (Some(1), 100);
+        assert_variants_hold(&Schedule { seed, patience, faults, writes, ..moving(3, &defects) });
+    }
+}
+
+/// A master whose election still names the dropped service has no majority without the full peer.
+#[test]
+fn a_base_takes_writes_after_a_repeat_although_one_peer_cannot_catch_up() {
+    let new_player = || examples::moving("A0: b c d", Settings::default());
+    let mut calm = new_player();
+    complete(&mut calm, options(), false);
+    let last_link = calm.routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
+    let removal = calm.routes.iter().position(|route| route == "admin/remove").unwrap();
+
+    for request in last_link + 1..removal {
+        let mut player = new_player();
+        let base = player.stage.subjects[0].base;
+        player.play(&options(), &[(request, Incident::Kill)]).unwrap();
+        player.stage.namespace.defects.full.insert(1);
+        player.stage.namespace.stop("b:1");
+        player.stage.namespace.write(0, base).ok();
+        player.stage.namespace.start("b:1");
+
+        let report = run(&mut player, &options()).unwrap();
+        let reasons = report.stuck.iter().map(|stuck| &stuck.reason).collect_vec();
+        assert_eq!(reasons, [&Hindrance::Behind { service: "b:1".to_owned() }], "{request}");
+        assert_eq!(player.stage.namespace.write(0, base), Ok(()), "{request}");
+        assert!(player.stage.namespace.file(base, 0).is_some(), "{request}");
+    }
 }
