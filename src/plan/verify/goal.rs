@@ -125,10 +125,12 @@ impl GoalCheck<'_> {
         topology: &Topology,
     ) -> Result<usize, VerifyError> {
         let numbers = proof.certificate.numbers(topology)?;
+        let unproven = VerifyError::LowerBound { claimed: proof.lower_bound, found: 0 };
         if self.goal.limits_moves() {
             terms.refuse_other_changes(self.after)?;
             let cost_bound = terms.bound(&numbers, None);
-            return Ok(self.bound_of_complete_plan(cost_bound, proof.lower_bound));
+            let found = self.bound_of_complete_plan(cost_bound, proof.lower_bound);
+            return found.ok_or(unproven);
         }
 
         // The cost of a plan is its moves, and a penalty for loads outside their bands.
@@ -141,7 +143,7 @@ impl GoalCheck<'_> {
             // The penalty alone exceeds the bound. So another plan may have loads closer to their
             // bands.
             Err(_) if self.goal.may_miss_bands() => Err(VerifyError::NotClosest),
-            Err(_) => Err(VerifyError::LowerBound { claimed: proof.lower_bound, found: 0 }),
+            Err(_) => Err(unproven),
         }
     }
 
@@ -149,33 +151,24 @@ impl GoalCheck<'_> {
     ///
     /// `cost_bound` is the lower bound on the cost of the complete plan: its moves, and the penalty
     /// for loads outside their bands, which is a multiple of [`DOMAIN_WEIGHT`]. So the claim is
-    /// right if `cost_bound` exceeds it by such a multiple. Otherwise the result is a number other
-    /// than the claim.
-    fn bound_of_complete_plan(&self, cost_bound: i128, claimed: usize) -> usize {
+    /// right if `cost_bound` exceeds it by such a multiple. Returns `None` if no possible number of
+    /// moves fits both.
+    fn bound_of_complete_plan(&self, cost_bound: i128, claimed: usize) -> Option<usize> {
         // Even a plan that places every replica has no more moves than this.
         let max_moves = self.before.num_bases() * usize::from(self.goal.rules().replicas());
 
         if self.goal.may_miss_bands() {
             let above_claim = cost_bound - claimed as i128;
             let without_penalty = above_claim.rem_euclid(DOMAIN_WEIGHT.into());
-            let unclaimed_moves = usize::try_from(without_penalty).unwrap_or(usize::MAX);
-            let found = claimed.saturating_add(unclaimed_moves);
-            if above_claim >= 0 && found <= max_moves {
-                return found;
-            }
-            // The certificate doesn't prove the claim: return any other number.
-            return match claimed {
-                0 => 1,
-                _ => 0,
-            };
+            let found = claimed.checked_add(usize::try_from(without_penalty).ok()?)?;
+            return (above_claim >= 0 && found <= max_moves).then_some(found);
         }
 
         match usize::try_from(cost_bound.max(0)) {
-            Ok(found) if found <= max_moves => found,
-            // A higher bound includes a penalty, and doesn't prove the claim: return any other
-            // number.
-            _ if claimed > max_moves => max_moves,
-            _ => max_moves + 1,
+            Ok(found) if found <= max_moves => Some(found),
+            _ if claimed > max_moves => None,
+            // A higher bound includes a penalty. It is above each possible claim.
+            _ => Some(max_moves + 1),
         }
     }
 

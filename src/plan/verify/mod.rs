@@ -321,11 +321,14 @@ pub enum VerifyError {
     #[error("loads are further outside their bands than necessary")]
     NotClosest,
     /// The certificate proves another lower bound than the plan claims.
-    #[error("the plan claims a minimum of {claimed} moves, but its certificate proves {found}")]
+    #[error(
+        "the plan claims a minimum of {claimed} moves, but its certificate {}",
+        if *found == 0 { "doesn't prove this".to_owned() } else { format!("proves {found}") }
+    )]
     LowerBound {
         /// The lower bound that the plan claims.
         claimed: usize,
-        /// The recomputed lower bound.
+        /// The recomputed lower bound, or 0 if the certificate gives none.
         found: usize,
     },
     /// The certificate doesn't prove that the plan has the fewest moves.

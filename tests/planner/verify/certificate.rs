@@ -120,6 +120,9 @@ fn both_verifiers_refuse_a_negative_bound_of_a_limited_plan_beside_a_hold() {
 
     let mut forged: Value = serde_json::from_str(&plan.to_json()).unwrap();
     forged["certificate"]["service"]["b"] = json!(1_i64 << 60);
+    let error = Plan::from_json(forged.to_string()).unwrap().verify(&mapping, &topology);
+    let message = "the plan claims a minimum of 0 moves, but its certificate doesn't prove this";
+    assert_eq!(error.unwrap_err().to_string(), message);
     let mut cases = Cases::new("negative");
     cases.add("service".to_owned(), &topology, &mapping, &forged.to_string());
     assert_eq!(cases.assert_verifiers_agree(), 0);
