@@ -105,12 +105,25 @@ impl Shares {
         names: &[String],
     ) -> Result<Self, Unsatisfiable> {
         let shares = Self::new(topology, mapping.digits(), rules)?.tolerance(tolerance);
-        Ok(match Held::new(mapping, topology, names, &[]) {
-            Some(held) if !shares.are_met(mapping, topology, rules, &held) => {
-                shares.with_held(topology, mapping.digits(), rules, &held)
-            }
-            _ => shares,
-        })
+        let Some(held) = Held::new(mapping, topology, names, &[]) else { return Ok(shares) };
+        Ok(shares.for_holds(mapping, topology, rules, &held, None))
+    }
+
+    /// The shares that apply beside held services. `counts_held` is the choice that a plan has made.
+    /// Without one, held loads count unless the mapping meets these shares.
+    pub(crate) fn for_holds(
+        self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        rules: Rules,
+        held: &Held,
+        counts_held: Option<bool>,
+    ) -> Self {
+        if counts_held.unwrap_or_else(|| !self.are_met(mapping, topology, rules, held)) {
+            self.with_held(topology, mapping.digits(), rules, held)
+        } else {
+            self
+        }
     }
 
     /// Whether a mapping is valid and balanced by these shares.
@@ -118,7 +131,7 @@ impl Shares {
     /// Held loads then must not count: they would shift the other bands by their rounding, and so a
     /// put lock alone could unbalance a mapping. Balance is not enough for this. A repair could
     /// leave the bands, and the next plan would then have other shares, and further moves.
-    pub(crate) fn are_met(
+    fn are_met(
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,

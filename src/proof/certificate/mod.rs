@@ -321,9 +321,7 @@ impl Goal {
             }
         };
         let Some(held) = held else { return Ok(shares) };
-        let counts_held =
-            counts_held.unwrap_or_else(|| !shares.are_met(mapping, topology, rules, &held));
-        Ok(if counts_held { shares.with_held(topology, digits, rules, &held) } else { shares })
+        Ok(shares.for_holds(mapping, topology, rules, &held, counts_held))
     }
 
     /// The topology after the services of the goal are drained.
