@@ -239,11 +239,14 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
     line = f"outcome: {wrong} of {size} bases break rules, {len(costs)} of {len(bands)} loads bands"
     require(limited or not (hard and costs), line)
     if "strategy" in plan and plan["certificate"] is lower is None: return line, "bound: none"
-    require("strategy" not in plan and (rest == lower == moves or limited and
-            lower <= size * replicas and (hard and lower == max(bound, 0) or bound >= lower and (
-            lower > moves if hard else not (more := (bound - lower) % 2**20) or moves < lower <=
-            size * replicas - more))), f"the bound is {rest} of {moves} moves, not {lower}")
+    proven = rest == lower == moves or limited and bounds(lower, moves, bound, size * replicas, hard)
+    require(proven and "strategy" not in plan, f"the bound is {rest} of {moves} moves, not {lower}")
     return line, f"bound: every such plan has {lower} moves or more, this one {moves - lower} more"
+def bounds(lower, moves, bound, most, hard):  # Whether a limited plan may claim `lower` moves.
+    if lower is None or lower > most: return False
+    if hard: return lower == max(bound, 0) or moves < lower <= bound
+    unclaimed = (bound - lower) % 2**20  # The rest of the bound is a penalty.
+    return bound >= lower and (unclaimed == 0 or moves < lower <= most - unclaimed)
 def verify(services, mapping, plan):  # The three lines on a plan that is what it says.
     (*known, ids), plan = read_services(read(services)), read(plan)
     needed = ALWAYS | GOAL if plan["command"] in ("rebalance", "decommission") else ALWAYS
