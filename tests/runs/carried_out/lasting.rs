@@ -337,6 +337,12 @@ fn a_full_volume_is_named_by_the_repeat_of_an_unfinished_move() {
         let (patience, writes) = (Some(1), 100);
         assert_variants_hold(&Schedule { seed, patience, faults, writes, ..moving(3, &defects) });
     }
+    let json = r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+        "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs": [{"incidents": [[62,
+        {"Defect": {"FullVolume": 1}}], [78, {"Defect": {"ReadOnlyVolume": 1}}]], "scope":
+        "Whole"}], "patience": 1, "release": "V4_8", "replicas": 3, "seed": 676341, "state":
+        "Healthy", "writes": 20}"#;
+    assert_holds(&serde_json::from_str(json).unwrap());
 }
 
 /// A master whose election still names the dropped service has no majority without the full peer.
