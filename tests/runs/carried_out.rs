@@ -72,10 +72,11 @@ fn number_in(variable: &str) -> Option<u32> {
 /// How many of a million schedules need each excuse, as `a_million_schedules_lose_nothing` measures it.
 fn measured(excuse: Excuse) -> u32 {
     match excuse {
-        Excuse::Fork(ForkKind::Restored) => 2_850,
-        Excuse::Fork(ForkKind::StartedEmpty) => 28_005,
-        Excuse::Fork(ForkKind::WayBack) => 6_990,
-        Excuse::Flaw(Flaw::RolledBack) => 671,
+        Excuse::Fork(ForkKind::Restored) => 2_815,
+        Excuse::Fork(ForkKind::StartedEmpty) => 27_722,
+        Excuse::Fork(ForkKind::WayBack) => 6_916,
+        // The mean of four measurements: a change of the requests draws this count anew.
+        Excuse::Flaw(Flaw::RolledBack) => 703,
         Excuse::Flaw(Flaw::ReturnedPeer) => 35,
         // The million has none, but `rare.rs` has such a schedule.
         Excuse::Flaw(Flaw::StaleRow) => 1,
