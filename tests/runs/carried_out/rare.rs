@@ -3,6 +3,7 @@
 //! Each fault is placed at a [named request](Moment::At), so it stays there if other requests change.
 
 mod containers;
+mod kept_writes;
 mod removals;
 
 use super::assert_holds;

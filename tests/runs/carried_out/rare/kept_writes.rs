@@ -1,0 +1,27 @@
+//! A rare schedule in which a slave keeps a write that its master has rolled back.
+
+use super::assert_all_need;
+use crate::carried_out::watch::Excuse;
+use crate::namespace::Flaw;
+
+/// Services restart in quick succession while the second run makes its first checks.
+#[test]
+fn a_slave_that_keeps_a_rolled_back_write_loses_only_what_the_manual_says() {
+    assert_all_need(
+        Excuse::Flaw(Flaw::RolledBack),
+        &[r#"{"bases": [{"past": "Written", "surplus": -1}, {"first": 3, "is_only_resized": true,
+            "past": "Written"}, {"first": 3, "past": "Written"}], "batch": 1, "digits": 1,
+            "ends_back": true, "faults": {"failed_fetches": 40, "lag": 5, "late_links": 25,
+            "races": 40}, "jobs": 8, "legs": [{"incidents": [["info", {"FreezeProxy": 26}],
+            ["compare meta0, compare meta0, compare meta0", "LateLink"],
+            ["show, show, show, show, show, show, show", {"Down": 7}],
+            ["show, show, show, show, show", "Up"], ["show, show, show, show", "Kill"]],
+            "scope": "Whole"}, {"incidents": [["info, info", {"Down": 7}],
+            ["compare meta0, compare meta0, compare meta0", {"FreezeMeta0": 0}],
+            ["info, info, info, info, info", {"Down": 5}],
+            ["info, info, info, info, info, info, info, info, info", {"Down": 4}],
+            ["same", {"Down": 0}], ["compare meta0", "Up"]], "scope": {"Wave": 2}}],
+            "patience": 0, "release": "V5_2_3", "removes_kept": true, "replicas": 5,
+            "seed": 264631, "state": {"Renumbered": [4, 1, 0, 5]}, "writes": 60}"#],
+    );
+}
