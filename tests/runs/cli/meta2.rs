@@ -15,6 +15,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::cli::together::together;
 use crate::namespace::{
     Deletion, Fate, Namespace, RDIRS, Request, Sequel, Server, Settings, container_name,
 };
@@ -365,8 +366,10 @@ fn a_move_from_an_unknown_address_names_the_unlisted_services_of_the_containers(
     let lab = Lab::new();
     lab.server.namespace().renumber("a:1", "f:1");
     let command = format!("move --from gone:1 {}", base(1).cid());
-    assert_eq!(lab.json(&command, 1)["unlisted"], json!({"a:1": 1}));
-    let text = lab.stdout(&command, 1);
+    let [json, text] = together(
+        ["--format json", ""].map(|format| (lab.meta2(&format!("{command} {format}")), 1)),
+    );
+    assert_eq!(json.parse::<Value>().unwrap()["unlisted"], json!({"a:1": 1}));
     assert!(text.contains("--from a:1") && !text.contains("no container"), "{text}");
 }
 

@@ -7,3 +7,5 @@ mod https;
 mod meta2;
 #[cfg(unix)]
 mod run;
+#[cfg(unix)]
+mod together;

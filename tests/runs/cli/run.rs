@@ -34,6 +34,10 @@ const LINK_TIME: Duration = Duration::from_millis(20);
 const GROWTH: &str = "rebalance --digits 1 --replicas 3 --min-dist 2 --max-per-service 3 \
                       --services services.json --mapping mapping.json --plan plan.json";
 
+/// Plans the moves of two bases off `a:1`, in one wave.
+const TWO_MOVES: &str = "decommission a:1 --base 0,1 --digits 1 --replicas 3 --min-dist 2 \
+                         --services services.json --mapping mapping.json --plan plan.json";
+
 /// The routes that change a namespace.
 const CHANGING: [&str; 5] =
     ["admin/set_properties", "admin/copy", "admin/meta0_force", "admin/leave", "admin/remove"];
@@ -66,6 +70,14 @@ impl Lab {
     fn growing() -> Self {
         let lab = Self::new();
         answer(&mut lab.meta0(&format!("{GROWTH} --namespace NS")), 0);
+        lab
+    }
+
+    /// With a plan of two moves in `plan.json`. Each further wave makes a run wait for seconds, so a
+    /// test that runs a whole plan takes this one, unless it needs more moves.
+    fn with_two_moves() -> Self {
+        let lab = Self::new();
+        answer(&mut lab.meta0(&format!("{TWO_MOVES} --namespace NS")), 0);
         lab
     }
 
@@ -205,14 +217,14 @@ fn a_namespace_grows_by_a_plan_without_steps() {
 fn the_namespace_comes_from_the_plan_its_steps_or_the_option() {
     let lab = Lab::new();
     for in_file in ["--namespace NS", "--namespace NS --steps"] {
-        answer(&mut lab.meta0(&format!("{GROWTH} {in_file}")), 0);
+        answer(&mut lab.meta0(&format!("{TWO_MOVES} {in_file}")), 0);
         assert_eq!(lab.report("--dry-run", 0)["namespace"], "NS");
         let text = complaint(&mut lab.run("--namespace OTHER"), 2);
         assert!(text.contains("NS") && text.contains("OTHER"), "{text}");
     }
     // The default namespace of steps gives way to the option.
     for in_file in ["--steps", ""] {
-        answer(&mut lab.meta0(&format!("{GROWTH} {in_file}")), 0);
+        answer(&mut lab.meta0(&format!("{TWO_MOVES} {in_file}")), 0);
         assert_eq!(lab.report("--dry-run --namespace NS", 0)["namespace"], "NS");
     }
     let text = complaint(&mut lab.run(""), 2);
@@ -277,25 +289,25 @@ fn waves_go_in_their_order() {
 
 #[test]
 fn a_finished_plan_is_taken_back() {
-    let lab = Lab::growing();
+    let lab = Lab::with_two_moves();
     lab.report("", 0);
     lab.write_to_all_bases();
     let report = lab.report("--back", 0);
-    assert_eq!((&report["back"], &report["done"]), (&json!(true), &json!(18)));
+    assert_eq!((&report["back"], &report["done"]), (&json!(true), &json!(2)));
     lab.assert_at(&before());
 }
 
 #[test]
 fn a_run_stops_at_a_clean_point_when_its_time_is_up() {
-    let lab = Lab::growing();
+    let lab = Lab::with_two_moves();
     let report = lab.report("--for 1ms --batch 1", 1);
     assert_eq!((&report["verdict"], &report["stopped"]), (&json!("open"), &json!(true)));
-    assert!((1..18).contains(&report["done"].as_u64().unwrap()), "{report}");
+    assert_eq!((&report["done"], &report["left"]), (&json!(1), &json!(1)));
     let now = lab.server.namespace().mapping();
     assert!(now.iter().all(|(_, row)| row.len() == 3));
     lab.assert_at(&now);
 
-    assert_eq!(lab.report("--for 1h", 0)["done"], report["left"]);
+    assert_eq!(lab.report("--for 1h", 0)["done"], 1);
     lab.assert_at(&lab.planned());
 }
 
@@ -340,13 +352,13 @@ fn a_stuck_base_is_status_1_and_does_not_stop_the_others() {
 
 #[test]
 fn on_a_terminal_a_run_asks_first() {
-    let lab = Lab::growing();
+    let lab = Lab::with_two_moves();
     let status_after = |reply: &str| {
         let (mut person, screen) = terminal();
         let mut run =
             lab.process().stdin(screen.try_clone().unwrap()).stderr(screen).spawn().unwrap();
         let seen = read_until(&mut person, "[y/N] ");
-        assert!(seen.contains("18 changes") && seen.ends_with("[y/N] "), "{seen}");
+        assert!(seen.contains("2 changes") && seen.ends_with("[y/N] "), "{seen}");
         assert!(seen.contains("will delete"), "{seen}");
         lab.assert_no_changing_request();
         writeln!(person, "{reply}").unwrap();

@@ -4,7 +4,8 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::{GROWTH, LINK_TIME, Lab, before};
+use super::{GROWTH, LINK_TIME, Lab, TWO_MOVES, before};
+use crate::cli::together::together;
 use crate::namespace::{Fate, Namespace, Release, Reply, Server, Settings};
 use crate::notation::{base, digits, filled};
 use crate::program::{answer, complaint, names_in};
@@ -249,10 +250,17 @@ fn with_stale_meta0() -> Lab {
 #[test]
 fn a_stale_meta0_is_reported_and_an_audit_updates_it() {
     let lab = with_stale_meta0();
-    assert_eq!(lab.json("check --fail-on rules", 0)["verdict"], "ok_but");
-    for command in ["check --fail-on stale_meta0", "audit"] {
-        assert_eq!(lab.json(command, 1)["stale_meta0"], json!(["m1:1"]));
-        assert!(lab.stdout(command, 1).contains("m1:1"));
+    let [tolerant, check_json, audit_json, check, audit] = together([
+        (lab.live("check --fail-on rules --format json"), 0),
+        (lab.live("check --fail-on stale_meta0 --format json"), 1),
+        (lab.live("audit --format json"), 1),
+        (lab.live("check --fail-on stale_meta0"), 1),
+        (lab.live("audit"), 1),
+    ]);
+    assert_eq!(tolerant.parse::<Value>().unwrap()["verdict"], "ok_but");
+    for (json, text) in [(check_json, check), (audit_json, audit)] {
+        assert_eq!(json.parse::<Value>().unwrap()["stale_meta0"], json!(["m1:1"]));
+        assert!(text.contains("m1:1"), "{text}");
     }
     lab.assert_no_changing_request();
     lab.live("audit --repair").assert().code(0);
@@ -262,7 +270,7 @@ fn a_stale_meta0_is_reported_and_an_audit_updates_it() {
 #[test]
 fn a_run_updates_a_stale_meta0_or_names_it() {
     let lab = with_stale_meta0();
-    answer(&mut lab.meta0(&format!("{GROWTH} --namespace NS")), 0);
+    answer(&mut lab.meta0(&format!("{TWO_MOVES} --namespace NS")), 0);
     lab.server.before_request(|_, request| match request.route() {
         "admin/leave" => Fate::RequestLost,
         _ => Fate::Served,
@@ -343,7 +351,7 @@ fn a_dead_meta0_neither_hides_a_dead_host_nor_gets_the_hints_of_a_meta1() {
 
 #[test]
 fn the_old_addresses_that_meta0_services_store_block_no_run() {
-    let lab = Lab::growing();
+    let lab = Lab::with_two_moves();
     lab.server.before_request(|namespace, request| {
         let is_about_meta0 = request.parameter("type").as_deref() == Some("meta0");
         if request.route() != "admin/get_properties" || !is_about_meta0 {
@@ -355,5 +363,5 @@ fn the_old_addresses_that_meta0_services_store_block_no_run() {
         Fate::Answered(reply)
     });
     assert_eq!(lab.json("check --fail-on stale_meta0", 0).get("down_meta0"), None);
-    assert_eq!(lab.report("", 0)["done"], 18);
+    assert_eq!(lab.report("", 0)["done"], 2);
 }

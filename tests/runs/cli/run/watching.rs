@@ -86,7 +86,7 @@ fn a_command_that_only_reads_has_a_time_limit() {
 #[test]
 fn a_run_goes_on_through_the_next_proxy_and_counts_no_page_as_a_flush() {
     for (reply, _) in [2, 5].map(|at| bad_answers()[at].clone()) {
-        let lab = Lab::growing();
+        let lab = Lab::with_two_moves();
         let mut has_begun = false;
         lab.server.before_request(move |_, request| {
             has_begun |= request.route() == "cache/flush/high";
@@ -97,7 +97,7 @@ fn a_run_goes_on_through_the_next_proxy_and_counts_no_page_as_a_flush() {
             }
         });
         let report = lab.report("", 1);
-        assert_eq!((&report["done"], &report["unflushed"]), (&18.into(), &[0].into()), "{report}");
+        assert_eq!((&report["done"], &report["unflushed"]), (&2.into(), &[0].into()), "{report}");
     }
 }
 
@@ -143,7 +143,7 @@ fn other_commands_know_of_a_run() {
 
 #[test]
 fn a_run_that_was_killed_on_this_machine_is_interrupted_at_once() {
-    let lab = Lab::growing();
+    let lab = Lab::with_two_moves();
     lab.write("other.json", &lab.read("plan.json"));
     drop(lab.hang_at("admin/has"));
     assert!(subjects(&lab.json("audit", 0)).contains(&"interrupted"));
@@ -161,11 +161,10 @@ fn an_audit_for_cron_is_silent_until_a_service_is_down() {
 
 #[test]
 fn a_finished_run_leaves_no_mark() {
-    let lab = Lab::growing();
+    let lab = Lab::with_two_moves();
     lab.report("", 0);
-    assert!(
-        !subjects(&lab.json("check", 0)).iter().any(|it| ["running", "interrupted"].contains(it))
-    );
+    let report = lab.json("check --fail-on rules", 0);
+    assert!(!subjects(&report).iter().any(|subject| ["running", "interrupted"].contains(subject)));
 }
 
 #[test]
