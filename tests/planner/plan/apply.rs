@@ -42,6 +42,16 @@ fn a_plan_for_another_mapping_is_refused() {
 }
 
 #[test]
+fn a_plan_fits_a_mapping_that_has_only_some_of_its_service_ids() {
+    let topology = topology("a#x=h1 b#y=h2 c=h3");
+    let options = RebalanceOptions::new(Rules::default());
+    let plan = mapping(0, ": x y dead").rebalance(&topology, &options).unwrap();
+    for row in [": x y dead", ": x b dead", ": a y dead", ": a b dead"] {
+        assert_eq!(mapping(0, row).apply(&plan), Ok(mapping(0, ": a b c")), "{row}");
+    }
+}
+
+#[test]
 fn the_counts_of_a_plan_match_its_changes() {
     for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
         for plan in plans(&instance, seed) {
