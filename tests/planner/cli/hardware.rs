@@ -218,6 +218,16 @@ fn a_successor_has_the_size_of_the_lost_site() {
     assert_eq!(["a", "b", "c"].map(size_without), [1, 3, 6]);
 }
 
+/// Each site needs its three hosts for the 256 bases, and one of its racks has two of them.
+#[test]
+fn a_successor_with_uneven_racks_has_no_spare_host() {
+    let hosts = iproduct!(["a", "b", "c"], ["r1.h1", "r1.h2", "r2.h3"]);
+    let hosts = hosts.map(|(site, host)| format!("{site}.{host}")).collect_vec();
+    let cluster = Cluster::new(&hosts, 1, "--at-most site=1 --max-load 86").unwrap();
+    let Followed { new, hint, .. } = cluster.follow("rebalance --down a").remove(0);
+    assert_eq!(new.len(), 3, "{hint}");
+}
+
 /// The lost site has three of the five racks, and the host that is alone in its rack has twice the usual load.
 #[test]
 fn the_successor_of_a_busy_site_is_as_busy() {
