@@ -38,6 +38,17 @@ const GROWTH: &str = "rebalance --digits 1 --replicas 3 --min-dist 2 --max-per-s
 const TWO_MOVES: &str = "decommission a:1 --base 0,1 --digits 1 --replicas 3 --min-dist 2 \
                          --services services.json --mapping mapping.json --plan plan.json";
 
+/// Plans for a test that runs all moves. Each further wave makes a run wait for seconds, so only a
+/// deep run takes the growth.
+fn plan_to_finish() -> &'static str {
+    depth::pick(TWO_MOVES, GROWTH)
+}
+
+/// The number of moves of [`plan_to_finish`].
+fn moves_to_finish() -> usize {
+    depth::pick(2, 18)
+}
+
 /// The routes that change a namespace.
 const CHANGING: [&str; 5] =
     ["admin/set_properties", "admin/copy", "admin/meta0_force", "admin/leave", "admin/remove"];
@@ -73,11 +84,10 @@ impl Lab {
         lab
     }
 
-    /// With a plan of two moves in `plan.json`. Each further wave makes a run wait for seconds, so a
-    /// test that runs a whole plan takes this one, unless it needs more moves.
-    fn with_two_moves() -> Self {
+    /// With the result of [`plan_to_finish`] in `plan.json`.
+    fn with_plan_to_finish() -> Self {
         let lab = Self::new();
-        answer(&mut lab.meta0(&format!("{TWO_MOVES} --namespace NS")), 0);
+        answer(&mut lab.meta0(&format!("{} --namespace NS", plan_to_finish())), 0);
         lab
     }
 
@@ -217,14 +227,14 @@ fn a_namespace_grows_by_a_plan_without_steps() {
 fn the_namespace_comes_from_the_plan_its_steps_or_the_option() {
     let lab = Lab::new();
     for in_file in ["--namespace NS", "--namespace NS --steps"] {
-        answer(&mut lab.meta0(&format!("{TWO_MOVES} {in_file}")), 0);
+        answer(&mut lab.meta0(&format!("{} {in_file}", plan_to_finish())), 0);
         assert_eq!(lab.report("--dry-run", 0)["namespace"], "NS");
         let text = complaint(&mut lab.run("--namespace OTHER"), 2);
         assert!(text.contains("NS") && text.contains("OTHER"), "{text}");
     }
     // The default namespace of steps gives way to the option.
     for in_file in ["--steps", ""] {
-        answer(&mut lab.meta0(&format!("{TWO_MOVES} {in_file}")), 0);
+        answer(&mut lab.meta0(&format!("{} {in_file}", plan_to_finish())), 0);
         assert_eq!(lab.report("--dry-run --namespace NS", 0)["namespace"], "NS");
     }
     let text = complaint(&mut lab.run(""), 2);
@@ -289,25 +299,25 @@ fn waves_go_in_their_order() {
 
 #[test]
 fn a_finished_plan_is_taken_back() {
-    let lab = Lab::with_two_moves();
+    let lab = Lab::with_plan_to_finish();
     lab.report("", 0);
     lab.write_to_all_bases();
     let report = lab.report("--back", 0);
-    assert_eq!((&report["back"], &report["done"]), (&json!(true), &json!(2)));
+    assert_eq!((&report["back"], &report["done"]), (&json!(true), &json!(moves_to_finish())));
     lab.assert_at(&before());
 }
 
 #[test]
 fn a_run_stops_at_a_clean_point_when_its_time_is_up() {
-    let lab = Lab::with_two_moves();
+    let lab = Lab::with_plan_to_finish();
     let report = lab.report("--for 1ms --batch 1", 1);
     assert_eq!((&report["verdict"], &report["stopped"]), (&json!("open"), &json!(true)));
-    assert_eq!((&report["done"], &report["left"]), (&json!(1), &json!(1)));
+    assert_eq!((&report["done"], &report["left"]), (&json!(1), &json!(moves_to_finish() - 1)));
     let now = lab.server.namespace().mapping();
     assert!(now.iter().all(|(_, row)| row.len() == 3));
     lab.assert_at(&now);
 
-    assert_eq!(lab.report("--for 1h", 0)["done"], 1);
+    assert_eq!(lab.report("--for 1h", 0)["done"], report["left"]);
     lab.assert_at(&lab.planned());
 }
 
@@ -352,13 +362,14 @@ fn a_stuck_base_is_status_1_and_does_not_stop_the_others() {
 
 #[test]
 fn on_a_terminal_a_run_asks_first() {
-    let lab = Lab::with_two_moves();
+    let lab = Lab::with_plan_to_finish();
     let status_after = |reply: &str| {
         let (mut person, screen) = terminal();
         let mut run =
             lab.process().stdin(screen.try_clone().unwrap()).stderr(screen).spawn().unwrap();
         let seen = read_until(&mut person, "[y/N] ");
-        assert!(seen.contains("2 changes") && seen.ends_with("[y/N] "), "{seen}");
+        let changes = format!("{} changes", moves_to_finish());
+        assert!(seen.contains(&changes) && seen.ends_with("[y/N] "), "{seen}");
         assert!(seen.contains("will delete"), "{seen}");
         lab.assert_no_changing_request();
         writeln!(person, "{reply}").unwrap();

@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::{GROWTH, LINK_TIME, Lab, TWO_MOVES, before};
+use super::{GROWTH, LINK_TIME, Lab, before, moves_to_finish, plan_to_finish};
 use crate::cli::together::together;
 use crate::namespace::{Fate, Namespace, Release, Reply, Server, Settings};
 use crate::notation::{base, digits, filled};
@@ -270,7 +270,7 @@ fn a_stale_meta0_is_reported_and_an_audit_updates_it() {
 #[test]
 fn a_run_updates_a_stale_meta0_or_names_it() {
     let lab = with_stale_meta0();
-    answer(&mut lab.meta0(&format!("{TWO_MOVES} --namespace NS")), 0);
+    answer(&mut lab.meta0(&format!("{} --namespace NS", plan_to_finish())), 0);
     lab.server.before_request(|_, request| match request.route() {
         "admin/leave" => Fate::RequestLost,
         _ => Fate::Served,
@@ -351,7 +351,7 @@ fn a_dead_meta0_neither_hides_a_dead_host_nor_gets_the_hints_of_a_meta1() {
 
 #[test]
 fn the_old_addresses_that_meta0_services_store_block_no_run() {
-    let lab = Lab::with_two_moves();
+    let lab = Lab::with_plan_to_finish();
     lab.server.before_request(|namespace, request| {
         let is_about_meta0 = request.parameter("type").as_deref() == Some("meta0");
         if request.route() != "admin/get_properties" || !is_about_meta0 {
@@ -363,5 +363,5 @@ fn the_old_addresses_that_meta0_services_store_block_no_run() {
         Fate::Answered(reply)
     });
     assert_eq!(lab.json("check --fail-on stale_meta0", 0).get("down_meta0"), None);
-    assert_eq!(lab.report("", 0)["done"], 2);
+    assert_eq!(lab.report("", 0)["done"], moves_to_finish());
 }

@@ -75,7 +75,7 @@ fn hangups_stop_a_run_at_a_clean_point_without_its_terminal() {
 
 #[test]
 fn a_run_under_nohup_ignores_a_hangup() {
-    let lab = Lab::with_two_moves();
+    let lab = Lab::with_plan_to_finish();
     let (mut nohup, run) = (isolated("nohup"), lab.process());
     nohup.arg(run.get_program()).args(run.get_args()).current_dir(lab.path());
     nohup.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::Lab;
+use super::{Lab, moves_to_finish};
 use crate::namespace::{Fate, Reply};
 use crate::notation::{base, digits, filled};
 use crate::program::{complaint, names_in, program};
@@ -86,7 +86,7 @@ fn a_command_that_only_reads_has_a_time_limit() {
 #[test]
 fn a_run_goes_on_through_the_next_proxy_and_counts_no_page_as_a_flush() {
     for (reply, _) in [2, 5].map(|at| bad_answers()[at].clone()) {
-        let lab = Lab::with_two_moves();
+        let lab = Lab::with_plan_to_finish();
         let mut has_begun = false;
         lab.server.before_request(move |_, request| {
             has_begun |= request.route() == "cache/flush/high";
@@ -97,7 +97,8 @@ fn a_run_goes_on_through_the_next_proxy_and_counts_no_page_as_a_flush() {
             }
         });
         let report = lab.report("", 1);
-        assert_eq!((&report["done"], &report["unflushed"]), (&2.into(), &[0].into()), "{report}");
+        assert_eq!(report["done"], moves_to_finish(), "{report}");
+        assert_eq!(report["unflushed"], Value::from([0]), "{report}");
     }
 }
 
@@ -143,7 +144,7 @@ fn other_commands_know_of_a_run() {
 
 #[test]
 fn a_run_that_was_killed_on_this_machine_is_interrupted_at_once() {
-    let lab = Lab::with_two_moves();
+    let lab = Lab::with_plan_to_finish();
     lab.write("other.json", &lab.read("plan.json"));
     drop(lab.hang_at("admin/has"));
     assert!(subjects(&lab.json("audit", 0)).contains(&"interrupted"));
@@ -161,9 +162,9 @@ fn an_audit_for_cron_is_silent_until_a_service_is_down() {
 
 #[test]
 fn a_finished_run_leaves_no_mark() {
-    let lab = Lab::with_two_moves();
+    let lab = Lab::growing();
     lab.report("", 0);
-    let report = lab.json("check --fail-on rules", 0);
+    let report = lab.json("check", 0);
     assert!(!subjects(&report).iter().any(|subject| ["running", "interrupted"].contains(subject)));
 }
 
