@@ -9,8 +9,8 @@ use std::ops::RangeInclusive;
 use itertools::Itertools;
 use meta0::reports::Shares;
 use meta0::{
-    BootstrapError, BootstrapOptions, Digits, Level, PrefixMapping, Rules, Service, Tolerance,
-    Topology,
+    BootstrapError, BootstrapOptions, CheckOptions, Digits, Level, PrefixMapping, Rules, Service,
+    Tolerance, Topology,
 };
 use proptest::prelude::*;
 use rand::SeedableRng;
@@ -19,8 +19,9 @@ use rand::seq::SliceRandom;
 
 use self::shape::Shape;
 use crate::bands::{self, Exact};
+use crate::instance::Cluster;
 use crate::placement::share::some_rules;
-use crate::{depth, judge, notation};
+use crate::{depth, domains, judge, notation};
 
 #[track_caller]
 fn bootstrap(topology: &Topology, digits: Digits, rules: Rules, seed: u64) -> PrefixMapping {
@@ -43,19 +44,47 @@ proptest! {
         rules in some_rules(6),
         seed in any::<u64>(),
     ) {
-        let options = BootstrapOptions::new(rules).seed(seed);
-        let result = PrefixMapping::bootstrap(&topology, digits, &options);
-        if let Err(reason) = Shares::new(&topology, digits, rules) {
-            prop_assert_eq!(result.unwrap_err(), BootstrapError::Unsatisfiable(reason));
-            return Ok(());
-        }
-        let mapping = result.unwrap();
+        prop_assume!(bands::has_room(&topology, rules, 1));
+        let mapping = bootstrap(&topology, digits, rules, seed);
         prop_assert_eq!(mapping.digits(), digits);
-        judge::assert_valid_and_balanced(&mapping, &topology, rules, Tolerance::default());
-        assert_spread(&mapping, &topology, rules);
-        for (service, load) in topology.services().iter().zip(judge::loads(&mapping, &topology)) {
-            prop_assert!(service.is_available() || load == 0, "{service} has {load}");
-        }
+        assert_sound(&mapping, &topology, rules);
+    }
+
+    #[test]
+    fn rules_that_cannot_be_satisfied_are_refused(
+        topology in topologies(),
+        digits in any_digits(),
+        rules in some_rules(6),
+    ) {
+        prop_assume!(!bands::has_room(&topology, rules, 1));
+        let error = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules));
+        let proof = Shares::new(&topology, digits, rules).unwrap_err();
+        prop_assert_eq!(error, Err(BootstrapError::Unsatisfiable(proof)));
+    }
+
+    #[test]
+    fn an_ordinary_cluster_gets_a_sound_mapping_beside_any_put_lock(
+        seed in any::<u64>(),
+        digits in few_digits(),
+        has_lock in prop::bool::weighted(0.3),
+    ) {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let cluster = Cluster::draw(rng, 3, 3);
+        let locked = if has_lock { cluster.any_host(rng) } else { Vec::new() };
+        let topology = domains::put_locked(cluster.topology(), &locked);
+        let mapping = bootstrap(&topology, digits, cluster.rules(), seed);
+        assert_sound(&mapping, &topology.drained_named(&locked).unwrap(), cluster.rules());
+        prop_assert!(mapping.check(&topology, &CheckOptions::new(cluster.rules())).is_clean());
+    }
+}
+
+/// Panics unless a mapping is valid, balanced and spread, and leaves unavailable services empty.
+#[track_caller]
+fn assert_sound(mapping: &PrefixMapping, topology: &Topology, rules: Rules) {
+    judge::assert_valid_and_balanced(mapping, topology, rules, Tolerance::default());
+    assert_spread(mapping, topology, rules);
+    for (service, load) in topology.services().iter().zip(judge::loads(mapping, topology)) {
+        assert!(service.is_available() || load == 0, "{service} has {load}");
     }
 }
 

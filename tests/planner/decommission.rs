@@ -123,21 +123,32 @@ fn the_vectors_have_their_proven_costs() {
     }
 }
 
+/// Whether the decommission that a seed draws has a plan with changes.
+fn has_changes(instance: &Instance, seed: u64) -> bool {
+    Request::drawn(instance, &instance.leavers(seed)).plan().is_ok_and(|plan| !plan.is_empty())
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "a property gets its instance")]
+fn assert_matches_oracle(instance: Instance, seed: u64) {
+    let leavers = instance.leavers(seed);
+    let request = Request::drawn(&instance, &leavers);
+    let plan = request.plan();
+    let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
+    assert_eq!(cost, request.least_cost(), "{leavers:?}: {:?}", plan.err());
+}
+
 #[test]
 fn the_loads_are_as_close_to_their_bands_as_the_oracles() {
-    let mut planned = 0;
-    let mut test = |instance: Instance, seed| {
-        let leavers = instance.leavers(seed);
-        let request = Request::drawn(&instance, &leavers);
-        let plan = request.plan();
-        let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
-        assert_eq!(cost, request.least_cost(), "{leavers:?}: {:?}", plan.err());
-        planned += u32::from(plan.is_ok_and(|plan| !plan.is_empty()));
-    };
-    for_all_core(2_000, satisfiable(Size::TINY), &mut test);
-    for_all_core(4_000, satisfiable(Size::SMALL), &mut test);
-    for_all(100, satisfiable(Size::MIDDLE), &mut test);
-    figures::coverage("planned", planned);
+    let small = satisfiable(Size::SMALL).every(3, Size::TINY);
+    for_all_core(4_000, small.only(has_changes), assert_matches_oracle);
+    for_all(100, satisfiable(Size::MIDDLE).only(has_changes), assert_matches_oracle);
+}
+
+#[test]
+fn the_oracle_confirms_each_refusal_and_each_empty_plan() {
+    let small = satisfiable(Size::SMALL).every(3, Size::TINY);
+    let idle = small.only(|instance, seed| !has_changes(instance, seed));
+    for_all(12_800, idle, assert_matches_oracle);
 }
 
 #[test]

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::{BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use meta0::{
+    BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Service, Tolerance, Topology,
+};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
@@ -11,8 +13,9 @@ use rand::seq::SliceRandom;
 use crate::examples::vectors::vectors;
 use crate::instance::{Instance, Size, for_all, for_all_core, instances, satisfiable};
 use crate::notation::{digits, mapping, rules, show, topology, with_services};
-use crate::oracle;
-use crate::{depth, judge};
+use crate::oracle::{self, Restrictions};
+use crate::restricted::holds::compare_with_oracle;
+use crate::{depth, figures, judge};
 
 /// Plans and applies a rebalance. Panics unless the result is valid and balanced, and the plan has
 /// a proof. The caller judges the number of moves.
@@ -64,6 +67,24 @@ fn moves_are_as_few_as_the_oracles() {
     for_all_core(2_000, satisfiable(Size::TINY), test);
     for_all_core(3_000, satisfiable(Size::SMALL), test);
     for_all(100, satisfiable(Size::MIDDLE), test);
+}
+
+#[test]
+fn loads_and_moves_beside_put_locks_are_as_good_as_the_oracles() {
+    let has_plan = |instance: &Instance, _| {
+        let Instance { topology, mapping, rules, .. } = instance.clone().with_put_locked();
+        topology != instance.topology
+            && mapping.rebalance(&topology, &RebalanceOptions::new(rules)).is_ok()
+    };
+    let mut compared = 0;
+    for_all_core(1_000, satisfiable(Size::SMALL).only(has_plan), |instance, _| {
+        let instance = instance.with_put_locked();
+        let locked = instance.topology.services().iter().filter(|service| service.is_put_locked());
+        let held = &locked.map(Service::address).collect_vec();
+        let restrictions = Restrictions { held, drained: &[], held_bases: &[] };
+        compared += u32::from(compare_with_oracle(&instance, restrictions));
+    });
+    figures::coverage("compared", compared);
 }
 
 #[test]

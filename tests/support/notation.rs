@@ -150,7 +150,9 @@ pub(crate) fn show_rules(rules: Rules) -> String {
     if min_dist != MinDist::default() {
         calls.push(format!("min_dist(\"{}\".parse().unwrap())", min_dist.get()));
     }
-    if rules.get_level() != min_dist.level() {
+    if rules.is_cluster_level() {
+        calls.push("cluster_level()".to_owned());
+    } else if rules.get_level() != min_dist.level() {
         calls.push(format!("level(Level::{:?})", rules.get_level()));
     }
     if rules.get_degradation() > 0 {

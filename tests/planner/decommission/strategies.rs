@@ -6,7 +6,7 @@ use itertools::Itertools;
 use meta0::operations::{Candidate, Freed};
 use meta0::{Base, DecommissionError, DecommissionOptions, PrefixMapping, Rules, Strategy};
 
-use super::Request;
+use super::{Request, has_changes};
 use crate::figures;
 use crate::instance::{Size, for_all_core, satisfiable};
 use crate::notation::{base, digits, mapping, topology};
@@ -23,7 +23,7 @@ fn key(strategy: Strategy, candidate: &Candidate<'_>) -> i64 {
 #[test]
 fn a_strategy_chooses_the_same_services_as_a_scan_of_all_candidates() {
     let mut planned = 0;
-    for_all_core(3_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all_core(3_000, satisfiable(Size::SMALL).only(has_changes), |instance, seed| {
         let leavers = instance.leavers(seed);
         let request = Request::drawn(&instance, &leavers);
         let Request { mapping, topology, services, .. } = &request;
@@ -71,7 +71,7 @@ fn availability_is_the_room_below_the_band_and_not_the_score() {
 #[test]
 fn a_callers_choice_sees_the_current_row_and_is_obeyed() {
     let mut asked = 0;
-    for_all_core(1_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all_core(1_000, satisfiable(Size::SMALL).only(has_changes), |instance, seed| {
         let leavers = instance.leavers(seed);
         let request = Request::drawn(&instance, &leavers);
         let Request { mapping, topology, services, .. } = &request;

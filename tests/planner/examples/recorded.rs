@@ -60,7 +60,15 @@ fn line_of(seed: u64) -> String {
         _ if seed.is_multiple_of(13) => Size::MIDDLE,
         _ => Size::SMALL,
     };
-    let instance = Instance::any(seed, size);
+    let mut instance = Instance::any(seed, size);
+    let mut exact = bootstrap_and_check(&instance, seed);
+    let mut plans = plans_of(&instance);
+    // A refusal has no figures, so an ordinary cluster takes its place.
+    if plans.is_empty() {
+        instance = Instance::ordinary(seed);
+        exact += &bootstrap_and_check(&instance, seed);
+        plans = plans_of(&instance);
+    }
     let Instance { topology, mapping, rules, tolerance, .. } = &instance;
     let check = CheckOptions::new(*rules).tolerance(*tolerance);
 
@@ -70,7 +78,7 @@ fn line_of(seed: u64) -> String {
     let mut between_sites = 0;
     // The figures miss a change of a proof, or of the choice among equally good moves.
     let mut files = String::new();
-    for plan in plans(&instance) {
+    for plan in plans {
         let after = mapping.apply(&plan).unwrap();
         let target = plan.target(topology);
         let report = after.check(&target, &check);
@@ -81,17 +89,22 @@ fn line_of(seed: u64) -> String {
         files += &plan.to_json();
     }
 
-    // A bootstrap and a check have only one right result, so a digest shows any change.
-    let bootstrap = BootstrapOptions::new(*rules).seed(seed);
-    let first_mapping = PrefixMapping::bootstrap(topology, mapping.digits(), &bootstrap);
-    let first_mapping = first_mapping.map_or_else(|error| error.to_string(), |new| new.to_json());
-    let report = serde_json::to_string(&mapping.check(topology, &check)).unwrap();
-    let [exact, files] = [first_mapping + &report, files].map(|text| digest(&text));
+    let [exact, files] = [exact, files].map(|text| digest(&text));
     format!("{seed} {moves} {problems} {crowded} {between_sites} {exact:04x} {files:04x}")
 }
 
+/// Both have only one right result, so a digest of this text shows any change.
+fn bootstrap_and_check(instance: &Instance, seed: u64) -> String {
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
+    let bootstrap = BootstrapOptions::new(*rules).seed(seed);
+    let first = PrefixMapping::bootstrap(topology, mapping.digits(), &bootstrap);
+    let first = first.map_or_else(|error| error.to_string(), |new| new.digest().to_string());
+    let report = mapping.check(topology, &CheckOptions::new(*rules).tolerance(*tolerance));
+    first + &serde_json::to_string(&report).unwrap()
+}
+
 /// The plans of all operations that have one.
-fn plans(instance: &Instance) -> Vec<Plan> {
+fn plans_of(instance: &Instance) -> Vec<Plan> {
     let Instance { topology, mapping, rules, tolerance, picks } = instance;
     let plain = RebalanceOptions::new(*rules).tolerance(*tolerance);
     let held = plain.clone().hold(instance.some_services()).hold_bases(instance.some_bases());

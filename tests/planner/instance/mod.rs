@@ -4,9 +4,12 @@
 //! some topologies have hardly more services than the rules need. A third of the instances have the
 //! rule `spread`, caps of named domains, or maximum loads.
 //!
+//! [Ordinary](Instance::ordinary) instances have none of these corners.
+//!
 //! Tests get their instances from [`for_all`]. A failure prints its [`Instance`] as code, which can
 //! be pasted into a new test.
 
+mod cluster;
 mod draw;
 mod picks;
 mod random;
@@ -26,12 +29,13 @@ use meta0::{
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
+pub(crate) use self::cluster::{Cluster, Policy};
 use self::draw::{Draw, Fit};
 pub(crate) use self::picks::Picks;
 pub(crate) use self::strategy::{first_seed, for_all, for_all_core, instances, satisfiable};
 use crate::bands::{Bands, Kept};
 use crate::judge::{self, Caps};
-use crate::{bands, notation};
+use crate::{bands, domains, notation};
 
 /// The maximum size of an instance.
 #[derive(Debug, Clone, Copy)]
@@ -109,11 +113,30 @@ impl Instance {
         Draw::new(seed, size).instance(Fit::Satisfiable)
     }
 
+    /// The bootstrap of a [`Cluster`], which has then grown, or lost a host, or both.
+    pub(crate) fn ordinary(seed: u64) -> Self {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let mut cluster = Cluster::draw(rng, 2, 2);
+        let digits = notation::digits(if rng.random_ratio(1, 50) { 2 } else { 1 });
+        let mapping = cluster.bootstrap(digits, seed);
+        let dead = if rng.random_bool(0.3) { cluster.any_host(rng) } else { Vec::new() };
+        for _ in 0..rng.random_range(usize::from(dead.is_empty())..=2) {
+            cluster.add_any_host(rng);
+        }
+
+        let topology = cluster.topology().with_down_named(dead).unwrap();
+        let picks = Picks {
+            services: cluster.any_host(rng),
+            put_locked: cluster.any_host(rng),
+            ..Picks::new(seed, &topology, digits)
+        };
+        let tolerance = random::pick(rng, &["0", "0", "0", "1/20"]).parse().unwrap();
+        Self { topology, mapping, rules: cluster.rules(), tolerance, picks }
+    }
+
     /// Makes up to three services put-locked.
     pub(crate) fn with_put_locked(mut self) -> Self {
-        for name in &self.picks.put_locked {
-            self.topology = self.topology.with_put_locked(name, true).expect("a known service");
-        }
+        self.topology = domains::put_locked(self.topology, &self.picks.put_locked);
         self
     }
 

@@ -24,10 +24,14 @@ pub(crate) fn for_all(cases: u32, instances: Instances, test: impl FnMut(Instanc
 }
 
 /// The same for a property of the core, which has [more cases](depth::core_config) in a quick run.
+/// Half as many [ordinary](Instance::ordinary) instances come first.
 #[track_caller]
-#[expect(clippy::needless_pass_by_value, reason = "it uses up the seeds")]
 pub(crate) fn for_all_core(cases: u32, instances: Instances, test: impl FnMut(Instance, u64)) {
-    if let Err(error) = run(depth::core_config(cases), &instances, test) {
+    let mut config = depth::core_config(cases);
+    let ordinary = config.cases / 2;
+    config.cases += ordinary;
+    let instances = Instances { ordinary_left: Cell::new(ordinary), ..instances };
+    if let Err(error) = run(config, &instances, test) {
         panic!("{error}");
     }
 }
@@ -57,6 +61,8 @@ pub(crate) fn satisfiable(size: Size) -> Instances {
         other_size: None,
         fit: Fit::Satisfiable,
         has_max_loads: false,
+        counts: |_, _| true,
+        ordinary_left: Cell::new(0),
         next_seed: Cell::new(first_seed()),
     }
 }
@@ -74,6 +80,10 @@ pub(crate) struct Instances {
     other_size: Option<OtherSize>,
     fit: Fit,
     has_max_loads: bool,
+    /// Whether an instance with its seed is a case.
+    counts: fn(&Instance, u64) -> bool,
+    /// The number of ordinary cases that come before the others.
+    ordinary_left: Cell<u32>,
     next_seed: Cell<u64>,
 }
 
@@ -94,6 +104,24 @@ impl Instances {
     pub(crate) fn with_max_loads(self) -> Self {
         Self { has_max_loads: true, ..self }
     }
+
+    /// Skips the instances that fail a test, such as those without a plan. They don't count as cases.
+    pub(crate) fn only(self, counts: fn(&Instance, u64) -> bool) -> Self {
+        Self { counts, ..self }
+    }
+
+    fn draw(&self, seed: u64) -> Instance {
+        if self.ordinary_left.get() > 0 {
+            return Instance::ordinary(seed);
+        }
+        let size = match self.other_size {
+            Some(other) if seed.is_multiple_of(other.period) => other.size,
+            _ => self.size,
+        };
+        let mut draw = Draw::new(seed, size);
+        draw.has_max_loads = self.has_max_loads;
+        draw.instance(self.fit)
+    }
 }
 
 #[derive(Clone)]
@@ -113,14 +141,14 @@ impl Strategy for Instances {
     type Value = Box<Case>;
 
     fn new_tree(&self, _: &mut TestRunner) -> NewTree<Self> {
-        let seed = self.next_seed.replace(self.next_seed.get() + 1);
-        let size = match self.other_size {
-            Some(other) if seed.is_multiple_of(other.period) => other.size,
-            _ => self.size,
+        let current = loop {
+            let seed = self.next_seed.replace(self.next_seed.get() + 1);
+            let instance = self.draw(seed);
+            if (self.counts)(&instance, seed) {
+                break Case { instance, seed };
+            }
         };
-        let mut draw = Draw::new(seed, size);
-        draw.has_max_loads = self.has_max_loads;
-        let current = Case { instance: draw.instance(self.fit), seed };
+        self.ordinary_left.update(|left| left.saturating_sub(1));
         Ok(Shrinker { current, failed: None, untried: Vec::new(), fit: self.fit })
     }
 }

@@ -12,7 +12,7 @@ use super::rows::{self, Start};
 use super::strategy::{Instances, run};
 use super::{Instance, Picks, Size, for_all, instances, satisfiable};
 use crate::judge::{self, Standing};
-use crate::{bands, depth, domains, notation};
+use crate::{bands, depth, domains, figures, notation};
 
 /// The first instances of the seed 0. Every run has the same, so a test can demand a kind of case.
 fn sample() -> impl Iterator<Item = Instance> {
@@ -96,6 +96,24 @@ fn spread_named_caps_and_maximum_loads_occur_and_bind() {
         let unlimited = |service: &Service| service.clone().with_max_load(None);
         notation::with_services(topology, topology.services().iter().map(unlimited))
     }));
+}
+
+#[test]
+fn ordinary_instances_have_plans_and_are_of_every_kind() {
+    let drawn = (0..128).map(Instance::ordinary).collect_vec();
+    assert!(drawn.iter().all(Instance::is_satisfiable));
+    let record = |kind: &str, has_kind: fn(&Instance) -> bool| {
+        let count = drawn.iter().filter(|instance| has_kind(instance)).count();
+        assert!(count >= 8, "{count} of 128 instances have {kind}");
+        figures::coverage(kind, count);
+    };
+    record("the default rules", |instance| instance.rules == Rules::default());
+    record("the level cluster", |instance| instance.rules.is_cluster_level());
+    record("a degradation", |instance| instance.rules.get_degradation() > 0);
+    record("the caps for two sites", |instance| instance.topology.at_most().count() == 2);
+    record("weights", |instance| instance.topology.has_weights());
+    record("several disks", |instance| instance.topology.find("h0d1").is_some());
+    record("a dead host", |instance| !instance.topology.services().iter().all(Service::is_up));
 }
 
 #[test]

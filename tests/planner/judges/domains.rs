@@ -35,6 +35,14 @@ fn tokens(service: &Service, level: Level) -> impl Iterator<Item = Option<&str>>
     levels.map(|level| service.location().token(level))
 }
 
+/// The topology in which the named services are put-locked.
+pub(crate) fn put_locked(mut topology: Topology, names: &[String]) -> Topology {
+    for name in names {
+        topology = topology.with_put_locked(name, true).expect("a known service");
+    }
+    topology
+}
+
 /// Groups services by their domain at a level.
 pub(crate) fn group<'a>(services: &[&'a Service], level: Level) -> Vec<Vec<&'a Service>> {
     let mut domains: BTreeMap<Vec<Option<&str>>, Vec<&Service>> = BTreeMap::new();

@@ -76,13 +76,15 @@ fn topologies() -> impl Strategy<Value = Topology> {
 pub(crate) fn some_rules(max_replicas: u16) -> impl Strategy<Value = Rules> {
     let cap = prop::option::of(1..=max_replicas + 1);
     let caps = prop_oneof![Just([None; 4]), prop::array::uniform4(cap)];
-    (1..=max_replicas, 1..=4_u8, 0..=4_usize, 0..=2_u16, caps).prop_map(
+    (1..=max_replicas, 1..=4_u8, 0..=6_usize, 0..=2_u16, caps).prop_map(
         |(replicas, min_dist, level_index, degradation, caps)| {
             let mut rules = rules(replicas, min_dist);
             // An invalid degradation is left out, and the index 4 keeps the default level.
             rules = rules.degradation(degradation).unwrap_or(rules);
             if let Some(&level) = Level::ALL.get(level_index) {
                 rules = rules.level(level);
+            } else if level_index > 4 {
+                rules = rules.cluster_level();
             }
             for (level, cap) in Level::ALL.into_iter().zip(caps) {
                 if let Some(cap) = cap {

@@ -22,7 +22,7 @@ fn restricted_options(instance: &Instance, restrictions: Restrictions<'_>) -> Re
 /// Plans a rebalance, and panics unless it keeps the restrictions and is as good as the oracle's
 /// result. Returns whether the loads and the moves could be compared.
 #[track_caller]
-fn compare_with_oracle(instance: &Instance, restrictions: Restrictions<'_>) -> bool {
+pub(crate) fn compare_with_oracle(instance: &Instance, restrictions: Restrictions<'_>) -> bool {
     let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let Restrictions { held, drained, .. } = restrictions;
     let options = restricted_options(instance, restrictions);

@@ -7,7 +7,7 @@ mod budget;
 mod fewest_broken;
 mod growths;
 mod harmless;
-mod holds;
+pub(crate) mod holds;
 mod limited;
 mod limits;
 mod names;
