@@ -10,12 +10,14 @@
 //! | [`judge`] | Is a mapping valid and balanced? Is a base worse than before? |
 //! | [`oracle`] | What is the best result of a plan? It solves a textbook [`flow`]. |
 //! | [`sites`] | How few copies between sites are enough? It solves a [`flow`] too. |
+//! | [`fullest`] | How low can the highest load be? It solves a [`flow`] too. |
 //! | [`exhaustive`] | Is the oracle right? It tries every mapping of a tiny cluster. |
 
 pub(crate) mod bands;
 pub(crate) mod domains;
 pub(crate) mod exhaustive;
 pub(crate) mod flow;
+pub(crate) mod fullest;
 pub(crate) mod judge;
 pub(crate) mod oracle;
 pub(crate) mod sites;

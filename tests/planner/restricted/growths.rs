@@ -1,12 +1,12 @@
 //! What an operator notices when a cluster grows beside holds, or within a limit: the fullest
 //! service, and changes that a run can't make. No test here knows of shares or bands.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use itertools::Itertools;
 use meta0::{
-    Base, BootstrapOptions, CheckOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules,
+    Base, BootstrapOptions, CheckOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Service,
     Topology,
 };
 use rand::rngs::StdRng;
@@ -14,7 +14,8 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 use crate::instance::{Instance, Size, first_seed, for_all, satisfiable};
-use crate::judges::flow::Network;
+use crate::judge::Caps;
+use crate::judges::fullest::Freedom;
 use crate::notation::{digits, rules, topology};
 use crate::{depth, figures, judge};
 
@@ -72,56 +73,11 @@ impl Growth {
     /// Whether the free services can end 2 % and one replica below their highest load for a weight in
     /// `after`, with at most `max_moves` moves.
     fn can_be_clearly_lower(&self, after: &PrefixMapping, held: &[String], max_moves: u64) -> bool {
-        let loads = judge::loads(after, &self.cluster);
-        let services = self.cluster.services().iter().zip(loads);
-        let free =
-            services.filter(|(service, _)| !held.iter().any(|name| name == service.address()));
-        let per_weight = free.map(|(service, load)| {
-            1000 * load.saturating_sub(1) / u64::from(service.weight().get())
-        });
-        let highest = per_weight.max().unwrap();
-        // Strictly below, so a load that is exactly at the limit passes.
-        self.fewest_moves(highest * 100 / 102 - 1, held).is_some_and(|moves| moves <= max_moves)
-    }
-
-    /// The fewest moves after which no free service has more than `per_weight` thousandths of a
-    /// replica for each unit of its weight. `None` if there is no such mapping.
-    fn fewest_moves(&self, per_weight: u64, held: &[String]) -> Option<u64> {
-        let mut network = Network::default();
-        let (source, sink) = (network.vertex(), network.vertex());
-        let is_held = |name: &str| held.iter().any(|held| held == name);
-        let mut vertices = BTreeMap::new();
-        for service in self.cluster.services().iter().filter(|it| !is_held(it.address())) {
-            let vertex = network.vertex();
-            network.arc(vertex, sink, per_weight * u64::from(service.weight().get()) / 1000, 0);
-            vertices.insert(service.address(), vertex);
-        }
-
-        let mut wanted = 0;
-        let mut moves = Vec::new();
-        for (_, row) in &self.mapping {
-            let row = row.collect_vec();
-            let base = network.vertex();
-            let movable = row.iter().filter(|name| !is_held(name)).count() as u64;
-            network.arc(source, base, movable, 0);
-            wanted += movable;
-            for rack in self.cluster.domains(Level::Rack) {
-                let members = self.cluster.members(rack).iter();
-                let names = members.map(|member| self.cluster.services()[member.index()].address());
-                if names.clone().any(|name| is_held(name) && row.contains(&name)) {
-                    continue;
-                }
-                let in_rack = network.vertex();
-                network.arc(base, in_rack, 1, 0);
-                for name in names.filter(|name| !is_held(name)) {
-                    let is_move = !row.contains(&name);
-                    let arc = network.arc(in_rack, vertices[name], 1, is_move.into());
-                    moves.extend(is_move.then_some(arc));
-                }
-            }
-        }
-        let has_room = network.send(source, sink) == wanted;
-        has_room.then(|| moves.iter().map(|&arc| network.flow(arc)).sum())
+        let is_held = |service: &&Service| held.iter().any(|name| name == service.address());
+        let (fixed, open) = self.cluster.services().iter().partition(is_held);
+        let caps = &Caps::new(&self.cluster, after.digits(), by_weight());
+        let freedom = Freedom { mapping: &self.mapping, caps, open, fixed, max_moves };
+        freedom.can_be_lower(&judge::loads(after, &self.cluster), 2)
     }
 }
 
@@ -141,7 +97,7 @@ fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
             assert!(plan.is_empty() && plan.shortfall().is_none());
 
             let locked = topology.services().iter().filter(|service| service.is_put_locked());
-            let holding = free.hold(locked.map(meta0::Service::address));
+            let holding = free.hold(locked.map(Service::address));
             assert!(new.rebalance(&unlocked.topology, &holding).unwrap().is_empty());
         }
     });
