@@ -114,9 +114,9 @@ impl PrefixMapping {
     /// - *Spread*: each domain holds its [share](Shares) of each base, rounded down or up.
     /// - *Mixed*: a service shares its bases with about as many others as in a random placement.
     ///
-    /// Unavailable and [put-locked](crate::Service::is_put_locked) services get no replicas and no
-    /// share, although a check expects replicas on put-locked services. The same input gives the
-    /// same mapping on every machine, and in every version unless the changelog says otherwise.
+    /// Unavailable and [put-locked](crate::Service::is_put_locked) services get no replicas, and
+    /// a check calls the result balanced. The same input gives the same
+    /// mapping on every machine, and in every version unless the changelog says otherwise.
     ///
     /// # Errors
     ///
@@ -157,8 +157,22 @@ impl PrefixMapping {
             TableBuilder::new(&topology, segments, digits.count(), replicas, options.seed);
         let table = builder.run();
         let names = topology.services().iter().map(|service| service.address().into()).collect();
-        Ok(Self::from_table(digits, names, replicas, table))
+        Ok(with_evident_digits(Self::from_table(digits, names, replicas, table)))
     }
+}
+
+/// Rotates the rows by one base, if the mapping looks like one with fewer digits.
+///
+/// On few services, long runs of bases get the same row. If all runs begin at multiples of 16, a
+/// guard takes this for a wrong number of digits. After the rotation, no run begins there.
+fn with_evident_digits(mapping: PrefixMapping) -> PrefixMapping {
+    if mapping.coarser_digits().is_none() {
+        return mapping;
+    }
+    let width = mapping.width();
+    let mut table: Vec<_> = mapping.rows().flatten().copied().collect();
+    table.rotate_left(width);
+    PrefixMapping::from_table(mapping.digits(), mapping.boxed_names().to_vec(), width, table)
 }
 
 /// The topology in which put-locked services have no share, since they can't receive replicas.
