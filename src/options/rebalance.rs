@@ -152,7 +152,7 @@ impl RebalanceOptions {
     /// The plan first restores the quorum of bases that still have a replica on a service that is
     /// up. Then it replaces the replicas that are down or unknown, in the bases with the fewest replicas
     /// up first, and all of one base together. Then it makes bases valid. Then it balances the loads:
-    /// first those above their maximum, then the highest for their share.
+    /// first those above their maximum, then the highest for their weight.
     ///
     /// No base and no load ends up worse than before, since the cluster may stay in this state.
     /// There is one exception: if services or bases are held, a load may get further from its band

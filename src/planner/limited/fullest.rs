@@ -1,5 +1,5 @@
 //! The order in which a limited plan relieves services: those above their maximum load, then those
-//! with the highest load for their share.
+//! with the highest load for their weight.
 
 use std::collections::binary_heap::{BinaryHeap, PeekMut};
 
@@ -20,14 +20,14 @@ pub(super) struct Fullest {
 struct Size {
     fixed: u64,
     max_load: i64,
-    /// The inverse of the share, with 32 bits after the point.
-    inverse_share: u64,
+    /// The inverse of the weight, with 32 bits after the point.
+    inverse_weight: u64,
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Entry {
     is_above_max_load: bool,
-    load_for_share: u64,
+    load_for_weight: u64,
     place: Place,
     load: i64,
 }
@@ -36,12 +36,11 @@ impl Fullest {
     /// An empty queue.
     pub(super) fn new(task: &Task<'_>, load_nodes: &LoadNodes) -> Self {
         let size = |(place, service): (usize, &ServiceIndex)| {
-            let (numerator, denominator) = task.shares.services()[service.index()].parts();
-            let inverse_share = (denominator << 32).checked_div(numerator).unwrap_or(u128::MAX);
+            let weight = task.topology.at(*service).weight().get();
             Size {
                 fixed: load_nodes.fixed[place],
                 max_load: load_nodes.nodes[place].limit,
-                inverse_share: u64::try_from(inverse_share).unwrap_or(u64::MAX),
+                inverse_weight: (1 << 32) / u64::from(weight),
             }
         };
         let sizes = task.topology.by_location().iter().enumerate().map(size).collect();
@@ -69,7 +68,8 @@ impl Fullest {
 
 impl Size {
     const fn entry(&self, place: Place, load: i64) -> Entry {
-        let load_for_share = (self.fixed + load.unsigned_abs()).saturating_mul(self.inverse_share);
-        Entry { is_above_max_load: load > self.max_load, load_for_share, place, load }
+        let load_for_weight =
+            (self.fixed + load.unsigned_abs()).saturating_mul(self.inverse_weight);
+        Entry { is_above_max_load: load > self.max_load, load_for_weight, place, load }
     }
 }
