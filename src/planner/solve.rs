@@ -1,9 +1,9 @@
 //! Solves a task: starts the flow, and turns its result into changes and a proof.
 
-use std::ops::RangeInclusive;
-
 use super::caps::Caps;
-use super::flow::{Bases, Changed, LoadTree, Mixing, NodeSpec, Random, Solver, TieBreakers};
+use super::flow::{
+    Bases, Changed, FairLoad, LoadTree, Mixing, NodeSpec, Random, Solver, TieBreakers,
+};
 use super::load_nodes::LoadNodes;
 use super::sequence::Sequencer;
 use super::survey::{Kept, Survey};
@@ -39,11 +39,15 @@ impl Task<'_> {
     /// the nodes that carry its loads.
     pub(super) fn start<'s>(&'s self, mut survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {
         let fixed_loads = std::mem::take(&mut survey.fixed_loads);
+        let has_urgent_copies = self.has_urgent_copies();
+        let has_free_loads =
+            has_urgent_copies || self.may_miss_bands || self.goal.tolerance() != Tolerance::ZERO;
         let ties = TieBreakers {
             even: self.even.as_ref(),
             floors: &self.floors,
             hosts: &self.hosts,
-            fair: self.fair_loads(&fixed_loads),
+            fair: if has_free_loads { self.fair_loads(&fixed_loads) } else { Vec::new() },
+            has_urgent_copies,
             waiting: &self.waiting,
             random: self.random(&survey.loads, &fixed_loads),
         };
@@ -56,18 +60,22 @@ impl Task<'_> {
         (InitialFlow { caps, ties, bases: survey.bases, kept, total }, load_nodes)
     }
 
-    /// The share of each place without its fixed replicas, rounded down and up. Empty without a
-    /// tolerance, since the bands then say the same.
-    fn fair_loads(&self, fixed_loads: &[u64]) -> Vec<RangeInclusive<i64>> {
-        if self.goal.tolerance() == Tolerance::ZERO {
-            return Vec::new();
-        }
+    /// Whether a rebalance replaces replicas that are down or unknown.
+    fn has_urgent_copies(&self) -> bool {
+        let is_lost = |&id: &TaskIndex| !self.caps.is_up(id) && !self.roles.stays(id);
+        !self.roles.is_decommission && self.ids.by_name.iter().any(is_lost)
+    }
+
+    /// The fair load of each place.
+    fn fair_loads(&self, fixed_loads: &[u64]) -> Vec<FairLoad> {
         let services = self.topology.by_location().iter().zip(fixed_loads);
-        let fair_loads = services.map(|(service, fixed)| {
+        let fair_loads = services.map(|(&service, fixed)| {
             let share = self.shares.services()[service.index()];
-            let low = share.floor().cast_signed() - fixed.cast_signed();
-            let high = share.ceil().cast_signed() - fixed.cast_signed();
-            low..=high
+            FairLoad {
+                twice_share: (share.floor() + share.ceil()).cast_signed(),
+                weight: self.topology.at(service).weight().get().into(),
+                fixed: fixed.cast_signed(),
+            }
         });
         fair_loads.collect()
     }

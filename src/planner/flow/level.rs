@@ -1,13 +1,13 @@
-//! Among the flows of minimum cost, finds one with loads near their shares. A tolerance leaves many
-//! loads free, and paths would fill one service after another to the end of its band.
+//! Among the flows of minimum cost, finds one with even loads. A tolerance leaves many loads free,
+//! and so does a band that is out of reach. Paths would fill one service after another.
 //!
 //! # How
 //!
 //! This is the decomposition algorithm (Fujishige 1980; Groenevelt 1991). At first, all services
 //! are one *group*.
 //!
-//! 1. Water filling divides the replicas of each group among its services: each *target* is equally
-//!    far from its share, or at an end of the [free range](LoadTree::free_range) of the service.
+//! 1. Water filling divides the replicas of each group among its services: each *target* is at the
+//!    same level of its [`Scale`], or at an end of the [free range](LoadTree::free_range) of the service.
 //! 2. Paths of tight arcs within the groups bring the loads to their targets.
 //! 3. If excess is left, no tight arc leaves the services that it reaches. So no flow of minimum
 //!    cost gives these services fewer replicas. They become a group of their own, with a higher
@@ -24,8 +24,8 @@
 //! loads take another domain out of its free range, paths bring it back. It is then pinned, and the
 //! loads are levelled again. Each repetition pins a further domain, so this ends.
 //!
-//! If only one pool can change its loads, the result has the least sum of squared distances from
-//! the shares, up to rounding. With several pools, this is not guaranteed.
+//! If only one pool can change its loads, the highest level of a service is the lowest possible
+//! one, up to rounding. With several pools, this is not guaranteed.
 //!
 //! # Why the cost stays the minimum
 //!
@@ -46,6 +46,46 @@ use crate::util::Node;
 /// or 1.
 const GAP: i64 = 2;
 
+/// What an even load is for a service.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct FairLoad {
+    /// The floor plus the ceiling of its share.
+    pub(crate) twice_share: i64,
+    pub(crate) weight: i64,
+    /// The number of its fixed replicas.
+    pub(crate) fixed: i64,
+}
+
+/// The movable load of a service at each level: `(offset + slope * level) / divisor`, rounded down.
+/// The next level has at most one replica more.
+#[derive(Debug, Clone, Copy)]
+struct Scale {
+    offset: i64,
+    slope: i64,
+    divisor: i64,
+}
+
+impl Scale {
+    /// Up to the end of the band, the level is the distance from the share, in half replicas.
+    const fn by_share(fair: FairLoad) -> Self {
+        Self { offset: fair.twice_share - 2 * fair.fixed, slope: 1, divisor: 2 }
+    }
+
+    /// Above the band, the fullest disk matters. So the level is the load for the largest weight.
+    const fn by_weight(fair: FairLoad, max_weight: i64) -> Self {
+        Self { offset: -fair.fixed * max_weight, slope: fair.weight, divisor: max_weight }
+    }
+
+    const fn load_at(self, level: i64) -> i64 {
+        (self.offset + self.slope * level).div_euclid(self.divisor)
+    }
+
+    /// The lowest level with this load.
+    const fn level_of(self, load: i64) -> i64 {
+        (load * self.divisor - self.offset + self.slope - 1).div_euclid(self.slope)
+    }
+}
+
 /// A service whose load is being levelled. All numbers count only movable replicas.
 #[derive(Debug)]
 struct Member {
@@ -54,8 +94,7 @@ struct Member {
     pool: usize,
     /// Its potential within its group.
     potential: i64,
-    /// The floor plus the ceiling of its share.
-    twice_share: i64,
+    scale: Scale,
     free_range: RangeInclusive<i64>,
     /// Its loads at the level of its pool, and at the next level.
     band: RangeInclusive<i64>,
@@ -67,10 +106,25 @@ struct Member {
 }
 
 impl Member {
-    /// The load that is `level` half replicas above the share, within the free range.
+    /// A member of the first group and pool, with its load as its target.
+    const fn new(place: usize, load: i64, scale: Scale, free_range: RangeInclusive<i64>) -> Self {
+        Self {
+            place,
+            group: 0,
+            pool: 0,
+            potential: 0,
+            scale,
+            free_range,
+            band: load..=load,
+            load,
+            target: load,
+            is_reached: false,
+        }
+    }
+
+    /// The load at a level, within the free range.
     fn load_at(&self, level: i64) -> i64 {
-        let load = (self.twice_share + level).div_euclid(2);
-        load.clamp(*self.free_range.start(), *self.free_range.end())
+        self.scale.load_at(level).clamp(*self.free_range.start(), *self.free_range.end())
     }
 }
 
@@ -84,9 +138,9 @@ struct PoolKey {
 }
 
 impl Solver<'_> {
-    /// Brings the loads of a complete flow near their shares, without crowding a base.
+    /// Evens out the loads of a complete flow, without crowding a base.
     pub(super) fn level_loads(&mut self) {
-        if self.shares.is_empty() {
+        if self.fair.is_empty() || self.are_loads_fair() {
             return;
         }
         let strictest = self.strictest_cap_kind();
@@ -97,9 +151,6 @@ impl Solver<'_> {
 
             // The load tree carries the new loads as far as this is free. A domain that keeps an
             // excess or a deficit has left its free range, so paths have to bring it back.
-            for member in &members {
-                self.tree.excess[member.place] = member.load - self.tree.flow[member.place];
-            }
             self.tree.carry_excess();
             let has_new_pin = pin_unbalanced(&mut is_pinned, &self.tree.excess);
             self.take_all_paths(&[strictest]);
@@ -116,6 +167,33 @@ impl Solver<'_> {
         }
     }
 
+    /// Evens out the loads of the services without a deficit, and gives none of them a deficit. All
+    /// potentials must be equal.
+    pub(super) fn level_excess(&mut self) {
+        let max_weight = self.max_weight();
+        let mut members = Vec::with_capacity(self.fair.len());
+        for (place, &fair) in self.fair.iter().enumerate() {
+            let flow = self.tree.flow[place];
+            let load = flow + self.tree.excess[place];
+            let is_free = load >= flow && self.caps.open_flags[place];
+            let free_range = if is_free { flow..=i64::MAX } else { load..=load };
+            members.push(Member::new(place, load, Scale::by_weight(fair, max_weight), free_range));
+        }
+        self.level_groups(&mut members, self.strictest_cap_kind());
+    }
+
+    /// Whether each open service has its share, rounded down or up.
+    fn are_loads_fair(&self) -> bool {
+        self.caps.open().all(|place| {
+            let FairLoad { twice_share, fixed, .. } = self.fair[place.index()];
+            twice_share.abs_diff(2 * (fixed + self.tree.flow[place.index()])) <= 1
+        })
+    }
+
+    fn max_weight(&self) -> i64 {
+        self.fair.iter().map(|fair| fair.weight).max().unwrap_or(1)
+    }
+
     pub(super) fn strictest_cap_kind(&self) -> CapKind {
         USUAL_CAP_KINDS.into_iter().find(|&kind| self.differs(kind)).unwrap_or(CapKind::Rules)
     }
@@ -123,33 +201,29 @@ impl Solver<'_> {
     /// All services as one group, with their loads as targets.
     fn members(&self, is_pinned: &[bool]) -> Vec<Member> {
         let mut pools = BTreeMap::new();
-        let mut members = Vec::with_capacity(self.shares.len());
-        for (place, share) in self.shares.iter().enumerate() {
+        let mut members = Vec::with_capacity(self.fair.len());
+        let max_weight = self.max_weight();
+        for (place, &fair) in self.fair.iter().enumerate() {
             let node = Node::new(place);
             let potential = self.tree.potential[place];
             let key = PoolKey { pinned: finest_pinned(&self.tree, node, is_pinned), potential };
             let next_pool = pools.len();
             let pool = *pools.entry(key).or_insert(next_pool);
 
-            let load = self.tree.flow[place];
-            members.push(Member {
-                place,
-                group: 0,
-                pool,
-                potential,
-                twice_share: share.start() + share.end(),
-                free_range: self.tree.free_range(node),
-                band: load..=load,
-                load,
-                target: load,
-                is_reached: false,
-            });
+            let free_range = self.tree.free_range(node);
+            let scale = if *free_range.end() > self.tree.nodes[place].high {
+                Scale::by_weight(fair, max_weight)
+            } else {
+                Scale::by_share(fair)
+            };
+            let member = Member::new(place, self.tree.flow[place], scale, free_range);
+            members.push(Member { pool, potential, ..member });
         }
         members
     }
 
-    /// Runs the steps at the top of this file. Changes the bases and the loads of the members, and
-    /// leaves the load tree as it is.
+    /// Runs the steps at the top of this file. The load tree keeps its flow, and gets the changes
+    /// of the loads as excess.
     fn level_groups(&mut self, members: &mut [Member], cap_kind: CapKind) {
         let real_tree = std::mem::take(&mut self.tree);
         let mut former_groups = 0;
@@ -169,6 +243,9 @@ impl Solver<'_> {
             }
         }
         self.set_tree(real_tree);
+        for member in members {
+            self.tree.excess[member.place] = member.load - self.tree.flow[member.place];
+        }
     }
 
     /// Copies the result of the last paths to the members.
@@ -248,11 +325,11 @@ fn add_pool(members: &mut [Member], total: i64, pool_totals: &mut Vec<i64>) {
 /// The highest level at which the loads don't exceed `total`, found by bisection. `None` if there
 /// are no members.
 fn highest_level(members: &[Member], total: i64) -> Option<i64> {
-    let twice_shares = members.iter().map(|member| member.twice_share);
+    let levels_of = |load| members.iter().map(move |member| member.scale.level_of(load));
     // At this level, each load is at the start of its free range.
-    let mut level = -twice_shares.clone().max()?;
+    let mut level = levels_of(0).min()?;
     // At this level, each load alone exceeds the total, or is at the end of its free range.
-    let mut too_high = 2 * (total + 1) - twice_shares.min()?;
+    let mut too_high = levels_of(total + 1).max()?;
     while level + 1 < too_high {
         let middle = level.midpoint(too_high);
         let load: i64 = members.iter().map(|member| member.load_at(middle)).sum();

@@ -33,7 +33,7 @@
 //!    ([`load_tree`]). The replicas of a service beyond this load are its *excess*, and those that
 //!    it lacks are its *deficit*. Services with excess and bases that lack replicas are the
 //!    sources. No arc has a negative cost, so potentials of 0 prove that this pseudoflow is optimal
-//!    for its excesses.
+//!    for its excesses. If replicas are down, their [`urgent`] copies are placed next.
 //! 2. *Layers:* A breadth-first search from the sources follows *tight* arcs, whose reduced cost is
 //!    0 ([`search`]).
 //! 3. If the search reached a deficit, the solver takes paths along the layers until it finds no
@@ -43,8 +43,8 @@
 //!    optimal. After the first raise, most paths are a single change of one base. The solver takes
 //!    these in passes over the table, without a search ([`direct`]).
 //! 5. Among the flows of minimum cost, the solver chooses one with few crowded bases ([`spread`]).
-//!    It changes few bases that are [`waiting`] for a service. With a tolerance, it then brings
-//!    loads near their shares ([`level`]). [`random`] numbers break other ties.
+//!    It changes few bases that are [`waiting`] for a service. It then evens out the loads that
+//!    the bands leave free ([`level`]). [`random`] numbers break other ties.
 //! 6. In a small plan, second moves are transferred to bases without a move. A move is also
 //!    transferred if it lets two hosts share too many bases ([`transfers`]). Between these two
 //!    passes, bases take needless copies between sites back ([`traffic`]). Here and in
@@ -159,10 +159,12 @@ mod sorted_services;
 mod spread;
 mod traffic;
 mod transfers;
+mod urgent;
 mod vacancy;
 mod waiting;
 
 pub(crate) use bases::{Bases, Before, Changed};
+pub(crate) use level::FairLoad;
 pub(crate) use load_tree::{LoadTree, NodeSpec};
 pub(crate) use path::Swap;
 pub(crate) use random::Random;

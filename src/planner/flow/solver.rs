@@ -1,11 +1,10 @@
 //! The state of the solver, and its main loop.
 
-use std::ops::RangeInclusive;
-
 use super::bases::Bases;
 use super::by_service::BasesByService;
 use super::copies::Copies;
 use super::invariants::{debug_check_bases, debug_check_tree, debug_count_moves};
+use super::level::FairLoad;
 use super::load_tree::LoadTree;
 use super::path::Path;
 use super::random::Random;
@@ -28,7 +27,9 @@ pub(crate) struct Solver<'a> {
     /// See [`TieBreakers::hosts`].
     pub(super) hosts: &'a [u16],
     /// See [`TieBreakers::fair`].
-    pub(super) shares: Vec<RangeInclusive<i64>>,
+    pub(super) fair: Vec<FairLoad>,
+    /// See [`TieBreakers::has_urgent_copies`].
+    has_urgent_copies: bool,
     /// See [`TieBreakers::waiting`].
     pub(super) waiting: &'a [bool],
     /// Whether paths give waiting bases no further move at the moment.
@@ -86,7 +87,8 @@ impl<'a> Solver<'a> {
             even: ties.even,
             floors: ties.floors,
             hosts: ties.hosts,
-            shares: ties.fair,
+            fair: ties.fair,
+            has_urgent_copies: ties.has_urgent_copies,
             waiting: ties.waiting,
             spares_waiting: false,
             saves_traffic: (2..caps.places()).contains(&caps.sites.all().count()),
@@ -124,6 +126,9 @@ impl<'a> Solver<'a> {
         }
         debug_check_tree(&self.tree, &self.short);
         let has_broken_bases = self.bases.is_any_changed;
+        if self.has_urgent_copies && mixing != Mixing::None {
+            self.place_urgent_copies();
+        }
 
         // At potential 0, only paths that need no move are tight.
         self.take_all_paths(&USUAL_CAP_KINDS);
@@ -306,8 +311,10 @@ pub(crate) struct TieBreakers<'a> {
     pub(crate) floors: &'a [Floors],
     /// The number of the host of each place. Empty if there are no floors.
     pub(crate) hosts: &'a [u16],
-    /// The share of each place without its fixed replicas, rounded. Empty without a tolerance.
-    pub(crate) fair: Vec<RangeInclusive<i64>>,
+    /// By place. Empty if the bands leave no loads to level.
+    pub(crate) fair: Vec<FairLoad>,
+    /// Whether the plan has [urgent](super::urgent) copies, and may have other moves.
+    pub(crate) has_urgent_copies: bool,
     /// Whether each base is [waiting](super::waiting). Empty if none is.
     pub(crate) waiting: &'a [bool],
     pub(crate) random: Random,

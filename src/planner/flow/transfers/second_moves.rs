@@ -137,8 +137,15 @@ mod tests {
 
         let tree = LoadTree::new(vec![NodeSpec::ROOT; hosts.len() + 1], &vec![0; hosts.len()], 0);
         let random = Random::new(0..0);
-        let ties =
-            TieBreakers { even: None, floors: &[], hosts: &[], fair: vec![], waiting: &[], random };
+        let ties = TieBreakers {
+            even: None,
+            floors: &[],
+            hosts: &[],
+            fair: vec![],
+            has_urgent_copies: false,
+            waiting: &[],
+            random,
+        };
         let mut solver = Solver::new(&caps, ties, after_flow, tree, Vec::new());
         solver.spread_second_moves();
 
