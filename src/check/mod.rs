@@ -40,6 +40,7 @@ mod operation;
 mod plain;
 mod report;
 mod shape;
+mod shares;
 mod spread;
 mod tolerated;
 mod wide;

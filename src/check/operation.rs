@@ -6,7 +6,7 @@ use super::report::CheckReport;
 use super::spread::{CappedServices, Spread};
 use crate::cluster::{Base, Rules, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::{Held, Shares, Unsatisfiable};
+use crate::placement::Shares;
 
 /// # Check
 impl PrefixMapping {
@@ -93,53 +93,5 @@ impl PrefixMapping {
     ) -> Vec<Base> {
         let shares = Shares::of_mapping(self, topology, (rules, Tolerance::ZERO), hold);
         CappedServices::even(topology, rules, shares.ok()).more_crowded(self, other)
-    }
-}
-
-impl Shares {
-    /// The shares by which a mapping is judged, beside put-locked services and the held ones in `names`.
-    pub(crate) fn of_mapping(
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        (rules, tolerance): (Rules, Tolerance),
-        names: &[String],
-    ) -> Result<Self, Unsatisfiable> {
-        let shares = Self::new(topology, mapping.digits(), rules)?.tolerance(tolerance);
-        let Some(held) = Held::new(mapping, topology, names, &[]) else { return Ok(shares) };
-        Ok(shares.for_holds(mapping, topology, rules, &held, None))
-    }
-
-    /// The shares that apply beside held services. `counts_held` is the choice that a plan has made.
-    /// Without one, held loads count unless the mapping meets these shares.
-    pub(crate) fn for_holds(
-        self,
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        rules: Rules,
-        held: &Held,
-        counts_held: Option<bool>,
-    ) -> Self {
-        if counts_held.unwrap_or_else(|| !self.are_met(mapping, topology, rules, held)) {
-            self.with_held(topology, mapping.digits(), rules, held)
-        } else {
-            self
-        }
-    }
-
-    /// Whether a mapping is valid and balanced by these shares.
-    ///
-    /// Held loads then must not count: they would shift the other bands by their rounding, and so a
-    /// put lock alone could unbalance a mapping. Balance is not enough for this. A repair could
-    /// leave the bands, and the next plan would then have other shares, and further moves.
-    fn are_met(
-        &self,
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        rules: Rules,
-        held: &Held,
-    ) -> bool {
-        let options = CheckOptions::new(rules).examples(0);
-        self.are_reached(topology, held)
-            && Inspection::new(mapping, topology, &options).run(Some(self)).breaches.is_empty()
     }
 }

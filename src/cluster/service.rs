@@ -373,7 +373,7 @@ impl Service {
     /// Whether the service keeps its bases and gets no new ones. Plans treat it as held.
     ///
     /// Only an available service is put-locked: `false` if it is unavailable, whatever
-    /// [`Service::with_put_locked`] has set. A put-locked service still has its fair share.
+    /// [`Service::with_put_locked`] has set. Its load counts as its [share](crate::reports::Shares).
     #[must_use]
     pub const fn is_put_locked(&self) -> bool {
         self.put_locked && self.is_available()

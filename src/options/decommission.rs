@@ -148,7 +148,7 @@ impl DecommissionOptions {
         self
     }
 
-    /// Adds services that get no replicas. Unlike drained ones, they have a fair share.
+    /// Adds services that get no replicas. Their loads count as their [shares](crate::reports::Shares).
     ///
     /// They are named as in [`drain`](Self::drain). A service that is also drained or
     /// decommissioned isn't held. Can be called several times: the services accumulate. Defaults to
@@ -190,7 +190,7 @@ impl DecommissionOptions {
         &self.drain
     }
 
-    /// The services that get no replicas but have a fair share, as the caller named them.
+    /// The held services, as the caller named them.
     #[must_use]
     pub fn get_hold(&self) -> &[String] {
         &self.hold

@@ -19,4 +19,5 @@ pub use share::{Band, Shares};
 pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
 pub(crate) use held::Held;
 pub(crate) use room::Room;
+pub(crate) use share::ShareKind;
 pub(crate) use traffic::{Gains, crosses_sites};

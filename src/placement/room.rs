@@ -48,16 +48,17 @@ impl Room {
 
     /// The room for the replicas of several bases together.
     pub(crate) fn for_bases(topology: &Topology, rules: Rules, bases: u64) -> Self {
-        Self::beside(topology, rules, bases, Default::default())
+        Self::with_holds(topology, rules, bases, Default::default(), &Default::default())
     }
 
     /// The room that is left beside the `held` replicas of each domain. Their services must be
-    /// unavailable.
-    pub(super) fn beside(
+    /// unavailable. `even_caps` has further caps for the domains of some levels.
+    pub(super) fn with_holds(
         topology: &Topology,
         rules: Rules,
         bases: u64,
         held: [Vec<u64>; 4],
+        even_caps: &[Vec<u16>; 4],
     ) -> Self {
         let totals_before = prefix_sums(topology, bases);
         let mut room = Self { domains: [const { Vec::new() }; 4], totals_before, held };
@@ -65,7 +66,8 @@ impl Room {
         for level in Level::ALL.into_iter().rev() {
             let cap_of = topology.caps(rules, level);
             let room_of = |(index, domain)| {
-                let allowed = bases * u64::from(cap_of(index));
+                let even_cap = even_caps[level.index()].get(index).copied().unwrap_or(u16::MAX);
+                let allowed = bases * u64::from(cap_of(index).min(even_cap));
                 allowed
                     .saturating_sub(room.held(level, index))
                     .min(room.sum_of_parts(topology, domain))

@@ -8,7 +8,6 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::filling::fair_shares;
-use super::held::Held;
 use super::room::{Room, Unsatisfiable};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
 use crate::util::{Brief, debug_struct, each_brief, padded};
@@ -59,11 +58,13 @@ impl fmt::Display for Band {
 /// services share the replicas in proportion to their weights. The share of a domain is the sum of
 /// the shares of its services.
 ///
-/// Shares are exact fractions. A topology and rules have exactly one set of shares.
+/// Shares are exact fractions. All operations use them, so a mapping that one of them calls balanced
+/// is balanced for all.
 ///
-/// All operations use these shares. So a mapping that one of them calls balanced is balanced for
-/// all. Unless a mapping is valid and balanced by them, a held or put-locked service has its load
-/// as its share instead, and the other services share the rest in the same way.
+/// [`Shares::new`] knows no mapping, and so no held loads. In a plan, a held or put-locked service
+/// has its load as its share, and the other services share the rest. If the replicas still fit, no
+/// domain then gets more replicas of a base than it would need without the hold. A check does the
+/// same for put-locked services only.
 ///
 /// # Examples
 ///
@@ -97,18 +98,30 @@ pub struct Shares {
     bases: u64,
     tolerance: Tolerance,
     /// The replicas that the available services lack room for, and that stay elsewhere.
-    absent: u64,
+    pub(super) absent: u64,
     /// `None` unless held services have their loads as shares.
     held: Option<Box<HeldShares>>,
 }
 
-/// What held services change in the shares.
+/// How held and put-locked services count.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ShareKind {
+    /// Like all other services.
+    Plain,
+    /// With their loads. The other services share the rest.
+    Held,
+    /// The same within the even caps of the plain shares.
+    HeldAndCapped,
+}
+
+/// What [held services](super::held) change in the shares.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct HeldShares {
+pub(super) struct HeldShares {
+    pub(super) kind: ShareKind,
     /// Ascending.
-    services: Vec<ServiceIndex>,
+    pub(super) services: Vec<ServiceIndex>,
     /// See [`Shares::with_absent`].
-    domains: [Vec<Ratio>; 4],
+    pub(super) domains: [Vec<Ratio>; 4],
 }
 
 impl fmt::Debug for Shares {
@@ -173,67 +186,24 @@ impl Shares {
         Ok(Self { services, domains, max_loads, bases, tolerance, absent, held: None })
     }
 
-    /// Whether the loads of all services and domains are in their bands.
-    pub(crate) fn are_reached(&self, topology: &Topology, held: &Held) -> bool {
-        let load = |service: &ServiceIndex| {
-            if topology.at(*service).is_available() { held.loads[service.index()] } else { 0 }
-        };
-        let is_level_reached = |level| {
-            let mut domains = topology.domains(level).iter().zip(self.domain_bands(level));
-            domains.all(|(domain, band)| {
-                band.distance(topology.members(domain).iter().map(load).sum()) == 0
-            })
-        };
-        let mut services = topology.by_location().iter();
-        services.all(|service| self.service_band(*service).distance(load(service)) == 0)
-            && Level::ALL.into_iter().all(is_level_reached)
-    }
-
-    /// The shares if the held services count with their loads, and the others share the rest.
-    pub(crate) fn with_held(
-        self,
+    /// These shares with other ones for the services, which count held loads.
+    pub(super) fn with_held(
+        &self,
         topology: &Topology,
-        digits: Digits,
-        rules: Rules,
-        held: &Held,
+        services: Vec<Ratio>,
+        held: HeldShares,
     ) -> Self {
-        let load = |service: &ServiceIndex| held.loads[service.index()];
-        let (available, unavailable): (Vec<_>, Vec<_>) =
-            held.services.iter().partition(|&&service| topology.at(service).is_available());
-        let absent = self.absent.max(held.unknown + unavailable.iter().map(load).sum::<u64>());
-        let kept = absent + available.iter().map(load).sum::<u64>();
-
-        // What the other services lack room for is no error: the planner says which bases it affects.
-        let others = topology.drained(&available);
-        let held_by_domain = Level::ALL.map(|level| held.by_domain(topology, level));
-        let room = Room::beside(&others, rules, self.bases, held_by_domain);
-        let rest = (self.bases * u64::from(rules.replicas())).saturating_sub(kept);
-        let mut services = fair_shares(&others, digits, rules, &room, rest.min(room.total()));
-
-        let mut with_loads = |kept: &[ServiceIndex]| {
-            for service in kept {
-                services[service.index()] = Ratio::whole(load(service));
-            }
-            services.clone()
-        };
-        let present = with_loads(&available);
-        let mut with_absent = sum_by_domain(topology, &with_loads(&unavailable));
-        // Held replicas can break a cap, but an even cap must not be above it.
-        for (level, shares) in Level::ALL.into_iter().zip(&mut with_absent) {
-            let cap_of = topology.caps(rules, level);
-            for (domain, share) in shares.iter_mut().enumerate() {
-                *share = Ratio::whole(self.bases * u64::from(cap_of(domain))).min(*share);
-            }
+        Self {
+            domains: sum_by_domain(topology, &services),
+            services,
+            max_loads: self.max_loads.clone(),
+            held: Some(Box::new(held)),
+            ..*self
         }
-
-        let held = HeldShares { services: held.services.clone(), domains: with_absent };
-        let domains = sum_by_domain(topology, &present);
-        Self { services: present, domains, held: Some(Box::new(held)), ..self }
     }
 
-    /// Whether held services have their loads as shares.
-    pub(crate) const fn counts_held(&self) -> bool {
-        self.held.is_some()
+    pub(crate) fn kind(&self) -> ShareKind {
+        self.held.as_ref().map_or(ShareKind::Plain, |held| held.kind)
     }
 
     /// Whether a service has its load as its share.
@@ -322,7 +292,7 @@ impl Shares {
 /// Full parts of a domain hold whole numbers, and the others have the same fill level. So a sum of
 /// parts has at most the denominator of this fill level, which is below 2^48
 /// ([`filling`](super::filling)).
-fn sum_by_domain(topology: &Topology, services: &[Ratio]) -> [Vec<Ratio>; 4] {
+pub(super) fn sum_by_domain(topology: &Topology, services: &[Ratio]) -> [Vec<Ratio>; 4] {
     let mut domains = [const { Vec::new() }; 4];
     for level in Level::ALL.into_iter().rev() {
         let share_of = |domain| match level.finer() {

@@ -42,6 +42,7 @@ use schedule::{Capacity, Schedule};
 
 use crate::cluster::{Base, Digits};
 use crate::mapping::{Alias, PrefixMapping, RawChange};
+use crate::placement::ShareKind;
 use crate::proof::{Certificate, Goal};
 use crate::util::{Brief, PlanIndex, debug_struct, distinct_sorted};
 
@@ -237,9 +238,9 @@ impl Plan {
         self
     }
 
-    /// Whether held and put-locked services have their loads as shares.
-    pub(crate) const fn counts_held(&self) -> bool {
-        self.settings.counts_held
+    /// The kind of shares that the plan was made for.
+    pub(crate) const fn share_kind(&self) -> ShareKind {
+        self.settings.shares
     }
 
     pub(crate) fn with_shortfall(mut self, shortfall: Shortfall) -> Self {

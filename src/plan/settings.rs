@@ -8,7 +8,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 
 use super::Plan;
 use crate::cluster::{Service, Topology};
-use crate::placement::Shares;
+use crate::placement::{ShareKind, Shares};
 use crate::util::{Brief, debug_struct};
 
 /// The settings of the topology that a plan was made for.
@@ -21,14 +21,13 @@ pub(crate) struct Settings {
     pub(super) max_loads: BTreeMap<Box<str>, NonZeroU32>,
     /// By the name of the domain.
     pub(super) caps: BTreeMap<Box<str>, NonZeroU16>,
-    /// Whether held and put-locked services have their loads as shares.
-    pub(super) counts_held: bool,
+    pub(super) shares: ShareKind,
 }
 
 impl fmt::Debug for Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Settings {
-            weights: Brief(weights), max_loads: Brief(max_loads), caps: Brief(caps), counts_held,
+            weights: Brief(weights), max_loads: Brief(max_loads), caps: Brief(caps), shares,
         }}
     }
 }
@@ -38,7 +37,7 @@ impl Settings {
         weights: BTreeMap::new(),
         max_loads: BTreeMap::new(),
         caps: BTreeMap::new(),
-        counts_held: false,
+        shares: ShareKind::Plain,
     };
 
     pub(crate) fn of(topology: &Topology, shares: &Shares) -> Self {
@@ -55,7 +54,7 @@ impl Settings {
             weights: topology.services().iter().filter_map(weight_entry).collect(),
             max_loads: topology.services().iter().filter_map(max_load_entry).collect(),
             caps: topology.at_most().map(|(name, cap)| (name.into(), cap)).collect(),
-            counts_held: shares.counts_held(),
+            shares: shares.kind(),
         }
     }
 

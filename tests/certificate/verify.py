@@ -7,7 +7,7 @@ LEVELS, VOID = ("root", "site", "rack", "host", "volume", "service"), (None, "",
 ALWAYS = {"format", "command", "digits", "digest", "digest_after", "moves", "removals", "waves",
           "lower_bound", "minimal", "certificate", "steps"}
 GOAL = {"replicas", "min_dist", "level", "degradation", "at_most", "tolerance", "drained", "held"}
-RULES = "weight", "spread", "max_load", "at_most_in", "counts_held"
+RULES = "weight", "spread", "max_load", "at_most_in", "counts_held", "capped_shares"
 MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", *RULES},
          "decommission": {"leaving", "bases", "strategy", *RULES}, "diff": set(),
          "undo": set(), "part": set()}
@@ -87,7 +87,7 @@ def rooms(paths, cap, most, bases, kept):  # What each can hold: a held service 
                    max(min(bases * cap(x), room[x]), start[x]))
         if x: room[x[:-1]] += room[x]
     return room
-def fair_shares(paths, cap, most, unit, bases, absent, held):  # The units rise alike, then the services by weight.
+def fair_shares(paths, cap, most, unit, bases, absent, held, later=None):  # The units rise alike, then the services by weight.
     room, one, total = rooms(paths, cap, most, bases, {}), rooms(paths, cap, {}, 1, {}), bases * cap(())
     outside = absent if room[()] < total else 0
     if absent and one[()] + math.ceil(Fraction(absent, bases)) >= cap(()):
@@ -99,7 +99,15 @@ def fair_shares(paths, cap, most, unit, bases, absent, held):  # The units rise 
         rest = max(total - present - max(outside, sum(held.values()) - present), 0)
         paths = {**dict.fromkeys(kept, 1), **paths}
         room = rooms(paths, cap, most, bases, kept)
-        room[()] = min(room[()], rest + sum(kept.values()))
+        needed = min(room[()], rest + sum(kept.values()))
+        if later and rooms(later, cap, most, bases, {})[()] >= total:  # The services after the hold.
+            plain, depths = below(fair_shares(later, cap, most, unit, bases, 0, {})), set()
+            def even(x): return min(cap(x), max(1, -(-plain[x] // bases))) if len(x) in depths else cap(x)
+            for depth in 3, 2, 1:
+                depths.add(depth)
+                if rooms(paths, even, most, bases, kept)[()] < needed: depths.remove(depth)
+            room = rooms(paths, even, most, bases, kept)
+        room[()] = needed
     elif room[()] < total: room[()] = max(total - absent, 0)
     limits, start = {x: Fraction(amount) for x, amount in room.items()}, below(kept)
     limits.update(rise({path[:unit]: 1 for path in paths}, 0, limits, start))
@@ -149,12 +157,13 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         cap = named.get(".".join(filter(None, x)) or "-", replicas) if 0 < len(x) < 5 else replicas
         return cap if cap < replicas else 2**16
     absent = sum(n in held if whole else n not in gone for row in before for n in {*row} - available - drained)
-    require(type(plan.get("counts_held", True)) is bool, "counts_held", ValueError)
+    for key in "counts_held", "capped_shares": require(type(plan.get(key, True)) is bool, key, ValueError)
     had = Counter(n for row in before for n in {*row})
     keeps = {paths.get(n, (n,)): had[n] for n in held | locked if plan.get("counts_held")}
     def full_cap(x): return min(caps[len(x)], own_cap(x))
+    later = {paths[n]: weights[n] for n in paths if n in available or keeps.get(paths[n])}
     amounts = fair_shares({paths[n]: weights[n] for n in available}, full_cap, most_load,
-                          0 if by_weight else unit, size, absent, keeps)
+                          0 if by_weight else unit, size, absent, keeps, plan.get("capped_shares") and later)
     spreads, shares = below(amounts), below({x: q for x, q in amounts.items() if x[4] in available})
     del shares[()]
     if named: rules += [(depth, -1, 2) for depth in (1, 2, 3, 4)]  # Own caps are written -1.

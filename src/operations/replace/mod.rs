@@ -200,7 +200,7 @@ impl ReplacePlanner<'_> {
             return Ok(task.plan_from(Origin::Diff, changes, None));
         }
         let proof = Some(task.prove(&rebalance_alone));
-        if rest.counts_held() == task.shares.counts_held() {
+        if rest.share_kind() == task.shares.kind() {
             return Ok(task.plan(changes, proof));
         }
         // The rest has aimed at other shares, so its loads may miss the bands of the proof.

@@ -15,6 +15,7 @@ use super::waves::Waves;
 use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix, Rules, RulesError, RulesObject};
 use crate::mapping::Alias;
 use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
+use crate::placement::ShareKind;
 use crate::plan::schedule::Schedule;
 use crate::plan::{Digests, Origin, Plan, Proof, Settings};
 use crate::proof::{Certificate, Goal};
@@ -59,8 +60,9 @@ keys! {
     at_most_in: ByName<NonZeroU16>,
     drained: Set<Name>,
     held: Set<Name>,
-    /// Written only if it is true, since earlier releases reject the key.
+    /// Written only if it is true, like the next: earlier releases reject both keys.
     counts_held: bool,
+    capped_shares: bool,
     held_bases: Set<BaseName>,
     leaving: Set<Name>,
     bases: Set<BaseName>,
@@ -154,7 +156,8 @@ impl Keys {
             weight: ByName::unless_empty(weights),
             max_load: ByName::unless_empty(plan.max_loads()),
             at_most_in: ByName::unless_empty(plan.at_most()),
-            counts_held: plan.settings.counts_held.then_some(true),
+            counts_held: (plan.settings.shares != ShareKind::Plain).then_some(true),
+            capped_shares: (plan.settings.shares == ShareKind::HeldAndCapped).then_some(true),
             renamed: alias_map_unless_empty(plan),
             copies: if plan.has_copies { None } else { Some(false) },
             starting_empty: base_set_unless_empty(plan.starting_empty()),
@@ -265,7 +268,11 @@ impl Keys {
             weights: weights.map(|(address, Weight(weight))| (address, weight)).collect(),
             max_loads: ByName::take(&mut self.max_load).collect(),
             caps: ByName::take(&mut self.at_most_in).collect(),
-            counts_held: self.counts_held.take().unwrap_or_default(),
+            shares: match (self.counts_held.take(), self.capped_shares.take()) {
+                (Some(true), Some(true)) => ShareKind::HeldAndCapped,
+                (Some(true), _) => ShareKind::Held,
+                _ => ShareKind::Plain,
+            },
         }
     }
 

@@ -38,7 +38,7 @@ impl GoalCheck<'_> {
         let goal = &without_removed_services(self.goal, before, topology);
         let topology = goal.drained(before, topology)?;
         check_put_locked(goal, &topology)?;
-        let shares = goal.shares(before, &topology, Some(self.plan.settings.counts_held));
+        let shares = goal.shares(before, &topology, Some(self.plan.settings.shares));
         let shares = shares.map_err(CertificateError::Unsatisfiable)?;
         let terms = Terms::new((before, places.clone()), &topology, &shares, goal)?;
 

@@ -65,7 +65,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
-use crate::placement::{Held, Shares, Unsatisfiable};
+use crate::placement::{Held, ShareKind, Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
 use crate::util::{Brief, Shown, Written, debug_struct};
 
@@ -292,8 +292,8 @@ impl Certificate {
 
 impl Goal {
     /// The fair shares of a plan to the goal. The mapping must name known services by address, and
-    /// drained services must be unavailable in the topology. `counts_held` is the choice that a plan
-    /// has made, or `None` for a new plan.
+    /// drained services must be unavailable in the topology. `stored` is the kind that a plan
+    /// was made for, or `None` for a new plan.
     ///
     /// If the available services have no room for all replicas, they share only those that don't
     /// stay on other services. So a site that is away doesn't block a repair in the other sites.
@@ -301,7 +301,7 @@ impl Goal {
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
-        counts_held: Option<bool>,
+        stored: Option<ShareKind>,
     ) -> Result<Shares, Unsatisfiable> {
         let digits = mapping.digits();
         let rules = self.rules();
@@ -320,8 +320,7 @@ impl Goal {
                 Held::new(mapping, topology, &options.hold, services)
             }
         };
-        let Some(held) = held else { return Ok(shares) };
-        Ok(shares.for_holds(mapping, topology, rules, &held, counts_held))
+        Ok(shares.choose(&held, rules, stored))
     }
 
     /// The topology after the services of the goal are drained.

@@ -1,5 +1,6 @@
 //! The files of released versions open, whole. Version 0.5.1 has written the rules and the plan in
-//! `tests/released/`, and 0.8.0 the limited plan. With the services and the mapping, the rules are also a dump.
+//! `tests/released/`, 0.8.0 the limited plan, and 0.9.0 the plan for three sites.
+//! With the services and the mapping, the rules are also a dump.
 
 use std::fs;
 use std::path::Path;
@@ -50,6 +51,15 @@ fn a_plan_is_still_proven() {
 fn a_limited_plan_with_a_hold_still_verifies() {
     let report = json_of(&format!("plan verify limited.json {CLUSTER} --down h1 --format json"));
     assert_eq!(report["moves"], 5);
+}
+
+/// Its shares give the site of the held service more than its even cap, unlike those of a new plan.
+#[test]
+fn a_plan_that_counts_held_loads_is_still_proven() {
+    let cluster = "--services sites.csv --mapping sites-mapping.json --format json";
+    let report = json_of(&format!("plan verify held.json {cluster}"));
+    assert_eq!([&report["moves"], &report["lower_bound"]], [18, 18]);
+    assert_eq!(json_of(&format!("rebalance {cluster} --digits 1 --hold h11"))["moves"], 16);
 }
 
 #[test]

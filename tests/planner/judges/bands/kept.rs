@@ -6,6 +6,7 @@ use meta0::proof::Goal;
 use meta0::{Plan, PrefixMapping, Rules, Service, Tolerance, Topology};
 
 use super::{Bands, Distance};
+use crate::judge::Caps;
 use crate::{domains, judge};
 
 #[derive(Debug, Clone, Default)]
@@ -14,6 +15,8 @@ pub(crate) struct Kept {
     pub(super) absent: usize,
     /// The load of each held service, by address or by an unknown name.
     pub(super) held: BTreeMap<String, usize>,
+    /// Whether the even caps of the cluster without the hold limit the shares.
+    pub(super) is_capped: bool,
 }
 
 impl Kept {
@@ -30,7 +33,7 @@ impl Kept {
             let names: BTreeSet<_> = row.collect();
             absent += names.difference(&addresses).filter(|name| stays(name)).count();
         }
-        Self { absent, held: BTreeMap::new() }
+        Self { absent, ..Self::default() }
     }
 
     /// For the goal of a plan, if that is a rebalance.
@@ -56,14 +59,19 @@ impl Kept {
         }
 
         let mapping = mapping.resolve(topology);
-        let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, &kept);
         let loads = judge::loads(&mapping, topology);
-        let is_valid = || judge::count_invalid(&mapping, topology, rules) == 0;
-        if bands.is_some_and(|bands| bands.distance(&loads) != Distance::ZERO || !is_valid()) {
+        let needs_moves = |kept: &Self| {
+            let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, kept);
+            let caps = Caps::beside(topology, mapping.digits(), rules, [], kept);
+            let is_valid = || judge::count_invalid_by(&mapping, &caps) == 0;
+            bands.is_some_and(|bands| bands.distance(&loads) != Distance::ZERO || !is_valid())
+        };
+        if needs_moves(&kept) {
             for name in held {
                 let bases: BTreeSet<_> = mapping.managed_bases(&name).collect();
                 kept.held.insert(name, bases.len());
             }
+            kept.is_capped = needs_moves(&kept);
         }
         kept
     }

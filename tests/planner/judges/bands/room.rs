@@ -1,5 +1,7 @@
 //! How many replicas a set of services can hold under the caps and the maximum loads.
 
+use std::collections::BTreeMap;
+
 use meta0::{Level, Rules, Service, Topology};
 
 use super::Kept;
@@ -11,11 +13,19 @@ pub(super) struct Room<'a> {
     rules: Rules,
     bases: usize,
     kept: Kept,
+    /// Further caps, by level and by the address of each member of a domain.
+    pub(super) even_caps: BTreeMap<Level, BTreeMap<String, usize>>,
 }
 
 impl<'a> Room<'a> {
     pub(super) fn new(topology: &'a Topology, rules: Rules, bases: usize) -> Self {
-        Self { named_caps: NamedCaps::new(topology), rules, bases, kept: Kept::default() }
+        Self {
+            named_caps: NamedCaps::new(topology),
+            rules,
+            bases,
+            kept: Kept::default(),
+            even_caps: BTreeMap::new(),
+        }
     }
 
     /// The room if held services have exactly their loads.
@@ -55,7 +65,9 @@ impl<'a> Room<'a> {
             None => members.iter().map(|service| self.of_service(service)).sum(),
         };
         let named_cap = self.named_caps.of(level, members[0]).unwrap_or(usize::MAX);
-        let cap = domains::cap(self.rules, level).min(named_cap);
+        let even_cap =
+            self.even_caps.get(&level).map_or(usize::MAX, |caps| caps[members[0].address()]);
+        let cap = domains::cap(self.rules, level).min(named_cap).min(even_cap);
         of_parts.min(self.bases * cap).max(self.held(members))
     }
 
@@ -77,8 +89,14 @@ impl<'a> Room<'a> {
 
 /// Whether one base can have all its replicas on these services, if no named domain has a cap.
 pub(crate) fn is_satisfiable(services: &[Service], rules: Rules) -> bool {
-    Room { named_caps: NamedCaps::default(), rules, bases: 1, kept: Kept::default() }
-        .is_enough(services)
+    Room {
+        named_caps: NamedCaps::default(),
+        rules,
+        bases: 1,
+        kept: Kept::default(),
+        even_caps: BTreeMap::new(),
+    }
+    .is_enough(services)
 }
 
 /// Whether this many bases can have all their replicas in a topology.

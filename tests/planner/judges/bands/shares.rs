@@ -16,7 +16,8 @@ use meta0::{Digits, Level, Rules, Service, Topology};
 
 use super::room::Room;
 use super::{Exact, Kept};
-use crate::domains;
+use crate::judge::{Caps, Rule};
+use crate::{domains, notation};
 
 /// The share of each available service, by address. `None` if the rules can't be satisfied.
 pub(crate) fn shares(
@@ -41,7 +42,7 @@ pub(crate) fn shares_beside<'a>(
         return None;
     }
     let is_roomy = room.is_enough(topology.services());
-    let room = room.beside(kept);
+    let mut room = room.beside(kept);
     let available = room.members(topology.services());
     if !kept.held.is_empty() {
         let held: usize = kept.held.values().sum();
@@ -50,6 +51,15 @@ pub(crate) fn shares_beside<'a>(
         let rest =
             (digits.count() * usize::from(rules.replicas())).saturating_sub(present + elsewhere);
         total = (room.held(&available) + rest).min(room.of_cluster(topology.services()));
+    }
+
+    if kept.is_capped {
+        for (level, caps) in even_caps_after_hold(topology, digits, rules, kept) {
+            room.even_caps.insert(level, caps);
+            if room.of_cluster(topology.services()) < total {
+                room.even_caps.remove(&level);
+            }
+        }
     }
 
     let mut units = vec![available.clone()];
@@ -80,6 +90,34 @@ pub(crate) fn shares_beside<'a>(
         }
     }
     Some(shares)
+}
+
+/// For hosts, racks and sites: the even cap around each service, once all held replicas are available.
+fn even_caps_after_hold(
+    topology: &Topology,
+    digits: Digits,
+    rules: Rules,
+    kept: &Kept,
+) -> Vec<(Level, BTreeMap<String, usize>)> {
+    let restored = topology.services().iter().cloned().map(|service| {
+        let has_held_replicas = kept.held.get(service.address()).is_some_and(|&load| load > 0);
+        if has_held_replicas { service.with_up(true).with_score(1) } else { service }
+    });
+    let restored = notation::with_services(topology, restored);
+    if !super::has_room(&restored, rules, digits.count()) {
+        return Vec::new();
+    }
+    let caps = Caps::new(&restored, digits, rules.spread(true));
+    let of_level = |level| {
+        let cap = |service: &Service| {
+            (
+                service.address().to_owned(),
+                caps.by(Rule::AtMost, level, service).unwrap_or(usize::MAX),
+            )
+        };
+        (level, restored.services().iter().map(cap).collect())
+    };
+    [Level::Host, Level::Rack, Level::Site].map(of_level).into()
 }
 
 /// The number of replicas that the available services divide between them. These three cases are
@@ -243,7 +281,7 @@ mod tests {
         let topology = topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v d=r3.h4.v");
         let rules = Rules::new(2).unwrap().level(Level::Rack);
         let shares = |load| {
-            let kept = Kept { absent: 0, held: [("a".to_owned(), load)].into() };
+            let kept = Kept { held: [("a".to_owned(), load)].into(), ..Kept::default() };
             shares_beside(&topology, digits(1), rules, &kept).unwrap().into_values().collect_vec()
         };
         assert_eq!(shares(14), [14, 0, 9, 9].map(Exact::whole));

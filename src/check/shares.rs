@@ -1,0 +1,52 @@
+//! Chooses the shares by which a mapping is planned, proven and checked.
+
+use super::CheckOptions;
+use super::inspection::Inspection;
+use crate::cluster::{Rules, Tolerance, Topology};
+use crate::mapping::PrefixMapping;
+use crate::placement::{Held, ShareKind, Shares, Unsatisfiable};
+
+impl Shares {
+    /// The shares of a check in which the services in `hold` count like put-locked ones.
+    pub(crate) fn of_mapping(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        (rules, tolerance): (Rules, Tolerance),
+        hold: &[String],
+    ) -> Result<Self, Unsatisfiable> {
+        let plain = Self::new(topology, mapping.digits(), rules)?.tolerance(tolerance);
+        Ok(plain.choose(&Held::new(mapping, topology, hold, &[]), rules, None))
+    }
+
+    /// Turns plain shares into those that apply. `stored` is the kind that a plan was made for.
+    ///
+    /// A hold alone must cause no moves. So a mapping keeps the first kind for which it is valid and
+    /// balanced. Any other mapping has to change anyway, and gets the safest kind.
+    pub(crate) fn choose(self, held: &Held<'_>, rules: Rules, stored: Option<ShareKind>) -> Self {
+        let applies = |shares: &Self| match stored {
+            Some(kind) => shares.kind() == kind,
+            None => is_valid_and_balanced(held, rules, shares),
+        };
+        // Held loads would shift the other bands by their rounding.
+        if held.is_empty() || applies(&self) {
+            return self;
+        }
+        let by_loads = held.shares(&self, rules);
+        let capped = held.capped_shares(&self, rules);
+        // A bootstrap beside a put lock is balanced by the loads alone.
+        if capped.services() == by_loads.services() || applies(&by_loads) {
+            return by_loads;
+        }
+        capped
+    }
+}
+
+/// Balance is not enough to keep a kind of shares. A repair could leave the bands, and the next plan
+/// would then have other shares, and further moves.
+fn is_valid_and_balanced(held: &Held<'_>, rules: Rules, shares: &Shares) -> bool {
+    if !held.is_balanced(shares) {
+        return false;
+    }
+    let options = CheckOptions::new(rules).examples(0);
+    Inspection::new(held.mapping, held.topology, &options).run(Some(shares)).breaches.is_empty()
+}
