@@ -2,7 +2,7 @@
 
 use serde::{Serialize, Serializer};
 
-/// A kind of [`Drawback`](super::Drawback). The worst sorts first. Serializes as its
+/// A kind of [`Drawback`](super::Drawback). The [grave](Concern::is_grave) ones sort first. Serializes as its
 /// [name](Concern::name).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -72,6 +72,12 @@ pub enum Concern {
     Refill,
     /// The rules file has names that match no service: [`Setup::gone`](crate::files::Setup::gone).
     Gone,
+    /// A service exceeds its maximum load while the plan runs.
+    Peak,
+    /// Put locks keep services above the bands that they would have without the locks.
+    Lock,
+    /// A check finds uneven loads on held services.
+    Hold,
 }
 
 impl Concern {
@@ -111,6 +117,9 @@ impl Concern {
             Self::Balance => "balance",
             Self::Refill => "drain",
             Self::Gone => "gone",
+            Self::Peak => "peak",
+            Self::Lock => "lock",
+            Self::Hold => "hold",
         }
     }
 

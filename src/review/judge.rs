@@ -72,9 +72,15 @@ impl Case<'_> {
             if plan.is_empty() { before.exposure.clone() } else { Exposure::new(&after, &target) };
         let result = State { mapping: &after, topology: &target, exposure: &exposure };
 
+        // The holds of a check apply only to its advice.
+        let mut judged = options.clone();
+        if self.wish.is_check() {
+            judged.hold.clear();
+        }
+
         // The drawbacks and the verdict are derived from the other fields, so they are set last.
         let mut review = Review {
-            safety: Safety::new(before, result, &options),
+            safety: Safety::new(before, result, &judged),
             plan: plan.with_namespace(&self.shared.namespace),
             verdict: Verdict::NotOk,
             mistakes: Vec::new(),

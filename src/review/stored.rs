@@ -24,11 +24,12 @@ impl Plan {
         // A case panics on a plan whose changes don't fit, so this is checked first.
         drop(mapping.apply(self)?);
         let rules = self.goal().map(Goal::rules);
+        let tolerance = self.goal().map(Goal::tolerance).unwrap_or_default();
         let case = Case {
             mapping: &mapping,
             shared: &Shared::default(),
             topology: self.weigh(topology).into_owned().into(),
-            options: RebalanceOptions::new(rules.unwrap_or_default()),
+            options: RebalanceOptions::new(rules.unwrap_or_default()).tolerance(tolerance),
             // A check looks for no better plan.
             wish: Wish::check(),
             states_replicas: true,
@@ -40,8 +41,9 @@ impl Plan {
         let mut warnings: Vec<_> =
             review.warnings().cloned().map(Drawback::without_proposals).collect();
         if rules.is_none() {
-            // Crowding depends on the rules, and a plan without a goal has none.
-            warnings.retain(|warning| warning.concern != Concern::Crowding);
+            // These depend on the rules, and a plan without a goal has none.
+            warnings
+                .retain(|warning| !matches!(warning.concern, Concern::Crowding | Concern::Lock));
         }
         Ok(warnings)
     }

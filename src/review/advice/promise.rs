@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::check::{BreachKind, CheckOptions, CheckReport};
+use crate::plan::Shortfall;
 use crate::review::case::Case;
 use crate::review::findings::more_even_loads;
 use crate::review::{Concern, Drawback, Proposal, Review};
@@ -30,7 +31,7 @@ impl Promise<'_> {
         if !self.is_kept(old, new) {
             return None;
         }
-        if concern == Concern::Unfinished && old.wish.is_check() && !new.is_clean() {
+        if concern == Concern::Unfinished && old.wish.is_check() && !unheld_check(new).is_clean() {
             return Some("repairs a part of the mapping".to_owned());
         }
         Some(self.proposal.effect.clone())
@@ -55,10 +56,16 @@ impl Promise<'_> {
             Concern::Removals => new.plan.removals() == 0,
             Concern::Absent => case.empties_services(new),
             Concern::Limit => !new.plan.is_empty(),
+            Concern::Unfinished if old.wish.is_check() => {
+                Problems::of(unheld_check(new)) < Problems::of(old_check)
+            }
             Concern::Unfinished => Problems::of(new_check) < Problems::of(old_check),
             Concern::Load => {
                 case.load(new_check, &drawback.names) < drawback.bases
                     && self.does_as_much(old, new)
+            }
+            Concern::Lock => {
+                case.load(new_check, &drawback.names) < case.load(old_check, &drawback.names)
             }
             Concern::Evacuation | Concern::Balance => true,
             // The other promises follow from the rules, so they hold if the result keeps the rules.
@@ -100,6 +107,11 @@ impl Promise<'_> {
         };
         reason.to_owned()
     }
+}
+
+/// The result of a rebalance as the next check sees it, which ignores holds.
+fn unheld_check(review: &Review) -> &CheckReport {
+    review.plan.shortfall().map_or(&review.safety.check_after, Shortfall::report)
 }
 
 /// What is wrong with a mapping. Less is better.

@@ -20,8 +20,9 @@ pub(super) fn of_advice(old: &Review, new: &Review) -> Vec<Drawback> {
 
     for warning in new.warnings() {
         // The losses are compared above. A run is no effect of the advice: the old result lacks
-        // this warning if it is a check, which changes nothing.
-        if warning.concern.is_loss() || warning.concern == Concern::Running {
+        // this warning if it is a check, which changes nothing. Nor is a lock.
+        if warning.concern.is_loss() || matches!(warning.concern, Concern::Running | Concern::Lock)
+        {
             continue;
         }
         let is_worse = old.find(warning.concern).is_none_or(|known| known.bases < warning.bases);
@@ -66,7 +67,8 @@ fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
 pub(super) fn of_remedy(refused: Rules, old_replicas: usize, new: &Review) -> Vec<Drawback> {
     let mut risks = Vec::new();
     for drawback in &new.drawbacks {
-        if drawback.is_warning || drawback.concern.is_loss() {
+        if (drawback.is_warning && drawback.concern != Concern::Lock) || drawback.concern.is_loss()
+        {
             risks.push(drawback.clone().without_proposals());
         }
     }

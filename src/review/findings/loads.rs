@@ -1,4 +1,4 @@
-//! Notes about the replicas that a plan gives to single services and hosts.
+//! Findings about the replicas that a plan gives to single services and hosts.
 
 use std::collections::BTreeSet;
 
@@ -15,6 +15,36 @@ use crate::util::{Shown, grouped, plural};
 
 /// If more hosts than this receive replicas, no pair stands out, and a search isn't worth its time.
 const MAX_RECEIVERS: usize = 8;
+
+/// Warns of services that the order of a plan takes above their maximum loads.
+pub(super) fn peak(mapping: &PrefixMapping, review: &Review) -> Option<Drawback> {
+    let Review { plan, topology, .. } = review;
+    if !topology.has_max_loads() {
+        return None;
+    }
+    let max_load =
+        |name| topology.find(name).map_or(u64::MAX, |at| topology.at(at).limit(u64::MAX));
+    let mut peaks = plan.peak_loads(mapping, topology);
+    peaks.retain(|&(name, peak)| peak as u64 > max_load(name));
+    let &(name, peak) =
+        peaks.iter().rev().max_by_key(|(name, peak)| *peak as u64 - max_load(name))?;
+
+    let fact = format!(
+        "{} holds {} while the plan runs, above its maximum of {}",
+        Shown(service_label(name)),
+        plural(peak as u64, "base"),
+        grouped(max_load(name))
+    );
+    let reason = match peaks.len() - 1 {
+        0 => "it gets replicas before it gives others away".to_owned(),
+        others => format!(
+            "like {}, it gets replicas before it gives others away",
+            plural(others as u64, "further service")
+        ),
+    };
+    let warning = Drawback::warning(Concern::Peak, fact).because(reason);
+    Some(warning.with_bases(peak as u64).with_names(peaks.iter().map(|&(name, _)| name)))
+}
 
 /// A host that gets far more bases in common with another than any two hosts of a bootstrap have.
 pub(super) fn host_pair(review: &Review) -> Option<Drawback> {

@@ -1,5 +1,6 @@
 //! Finds the drawbacks of a plan, and proposes settings against them.
 
+mod holds;
 mod loads;
 mod losses;
 mod notes;
@@ -29,7 +30,13 @@ impl Case<'_> {
     ) -> Vec<Drawback> {
         let mut drawbacks = self.losses(review);
         drawbacks.extend(self.warnings(review));
-        let others = [warnings::waiting(blocked), self.vital_site(review), self.unfinished(review)];
+        let others = [
+            warnings::waiting(blocked),
+            self.vital_site(review),
+            self.unfinished(review),
+            loads::peak(self.mapping, review),
+            self.full_and_locked(review),
+        ];
         drawbacks.extend(others.into_iter().flatten());
         drawbacks.sort_by_key(|drawback| drawback.concern);
         drawbacks
@@ -65,6 +72,7 @@ impl Case<'_> {
             notes.push(note);
         }
         notes.extend(self.gone());
+        notes.extend(self.uneven_and_held(&review));
         review.drawbacks.extend(notes);
 
         // These notes come last, since they leave out the losses that other drawbacks name.

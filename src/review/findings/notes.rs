@@ -84,7 +84,7 @@ impl Case<'_> {
     }
 
     /// A setting, after the [change to a rebalance](Self::as_rebalance) if the wish needs one.
-    fn in_rebalance(&self, setting: Setting) -> Vec<Setting> {
+    pub(super) fn in_rebalance(&self, setting: Setting) -> Vec<Setting> {
         match self.as_rebalance() {
             Some(rebalance) => vec![rebalance, setting],
             None => vec![setting],

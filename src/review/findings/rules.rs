@@ -4,7 +4,6 @@ use super::shares::{makes_loads_unequal, unequal_loads};
 use crate::check::{CheckOptions, CheckReport, Spread};
 use crate::cluster::{Digits, Level, MinDist, Rules, Service, Topology};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
-use crate::options::RebalanceOptions;
 use crate::placement::Shares;
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
@@ -166,16 +165,15 @@ impl Case<'_> {
 /// Whether the mapping of a review passes the check with other rules.
 fn is_clean_with(review: &Review, rules: Rules) -> bool {
     let Review { after, target, options, safety, .. } = review;
-    let RebalanceOptions { tolerance, hold, .. } = options;
     // The bands rule out most rules, and are faster than a check.
-    let Ok(shares) = Shares::of_mapping(after, target, (rules, *tolerance), hold) else {
+    let Ok(shares) = Shares::of_mapping(after, target, (rules, options.tolerance), &[]) else {
         return false;
     };
     let is_balanced = safety.check_after.loads().iter().all(|load| {
         load.service().is_none_or(|service| shares.service_band(service).distance(load.load()) == 0)
     });
-    let check = CheckOptions::new(rules).tolerance(*tolerance);
-    is_balanced && after.check_beside(target, &check, hold).is_clean()
+    let check = CheckOptions::new(rules).tolerance(options.tolerance);
+    is_balanced && after.check(target, &check).is_clean()
 }
 
 /// A new mapping that survives fewer losses than its replicas allow. OpenIO's own bootstrap

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::notation::short_json;
-use crate::program::{answer, circle, folder_with, list, meta0};
+use crate::program::{answer, circle, cluster_files, folder_with, list, meta0};
 
 /// Checks a mapping of one digit that two services of four, or of five, hold.
 fn check(services: &str, options: &str, status: i32) -> String {
@@ -47,4 +47,32 @@ fn chosen_findings_set_the_status() {
         check(services, "", (!found.is_empty()).into());
         check(services, "--fail-on dead,loads", found.contains(&"loads").into());
     }
+}
+
+#[test]
+fn the_hint_for_a_stored_hold_leads_to_even_loads() {
+    let (folder, files) = cluster_files("a=a.d b=b.d c=c.d d=d.d", &circle(1, "a b c", 2));
+    let run = |arguments: &str, status| answer(meta0(arguments).current_dir(&folder), status);
+    run("rules --digits 1 --replicas 2 --hold d -o rules.json", 0);
+    let report = run(&format!("check {files} --rules rules.json --cron"), 1);
+    let command = report.split('`').nth(1).unwrap();
+    run(command.strip_prefix("meta0 ").unwrap(), 0);
+    let plan = run(&format!("rebalance {files} --rules rules.json --strict"), 0);
+    assert!(plan.contains("8 moves") && report.contains("8 moves"), "{report}{plan}");
+}
+
+#[test]
+fn a_lock_on_an_overloaded_service_reaches_a_monitor_that_watches_loads() {
+    let services = "a=a.d!locked b=b.d!locked c=c.d!locked d=d.d";
+    let (folder, files) = cluster_files(services, &circle(1, "a b c", 2));
+    let run = |command: &str, status| {
+        answer(
+            meta0(&format!("{command} {files} --digits 1 --replicas 2")).current_dir(&folder),
+            status,
+        )
+    };
+    assert!(run("check", 0).starts_with("OK, BUT put locks prevent 8 moves"));
+    assert!(run("check --format nagios", 1).starts_with("META0 WARNING - put locks"));
+    run("check --format nagios --fail-on rules", 0);
+    run("rebalance --strict", 1);
 }

@@ -45,6 +45,9 @@ pub(crate) fn drawback_note(
 fn implied_state(drawback: &Drawback, cluster: &Topology) -> Option<&'static str> {
     match drawback.concern {
         Concern::Evacuation => Some("score"),
+        Concern::Lock => {
+            (drawback.names.len() == cluster.put_locked().count()).then_some("put_locked")
+        }
         Concern::Absent => {
             let absent = Naming { cluster, mapping: None }.services("", &drawback.names).ok()?;
             let down = cluster.services().iter().filter(|service| !service.is_up());
@@ -90,6 +93,16 @@ pub(crate) fn store_drain_hint(names: &[String], file: Option<&Path>) -> String 
     }
 }
 
+/// The command that ends the holds of the rules `file`, and the result of the next rebalance.
+pub(crate) fn end_holds_hint(names: &[String], file: &Path, advice: Option<&Advice>) -> Hint {
+    let file = quoted_path(file);
+    let remove = repeated_option("--remove", names);
+    let text = format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold");
+    let Some(advice) = advice else { return text.into() };
+    let text = format!("{text}; then `meta0 rebalance` {}", advice.proposal.effect);
+    Hint::from(text).with_prices(prices(advice))
+}
+
 /// What helps against a kind of drawback, whatever the options are.
 const fn general_hint(concern: Concern) -> Option<&'static str> {
     Some(match concern {
@@ -99,6 +112,8 @@ const fn general_hint(concern: Concern) -> Option<&'static str> {
         Concern::WithoutQuorum => "bring back one of their services, or add services",
         Concern::Missing => "`meta0 rebalance --missing place` places bases that aren't held",
         Concern::LastCopies => "if the services that are down can return soon, wait for them",
+        Concern::Peak => "check that the disks have room for this load before you run the plan",
+        Concern::Lock => "`openio cluster unlockall` ends the locks; then rebalance",
         Concern::Waves => "carry out all waves without a long break",
         _ => return None,
     })

@@ -7,7 +7,7 @@ use clap::{Args, ValueEnum};
 use meta0::files::Setup;
 use meta0::parts::Naming;
 use meta0::reports::{Breach, BreachKind, ServiceLoad};
-use meta0::review::{Review, Wish};
+use meta0::review::{Concern, Review, Wish};
 use meta0::run::Preview;
 use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, Topology};
 use serde::Serialize;
@@ -108,15 +108,18 @@ impl CheckArgs {
 
     /// The verdict on a mapping in this state, with these problems. Only the problems of --fail-on
     /// give status 1.
-    fn verdict(&self, state: &CheckReport, found: &[Finding]) -> Verdict {
-        let counts = |finding| self.fail_on.is_empty() || self.fail_on.contains(finding);
-        if state.is_clean() && found.is_empty() {
-            Verdict::OK
-        } else if found.iter().any(counts) {
+    fn verdict(&self, review: &Review, found: &[Finding]) -> Verdict {
+        if review.safety.check_after.is_clean() && found.is_empty() {
+            Verdict::for_plan(review.verdict)
+        } else if found.iter().any(|&finding| self.counts(finding)) {
             Verdict::NOT_OK
         } else {
             Verdict::OK_BUT
         }
+    }
+
+    fn counts(&self, finding: Finding) -> bool {
+        self.fail_on.is_empty() || self.fail_on.contains(&finding)
     }
 
     /// A note about the services that only the mapping names, unless --unknown or a warning already
@@ -155,7 +158,9 @@ impl CheckArgs {
             MonitorFormat::Prometheus => {
                 metrics(assessment, is_running).print(assessment.verdict, to_stderr)?
             }
-            MonitorFormat::Nagios => plugin_status(assessment).print(to_stderr)?,
+            MonitorFormat::Nagios => {
+                plugin_status(assessment, self.counts(Finding::Loads)).print(to_stderr)?
+            }
             _ if self.cron && assessment.verdict.is_ok() => assessment.verdict,
             MonitorFormat::Text if self.cron => print_for_cron(assessment, to_stderr)?,
             format => report.print(&assessment.json(), format.plain(), to_stderr)?,
@@ -271,10 +276,13 @@ pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
 fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     // This comes before the rules file is read: its holds are meant for other commands.
     let ignored = args.ignored_note();
+    let typed_holds = args.input.rules.hold.clone();
     args.input.open()?;
     let meta0 = args.input.rules.live.compare_meta0();
     let proxies = args.input.rules.live.contacted().map(proxy_notes).unwrap_or_default();
     let with_holds = args.remove_holds();
+    let mut stored_holds = with_holds.hold.clone();
+    stored_holds.retain(|name| !typed_holds.contains(name));
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
 
     let rule_args = &args.input.rules;
@@ -302,7 +310,8 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     notes.extend(unseen_meta0_note(&meta0));
     let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {
-        verdict: args.verdict(state, &found),
+        verdict: args.verdict(review, &found),
+        stored_holds: &stored_holds,
         warnings: &warnings,
         notes,
         stale_meta0: &meta0.stale_meta0,
@@ -390,7 +399,7 @@ fn problem_lines(assessment: &Assessment<'_>) -> Vec<String> {
     assessment.monitor_lines().into_iter().chain(run).collect()
 }
 
-fn plugin_status(assessment: &Assessment<'_>) -> PluginStatus {
+fn plugin_status(assessment: &Assessment<'_>, watches_loads: bool) -> PluginStatus {
     let state = assessment.subject.check;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);
     let figures = format!(
@@ -402,7 +411,14 @@ fn plugin_status(assessment: &Assessment<'_>) -> PluginStatus {
     let mut lines = problem_lines(assessment);
     let hints = assessment.run.iter().flat_map(|note| &note.hints);
     lines.extend(hints.map(|hint| escaped(&hint.text)));
-    PluginStatus { verdict: assessment.verdict, is_critical: stopped > 0, lines, figures }
+    let mut verdict = assessment.verdict;
+    // A plugin has no `OK, BUT`, and nobody reads the text of an `OK`.
+    if watches_loads && let Some(lock) = assessment.review.find(Concern::Lock) {
+        let place = if verdict.is_ok() { 0 } else { lines.len() };
+        lines.insert(place, escaped(&lock.text));
+        verdict = verdict.failing();
+    }
+    PluginStatus { verdict, is_critical: stopped > 0, lines, figures }
 }
 
 /// Each gauge always has its samples: an alert doesn't fire for one that is absent.

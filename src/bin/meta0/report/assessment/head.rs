@@ -55,7 +55,8 @@ impl Assessment<'_> {
 
     /// Whether a warning matters more than the problems that a plan leaves.
     pub(super) fn is_headline(&self, warning: &Note) -> bool {
-        if self.review.verdict == review::Verdict::OkBut {
+        // A check can also fail for its namespace, which the review doesn't know.
+        if self.review.verdict == review::Verdict::OkBut && self.verdict.is_ok() {
             return true;
         }
         let mut concerns = self.review.drawbacks.iter().map(|drawback| drawback.concern);
@@ -132,6 +133,9 @@ impl Assessment<'_> {
 
     fn why_empty(&self, plan: &Plan) -> &'static str {
         if self.subject.check.is_clean() {
+            if self.review.find(Concern::Lock).is_some_and(|lock| lock.is_warning) {
+                return "no change is possible";
+            }
             let is_postponed = plan.shortfall().is_some();
             return if is_postponed { "no change is needed now" } else { "no change is needed" };
         }

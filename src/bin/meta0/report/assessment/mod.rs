@@ -16,7 +16,7 @@ use serde::Serialize;
 use crate::args::{RuleArgs, RulesSource};
 use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
-use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
+use crate::notes::plan::{drawback_note, end_holds_hint, plain_note, store_drain_hint};
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
@@ -42,6 +42,8 @@ pub(crate) struct Assessment<'a> {
     pub(crate) subject: Snapshot<'a>,
     /// The rules as the user gave them. With --keep-tolerance, those of the review are stricter.
     pub(crate) rule_args: &'a RuleArgs,
+    /// For a check, whose rules have no holds: those of the rules file.
+    pub(crate) stored_holds: &'a [String],
     /// The proven minimum of moves.
     pub(crate) bound: Option<usize>,
     pub(crate) copies: Option<Copies>,
@@ -71,6 +73,7 @@ impl<'a> Assessment<'a> {
             before: None,
             subject,
             rule_args,
+            stored_holds: &[],
             bound: None,
             copies: None,
             warnings: &[],
@@ -183,7 +186,7 @@ impl<'a> Assessment<'a> {
             match drawback.concern {
                 // These are the hints of the first problem.
                 Concern::Unfinished | Concern::OtherRules => {}
-                Concern::Limit => problems.push(self.note_for(drawback).problem()),
+                Concern::Limit | Concern::Hold => problems.push(self.note_for(drawback).problem()),
                 _ if drawback.is_warning => warnings.push(self.note_for(drawback)),
                 _ => notes.push(self.note_for(drawback)),
             }
@@ -231,15 +234,21 @@ impl<'a> Assessment<'a> {
     }
 
     fn note_for(&self, drawback: &Drawback) -> Note {
+        let file = self.rule_args.loaded.as_ref().and_then(RulesSource::path);
+        let advice = self.review.advice_against(drawback);
+        if let Some(file) = file
+            && drawback.concern == Concern::Hold
+            && !self.stored_holds.is_empty()
+        {
+            return plain_note(drawback).hint(end_holds_hint(self.stored_holds, file, advice));
+        }
         match &self.run {
             // The note about a run names the command that finishes it.
             Some(run) if drawback.concern == Concern::Running => run.clone().warning(),
             _ if drawback.concern == Concern::Refill => {
-                let file = self.rule_args.loaded.as_ref().and_then(RulesSource::path);
                 plain_note(drawback).hint(store_drain_hint(&drawback.names, file))
             }
-            _ => drawback_note(drawback, self.review.advice_against(drawback), self.wording())
-                .hints(self.outlive_hint(drawback)),
+            _ => drawback_note(drawback, advice, self.wording()).hints(self.outlive_hint(drawback)),
         }
     }
 

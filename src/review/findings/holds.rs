@@ -1,0 +1,68 @@
+//! Put locks and holds that keep loads uneven.
+
+use std::collections::BTreeSet;
+
+use crate::check::ServiceLoad;
+use crate::cluster::service_label;
+use crate::placement::Shares;
+use crate::review::case::Case;
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::util::{Shown, first_few, plural};
+
+impl Case<'_> {
+    /// Put-locked services above their plain bands. Their loads count as their shares, so a check
+    /// calls them balanced, although a full disk is a usual reason for a lock.
+    pub(super) fn full_and_locked(&self, review: &Review) -> Option<Drawback> {
+        let Review { target, options, safety, .. } = review;
+        target.put_locked().next()?;
+        let plain = Shares::new(target, self.mapping.digits(), options.rules).ok()?;
+        let plain = plain.tolerance(options.tolerance);
+
+        let mut names = Vec::new();
+        let mut excess = 0;
+        for load in safety.check_after.loads() {
+            let Some(service) = load.service() else { continue };
+            let ceil = plain.service_band(service).ceil;
+            if target.at(service).is_put_locked() && load.load() > ceil {
+                names.push(load.name());
+                excess += load.load() - ceil;
+            }
+        }
+        if names.is_empty() {
+            return None;
+        }
+
+        let moves = plural(excess, "move");
+        let services = plural(names.len() as u64, "overloaded service");
+        let examples = first_few(names.iter().map(|name| Shown(service_label(name))), 2);
+        let fact = format!("put locks prevent {moves} off {services}");
+        let note = Drawback::note(Concern::Lock, fact)
+            .because(format!("no replica can leave {examples}"))
+            .with_names(names)
+            .with_proposals([Proposal::new(self.in_rebalance(Setting::Unlock), "relieves them")]);
+        // A decommission wouldn't relieve them without the locks either.
+        Some(Drawback { is_warning: !self.wish.moves_nothing_else(), ..note })
+    }
+
+    /// For a check: the holds of services that are outside their bands.
+    pub(super) fn uneven_and_held(&self, review: &Review) -> Option<Drawback> {
+        if !self.wish.is_check() {
+            return None;
+        }
+        let is_uneven = |load: &&ServiceLoad| {
+            load.is_available() && load.band().is_some_and(|band| band.distance(load.load()) > 0)
+        };
+        let loads = review.safety.check_after.loads().iter().filter(is_uneven);
+        let uneven: BTreeSet<_> = loads.filter_map(ServiceLoad::service).collect();
+        let mut names = self.options.hold.clone();
+        names.retain(|name| self.topology.select(name).iter().any(|held| uneven.contains(held)));
+        if names.is_empty() {
+            return None;
+        }
+
+        let held = first_few(names.iter().map(|name| Shown(name)), 4);
+        let note = Drawback::note(Concern::Hold, format!("the hold of {held} keeps loads uneven"));
+        let end = Proposal::new(self.in_rebalance(Setting::NoHold), "balances the loads");
+        Some(note.with_names(names).with_proposals([end]))
+    }
+}
