@@ -1,0 +1,17 @@
+//! The first things that a user tries, judged by what this user would notice.
+
+mod holds;
+mod loads;
+mod regular;
+
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+
+use crate::depth;
+use crate::instance::first_seed;
+
+/// A seed and its generator for each case. `deep` is the number of cases in a deep run.
+fn cases(deep: u32) -> impl Iterator<Item = (u64, StdRng)> {
+    let seeds = (first_seed()..).take(depth::cases(deep) as usize);
+    seeds.map(|seed| (seed, StdRng::seed_from_u64(seed)))
+}
