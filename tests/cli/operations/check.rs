@@ -51,9 +51,9 @@ fn chosen_findings_set_the_status() {
 
 #[test]
 fn the_hint_for_a_stored_hold_leads_to_even_loads() {
-    let (folder, files) = cluster_files("a=a.d b=b.d c=c.d d=d.d", &circle(1, "a b c", 2));
+    let (folder, files) = cluster_files("a:1=a.d b:1=b.d c:1=c.d d:1=d.d", &circle(1, "a b c", 2));
     let run = |arguments: &str, status| answer(meta0(arguments).current_dir(&folder), status);
-    run("rules --digits 1 --replicas 2 --hold d -o rules.json", 0);
+    run("rules --digits 1 --replicas 2 --hold d:1 -o rules.json", 0);
     let report = run(&format!("check {files} --rules rules.json --cron"), 1);
     let command = report.split('`').nth(1).unwrap();
     run(command.strip_prefix("meta0 ").unwrap(), 0);
@@ -63,13 +63,10 @@ fn the_hint_for_a_stored_hold_leads_to_even_loads() {
 
 #[test]
 fn a_lock_on_an_overloaded_service_reaches_a_monitor_that_watches_loads() {
-    let services = "a=a.d!locked b=b.d!locked c=c.d!locked d=d.d";
+    let services = "a:1=a.d!locked b:1=b.d!locked c:1=c.d!locked d:1=d.d";
     let (folder, files) = cluster_files(services, &circle(1, "a b c", 2));
     let run = |command: &str, status| {
-        answer(
-            meta0(&format!("{command} {files} --digits 1 --replicas 2")).current_dir(&folder),
-            status,
-        )
+        answer(meta0(&format!("{command} {files} --replicas 2")).current_dir(&folder), status)
     };
     assert!(run("check", 0).starts_with("OK, BUT put locks prevent 8 moves"));
     assert!(run("check --format nagios", 1).starts_with("META0 WARNING - put locks"));
