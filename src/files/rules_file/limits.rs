@@ -15,6 +15,7 @@ use super::values::{level_named, read_by_name, unquoted};
 use super::weights::set_by_name;
 use super::{Naming, RulesFile};
 use crate::cluster::{InputError, JoiningRules, Level, ServiceIndex, Topology, TopologyError};
+use crate::plan::Plan;
 use crate::util::{Shown, read_whole};
 
 /// The name in `max_load` that stands for all services.
@@ -135,7 +136,8 @@ pub(super) fn write_max_loads<S: Serializer>(
 impl RulesFile {
     /// Returns the topology with each cap of the file as a [cap of single domains](Topology::with_at_most),
     /// also the caps of whole levels. An old plan has only the rules of its time: give this topology to
-    /// its [rest](crate::Plan::rest_on), its undo or its [run](crate::RunOptions::sites).
+    /// its [rest](crate::Plan::rest_on), its undo or its [run](crate::RunOptions::sites). Prefer
+    /// [`RulesFile::cap_for`] if the file may lack the number of replicas.
     ///
     /// # Errors
     ///
@@ -173,6 +175,17 @@ impl RulesFile {
             }
         }
         Ok(topology.clone().with_named_caps(caps))
+    }
+
+    /// Like [`RulesFile::cap`], with the replicas of `plan` if the file names none. `cap` assumes 3, and
+    /// so drops a cap of 3 that a plan with 5 replicas has to keep.
+    ///
+    /// # Errors
+    ///
+    /// Those of `cap`.
+    pub fn cap_for(&self, plan: &Plan, topology: &Topology) -> Result<Topology, InputError> {
+        let replicas = self.replicas.or(plan.goal().map(|goal| goal.rules().replicas()));
+        Self { replicas, ..self.clone() }.cap(topology)
     }
 
     /// The topology with the maximum loads of the file. `select` finds the services of a name.

@@ -8,7 +8,7 @@ use meta0::questions::ScenarioFile;
 use meta0::{Base, Level, RebalanceOptions, Rules, Tolerance};
 use serde_json::json;
 
-use crate::notation::{rules, topology};
+use crate::notation::{mapping, rules, topology};
 
 #[track_caller]
 fn read(text: &str) -> RulesFile {
@@ -159,4 +159,18 @@ fn a_misspelled_location_gets_a_suggestion() {
     let cluster = &topology("a=paris.r1.h1.d b=rome.r2.h2.d");
     let error = Naming { cluster, mapping: None }.all("", &["pariss".to_owned()]).unwrap_err();
     assert_eq!(error.similar.join(","), "paris");
+}
+
+#[test]
+fn a_file_without_replicas_gives_an_old_plan_the_caps_for_its_replicas() {
+    let cluster = topology("a=r1.a.v b=r1.b.v c=r1.c.v d=r2.d.v e=r2.e.v");
+    let options = RebalanceOptions::new(rules(5, 1));
+    let plan = mapping(0, ": a b d").rebalance(&cluster, &options).unwrap();
+    let cap_of_r1 = |json| {
+        let capped = read(json).cap_for(&plan, &cluster).unwrap();
+        capped.at_most().find(|(name, _)| *name == "r1").map(|(_, cap)| cap.get())
+    };
+    assert_eq!(cap_of_r1(r#"{"at_most": {"rack": 3}}"#), Some(3));
+    assert_eq!(cap_of_r1(r#"{"level": "rack", "degradation": 1}"#), Some(2));
+    assert_eq!(cap_of_r1(r#"{"level": "rack", "degradation": 1, "replicas": 3}"#), Some(1));
 }
