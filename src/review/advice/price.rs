@@ -29,7 +29,9 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let is_complete = new_moves == new.plan.moves();
     let in_all = if is_complete { "" } else { " in all" };
     let moves = plural(new_moves as u64, "move") + in_all;
-    let price = if old.wish.is_check() {
+    let price = if old.wish.is_check() && new.plan.removals() > 0 {
+        format!(", with {moves} and {}", plural(new.plan.removals() as u64, "removal"))
+    } else if old.wish.is_check() {
         format!(", with {moves}")
     } else if new_moves == old_moves {
         format!(", with the same {moves}")

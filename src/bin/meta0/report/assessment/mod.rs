@@ -318,6 +318,13 @@ impl<'a> Assessment<'a> {
             return outage.hints(self.subject.check, self.warnings, repair);
         }
 
+        // A run explains the problems, and its own hint says to wait.
+        if self.is_check()
+            && self.run.as_ref().is_some_and(|run| run.about == Concern::Running.name())
+        {
+            return Vec::new();
+        }
+
         let mut hints = self.other_rules_hints();
         if let Some(repair) = repair {
             hints.push(self.wording().hint(repair));
