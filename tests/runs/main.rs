@@ -4,6 +4,7 @@
 mod carried_out;
 #[cfg(feature = "cli")]
 mod cli;
+mod first_mapping;
 mod requests;
 mod steps;
 

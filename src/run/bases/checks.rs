@@ -9,11 +9,20 @@ use crate::mapping::PrefixMapping;
 use crate::plan::{Peers, Plan};
 use crate::proxy::{Answer, Cause, Request};
 use crate::run::engine::Retry;
-use crate::run::engine::checks::{ask, check_services, find_unchecking};
+use crate::run::engine::checks::{
+    DIGITS_KEY, ServiceSettings, ask, check_services, read_proxy_settings,
+};
 use crate::run::report::{Hindrance, Preview, RunError};
 
 /// The number of prefixes at which the keys of the mapping are tested.
 const PROBES: usize = 8;
+
+/// The result of [`check`].
+pub(super) struct CheckedPlan {
+    /// Has the state of meta0, and the services that hang.
+    pub(super) preview: Preview,
+    pub(super) settings: ServiceSettings,
+}
 
 /// The result of [`check_cluster`].
 pub(super) struct CheckedCluster {
@@ -31,22 +40,21 @@ pub(super) struct CheckedMeta0 {
 }
 
 /// Checks the proxies and the services of a plan. Records the mapping, the services that are down,
-/// and what their version can do. Returns a preview with the state of meta0, and the services that hang.
-pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<Preview, RunError> {
+/// and what their version can do.
+pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<CheckedPlan, RunError> {
     check_name(handle, plan)?;
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.own.mapping.clone());
     let services = services_of_plan(plan, &mapping);
     let (down, hanging) = check_services(handle, &services).await?;
-    find_unchecking(handle, &services).await;
+    let settings = ServiceSettings::read(handle, &services).await;
     check_keys(handle, &mapping).await?;
     if let Some(base) = plan.changed_bases().next()
         && let Some(service) = services.difference(&down).next()
     {
         check_namespace(handle, base, service).await?;
-        meta0::has_local_reads(handle).await;
     }
-    Ok(Preview { hanging, ..checked })
+    Ok(CheckedPlan { preview: Preview { hanging, ..checked }, settings })
 }
 
 /// Fails if the plan names another namespace than the options. Two namespaces can have the same
@@ -101,7 +109,7 @@ async fn check_proxies(handle: &Handle) -> Result<Preview, RunError> {
     let mapping = read_mapping(handle, digits).await?;
     let is_up_to_date = match comparison {
         Ok(comparison) if !comparison.has_stale() => {
-            comparison.check_list(&mapping)?;
+            comparison.check_list(handle, &mapping).await?;
             comparison.is_still_true(handle).await
         }
         // A stale meta0 may have missed the first link. Its list is checked after its update.
@@ -141,12 +149,8 @@ pub(super) async fn check_meta0(handle: &Handle) -> CheckedMeta0 {
 }
 
 async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(), RunError> {
-    let answer = ask(handle, proxy, &Request::Config).await;
-    let digits = match &answer {
-        Answer::Properties(settings) => settings.get("ns.meta1_digits"),
-        _ => None,
-    };
-    match digits {
+    let answer = read_proxy_settings(handle, proxy).await;
+    match answer.properties().and_then(|settings| settings.get(DIGITS_KEY)) {
         Some(digits) if digits.parse() == Ok(plan.get()) => Ok(()),
         Some(digits) => Err(RunError::OtherDigits { plan, namespace: digits.clone() }),
         None => Err(RunError::proxy(proxy, &Request::Config, &answer)),
@@ -156,7 +160,7 @@ async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(),
 /// Fails unless the namespace has never had a mapping.
 pub(super) async fn check_new(handle: &Handle) -> Result<(), RunError> {
     match check_meta0(handle).await.comparison {
-        Ok(comparison) => comparison.check_new(),
+        Ok(comparison) => comparison.check_new(handle).await,
         Err(failure) => Err(RunError::UnseenMeta0 { reason: failure.to_string() }),
     }
 }

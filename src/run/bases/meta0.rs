@@ -6,10 +6,12 @@
 //! are a majority.
 //!
 //! A meta0 that can't read its table lists no base, without an error and with the version of the
-//! others. So an empty list counts only if this version shows that no link was ever made.
+//! others. So an empty list counts only if this version shows that no link was ever made, and
+//! [no meta1 service has a file](super::first_mapping).
 
 use std::collections::BTreeMap;
 
+use super::first_mapping::check_unused;
 use super::state::Handle;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
@@ -18,7 +20,6 @@ use crate::proxy::status::{is_hanging, is_silence};
 use crate::proxy::{
     AdminRequest, Answer, Cause, Database, PEERS_KEY, Reference, Request, names_in, version_in,
 };
-use crate::run::engine::checks::probe_local_reads;
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::{self, RunMark};
 use crate::run::report::{Damage, Hindrance, RunError};
@@ -62,21 +63,25 @@ impl Comparison {
         !self.stale.is_empty()
     }
 
-    /// Fails unless most services have shown that they never had a mapping, and none has shown the
-    /// opposite. Any other namespace would lose its data by a first link.
-    pub(super) fn check_new(&self) -> Result<(), RunError> {
+    /// Fails unless most services have shown that they never had a mapping, and no meta0 or meta1
+    /// service shows the opposite. Any other namespace would lose its data by a first link.
+    pub(super) async fn check_new(&self, handle: &Handle) -> Result<(), RunError> {
         if self.has_stale() {
             return Err(RunError::StaleMeta0 { services: self.stale.iter().cloned().collect() });
         }
         if self.was_linked {
             return Err(RunError::DamagedMeta0 { service: self.asked_first.clone() });
         }
-        Ok(())
+        check_unused(handle).await
     }
 
     /// Fails if a list is empty, although the namespace isn't new.
-    pub(super) fn check_list(&self, mapping: &PrefixMapping) -> Result<(), RunError> {
-        if is_empty(mapping) { self.check_new() } else { Ok(()) }
+    pub(super) async fn check_list(
+        &self,
+        handle: &Handle,
+        mapping: &PrefixMapping,
+    ) -> Result<(), RunError> {
+        if is_empty(mapping) { self.check_new(handle).await } else { Ok(()) }
     }
 
     /// Whether the silent services are still silent. A service that has returned may have answered
@@ -126,13 +131,6 @@ async fn find_services(handle: &Handle) -> Result<Services, Hindrance> {
     let mut all = handle.with(|state| state.own.meta0.peers.clone());
     all.extend(listed.iter().cloned());
     Ok(Services { all, listed })
-}
-
-/// Whether a copy can be read without an election. Until a meta0 has shown this, the answer is no.
-pub(super) async fn has_local_reads(handle: &Handle) -> bool {
-    let Some(service) = handle.with(|state| state.own.meta0.readable.clone()) else { return false };
-    let read_on = |services| AdminRequest::GetProperties(database(services)).into();
-    probe_local_reads(handle, &service, read_on).await == Ok(true)
 }
 
 /// Makes meta0 store what [bases without a master](super::masterless) can't. The run gives up if that
@@ -196,7 +194,6 @@ pub(super) async fn compare(handle: &Handle) -> Result<Comparison, Hindrance> {
 
     let up = &services.all - &absent.silent;
     let properties = read_properties(handle, &up).await;
-    handle.with(|state| state.own.meta0.readable = properties.keys().next().cloned());
     note_marks(handle, &properties);
     note_masterless_and_peers(handle, &properties);
     check_all_asked(handle, &services.all)?;
@@ -369,7 +366,8 @@ async fn read(handle: &Handle, if_stale: IfStale) -> Result<PrefixMapping, Hindr
         answer => return Err(Hindrance::failed(&request, answer)),
     };
     before
-        .check_list(&mapping)
+        .check_list(handle, &mapping)
+        .await
         .map_err(|error| Hindrance::Failed { message: error.to_string() })?;
     if before.is_still_true(handle).await {
         return Ok(mapping);

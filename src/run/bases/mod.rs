@@ -3,6 +3,7 @@
 mod audit;
 mod checks;
 mod directory;
+mod first_mapping;
 mod link;
 mod load;
 mod masterless;
@@ -183,11 +184,15 @@ impl Run {
 
     /// Prepares a run that only finds out why meta0 lists no base. It changes nothing, and has no
     /// preview. It ends without an error if most meta0 services have shown that they never had a
-    /// mapping, and none shows the opposite.
+    /// mapping, none shows the opposite, and no meta1 service shows the file of a base.
+    ///
+    /// It looks for files with at most 4,096 requests, each for one base on up to 16 services. So it
+    /// can miss them if few of many bases are in use.
     ///
     /// Only then may you [link](crate::Request::Link) a first mapping: a meta0 that can't read its table
-    /// lists no base too. The errors are [`RunError::DamagedMeta0`], [`RunError::StaleMeta0`] and
-    /// [`RunError::UnseenMeta0`]. Drive it as the example of [`Run`] does.
+    /// lists no base too. The errors are [`RunError::DamagedMeta0`], [`RunError::StaleMeta0`],
+    /// [`RunError::UnseenMeta0`], [`RunError::LostMapping`], [`RunError::UnseenMeta1`] and
+    /// [`RunError::Proxy`]. Drive it as the example of [`Run`] does.
     #[must_use]
     pub fn check_empty_list(options: &RunOptions) -> Self {
         Self::with_main(options, Digits::MAX, |handle| {

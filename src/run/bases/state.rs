@@ -52,8 +52,6 @@ pub(super) struct Meta0 {
     pub(super) hanging: Option<String>,
     /// The meta0 services that did not answer the latest attempt to compare them, even if it failed.
     pub(super) down: Peers,
-    /// A meta0 service that showed its properties in that attempt.
-    pub(super) readable: Option<String>,
     /// Whether a proxy has contradicted the mapping.
     pub(super) is_doubted: bool,
     /// Whether each meta0 service has dropped its cached list for a link, and has not been stale

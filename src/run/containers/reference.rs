@@ -129,7 +129,7 @@ pub(super) fn has_late_request(handle: &Handle, id: ContainerId) -> bool {
 }
 
 /// The replicas of the base that has the reference of a container.
-pub(super) fn base_of(handle: &Handle, id: ContainerId) -> Replicas<Containers> {
+fn base_of(handle: &Handle, id: ContainerId) -> Replicas<Containers> {
     let base = handle.with(|state| state.own.base_of(id));
     Replicas { handle: handle.copy(), id: DatabaseId::Base(base) }
 }

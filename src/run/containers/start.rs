@@ -7,9 +7,10 @@ use super::listing::{Listing, Opened};
 use super::operation::{Operation, ServiceNames};
 use super::reference;
 use super::state::{Handle, List};
-use crate::cluster::Digits;
 use crate::proxy::{Answer, Index, Meta2Request, Request};
-use crate::run::engine::checks::{ask, check_services, find_unchecking};
+use crate::run::engine::checks::{
+    ServiceSettings, ask, check_services, digits_in, read_proxy_settings,
+};
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunError};
 
@@ -68,7 +69,9 @@ pub(super) async fn start(handle: &Handle, operation: &mut Operation) -> Result<
     if let Operation::Move { from, .. } = &*operation {
         let is_open = handle.with(|state| state.own.services.is_open(from));
         workload.open_source = is_open && !workload.down.contains(from);
-        find_unchecking(handle, &handle.with(|state| state.own.services.names())).await;
+        if handle.with(|state| !state.services.lack_check_types) {
+            ServiceSettings::read(handle, &handle.with(|state| state.own.services.names())).await;
+        }
     }
 
     let Counted { source, first } = match list {
@@ -82,10 +85,8 @@ pub(super) async fn start(handle: &Handle, operation: &mut Operation) -> Result<
     {
         workload.only_file = found.known.links.len() == 1;
         let may_have_old_files = !found.known.row().contains(from) && !workload.down.contains(from);
-        if may_have_old_files && let Some(meta1) = found.known.meta1.first() {
-            let base = reference::base_of(handle, found.id);
-            workload.removes_unread = base.has_local_reads(meta1).await != Ok(true);
-        }
+        workload.removes_unread =
+            may_have_old_files && !handle.with(|state| state.services.has_local_reads());
     }
     Ok(Checked { source, workload })
 }
@@ -117,8 +118,9 @@ async fn check_proxies(handle: &Handle) -> Result<(), RunError> {
             Answer::Services(services) => handle.with(|state| state.own.services.extend(services)),
             answer => return Err(RunError::proxy(proxy, &list_meta2, &answer)),
         }
+        let digits = digits_in(proxy, &read_proxy_settings(handle, proxy).await)?;
+        handle.with(|state| state.own.digits = state.own.digits.or(Some(digits)));
     }
-    let digits = read_digits(handle).await?;
     let list_rdirs = Request::Meta2(Meta2Request::services("rdir"));
     match ask(handle, 0, &list_rdirs).await {
         Answer::Services(services) => handle.with(|state| state.own.rdirs.extend(services)),
@@ -126,23 +128,8 @@ async fn check_proxies(handle: &Handle) -> Result<(), RunError> {
         Answer::Error { status: NO_SUCH_TYPE, .. } => {}
         answer => return Err(RunError::proxy(0, &list_rdirs, &answer)),
     }
-    handle.lock(|exchange, state| {
-        state.own.digits = Some(digits);
-        state.late.start = exchange.now;
-    });
+    handle.lock(|exchange, state| state.late.start = exchange.now);
     Ok(())
-}
-
-async fn read_digits(handle: &Handle) -> Result<Digits, RunError> {
-    let answer = ask(handle, 0, &Request::Config).await;
-    let Some(settings) = answer.properties() else {
-        return Err(RunError::proxy(0, &Request::Config, &answer));
-    };
-    let digits = settings.get("ns.meta1_digits").and_then(|text| text.parse().ok());
-    digits.ok_or_else(|| {
-        let message = "the settings have no valid ns.meta1_digits".to_owned();
-        RunError::Proxy { proxy: 0, message }
-    })
 }
 
 /// Checks all meta2 services, and records those that are down.

@@ -1,16 +1,25 @@
 //! The checks of proxies and services that every run makes before its first change.
 
+use std::collections::BTreeMap;
+
 use super::deadline::Retry;
 use super::hanging::{info, note};
 use super::state::Handle;
+use crate::cluster::Digits;
 use crate::plan::Peers;
-use crate::proxy::status::{AVOIDED, BAD_REQUEST, is_hanging, is_silence};
+use crate::proxy::status::{AVOIDED, is_hanging, is_silence};
 use crate::proxy::{AdminRequest, Answer, Cause, Request};
-use crate::run::database::Fact;
-use crate::run::report::{Hindrance, RunError};
+use crate::run::report::RunError;
 
 /// The setting that chooses how a service checks a file before it sends the file. 0 is no check.
 const CHECK_TYPE_KEY: &str = "sqliterepo.dump.check_type";
+
+/// A setting that exactly the proxies with local reads have: those from OpenIO 9.0.0 on. Their services
+/// report the same version as 7.x does.
+const ATTEMPTS_KEY: &str = "proxy.request.attempts";
+
+/// The setting for the number of digits that name a base.
+pub(in crate::run) const DIGITS_KEY: &str = "ns.meta1_digits";
 
 /// Whether an answer says nothing about its request. It can be the page of a load balancer.
 fn is_inconclusive(answer: &Answer) -> bool {
@@ -130,55 +139,94 @@ fn note_features<O: Send>(handle: &Handle<O>, version: &str) {
     });
 }
 
-/// Whether a copy can be read without an election, as after OpenIO 7. Later releases report the same
-/// version, but reject a read that names two services. Older ones pass it on, so `read_on` has to ask
-/// for a database whose election may start.
-pub(in crate::run) async fn probe_local_reads<O: Send>(
+/// Reads the settings of a proxy, and records whether it has local reads.
+pub(in crate::run) async fn read_proxy_settings<O: Send>(
     handle: &Handle<O>,
-    service: &str,
-    read_on: impl FnOnce([String; 2]) -> Request,
-) -> Result<bool, Hindrance> {
-    if let Fact::Known(has) = handle.with(|state| state.services.local_reads.clone()) {
-        return Ok(has);
-    }
-    let request = read_on([service.to_owned(), service.to_owned()]);
-    let attempt = || async {
-        match handle.send(request.clone()).await {
-            Answer::Error { status: BAD_REQUEST, .. } => Ok(true),
-            Answer::Properties(_) | Answer::DatabaseProperties { .. } => Ok(false),
-            answer if answer.cause() == Some(Cause::DiskFails) => Ok(false),
-            answer => Err(Hindrance::failed(&request, answer)),
-        }
-    };
-    let has = Retry::brief().run(handle, attempt).await?;
-    handle.with(|state| state.services.local_reads = Fact::Known(has));
-    Ok(has)
+    proxy: usize,
+) -> Answer {
+    let answer = ask(handle, proxy, &Request::Config).await;
+    let has_key = answer.properties().is_some_and(|settings| settings.contains_key(ATTEMPTS_KEY));
+    // Any proxy can get a read, so one older proxy decides for all.
+    handle.with(|state| state.services.lack_local_reads |= !has_key);
+    answer
 }
 
-/// Records the services that may send a copy without checking their file. Call it after
-/// [`check_services`].
-pub(in crate::run) async fn find_unchecking<O: Send>(handle: &Handle<O>, services: &Peers) {
-    if handle.with(|state| state.services.lack_check_types) {
-        return;
-    }
-    let dead = handle.with(|state| state.services.dead.clone());
-    let up = services - &dead;
-    let settings_of =
-        |service: &String| AdminRequest::ServiceGetLiveConfig { service: service.clone() };
-    let requests = up.iter().map(|service| (0, settings_of(service).into())).collect();
-    let answers = handle.send_all_to(requests).await;
-    // The setting of a service that doesn't answer is unknown.
-    let mut unchecking = dead;
-    for (service, answer) in up.into_iter().zip(answers) {
-        let check_type = answer.properties().and_then(|settings| settings.get(CHECK_TYPE_KEY));
-        if is_inconclusive(&answer)
-            || is_down(&answer)
-            || check_type.is_some_and(|value| value == "0")
-        {
-            unchecking.insert(service);
+/// The digits in the settings of a proxy.
+pub(in crate::run) fn digits_in(proxy: usize, answer: &Answer) -> Result<Digits, RunError> {
+    let Some(settings) = answer.properties() else {
+        return Err(RunError::proxy(proxy, &Request::Config, answer));
+    };
+    settings.get(DIGITS_KEY).and_then(|text| text.parse().ok()).ok_or_else(|| RunError::Proxy {
+        proxy,
+        message: format!("the settings have no valid {DIGITS_KEY}"),
+    })
+}
+
+/// The answer of each running service to the request for its settings.
+#[derive(Debug)]
+pub(in crate::run) struct ServiceSettings(BTreeMap<String, Answer>);
+
+impl ServiceSettings {
+    /// Reads the settings, and records the services that may send a copy without checking their file.
+    /// Call it after [`check_services`].
+    pub(in crate::run) async fn read<O: Send>(handle: &Handle<O>, services: &Peers) -> Self {
+        let dead = handle.with(|state| state.services.dead.clone());
+        let up = services - &dead;
+        let requests = up.iter().map(|service| (0, settings_of(service))).collect();
+        let answers = handle.send_all_to(requests).await;
+
+        // The setting of a service that doesn't answer is unknown.
+        let mut unchecking = dead;
+        for (service, answer) in up.iter().zip(&answers) {
+            let check_type = answer.properties().and_then(|settings| settings.get(CHECK_TYPE_KEY));
+            if is_inconclusive(answer)
+                || is_down(answer)
+                || check_type.is_some_and(|value| value == "0")
+            {
+                unchecking.insert(service.clone());
+            }
         }
+        if handle.with(|state| !state.services.lack_check_types) {
+            handle.with(|state| state.services.unchecking = unchecking);
+        }
+        Self(up.into_iter().zip(answers).collect())
     }
-    handle.with(|state| state.services.unchecking = unchecking);
+
+    /// Fails if a running receiver names its files by other digits. It would serve most clients from
+    /// other files than the one that it has received.
+    pub(in crate::run) async fn check_digits<O: Send>(
+        self,
+        handle: &Handle<O>,
+        receivers: &Peers,
+        namespace: Digits,
+    ) -> Result<(), RunError> {
+        let is_unknown = |answer: &Answer| is_inconclusive(answer) && !is_down(answer);
+        for (service, mut answer) in self.0 {
+            if !receivers.contains(&service) {
+                continue;
+            }
+            if is_unknown(&answer) {
+                answer = ask(handle, 0, &settings_of(&service)).await;
+            }
+            if is_unknown(&answer) {
+                return Err(RunError::proxy(0, &settings_of(&service), &answer));
+            }
+            if let Some(digits) = answer.properties().and_then(|settings| settings.get(DIGITS_KEY))
+                && digits.parse() != Ok(namespace.get())
+            {
+                return Err(RunError::ReceiverDigits {
+                    service,
+                    digits: digits.clone(),
+                    namespace,
+                });
+            }
+        }
+        Ok(())
+    }
+}
+
+fn settings_of(service: &str) -> Request {
+    AdminRequest::ServiceGetLiveConfig { service: service.to_owned() }.into()
 }
 
 /// Whether a service hangs, and the proxy doesn't avoid it yet.

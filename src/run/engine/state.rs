@@ -6,7 +6,6 @@ use std::time::Duration;
 use super::late::LateRequests;
 use crate::plan::Peers;
 use crate::proxy::status::{is_hanging, is_silence};
-use crate::run::database::Fact;
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunProgress, RunReport};
 use crate::run::times::GRACE;
@@ -72,8 +71,8 @@ pub(in crate::run) struct Services {
     pub(in crate::run) lack_check_types: bool,
     /// The services whose copies don't show that their files are readable.
     pub(in crate::run) unchecking: Peers,
-    /// Whether a read starts no election, and a load reaches the service that it names, as after OpenIO 7.
-    pub(in crate::run) local_reads: Fact<bool>,
+    /// Whether any proxy lacks [local reads](Self::has_local_reads).
+    pub(super) lack_local_reads: bool,
     /// The services whose own proxies have stopped a database.
     pub(in crate::run) without_proxy: Peers,
     /// The hanging services that report errors of their disks, each with its message.
@@ -81,9 +80,10 @@ pub(in crate::run) struct Services {
 }
 
 impl Services {
-    /// Until a [probe](super::checks::probe_local_reads) has succeeded, the namespace counts as older.
-    pub(in crate::run) fn has_local_reads(&self) -> bool {
-        self.local_reads == Fact::Known(true)
+    /// Whether a read starts no election, and a load reaches the service that it names. Each run
+    /// [finds this out](super::checks::read_proxy_settings) before it reads a database.
+    pub(in crate::run) const fn has_local_reads(&self) -> bool {
+        !self.lack_local_reads
     }
 
     /// Records that a service doesn't hang. This ends its watch.

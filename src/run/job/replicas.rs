@@ -10,7 +10,6 @@ use crate::proxy::{
     Request, names_in, version_in,
 };
 use crate::run::database::only;
-use crate::run::engine::checks::probe_local_reads;
 use crate::run::engine::{Handle, hanging};
 use crate::run::report::{Hindrance, NewerTable};
 
@@ -299,23 +298,20 @@ impl<O: Send + 'static> Replicas<O> {
 
     /// Fails if a service with a failing disk would block the next election of these peers. Up to
     /// OpenIO 7, it stays a member, and wins as soon as the others have left.
-    pub(super) async fn refuse_failing(&self, peers: &Peers) -> Result<(), Hindrance> {
+    pub(super) fn refuse_failing(&self, peers: &Peers) -> Result<(), Hindrance> {
         let mut failing = self.handle.with(|state| state.services.failing.clone()).into_iter();
         let Some((service, message)) = failing.find(|(service, _)| peers.contains(service)) else {
             return Ok(());
         };
-        if self.has_local_reads(&service).await? {
+        if self.has_local_reads() {
             return Ok(());
         }
         Err(Hindrance::DiskFails { service, message })
     }
 
-    /// Whether a copy can be read without an election, as after OpenIO 7. `service` is a peer.
-    pub(in crate::run) async fn has_local_reads(&self, service: &str) -> Result<bool, Hindrance> {
-        let read_on = |services: [String; 2]| {
-            self.request(|base| Request::Properties { base, service: services.join(",") })
-        };
-        probe_local_reads(&self.handle, service, read_on).await
+    /// Whether a copy can be read without an election, as after OpenIO 7.
+    pub(in crate::run) fn has_local_reads(&self) -> bool {
+        self.handle.with(|state| state.services.has_local_reads())
     }
 
     /// The system properties of one copy. There are none if its service can't open it.

@@ -26,7 +26,7 @@ impl<D: Directory> Job<D> {
         self.outcome.is_half_changed |= is_joined;
         self.refuse_damaged(facts.as_ref()).await?;
         let facts = facts?;
-        self.directory.replicas().refuse_failing(&self.row()).await?;
+        self.directory.replicas().refuse_failing(&self.row())?;
         self.follow(facts, is_joined).await
     }
 

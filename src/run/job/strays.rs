@@ -33,7 +33,7 @@ async fn compare(
     master: &str,
     service: &str,
 ) -> Result<Stray, Hindrance> {
-    if !replicas.has_local_reads(master).await? {
+    if !replicas.has_local_reads() {
         return Ok(Stray::Hidden);
     }
     let stray = replicas.properties(service).await?;

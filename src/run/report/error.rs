@@ -127,6 +127,34 @@ pub enum RunError {
         /// The reason why the services could not be compared.
         reason: String,
     },
+    /// meta0 looks new, but a meta1 service has the file of a base.
+    #[error(
+        "meta0 lists no base, but the namespace has had a mapping: {} has the file of base {}",
+        Shown(.service),
+        .base.first_prefix()
+    )]
+    LostMapping {
+        /// The meta1 service.
+        service: String,
+        /// The base.
+        base: Base,
+    },
+    /// meta0 looks new, but it is unknown whether the meta1 services have files.
+    #[error("meta0 lists no base, but the namespace may have a mapping: {}", Shown(.reason))]
+    UnseenMeta1 {
+        /// What the services have answered.
+        reason: String,
+    },
+    /// A service that would receive bases has other digits than the namespace.
+    #[error("{} has ns.meta1_digits={}, but the namespace has {namespace}", Shown(.service), Shown(.digits))]
+    ReceiverDigits {
+        /// The service.
+        service: String,
+        /// Its setting `ns.meta1_digits`.
+        digits: String,
+        /// The digits of the namespace.
+        namespace: Digits,
+    },
 }
 
 impl fmt::Debug for RunError {
@@ -156,6 +184,11 @@ impl fmt::Debug for RunError {
             Self::InvalidOperation { reason } => debug_struct!(f, InvalidOperation { reason }),
             Self::DamagedMeta0 { service } => debug_struct!(f, DamagedMeta0 { service }),
             Self::UnseenMeta0 { reason } => debug_struct!(f, UnseenMeta0 { reason }),
+            Self::LostMapping { service, base } => debug_struct!(f, LostMapping { service, base }),
+            Self::UnseenMeta1 { reason } => debug_struct!(f, UnseenMeta1 { reason }),
+            Self::ReceiverDigits { service, digits, namespace } => {
+                debug_struct!(f, ReceiverDigits { service, digits, namespace })
+            }
         }
     }
 }

@@ -45,6 +45,10 @@ pub struct Preview {
     pub blocked: Vec<Base>,
     /// The [foreign bases](crate::Plan::own_rest). They stay as they are.
     pub foreign: Vec<Base>,
+    /// The services that get replicas, although they are drained, put-locked or have the score 0 in
+    /// [`RunOptions::sites`](crate::RunOptions::sites).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub closed_receivers: Vec<String>,
     /// The bases with a single replica that OpenIO 4 can't move safely while clients write. They
     /// move only with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -79,7 +83,7 @@ impl fmt::Debug for Preview {
             restored: Brief(restored), starting_empty: Brief(starting_empty),
             returning: Brief(returning), blocked: Brief(blocked), foreign: Brief(foreign),
             single: Brief(single), removes_unread, stale_meta0, down_meta0, meta0_failure, mark,
-            audit,
+            audit, closed_receivers,
         }}
     }
 }

@@ -21,6 +21,8 @@ const RETURNING: &str = "returning to old copies, without the writes since the e
 
 const STALE_META0: &str = "meta0 is out of date, and the run updates it first";
 
+const CLOSED_RECEIVERS: &str = "replicas go to services that are drained, held or locked";
+
 const ONLY_FILE: &str = "copied from the only file that is up. If that file is damaged, OpenIO \
                          renames it, and the base is empty";
 
@@ -40,6 +42,7 @@ impl Preview {
         let Self {
             changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
             foreign, single, stale_meta0, down_meta0, meta0_failure, mark, audit, failing, only_file,
+            closed_receivers,
             // It holds for each run on an older release, so it would leave no run without a risk.
             removes_unread: _,
         } = self;
@@ -59,6 +62,7 @@ impl Preview {
                 "foreign",
                 bases(foreign, "left out, since somebody else may have made changes there"),
             ),
+            ("closed_receivers", services(closed_receivers, CLOSED_RECEIVERS)),
             ("down", services(down, "down")),
             ("failing", failing_disks(failing)),
             ("hanging", services(hanging, "hanging, so that writes to their bases wait")),

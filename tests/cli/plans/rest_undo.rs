@@ -53,7 +53,11 @@ fn replicas_that_go_to_a_locked_service_are_noted() {
         write_services(&folder, "now.json", &format!("{services}!{state}"));
         let rest = run(&folder, "plan rest p.json --mapping m.json --services now.json");
         assert_eq!(rest["moves"], 16);
-        assert!(notes(&rest).starts_with("16 replicas go to locked "), "{rest}");
+        assert!(
+            notes(&rest)
+                .starts_with("16 replicas go to services that are drained, held or locked "),
+            "{rest}"
+        );
     }
     let rest = run(&folder, "plan rest p.json --mapping m.json --services s.json");
     assert_eq!(notes(&rest), "");

@@ -54,12 +54,10 @@ pub(super) fn name_of(call: &Call) -> &'static str {
     let path = call.path();
     let is_about_meta0 = path.contains("type=meta0");
     let request = Request { proxy: 0, method: "", path: &path, body: "" };
-    let has_two_names = || request.parameter("service_id").is_some_and(|names| names.contains(','));
     match request.route() {
         "config" | "conscience/list" => "settings",
         "forward/info" | "forward/version" | "forward/config" => "info",
         "admin/meta0_list" => "list",
-        "admin/get_properties" if is_about_meta0 && has_two_names() => "probe",
         "admin/get_properties" if is_about_meta0 => "compare meta0",
         "admin/set_properties" if is_about_meta0 => "record in meta0",
         _ if is_about_meta0 => "elect meta0",

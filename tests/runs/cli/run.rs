@@ -5,6 +5,7 @@ mod daily;
 mod live;
 mod process;
 mod real;
+mod receivers;
 mod sites;
 mod upload;
 mod watching;

@@ -105,6 +105,7 @@ impl Namespace {
     }
 
     /// A meta0 can't read its table any more. It keeps its version.
+    #[cfg(feature = "cli")]
     pub(crate) fn damage_meta0(&mut self, service: usize) {
         self.meta0s.damaged = Some(service);
     }

@@ -126,8 +126,10 @@ impl Namespace {
 
     fn config(&self) -> String {
         let (digits, timeout) = (self.digits.get(), self.settings.copy_timeout.as_secs());
+        let is_master = self.settings.release == Release::Master;
+        let attempts = if is_master { r#""proxy.request.attempts":"3","# } else { "" };
         format!(
-            r#"{{"proxy.outgoing.timeout.common":"{timeout}.000000","ns.meta1_digits":"{digits}"}}"#
+            r#"{{{attempts}"proxy.outgoing.timeout.common":"{timeout}.000000","ns.meta1_digits":"{digits}"}}"#
         )
     }
 
@@ -168,7 +170,10 @@ impl Namespace {
             "forward/version" => release.name().to_owned(),
             "forward/config" => {
                 let check_type = u8::from(!self.defects.unchecking.has(service));
-                format!(r#"{{"sqliterepo.dump.check_type":"{check_type}"}}"#)
+                let digits = self.digits.get();
+                format!(
+                    r#"{{"sqliterepo.dump.check_type":"{check_type}","ns.meta1_digits":"{digits}"}}"#
+                )
             }
             _ if release <= Release::V4_8 => format!(r#"{{"replication":"{mode}"}}"#),
             _ => format!(r#"{{"replication":"{mode}","version":"{}"}}"#, release.name()),
@@ -247,7 +252,7 @@ impl Namespace {
             "admin/remove" => self.ask_all(&about, Self::remove),
             "admin/copy" => self.copy(&about),
             _ if is_several && release == Release::Master => {
-                Reply::error(400, 400, "Only one service can be requested")
+                panic!("{route} for several services aborts a proxy that was built as Debug")
             }
             "admin/get_properties" => self.get_properties(&about),
             "admin/set_properties" => self.set_properties(&about),

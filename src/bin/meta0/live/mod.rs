@@ -200,8 +200,9 @@ impl Namespace {
         if let Err(note) = self.check_empty_list() {
             return Failure::of_note(note);
         }
-        Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name)))
-            .hint("`meta0 bootstrap --upload` gives it one")
+        Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name))).hint(
+            "only if it has never had one: `meta0 bootstrap --upload` gives it a first mapping",
+        )
     }
 
     /// Fails unless meta0 lists no base because the namespace is new.

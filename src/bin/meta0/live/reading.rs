@@ -18,6 +18,9 @@ use crate::text::words::escaped;
 /// The time for which a proxy is awaited if another can take its place.
 const HEAD_START: Duration = Duration::from_secs(3);
 
+/// What messages call the list of meta0.
+const MAPPING: &str = "mapping";
+
 /// The result of a request to one proxy.
 struct Reply {
     /// The place of the proxy in [`Namespace::proxies`].
@@ -31,6 +34,13 @@ struct Reply {
 pub(crate) struct SilentProxy {
     pub(crate) proxy: Proxy,
     pub(crate) reason: Answer,
+}
+
+impl SilentProxy {
+    /// Whether the proxy has answered with the failure of a service behind it.
+    const fn blames_service(&self) -> bool {
+        matches!(self.reason, Answer::Error { status: ..100 | 500 | 503, .. })
+    }
 }
 
 impl Namespace {
@@ -139,6 +149,8 @@ impl Namespace {
             "the certificate has to name this host, and this machine has to trust its issuer. On \
              Linux, SSL_CERT_FILE can name a file with the trusted certificates"
                 .to_owned()
+        } else if what == MAPPING && self.silent.iter().any(SilentProxy::blames_service) {
+            "the proxy answers, but gets no mapping from meta0: start the meta0 services".to_owned()
         } else {
             format!("check that this is a proxy of the namespace {name}")
         };
@@ -169,7 +181,7 @@ impl Namespace {
     /// The mapping. `None` if meta0 lists no base.
     pub(crate) fn mapping(&mut self) -> Result<Option<Input>, Failure> {
         let request = Request::List { digits: Digits::MAX };
-        let input = self.read::<BTreeMap<String, Vec<IgnoredAny>>>("mapping", &request)?;
+        let input = self.read::<BTreeMap<String, Vec<IgnoredAny>>>(MAPPING, &request)?;
         match &input {
             Input::Text { text, .. } if is_empty_object(text) => Ok(None),
             _ => Ok(Some(input)),

@@ -47,6 +47,12 @@ pub(crate) fn unseen_meta0_note(preview: &Preview) -> Option<Note> {
     Some(note.because(failure).hint("check that most meta0 services are up").hints(moved))
 }
 
+/// Whether a run has refused a namespace that lists no base.
+pub(crate) const fn is_about_empty_list(error: &RunError) -> bool {
+    use RunError::{DamagedMeta0, LostMapping, UnseenMeta1};
+    matches!(error, DamagedMeta0 { .. } | LostMapping { .. } | UnseenMeta1 { .. })
+}
+
 /// The note about an empty list that doesn't come from a new namespace.
 pub(crate) fn empty_list_note(error: &RunError) -> Note {
     if let RunError::StaleMeta0 { services } = error
@@ -62,6 +68,15 @@ pub(crate) fn empty_list_note(error: &RunError) -> Note {
             ),
             format!("then repair it as in {EMPTY_META0}"),
         ],
+        RunError::LostMapping { .. } => vec![
+            format!("restore the mapping as in {EMPTY_META0}"),
+            "only if these files are left from a namespace that you have given up, move them out of \
+             the meta1 volumes".to_owned(),
+        ],
+        RunError::UnseenMeta1 { .. } => {
+            vec!["start the meta1 services that are down, and repeat the command".to_owned()]
+        }
+        RunError::Proxy { .. } => vec!["check the proxy, and repeat the command".to_owned()],
         _ => vec![
             "start the meta0 services that are down, and repeat the command".to_owned(),
             format!("if all are up, go on as in {EMPTY_META0}"),

@@ -1,5 +1,6 @@
 //! Gives a namespace its first mapping.
 
+use std::net::SocketAddr;
 use std::thread;
 use std::time::Duration;
 
@@ -19,11 +20,21 @@ const UPLOADS: usize = 3;
 /// How long an upload tries to update a meta0 service.
 const UPDATE_TIME: Duration = Duration::from_secs(10);
 
+/// meta0 accepts any name, but lists it as `0.0.0.0:0` unless it is an IP address with a port.
+fn reject_host_names(mapping: &PrefixMapping) -> Result<(), Failure> {
+    let Some(name) = mapping.names().find(|name| name.parse::<SocketAddr>().is_err()) else {
+        return Ok(());
+    };
+    let text = format!("meta0 can't store {}, which is no IP address with a port", escaped(name));
+    let hint = "list the services by addresses like 10.0.0.1:6111";
+    Err(Failure::before_any_change(Note::with_hint("address", text, hint)))
+}
+
 impl Namespace {
-    /// Fails if the namespace has a mapping, or may have one.
+    /// Fails if the namespace lists a mapping.
     pub(crate) fn reject_mapping(&mut self) -> Result<(), Failure> {
         if self.mapping()?.is_none() {
-            return self.check_empty_list().map_err(Failure::before_any_change);
+            return Ok(());
         }
         let name = escaped(&self.name);
         let text = format!("the namespace {name} has a mapping already. Nothing was changed");
@@ -33,6 +44,9 @@ impl Namespace {
 
     /// Gives the namespace its first mapping, and reads it back.
     pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
+        self.check_empty_list().map_err(Failure::before_any_change)?;
+        reject_host_names(mapping)?;
+        // The search for files takes time, in which somebody else may have uploaded a mapping.
         self.reject_mapping()?;
         let link = Request::Link { rows: mapping.clone() };
         let mut reason = String::new();

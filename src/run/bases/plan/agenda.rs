@@ -366,11 +366,35 @@ impl Agenda {
         }
     }
 
+    /// The services that the run has yet to add to a base.
+    pub(super) fn receivers(&self, mapping: &PrefixMapping) -> Peers {
+        let mut receivers = Peers::new();
+        for standing in self.standings(mapping) {
+            for job in self.open(&standing) {
+                receivers.extend(standing.course.rows[job.goal].difference(&standing.row).cloned());
+            }
+        }
+        receivers
+    }
+
+    /// Computes [`Preview::closed_receivers`].
+    fn closed_receivers(&self, state: &State) -> Vec<String> {
+        let Some(topology) = &state.options.sites else { return Vec::new() };
+        let is_closed = |name: &String| {
+            let Some(service) = topology.find(name).map(|index| topology.at(index)) else {
+                return false;
+            };
+            service.is_put_locked() || (service.is_up() && !service.is_available())
+        };
+        self.receivers(&state.own.mapping).into_iter().filter(is_closed).collect()
+    }
+
     /// What the run is about to do.
     pub(super) fn preview(&self, state: &State) -> Preview {
         let mut preview = Preview {
             down: state.services.dead.iter().cloned().collect(),
             foreign: self.left_out.clone(),
+            closed_receivers: self.closed_receivers(state),
             removes_unread: self.bases().next().is_some() && !state.services.has_local_reads(),
             ..Preview::default()
         };

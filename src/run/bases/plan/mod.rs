@@ -24,17 +24,18 @@ struct Prepared {
 
 /// The main task of a run with a plan.
 pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
-    let checked = checks::check(handle, &plan).await?;
+    let checks::CheckedPlan { preview: checked, settings } = checks::check(handle, &plan).await?;
     running::check(handle)?;
     let Prepared { mut agenda, preview } =
         prepare(handle, &plan).map_err(|error| blame_stale(error, &checked.stale_meta0))?;
+    let receivers = handle.with(|state| agenda.receivers(&state.own.mapping));
+    settings.check_digits(handle, &receivers, plan.digits()).await?;
     note_abandoned(handle, &preview);
     confirm(handle, with_checks(preview, checked)).await;
 
     // The agenda may come from an old mapping.
     if handle.with(|state| state.lacks_known_mapping()) && meta0::list(handle).await.is_ok() {
         agenda = prepare(handle, &plan)?.agenda;
-        meta0::has_local_reads(handle).await;
     }
     if !handle.with(|state| state.own.meta0.is_known) {
         // The run has given up or was stopped. Its mark would only wait for meta0 again.

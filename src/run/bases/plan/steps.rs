@@ -11,7 +11,6 @@ use crate::mapping::PrefixMapping;
 use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError};
 use crate::proxy::{Request, Step, percent_encode};
 use crate::run::bases::state::Bases;
-use crate::run::database::Fact;
 use crate::run::engine::{Call, Machine};
 use crate::run::options::RunOptions;
 
@@ -261,7 +260,6 @@ fn run_after_checks(
         handle.with(|state| {
             state.set_mapping(mapping.clone(), Duration::ZERO);
             state.set_dead(down.clone(), Duration::ZERO);
-            state.services.local_reads = Fact::Known(true);
         });
         Box::pin(async move { Ok(batches::carry_out(&handle, &agenda).await) })
     })

@@ -3,7 +3,6 @@
 
 use super::subject::{Attempt, Subject};
 use crate::plan::Peers;
-use crate::run::containers::reference;
 use crate::run::containers::system::{System, is_initialized};
 use crate::run::database::only;
 use crate::run::database::permit::{Leftovers, Remains, RemoveFile, Unlink};
@@ -79,12 +78,7 @@ pub(super) async fn unlink(subject: &mut Subject<'_>, row: &Peers, files: &Files
 
 /// Reads a file, unless that would start an election, which gives the file to other services.
 async fn read(subject: &Subject<'_>, service: &str) -> Option<System> {
-    if subject.is_dry() {
-        return None;
-    }
-    let base = reference::base_of(subject.handle, subject.id);
-    let meta1 = subject.known().meta1;
-    if !base.has_local_reads(meta1.first()?).await.ok()? {
+    if subject.is_dry() || !subject.replicas().has_local_reads() {
         return None;
     }
     let system = subject.replicas().system(service).await.ok()?;

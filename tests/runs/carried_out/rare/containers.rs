@@ -111,7 +111,7 @@ fn a_move_from_another_service_indexes_no_receiver_that_can_be_taken_back() {
             ["fetch, show, show", "Kill"]], "pause": 19, "scope": "Whole"}, {"incidents":
             [["settings", {"Down": 0}], ["show, show, show", {"Stall": 27}]], "is_back": true,
             "pause": 80, "removes_kept": true, "scope": "Settle"}], "patience": 5, "release":
-            "V5_2_3", "replicas": 2, "seed": 975807, "state": "Healthy", "writes": 60}"#,
+            "V5_2_3", "replicas": 2, "seed": 1, "state": "Healthy", "writes": 60}"#,
     ]);
 }
 
@@ -135,7 +135,7 @@ fn a_master_that_its_slaves_outrun_after_a_move_needs_an_election() {
             {"is_named": true, "other": 3}, "faults": {"failed_fetches": 40, "races": 10},
             "jobs": 1, "legs": [{"scope": "Whole"}, {"incidents": [["info, info", {"Down": 3}],
             ["read", {"Down": 4}]], "scope": "Audit"}], "release": "Master", "replicas": 3,
-            "seed": 503286, "state": "Healthy", "writes": 20}"#,
+            "seed": 5, "state": "Healthy", "writes": 20}"#,
     );
 }
 
@@ -154,6 +154,6 @@ fn the_orphan_node_of_a_source_can_block_an_election_after_its_move() {
             "scope": "Whole"}, {"incidents":
             [["read claims, read claims, read claims, read claims, read claims, read claims",
             {"Freeze": [8, 4]}]], "pause": 9, "scope": "Audit"}], "release": "V6", "replicas":
-            3, "seed": 1800, "state": "Healthy", "writes": 5}"#,
+            3, "seed": 272, "state": "Healthy", "writes": 5}"#,
     );
 }

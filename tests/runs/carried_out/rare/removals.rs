@@ -37,6 +37,6 @@ fn the_file_of_a_dropped_master_is_kept_if_most_peers_lag_and_blocks_the_way_bac
             "Up"], ["show, show, show, show, show, show, show, show, show, show",
             {"FreezeProxy": 34}], ["fetch, read, read, read, read", {"Down": 8}], ["flush",
             {"Freeze": [5, 2]}]], "scope": {"Wave": 2}}], "patience": 20, "release": "V7",
-            "replicas": 3, "seed": 396695, "state": "Healthy", "writes": 20}"#,
+            "replicas": 3, "seed": 1, "state": "Healthy", "writes": 20}"#,
     ]);
 }

@@ -13,7 +13,8 @@ use crate::notation::digits;
 use crate::program::isolated;
 
 /// The services, whose hosts are `h0` to `h5`.
-const SERVICES: [&str; 6] = ["a:1", "b:1", "c:1", "d:1", "e:1", "f:1"];
+const SERVICES: [&str; 6] =
+    ["10.0.1.0:1", "10.0.1.1:1", "10.0.1.2:1", "10.0.1.3:1", "10.0.1.4:1", "10.0.1.5:1"];
 
 fn page() -> String {
     read("docs/daily.md")
@@ -52,8 +53,8 @@ impl Lab {
 fn the_daily_jobs_work_in_their_order() {
     let mut namespace =
         Namespace::new(SERVICES, &PrefixMapping::new(digits(1)), Settings::default());
-    namespace.stop("e:1");
-    namespace.stop("f:1");
+    namespace.stop("10.0.1.4:1");
+    namespace.stop("10.0.1.5:1");
     let lab =
         Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() };
     lab.server.namespace().settings.lists_all_prefixes = depth::is_deep();
@@ -68,12 +69,12 @@ fn the_daily_jobs_work_in_their_order() {
                     lab.server.namespace().start(service);
                 }
                 lab.write_to_all_bases();
-                lab.server.namespace().start("e:1");
-                lab.server.namespace().start("f:1");
+                lab.server.namespace().start("10.0.1.4:1");
+                lab.server.namespace().start("10.0.1.5:1");
             }
-            "Retire the host" => lab.server.namespace().stop("b:1"),
-            "A host is dead" => lab.server.namespace().stop("c:1"),
-            "The host returns" => lab.server.namespace().start("c:1"),
+            "Retire the host" => lab.server.namespace().stop("10.0.1.1:1"),
+            "A host is dead" => lab.server.namespace().stop("10.0.1.2:1"),
+            "The host returns" => lab.server.namespace().start("10.0.1.2:1"),
             _ => {}
         }
         for line in blocks(section, "sh").into_iter().flat_map(str::lines) {
@@ -85,7 +86,7 @@ fn the_daily_jobs_work_in_their_order() {
             let is_problem = (title, line) == ("A host is dead", "meta0 check --down h2");
             assert_eq!(status, Some(is_problem.into()), "{line}\n{text}");
         }
-        loads.push(["b:1", "c:1"].map(|service| lab.load_of(service).min(1)));
+        loads.push(["10.0.1.1:1", "10.0.1.2:1"].map(|service| lab.load_of(service).min(1)));
     }
     loads.dedup();
     assert_eq!(loads, [[0, 0], [1, 1], [0, 1], [0, 0], [0, 1]]);

@@ -7,9 +7,11 @@ use crate::namespace::{Fate, Namespace, Reply, Request, Server, Settings};
 use crate::notation::{base, digits, filled};
 use crate::program::complaint;
 
+const SERVICES: [&str; 4] = ["10.0.1.1:1", "10.0.1.2:1", "10.0.1.3:1", "10.0.1.4:1"];
+
 fn without_a_mapping() -> Lab {
     let empty = PrefixMapping::new(digits(1));
-    let namespace = Namespace::new(["a:1", "b:1", "c:1", "d:1"], &empty, Settings::default());
+    let namespace = Namespace::new(SERVICES, &empty, Settings::default());
     Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() }
 }
 
@@ -53,6 +55,57 @@ fn one_meta0_of_three_does_not_show_that_a_namespace_is_new() {
     lab.assert_no_changing_request();
 }
 
+/// meta0 answers as a new one does, like a single meta0 that has lost its file.
+#[test]
+fn one_file_on_a_meta1_service_allows_no_upload() {
+    let lab = without_a_mapping();
+    lab.server.before_request(|namespace, request| {
+        if request.route() == "admin/has" && namespace.base_of(request) == digits(1).base(15) {
+            let body = r#"{"10.0.1.4:1": {"status": {"status": 200, "message": "OK"}}}"#;
+            return Fate::Answered(Reply::new(200, body.to_owned()));
+        }
+        Fate::Served
+    });
+    for command in ["check", "audit", "bootstrap --upload"] {
+        let error = complaint(&mut lab.live(command), 2);
+        assert!(error.contains("10.0.1.4:1 has the file of base F000"), "{error}");
+        assert!(error.contains("docs/recovery.md") && !error.contains("--upload"), "{error}");
+    }
+    lab.assert_no_changing_request();
+}
+
+#[test]
+fn an_upload_needs_half_of_the_meta1_services() {
+    let lab = without_a_mapping();
+    SERVICES[1..].iter().for_each(|service| lab.server.namespace().stop(service));
+    let error = complaint(&mut lab.live("bootstrap --upload --replicas 1"), 2);
+    assert!(error.contains("only 1 of 4 meta1 services answer"), "{error}");
+    lab.assert_no_changing_request();
+
+    lab.server.namespace().start(SERVICES[1]);
+    lab.live("bootstrap --upload --replicas 1").assert().code(0);
+}
+
+#[test]
+fn host_names_are_not_uploaded() {
+    let lab = without_a_mapping();
+    lab.write("named.csv", "address,location\nnode1:6111,h1.d1\n");
+    let error = complaint(&mut lab.live("bootstrap --upload --services named.csv --replicas 1"), 2);
+    assert!(error.contains("node1:6111"), "{error}");
+    lab.assert_no_changing_request();
+}
+
+#[test]
+fn a_proxy_that_reaches_no_meta0_is_not_blamed() {
+    let lab = without_a_mapping();
+    lab.server.before_request(|_, request| match request.route() {
+        "admin/meta0_list" => Fate::Answered(Reply::error(503, 2, "Connection refused")),
+        _ => Fate::Served,
+    });
+    let error = complaint(&mut lab.live("check"), 2);
+    assert!(error.contains("start the meta0 services"), "{error}");
+}
+
 /// One meta0 misses the first link. While it is out of date, it answers each request for the mapping.
 fn with_a_meta0_that_misses_the_upload() -> Lab {
     let lab = without_a_mapping();
@@ -87,7 +140,7 @@ fn an_upload_names_a_meta0_that_is_down_and_writes_its_file() {
 #[test]
 fn the_empty_list_of_a_stale_meta0_allows_no_second_upload() {
     let lab = with_a_meta0_that_misses_the_upload();
-    let first = filled(1, &["a:1", "b:1", "c:1"], "");
+    let first = filled(1, &SERVICES[..3], "");
     lab.send("POST", "admin/meta0_force", &first.to_json());
 
     let refusal = complaint(&mut lab.live("bootstrap --upload"), 2);
@@ -114,7 +167,7 @@ fn an_upload_names_a_meta0_that_it_cannot_update() {
 #[test]
 fn a_repair_gives_up_if_a_meta0_is_empty_again_after_its_update() {
     let lab = without_a_mapping();
-    let first = filled(1, &["a:1", "b:1", "c:1"], "").to_json();
+    let first = filled(1, &SERVICES[..3], "").to_json();
     lab.server.before_request(move |namespace, request| {
         // Each audit begins with the list of the services.
         if request.route() == "conscience/list" && request.path.contains("meta1") {

@@ -136,7 +136,7 @@ fn other_commands_know_of_a_run() {
     }
     let text = lab.stdout("rebalance --plan next.json", 0);
     assert!(!text.contains("--replicas 4") && !text.contains("next:"), "{text}");
-    assert!(text.contains("wait for its end"), "{text}");
+    assert!(text.contains("wait for its end") && !text.contains("meta0 rebalance"), "{text}");
     let text = lab.stdout("rebalance --down a:1", 0);
     assert!(text.contains("SIGTERM") && !text.contains("wait for its end"), "{text}");
     drop(run);

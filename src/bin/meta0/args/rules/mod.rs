@@ -12,7 +12,7 @@ use clap::{Args, ValueHint};
 use meta0::files::{Degradation, Setup};
 use meta0::parts::Naming;
 use meta0::{
-    Base, Digits, Level, Location, MinDist, MissingLocation, PrefixMapping, RebalanceError,
+    Base, Digits, Level, Location, MinDist, MissingLocation, Plan, PrefixMapping, RebalanceError,
     RebalanceOptions, Rules, Tolerance, Topology,
 };
 
@@ -267,12 +267,26 @@ impl RuleArgs {
     }
 
     /// The cluster with all caps of these rules, for an old plan.
-    pub(crate) fn cap(&self, cluster: &Topology) -> Result<Topology, Failure> {
-        self.to_rules()?;
-        self.to_file().cap(cluster).map_err(|mut error| {
+    pub(crate) fn cap(&self, plan: &Plan, cluster: &Topology) -> Result<Topology, Failure> {
+        self.to_file().cap_for(plan, cluster).or_else(|mut error| {
+            // Invalid rules have a better message.
+            self.to_rules()?;
             error.key = self.origin("--at-most");
-            error.into()
+            Err(error.into())
         })
+    }
+
+    /// Like [`Self::restrict`], for a plan that is already made. It doesn't depend on these names, so a
+    /// wrong one is no error.
+    pub(crate) fn close(&self, cluster: &Topology) -> Topology {
+        let naming = Naming { cluster, mapping: None };
+        let select = |names: &[String]| -> Vec<_> {
+            let names = names.iter().flat_map(|name| naming.expand(name));
+            names.flat_map(|name| naming.services("", &[name]).unwrap_or_default()).collect()
+        };
+        let locked =
+            with_changed(cluster, &select(&self.hold), |service| service.with_put_locked(true));
+        locked.drained(&select(&self.drain))
     }
 
     /// The cluster with the weights, maximum loads and named caps of these rules. The unknown

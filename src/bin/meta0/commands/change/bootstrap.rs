@@ -33,7 +33,7 @@ Examples: first look at the result, then write the mapping:
   meta0 bootstrap --services services.json --min-dist 2 -o mapping.json
 
 With --namespace and --proxy, the services and the digits are those of a running namespace, and
---upload gives it the mapping.";
+--upload gives it the mapping. Upload only to a namespace that has never had a mapping.";
 
 /// Make the first mapping of a new namespace.
 ///
@@ -53,7 +53,7 @@ pub(crate) struct BootstrapArgs {
     #[arg(long, value_name = "N", default_value_t = 0, help_heading = "Other options")]
     seed: u64,
 
-    /// Upload the mapping and read it back, unless the namespace has a mapping already
+    /// Upload the mapping and read it back. Only for a namespace that has never had a mapping
     #[arg(long, help_heading = "Output")]
     upload: bool,
 
@@ -146,14 +146,16 @@ impl BootstrapArgs {
             let written = files.describe("no file written: planned services have no addresses");
             vec![written, GO_ON.to_owned()]
         } else if self.rules.live.namespace.is_some() {
-            vec![files.describe("nothing changed: --upload gives the mapping to the namespace")]
+            let text =
+                "nothing changed: add --upload, but only if the namespace has never had a mapping";
+            vec![files.describe(text)]
         } else {
             vec![files.describe("no file written: --output FILE writes the mapping")]
         }
     }
 }
 
-/// The namespace of `--upload`, if it can take the mapping.
+/// The namespace of `--upload`, unless it lists a mapping.
 fn connect(rules: &mut RuleArgs, cluster: &ClusterArgs) -> Result<Namespace, Failure> {
     if cluster.has_added() {
         let text = "--upload can't be used with --add: the added services have no addresses yet";

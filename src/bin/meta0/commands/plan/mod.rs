@@ -80,6 +80,9 @@ pub(crate) fn run(args: PlanCommandArgs) -> Result<Verdict, Failure> {
     }
 }
 
+/// The hint for a plan that fills services which should get no replicas.
+const CLOSED_RECEIVERS: &str = "make a new plan, unless these services are meant to get replicas";
+
 /// A plan file and a mapping.
 #[derive(Debug, Args)]
 #[command(mut_args(show_namespace))]

@@ -9,7 +9,8 @@ use meta0::{Base, Plan, PrefixMapping, Topology};
 use crate::args::{FormatArgs, WaveArgs, order};
 use crate::cluster::topology::{find_service, takes_replicas};
 use crate::commands::plan::{
-    NEW_PLAN, PlanFileArgs, diff_hint, finish, known_services, reject_other_mapping,
+    CLOSED_RECEIVERS, NEW_PLAN, PlanFileArgs, diff_hint, finish, known_services,
+    reject_other_mapping,
 };
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
@@ -78,6 +79,8 @@ struct Situation {
     mapping: PrefixMapping,
     /// The services, if they are given.
     cluster: Option<Topology>,
+    /// The same with the drains and holds of the current rules.
+    closed: Option<Topology>,
     list_notes: Vec<Note>,
 }
 
@@ -85,7 +88,7 @@ pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdic
     args.file.fetch(Some(&mut args.services))?;
     let files = args.checked_files()?;
     let situation = args.read()?;
-    let Situation { old, mapping, cluster, list_notes } = &situation;
+    let Situation { old, mapping, cluster, list_notes, .. } = &situation;
 
     // The notes come from a plan that still has the blocked bases.
     let (mut plan, left_out) = situation.own_changes(direction)?;
@@ -157,8 +160,8 @@ impl Situation {
 
     /// A note about the receivers of the new plan that may be unable to take replicas.
     fn receivers_note(&self, direction: Direction, plan: &Plan) -> Option<Note> {
-        match (&self.cluster, direction) {
-            (Some(cluster), _) => locked_receivers_note(plan, cluster),
+        match (&self.closed, direction) {
+            (Some(cluster), _) => closed_receivers_note(plan, cluster),
             (None, Direction::Undo) => empty_receivers_note(plan, &self.mapping),
             (None, Direction::Rest) => None,
         }
@@ -186,16 +189,27 @@ impl RestUndoArgs {
         let file = self.file.mapping()?;
         let mapping = file.read_mapping(old.digits(), known.as_ref())?;
         reject_other_mapping(&old, file, &mapping)?;
-        let cluster = match cluster {
-            // After other plans, the rules can be newer than those of this plan.
-            Some(cluster) if !old.progress(&mapping).is_on_the_way() => {
-                let mut rules = self.file.rules.0.clone().unwrap_or_default();
-                rules.read_file()?;
-                Some(rules.cap(&cluster)?)
-            }
-            cluster => cluster,
+        let mut list_notes = list_notes.unwrap_or_default();
+        let Some(mut cluster) = cluster else {
+            return Ok(Situation { old, mapping, cluster: None, closed: None, list_notes });
         };
-        Ok(Situation { old, mapping, cluster, list_notes: list_notes.unwrap_or_default() })
+
+        // The rules can be newer than those of this plan.
+        let mut rules = self.file.rules.0.clone().unwrap_or_default();
+        let read = rules.read_file();
+        let closed = Some(rules.close(&cluster));
+        if !old.progress(&mapping).is_on_the_way() {
+            read?;
+            cluster = rules.cap(&old, &cluster)?;
+        } else if read.is_err() {
+            let text = "the rules file can't be read, so its drains were not checked";
+            list_notes.push(Note::with_hint(
+                PLAN,
+                text,
+                "`meta0 rules --rules FILE` shows the cause",
+            ));
+        }
+        Ok(Situation { old, mapping, cluster: Some(cluster), closed, list_notes })
     }
 
     fn reject_steps_without_services(&self) -> Result<(), Failure> {
@@ -282,12 +296,12 @@ fn blocked_notes(plan: &Plan, (mapping, cluster): Placement<'_>) -> Result<Vec<N
     Ok(notes)
 }
 
-/// A note about replicas that go to services that are locked or have score 0.
-fn locked_receivers_note(plan: &Plan, cluster: &Topology) -> Option<Note> {
-    let is_locked =
+/// A warning about replicas that go to services which should get none.
+fn closed_receivers_note(plan: &Plan, cluster: &Topology) -> Option<Note> {
+    let is_closed =
         |name: &str| find_service(cluster, name).is_some_and(|service| !takes_replicas(service));
-    let text = receivers_text(plan, "locked services or ones with score 0", is_locked)?;
-    Some(Note::with_hint(PLAN, text, "unlock them, or make a new plan"))
+    let text = receivers_text(plan, "services that are drained, held or locked", is_closed)?;
+    Some(Note::with_hint(PLAN, text, CLOSED_RECEIVERS).warning())
 }
 
 /// A note about replicas that return to services without bases. They may be down.

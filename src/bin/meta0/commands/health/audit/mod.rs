@@ -15,7 +15,9 @@ use crate::args::{Format, RuleArgs, order, up_to};
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
-use crate::live::stale::{down_meta0_note, empty_list_note, stale_meta0_note, unseen_meta0_note};
+use crate::live::stale::{
+    down_meta0_note, empty_list_note, is_about_empty_list, stale_meta0_note, unseen_meta0_note,
+};
 use crate::live::{
     Driver, Event, Namespace, ProgressBar, REPAIRED, YES, confirm, leftover_notes, newer_clause,
     stuck_notes, unix_time, unread_note,
@@ -419,7 +421,7 @@ fn refusal(error: &RunError, namespace: &Namespace) -> Failure {
         RunError::Proxy { proxy, message } => {
             Failure::new(format!("no audit: {}: {message}", namespace.proxies[*proxy]))
         }
-        RunError::DamagedMeta0 { .. } => Failure::of_note(empty_list_note(error)),
+        _ if is_about_empty_list(error) => Failure::of_note(empty_list_note(error)),
         error => Failure::because("no audit", error),
     }
 }

@@ -17,7 +17,8 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::stale::unseen_meta0_note;
 use crate::live::{
-    Driver, Event, Namespace, REPAIRED, YES, confirm, duration, is_killed, own_mark, unix_time,
+    Driver, Event, Namespace, NamespaceArgs, REPAIRED, YES, confirm, duration, is_killed, own_mark,
+    unix_time,
 };
 use crate::planning::Journal;
 use crate::report::Verdict;
@@ -38,8 +39,7 @@ Exit status:
   2    not started: nothing was changed
   130  interrupted; 129 and 143 for the other signals";
 
-const NAMESPACE: &str =
-    "Namespace, if the plan file doesn't name it. Without --proxy, the proxy comes from sds.conf";
+const NAMESPACE: &str = "Namespace, NamespaceArgs, if the plan file doesn't name it. Without --proxy, the proxy comes from sds.conf";
 
 /// Carry out a plan on a running namespace.
 ///
@@ -126,16 +126,17 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     }
     let file = Input::File(args.plan.clone());
     let plan = file.read_large_plan()?;
-    let namespace = args.find_namespace(&file, &plan)?;
+    let rules = args.target.read_rules()?;
+    let namespace = find_namespace(rules.live.clone(), &file, &plan)?;
     let mark = own_mark(&args.plan, unix_time());
 
-    let sites = namespace.topology();
+    let sites = namespace.topology().map(|cluster| rules.close(&cluster));
     let has_sites = sites.is_some();
     let mut options = args.options(&namespace);
     if let Some(mut sites) = sites {
         // Only this option makes whole moves in a mapping that may have newer rules than the plan.
         if args.allow_changed {
-            sites = args.target.read_rules()?.cap(&sites)?;
+            sites = rules.cap(&plan, &sites)?;
         }
         options = options.sites(sites);
     }
@@ -214,16 +215,19 @@ fn check(plan: &Plan, options: RunOptions, namespace: &Namespace, jobs: u16) -> 
     }
 }
 
-impl RunArgs {
-    /// The namespace on which the plan of this file runs.
-    fn find_namespace(&self, file: &Input, plan: &Plan) -> Result<Namespace, Failure> {
-        let mut live = self.target.read()?;
-        // The user has to name the namespace or a proxy. A plan file alone never causes a request.
-        live.require(COMMAND)?;
-        live.namespace = Some(namespace_name(file, plan, live.namespace.as_deref())?);
-        live.find(COMMAND)
-    }
+/// The namespace on which the plan of this file runs.
+fn find_namespace(
+    mut live: NamespaceArgs,
+    file: &Input,
+    plan: &Plan,
+) -> Result<Namespace, Failure> {
+    // The user has to name the namespace or a proxy. A plan file alone never causes a request.
+    live.require(COMMAND)?;
+    live.namespace = Some(namespace_name(file, plan, live.namespace.as_deref())?);
+    live.find(COMMAND)
+}
 
+impl RunArgs {
     fn options(&self, namespace: &Namespace) -> RunOptions {
         let options = namespace
             .options()

@@ -10,10 +10,10 @@ use serde::Serialize;
 
 use super::{COMMAND, RunArgs};
 use crate::args::Format;
-use crate::commands::plan::NEW_PLAN;
+use crate::commands::plan::{CLOSED_RECEIVERS, NEW_PLAN};
 use crate::failure::Failure;
 use crate::live::running::{STOP_FOR_REPAIR, conf_note, killed_hint, mark_note, unflushed_notes};
-use crate::live::stale::{down_meta0_note, empty_list_note, stale_meta0_note};
+use crate::live::stale::{down_meta0_note, empty_list_note, is_about_empty_list, stale_meta0_note};
 use crate::live::{
     Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes, unread_note,
 };
@@ -93,7 +93,11 @@ impl Reporter<'_> {
                 let hints = stale_meta0_note(services).map(|note| note.hints);
                 nothing_changed(error).hints(hints.unwrap_or_default())
             }
-            RunError::DamagedMeta0 { .. } => Failure::before_any_change(empty_list_note(error)),
+            RunError::ReceiverDigits { service, namespace, .. } => nothing_changed(error).hint(format!(
+                "set ns.meta1_digits={namespace} in the sds.conf of {service}, restart this service, \
+                 and repeat the command"
+            )),
+            _ if is_about_empty_list(error) => Failure::before_any_change(empty_list_note(error)),
             RunError::WaveOrder { wave } => {
                 let number = wave + 1;
                 let text = format!("wave {} has to come first", grouped(number));
@@ -178,6 +182,7 @@ impl Reporter<'_> {
             }
             "only_file" => Note::new(LAST_COPIES, text).hints(ONLY_FILE).warning(),
             "foreign" => Note::with_hint(field, text, NEW_PLAN),
+            "closed_receivers" => Note::with_hint(field, text, CLOSED_RECEIVERS).warning(),
             "hanging" => {
                 let hint = "kill such a service, or make the conscience list it as down";
                 Note::with_hint(field, text, hint)

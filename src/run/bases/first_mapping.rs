@@ -1,0 +1,97 @@
+//! Asks the meta1 services whether a namespace is in use.
+//!
+//! No answer of meta0 proves that a namespace is new. A meta0 without peers never raises its version,
+//! and one with a damaged first page starts anew. But only a mapping leads a client to a meta1
+//! service. So if such a service has the file of a base, the namespace has had a mapping.
+
+use itertools::iproduct;
+
+use super::state::Handle;
+use crate::cluster::Base;
+use crate::plan::Peers;
+use crate::proxy::status::{BAD_REQUEST, NO_BASE, OK};
+use crate::proxy::{Answer, Cause, Meta2Request, Request};
+use crate::run::engine::Retry;
+use crate::run::engine::checks::{ask, digits_in, find_down};
+use crate::run::report::{Hindrance, RunError};
+
+/// The maximum number of requests for files. IDs are hashes, so the first bases are a fair sample.
+const MAX_REQUESTS: usize = 4096;
+
+/// The maximum number of services in one request. A proxy asks them in turn.
+const GROUP: usize = 16;
+
+/// Fails if a meta1 service has the file of a base in the sample, or if too few services answer.
+pub(super) async fn check_unused(handle: &Handle) -> Result<(), RunError> {
+    let settings = ask(handle, 0, &Request::Config).await;
+    // Every proxy of OpenIO has this route. A mock that was written for 0.9.0 knows only meta0.
+    if settings.error() == Some(BAD_REQUEST) && settings.is_from_proxy() {
+        return Ok(());
+    }
+    let digits = digits_in(0, &settings)?;
+    let services = running_services(handle).await?;
+    let sample: Vec<_> =
+        iproduct!(digits.bases(), services.chunks(GROUP)).take(MAX_REQUESTS).collect();
+
+    let has = |&(base, group): &(Base, &[String])| Request::Has { base, services: group.to_vec() };
+    for batch in sample.chunks(handle.with(|state| state.options.jobs)) {
+        let answers = handle.send_all(batch.iter().map(has).collect()).await;
+        for (question, mut answer) in batch.iter().zip(answers) {
+            let (base, group) = *question;
+            let mut retry = Retry::brief();
+            loop {
+                match holder(group, &answer) {
+                    Ok(None) => break,
+                    Ok(Some(service)) => return Err(RunError::LostMapping { service, base }),
+                    Err(_) if retry.again(handle).await => {
+                        answer = handle.send(has(question)).await;
+                    }
+                    Err(reason) => return Err(unseen(&has(question), &reason)),
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The meta1 services that answer. Fails unless they are at least half of all.
+async fn running_services(handle: &Handle) -> Result<Vec<String>, RunError> {
+    let request = Request::Meta2(Meta2Request::services("meta1"));
+    let mut services: Peers = match ask(handle, 0, &request).await {
+        Answer::Services(list) => {
+            list.into_iter().map(|service| service.address().to_owned()).collect()
+        }
+        answer => return Err(unseen(&request, &answer.to_string())),
+    };
+    let listed = services.len();
+    for service in find_down(handle, services.clone()).await? {
+        services.remove(&service);
+    }
+    if 2 * services.len() < listed.max(1) {
+        let reason = format!("only {} of {listed} meta1 services answer", services.len());
+        return Err(RunError::UnseenMeta1 { reason });
+    }
+    Ok(Vec::from_iter(services))
+}
+
+/// A service that has the file, or `None` if all of `group` lack it. Otherwise the reason why this is
+/// unknown.
+fn holder(group: &[String], answer: &Answer) -> Result<Option<String>, String> {
+    let Answer::Peers(peers) = answer else { return Err(answer.to_string()) };
+    if let Some((service, _)) = peers.iter().find(|(_, peer)| peer.status == OK) {
+        return Ok(Some(service.clone()));
+    }
+    for service in group {
+        let Some(peer) = peers.get(service) else {
+            return Err(format!("{service} did not answer"));
+        };
+        if peer.status != NO_BASE || Cause::of(peer.status, &peer.message) == Cause::Inaccessible {
+            return Err(format!("{service}: {} {}", peer.status, peer.message));
+        }
+    }
+    Ok(None)
+}
+
+fn unseen(request: &Request, reason: &str) -> RunError {
+    RunError::UnseenMeta1 { reason: Hindrance::failed(request, reason).to_string() }
+}

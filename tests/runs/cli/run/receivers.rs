@@ -1,0 +1,42 @@
+//! Receivers that should get no replicas.
+
+use serde_json::json;
+
+use super::Lab;
+use crate::namespace::{Fate, Release, Reply};
+use crate::program::{answer, complaint};
+
+#[test]
+fn a_receiver_with_other_digits_is_refused_but_a_sender_is_not() {
+    let lab = Lab::growing();
+    let misconfigure = |service: &'static str| {
+        lab.server.before_request(move |_, request| {
+            if request.route() == "forward/config" && request.parameter("id").unwrap() == service {
+                return Fate::Answered(Reply::new(200, r#"{"ns.meta1_digits": "4"}"#.to_owned()));
+            }
+            Fate::Served
+        });
+    };
+    for release in [Release::Master, Release::V6] {
+        lab.server.namespace().settings.release = release;
+        misconfigure("e:1");
+        let error = complaint(&mut lab.run(""), 2);
+        assert!(error.contains("e:1 has ns.meta1_digits=4"), "{error}");
+    }
+    lab.assert_no_changing_request();
+    misconfigure("a:1");
+    lab.run("--dry-run").assert().code(0);
+}
+
+#[test]
+fn a_receiver_that_the_rules_have_drained_since_is_named() {
+    let lab = Lab::growing();
+    lab.write("rules.json", r#"{"drained": ["a:1", "gone:1", "e:1"]}"#);
+    assert!(lab.report("--dry-run", 0).get("closed_receivers").is_none());
+    assert_eq!(lab.report("--dry-run --rules rules.json", 0)["closed_receivers"], json!(["e:1"]));
+
+    let rest =
+        "plan rest plan.json --services services.json --mapping mapping.json --rules rules.json";
+    let text = answer(&mut lab.meta0(rest), 0);
+    assert!(text.contains("warning: 9 replicas go to") && text.contains("(e:1)"), "{text}");
+}

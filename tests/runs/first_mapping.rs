@@ -1,0 +1,71 @@
+//! The search for files before a first mapping, on namespaces that are too large to simulate.
+
+use std::time::Duration;
+
+use itertools::Itertools;
+use meta0::proxy::Request;
+use meta0::run::{Next, Run, RunError, RunOptions};
+use serde_json::{Value, json};
+
+/// Checks a namespace with 4 digits and a single meta0 that looks new. `status` is the answer of a
+/// service about any file. Returns the objection, and the number of requests.
+fn check(services: usize, status: impl Fn(&str) -> Value) -> (Option<RunError>, usize) {
+    let listed =
+        (0..services).map(|n| json!({"addr": format!("s{n}:1"), "score": 9})).collect_vec();
+    let mut run = Run::check_empty_list(&RunOptions::new("NS"));
+    let mut now = Duration::ZERO;
+    let mut requests = 0;
+    loop {
+        let call = match run.next(now) {
+            Next::Send(call) => call,
+            Next::Wait(time) => {
+                now += time;
+                continue;
+            }
+            Next::Done(result) => return (result.err(), requests),
+            Next::Confirm(preview) => panic!("{preview}"),
+        };
+        let body = match call.request() {
+            Request::Config => json!({"ns.meta1_digits": "4"}),
+            Request::Meta0Services => json!([{"addr": "m:1", "score": 9}]),
+            Request::Meta2(_) => json!(listed),
+            Request::Info { .. } => json!({"replication": "QUORUM", "version": "7.0.1"}),
+            Request::Has { services, .. } => services
+                .iter()
+                .map(|name| (name.clone(), json!({"status": status(name)})))
+                .collect(),
+            _ => json!({"properties": {}, "system": {"version:main.meta1": "1:0"}}),
+        };
+        requests += 1;
+        run.answer(&call, call.request().answer(200, body.to_string().as_bytes()));
+    }
+}
+
+fn no_file() -> Value {
+    json!({"status": 431, "message": "Container not found : (2) No such file or directory"})
+}
+
+#[test]
+fn a_thousand_services_are_all_asked_with_a_bounded_number_of_requests() {
+    let (objection, requests) = check(1_000, |_| no_file());
+    assert_eq!(objection, None);
+    assert!(requests <= 4_096 + 1_000 + 10, "{requests}");
+
+    let of_last = |name: &str| if name == "s9:1" { json!({"status": 200}) } else { no_file() };
+    let (objection, _) = check(1_000, of_last);
+    assert!(matches!(objection, Some(RunError::LostMapping { service, .. }) if service == "s9:1"));
+}
+
+#[test]
+fn an_error_does_not_show_that_a_service_has_no_file() {
+    let errors = [
+        json!({"status": 7, "message": "Read timeout"}),
+        json!({"status": 431, "message": "Container not found : (5) Input/output error"}),
+        json!("no status"),
+    ];
+    for error in errors {
+        let (objection, _) =
+            check(3, |name| if name == "s1:1" { error.clone() } else { no_file() });
+        assert!(matches!(objection, Some(RunError::UnseenMeta1 { .. })), "{error}: {objection:?}");
+    }
+}
