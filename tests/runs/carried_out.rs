@@ -69,7 +69,8 @@ fn number_in(variable: &str) -> Option<u32> {
     env::var(variable).ok().map(|text| text.parse().expect("a number"))
 }
 
-/// How many of a million schedules need each excuse, as `a_million_schedules_lose_nothing` measures it.
+/// How many of a million schedules need each excuse, as
+/// `a_million_schedules_lose_only_excused_writes_at_known_rates` measures it.
 fn measured(excuse: Excuse) -> u32 {
     match excuse {
         Excuse::Fork(ForkKind::Restored) => 2_815,
@@ -229,7 +230,7 @@ fn play_many<S: Strategy<Value = Schedule>>(count: u32, schedules: impl Fn() -> 
 
 #[test]
 #[ignore = "takes many minutes"]
-fn a_million_schedules_lose_nothing() {
+fn a_million_schedules_lose_only_excused_writes_at_known_rates() {
     let tally = play_many(1_000_000, || {
         prop_oneof![
             12 => healthy(&[3, 3, 3, 5, 2, 1]),

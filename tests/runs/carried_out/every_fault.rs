@@ -169,7 +169,13 @@ fn assert_hold(starts: &[Schedule], levels: &[Faults], one_in: u32) {
         extend(&starts[part], levels, &mut || rng.random_ratio(1, one_in), play);
     });
     tally.print();
-    tally.assert_only(super::with_deaths);
+    // Some kinds of bases are damaged from the start, and fork. The manual says that each other loss
+    // takes at least three faults.
+    if levels.len() < 3 {
+        tally.assert_only(|excuse| !excuse.is_flaw());
+    } else {
+        tally.assert_only(super::with_deaths);
+    }
     tally.publish();
 }
 
