@@ -101,21 +101,24 @@ fn has_number(entry: &Entry, tag: &str) -> bool {
 
 /// The value of an entry for a tag. `None` also if the value stands for an absent one.
 fn value_of(entry: &Entry, tag: &str) -> Option<Value> {
-    let value = find_value(entry, tag)?;
+    let value = find_value(entry, |key| key == tag)
+        .or_else(|| find_value(entry, |key| folded(key).eq(folded(tag))))?;
     let is_absent = matches!(unquoted(&value).as_str(), "" | "n/a" | "null");
     if is_absent { None } else { Some(value) }
 }
 
 /// Looks for a tag in the tags of the conscience, then in the entry itself, then in its columns.
-fn find_value(entry: &Entry, tag: &str) -> Option<Value> {
-    if let Some(value) = conscience_tags(entry).and_then(|tags| tags.get(tag)) {
+fn find_value(entry: &Entry, is_tag: impl Fn(&str) -> bool) -> Option<Value> {
+    let mut values = conscience_tags(entry).into_iter().flatten().chain(entry);
+    if let Some((_, value)) = values.find(|(key, _)| is_tag(key)) {
         return Some(value.clone());
     }
-    if let Some(value) = entry.get(tag) {
-        return Some(value.clone());
-    }
-    let (_, text) = column_pairs(entry).find(|(key, _)| *key == tag)?;
+    let (_, text) = column_pairs(entry).find(|(key, _)| is_tag(key))?;
     Some(Value::from(text))
+}
+
+fn folded(name: &str) -> impl Iterator<Item = char> {
+    name.chars().flat_map(char::to_lowercase)
 }
 
 fn conscience_tags(entry: &Entry) -> Option<&Map<String, Value>> {
