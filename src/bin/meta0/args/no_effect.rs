@@ -1,11 +1,13 @@
 //! Notes about options that have no effect. Without one, users would take them to be in force.
 
-use meta0::Rules;
+use std::collections::BTreeMap;
+
+use meta0::{Level, Rules, Topology};
 
 use crate::args::caps::Caps;
 use crate::input::Cluster;
 use crate::text::note::Note;
-use crate::text::words::plural;
+use crate::text::words::{first_n, plural};
 
 /// The caps of `--at-most` as they are given. The rules drop those that a base can't exceed.
 pub(crate) type GivenCaps<'a> = Option<&'a Caps>;
@@ -32,8 +34,30 @@ pub(crate) fn host_option_note(cluster: &Cluster) -> Option<Note> {
 }
 
 /// Notes about rules that forbid nothing that `--min-dist` and `--replicas` allow.
-pub(crate) fn loose_rule_notes(caps: GivenCaps<'_>, rules: Rules) -> impl Iterator<Item = Note> {
-    [loose_caps_note(caps, rules), loose_degradation_note(rules)].into_iter().flatten()
+pub(crate) fn loose_rule_notes(
+    caps: GivenCaps<'_>,
+    rules: Rules,
+    cluster: &Topology,
+) -> impl Iterator<Item = Note> {
+    let named = loose_named_caps_note(rules, cluster);
+    [loose_caps_note(caps, rules), named, loose_degradation_note(rules)].into_iter().flatten()
+}
+
+/// A note about the caps of single domains that are no lower than those of their levels.
+fn loose_named_caps_note(rules: Rules, cluster: &Topology) -> Option<Note> {
+    let caps: BTreeMap<_, _> = cluster.at_most().collect();
+    let mut loose = Vec::new();
+    for level in Level::ALL {
+        for domain in cluster.domains(level) {
+            let cap = caps.get(domain.name()).filter(|cap| cap.get() >= rules.cap(level));
+            loose.extend(cap.map(|cap| format!("{}={cap}", domain.name())));
+        }
+    }
+    let text = format!(
+        "--at-most {} limits nothing: a named cap can only lower what the other rules allow",
+        first_n(3, loose.iter())
+    );
+    (!loose.is_empty()).then(|| Note::new(NO_EFFECT, text))
 }
 
 /// A note if no cap of `--at-most` has an effect. Some of them may well have none, as in `2.2.1.1`.

@@ -39,7 +39,7 @@ pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules
     if let Some(note) = host_option_note(cluster) {
         notes.push(note);
     }
-    notes.extend(loose_rule_notes(caps, rules));
+    notes.extend(loose_rule_notes(caps, rules, &cluster.topology));
     notes
 }
 
