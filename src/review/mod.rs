@@ -174,15 +174,16 @@ impl Review {
         own.or_else(|| self.advice.iter().find(|advice| advice.prevents_loss(drawback)))
     }
 
-    /// For a bootstrap or a check: a loss of one domain that destroys bases, although a cap would
-    /// prevent this. It is no warning, since no plan causes it, so the verdict can be `Ok`.
+    /// A loss of one domain that destroys bases, although a cap would prevent this. It is no warning,
+    /// since the plan doesn't cause it, so the verdict can be `Ok`.
     #[must_use]
     pub fn preventable_data_loss(&self) -> Option<&Drawback> {
-        if self.wish.has_moves() {
-            return None;
-        }
-        let losses = self.drawbacks.iter().filter(|drawback| drawback.destroys_bases());
-        losses.filter(|loss| self.advice_against(loss).is_some()).min_by_key(|loss| loss.relevance)
+        let losses = self.drawbacks.iter().filter(|note| self.is_preventable_data_loss(note));
+        losses.min_by_key(|loss| loss.relevance)
+    }
+
+    fn is_preventable_data_loss(&self, note: &Drawback) -> bool {
+        !note.is_warning && note.destroys_bases() && self.advice_against(note).is_some()
     }
 
     pub(crate) fn warnings(&self) -> impl Iterator<Item = &Drawback> {

@@ -1,6 +1,7 @@
 //! Decides which drawbacks a person needs to read, and which one belongs in the first line.
 //!
 //! A drawback is minor for only two reasons: the plan doesn't change it, or a shown one implies it.
+//! For a preventable loss of data, only the second counts.
 
 use std::cmp::Reverse;
 
@@ -48,7 +49,10 @@ impl Review {
             others.any(|&other| self.explains(&self.drawbacks[other], &self.drawbacks[place]))
         };
         let mut places: Vec<_> = (0..self.drawbacks.len()).collect();
-        places.retain(|&place| !self.drawbacks[place].is_unchanged);
+        places.retain(|&place| {
+            let drawback = &self.drawbacks[place];
+            !drawback.is_unchanged || self.is_preventable_data_loss(drawback)
+        });
 
         // The mildest goes first, so of two drawbacks that explain each other the worse one stays.
         let mut causes = places.clone();
@@ -101,6 +105,7 @@ impl Review {
         let is_about_mapping = self.is_clean() && !self.wish.has_moves();
         let notes = shown.iter().map(|&place| (place, &self.drawbacks[place]));
         let surprises = notes.filter(|(_, note)| match note.concern {
+            Concern::DataAtRisk if self.is_clean() && self.is_preventable_data_loss(note) => true,
             Concern::DataAtRisk | Concern::WorstLoss => is_about_mapping,
             Concern::VitalHost => true,
             // The loss of several domains is too unlikely for the first line.

@@ -41,11 +41,9 @@ impl Case<'_> {
             loss.effect()
         };
         let note = Drawback::note(concern, text).about(loss);
-        if self.wish.has_moves() {
-            return note.unchanged_if(loss.bases <= loss.before);
-        }
-        // The repair of a mapping comes before new caps, unless data is at risk.
-        if !review.is_clean() && loss.harm == Harm::WithoutQuorum {
+        let note = note.unchanged_if(self.wish.has_moves() && loss.bases <= loss.before);
+        // A plan and the repair of a mapping come before new caps, unless data is at risk.
+        if (self.wish.has_moves() || !review.is_clean()) && loss.harm == Harm::WithoutQuorum {
             return note;
         }
 

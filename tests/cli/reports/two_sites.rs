@@ -78,16 +78,18 @@ fn a_loss_of_data_is_the_first_finding_of_a_mapping() {
 }
 
 #[test]
-fn a_plan_leaves_out_what_was_true_before() {
+fn a_plan_leaves_out_what_was_true_before_except_a_preventable_loss_of_data() {
     let cluster = Cluster::new(SITES);
     let [short, whole] = ["rebalance", "rebalance --all"].map(|command| cluster.text(command));
-    assert!(!short.contains("note: ") && short.contains("\nmore: --all "), "{short}");
-    assert!(whole.contains("would destroy") && !whole.contains("\nmore: "), "{whole}");
+    assert!(short.starts_with("OK, BUT the loss of site main would destroy 3 "), "{short}");
+    assert_eq!(cluster.json("rebalance --strict")["ok"], true);
+    assert!(!short.contains("would stop") && short.contains("\nmore: --all "), "{short}");
+    assert!(whole.contains("would stop") && !whole.contains("\nmore: "), "{whole}");
 }
 
 #[test]
 fn weights_without_effect_are_in_the_first_line() {
-    let text = Cluster::new(SITES).text("rebalance --weight h1=2.5");
+    let text = Cluster::new(SITES).text("rebalance --weight h1=2.5 --at-most site=2");
     assert!(text.lines().next().unwrap().contains("weights have no effect, so "), "{text}");
 }
 
