@@ -174,7 +174,7 @@ pub mod reports {
 
     pub use crate::check::{
         Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, HighestLoad, OverCap,
-        ServiceLoad, Spread,
+        ServiceLoad, Spread, UsableSpace,
     };
     pub use crate::placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
 

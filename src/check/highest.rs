@@ -47,8 +47,6 @@ pub struct HighestLoad {
     pub services: Vec<ServiceIndex>,
     /// Their coarsest domains in words, such as `site paris`. `None` if all services are about as full.
     pub place: Option<String>,
-    /// The highest load for a weight, divided by the highest outside that place.
-    pub(crate) lead: Ratio,
     /// The number of domains in `place`.
     pub(crate) domains: usize,
 }
@@ -56,7 +54,7 @@ pub struct HighestLoad {
 impl fmt::Debug for HighestLoad {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => HighestLoad {
-            service, lowest, bases, unit, ratio, services: Brief(services), place, lead, domains,
+            service, lowest, bases, unit, ratio, services: Brief(services), place, domains,
         }}
     }
 }
@@ -87,31 +85,27 @@ impl HighestLoad {
 
         // `max_by_key` takes the last of equals.
         let (service, load) = loads.iter().copied().rev().max_by_key(per_weight)?;
-        let lowest = loads.iter().copied().min_by_key(per_weight)?;
-        let times =
-            |(other, other_load)| Ratio::new(load * weight(other), other_load * weight(service));
+        let (lowest, lowest_load) = loads.iter().copied().min_by_key(per_weight)?;
         let least = Ratio::new(EQUAL * load, 100 * weight(service));
-        let (fullest, others): (Vec<_>, Vec<_>) = loads
+        let (fullest, others): (Vec<_>, Vec<(_, u64)>) = loads
             .iter()
             .partition(|&&(other, load)| per_weight(&(other, load + rounding)) >= least);
 
         let services: BTreeSet<_> = fullest.iter().map(|&(service, _)| service).collect();
-        let next = others.iter().copied().max_by_key(per_weight);
         let outside = others.iter().map(|&(service, _)| service).collect();
         let names =
-            if next.is_some() { place_names(topology, &services, &outside) } else { Vec::new() };
+            if others.is_empty() { Vec::new() } else { place_names(topology, &services, &outside) };
 
         let listed = topology.services().iter().filter(|service| !service.is_imagined());
         let unit = listed.map(Service::unscaled_weight).min().map_or(1, DecimalWeight::magnitude);
         Some(Self {
             service,
-            lowest: lowest.0,
+            lowest,
             bases: topology.at(service).unscaled_weight().share_of(load, unit),
             unit,
-            ratio: times(lowest),
+            ratio: Ratio::new(load * weight(lowest), lowest_load * weight(service)),
             services: services.into_iter().collect(),
             place: listed_names(&names),
-            lead: next.map_or(Ratio::whole(1), times),
             domains: names.len(),
         })
     }
@@ -148,6 +142,7 @@ fn listed_names(names: &[String]) -> Option<String> {
         [] => return None,
         [name] => name.clone(),
         [first, second] => format!("{first} and {second}"),
+        [first, second, third] => format!("{first}, {second} and {third}"),
         [first, others @ ..] => format!("{first} and {}", plural(others.len() as u64, "other")),
     })
 }

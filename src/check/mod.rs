@@ -41,6 +41,7 @@ mod plain;
 mod report;
 mod shape;
 mod shares;
+mod space;
 mod spread;
 mod tolerated;
 mod wide;
@@ -53,6 +54,7 @@ pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
 pub use highest::HighestLoad;
 pub use load::{DomainLoad, ServiceLoad};
 pub use report::{CheckReport, CheckSummary};
+pub use space::UsableSpace;
 pub use spread::Spread;
 
 pub(crate) use tolerated::withstands;

@@ -254,6 +254,11 @@ impl CheckReport {
         &self.loads
     }
 
+    /// The load of the service with this name.
+    pub(crate) fn load_of(&self, name: &str) -> Option<&ServiceLoad> {
+        Some(&self.loads[self.loads.binary_search_by(|load| load.name().cmp(name)).ok()?])
+    }
+
     /// The load of every domain of a level, in the order of [`Topology::domains`].
     #[must_use]
     pub fn domain_loads(&self, level: Level) -> &[DomainLoad] {

@@ -58,6 +58,11 @@ impl DecimalWeight {
         self.0 < other.0 / 1000
     }
 
+    /// The numerator, and the denominator that all weights have: a power of ten.
+    pub(crate) const fn parts(self) -> (u128, u128) {
+        (self.0, ONE)
+    }
+
     /// The largest power of ten that isn't above the weight, and at least 1.
     pub(crate) fn magnitude(self) -> u64 {
         let whole = u64::try_from(self.0 / ONE).unwrap_or(u64::MAX);

@@ -27,7 +27,7 @@ use crate::util::{Shown, Uncompared, padded};
 ///
 /// Drains and rules files can add three keys, which equality ignores: `listed_score` (the score
 /// before a drain), `unscaled_weight`, and `own_weight` (false if a replacement may change the
-/// weight). The slots of the conscience are left out, since only a hint uses them.
+/// weight). What only reports use is left out: slots, the unit of the weight, and that it was blank.
 ///
 /// To read the lists of the conscience or of OpenIO's command line, use
 /// [`read_services`](crate::read_services).
@@ -85,6 +85,12 @@ pub struct Service {
     /// The number that `weight` was scaled from, if they differ.
     #[serde(default, skip_serializing_if = "Uncompared::is_none")]
     unscaled_weight: Uncompared<Option<DecimalWeight>>,
+    /// The unit of that number.
+    #[serde(skip)]
+    weight_unit: Uncompared<Option<&'static str>>,
+    /// Whether the list has a place for the weight, and no value there.
+    #[serde(skip)]
+    blank_in_list: Uncompared<bool>,
 }
 
 const fn default_score() -> i64 {
@@ -163,6 +169,8 @@ impl Service {
             slots: Uncompared(None),
             own_weight: Uncompared(None),
             unscaled_weight: Uncompared(None),
+            weight_unit: Uncompared(None),
+            blank_in_list: Uncompared(false),
         }
     }
 
@@ -256,6 +264,27 @@ impl Service {
     pub(crate) fn with_unscaled_weight(self, number: DecimalWeight) -> Self {
         let is_scaled = number.whole() != Some(self.weight.into());
         Self { unscaled_weight: Uncompared(is_scaled.then_some(number)), ..self }
+    }
+
+    pub(super) fn with_weight_unit(self, unit: &'static str) -> Self {
+        Self { weight_unit: Uncompared(Some(unit)), ..self }
+    }
+
+    pub(crate) const fn weight_unit(&self) -> Option<&'static str> {
+        self.weight_unit.0
+    }
+
+    pub(super) fn with_blank_weight(self, is_blank: bool) -> Self {
+        Self { blank_in_list: Uncompared(is_blank), ..self }
+    }
+
+    /// Whether the weight is 1 only because the list leaves it
+    /// [blank](crate::ServiceList::blank_weights).
+    #[must_use]
+    pub fn has_blank_weight(&self) -> bool {
+        self.blank_in_list.0
+            && !self.has_own_weight()
+            && self.unscaled_weight().whole() == Some(NonZeroU64::MIN)
     }
 
     /// Sets the weight of another service as the default weight of this one.

@@ -78,6 +78,8 @@ pub enum Concern {
     Lock,
     /// A check finds uneven loads on held services.
     Hold,
+    /// A weight is blank, or so far from the others that the plan leaves a service nearly empty.
+    OddWeight,
 }
 
 impl Concern {
@@ -120,6 +122,7 @@ impl Concern {
             Self::Peak => "peak",
             Self::Lock => "lock",
             Self::Hold => "hold",
+            Self::OddWeight => "odd_weight",
         }
     }
 

@@ -197,7 +197,8 @@ impl ServiceList {
             None => Service::DEFAULT_SCORE,
         };
 
-        if let Some(Field::Absent) = fields.first(&WEIGHT_KEYS) {
+        let is_blank = matches!(fields.first(&WEIGHT_KEYS), Some(Field::Absent));
+        if is_blank {
             self.blank_weights.push(address.to_owned());
         }
 
@@ -207,6 +208,7 @@ impl ServiceList {
             .with_slots(fields.get(&["tag.slots", "Slots"]).text())
             .with_up(read_up(address, fields)?)
             .with_weight(read_weight(address, fields)?)
+            .with_blank_weight(is_blank)
             .with_max_load(read_max_load(address, fields)?);
         if let Some(id) = fields.get(&["tag.service_id", "Service Id", "id"]).text() {
             service = service.with_id(id);

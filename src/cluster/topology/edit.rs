@@ -224,6 +224,13 @@ impl Topology {
         self.services.windows(2).any(|pair| pair[0].weight() != pair[1].weight())
     }
 
+    /// Names the unit of the weights, such as `TB`. Only the words for the
+    /// [usable space](crate::reports::UsableSpace) depend on it.
+    #[must_use]
+    pub fn with_weight_unit(&self, unit: &'static str) -> Self {
+        self.with_each(self.by_location(), |service| service.with_weight_unit(unit))
+    }
+
     /// Whether the racks say nothing more than the sites: each site is one rack, and at least one of
     /// them is [`Location::ONLY_RACK`]. Reports then name no rack. `O(services)`.
     #[must_use]

@@ -34,7 +34,8 @@ pub struct Advice {
     pub proposal: Proposal,
     /// What the settings do to the loads, as a sentence, if the promise doesn't say it.
     pub side_effect: Option<String>,
-    /// The ways in which the result is less safe than without the advice, the worst first.
+    /// The ways in which the result is less safe than without the advice, the worst first. A loss
+    /// that is no larger than the present one is a [minor](super::Relevance::Minor) note.
     pub risks: Vec<Drawback>,
     /// The result of the settings. It has the mistakes of the original input, and no advice.
     pub review: Review,
@@ -212,7 +213,8 @@ impl<'a> Case<'a> {
             return Err(promise.obstacle(old, &review));
         };
         proposal.effect = effect;
-        let risks = risks::of_advice(old, &review);
+        let present = if self.wish.is_bootstrap() { &old.exposure } else { self.exposure() };
+        let risks = risks::of_advice(present, old, &review);
         Ok(Trial { case, proposal, review, risks })
     }
 }

@@ -1,13 +1,11 @@
 //! What advice costs in moves and in loads.
 
-use std::num::NonZeroU16;
-
 use super::Advice;
-use crate::check::{CheckReport, ServiceLoad};
-use crate::cluster::{Ratio, service_label};
+use crate::check::{CheckReport, ServiceLoad, UsableSpace};
+use crate::cluster::Ratio;
 use crate::plan::Plan;
 use crate::review::{Concern, Review};
-use crate::util::{Shown, grouped, plural};
+use crate::util::{grouped, plural};
 
 /// The advice with its moves at the end of its effect, and with its side effect on the loads. `old`
 /// is the result without it.
@@ -17,7 +15,7 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let new_check = &new.safety.check_after;
     // A cap gives the load of large domains to small ones, whatever it does to the moves.
     if advice.concern < Concern::Load {
-        advice.side_effect = higher_load(old, new);
+        advice.side_effect = less_space(old, new);
     }
     // A first mapping and a check copy nothing.
     if !new.wish.has_moves() {
@@ -61,83 +59,66 @@ fn cost(plan: &Plan, concern: Concern) -> usize {
 
 /// A sentence if the fair shares differ.
 fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<String> {
-    let bases = |check| Share::all(check).into_iter().map(|share| share.bases);
-    bases(old_check).ne(bases(new_check)).then(|| "the fair shares change".to_owned())
+    let tops = |check: &CheckReport| -> Vec<_> {
+        check.loads().iter().filter_map(|load| Some(load.band()?.ceil)).collect()
+    };
+    (tops(old_check) != tops(new_check)).then(|| "the fair shares change".to_owned())
 }
 
-/// A sentence if the highest load for a weight rises.
-fn higher_load(old: &Review, new: &Review) -> Option<String> {
-    let old_check = &old.safety.check_after;
-    let new_check = &new.safety.check_after;
+/// A sentence if advice lowers the usable space.
+fn less_space(old: &Review, new: &Review) -> Option<String> {
+    let [old_share, new_share] =
+        [old, new].map(|review| highest(review, |load| Some(load.band()?.ceil)));
     // With equal shares, the loads of two plans differ only by chance.
-    let by_shares = higher_share(&Share::all(old_check), &Share::all(new_check))?;
-    // A check and a limited plan reach their loads later.
-    if new.wish.is_check() || new.plan.shortfall().is_some_and(|left| left.moves() > 0) {
-        return Some(by_shares);
-    }
-    higher_share(&Share::reached(old_check), &Share::reached(new_check))
-}
-
-/// A sentence if a plan raises the highest load for a weight by more than rounding does.
-pub(super) fn higher_load_than_now(review: &Review) -> Option<String> {
-    if !review.wish.has_moves() || !review.target.has_weights() {
+    if new_share <= old_share {
         return None;
     }
-    let mut now = Share::reached(&review.safety.check_before);
-    now.retain(|share| share.service.service().is_some());
-    let planned = Share::reached(&review.safety.check_after);
-    let one_less =
-        planned.iter().map(|share| Share { bases: share.bases.saturating_sub(1), ..*share });
-    higher_share(&now, &one_less.collect::<Vec<_>>()).and(higher_share(&now, &planned))
+    fall(final_space(old)?, final_space(new)?)
 }
 
-/// A sentence if the highest share for a weight rises.
-fn higher_share(old: &[Share<'_>], new: &[Share<'_>]) -> Option<String> {
-    let old_highest = old.iter().max_by_key(|share| share.by_weight())?;
-    let new_highest = new.iter().max_by_key(|share| share.by_weight())?;
-    if new_highest.by_weight() <= old_highest.by_weight() {
+/// A sentence if a plan lowers the usable space by more than rounding does.
+pub(super) fn less_space_than_now(review: &Review) -> Option<String> {
+    let Review { wish, target, safety, .. } = review;
+    if !wish.has_moves() || !target.has_weights() {
         return None;
     }
-
-    let bases = plural(new_highest.bases, "base");
-    if new_highest.service.weight().is_none() {
-        return Some(format!(
-            "the highest load is {bases} instead of {}",
-            grouped(old_highest.bases)
-        ));
+    let now = highest(review, |load| Some(safety.check_before.load_of(load.name())?.load()));
+    if highest(review, |load| load.load().checked_sub(1)) <= now {
+        return None;
     }
-    // The loads of two services with different weights can't be compared as numbers of bases.
-    let name = new_highest.service.name();
-    let without_advice = old.iter().find(|share| share.service.name() == name)?;
-    Some(format!(
-        "{} gets {bases} instead of {}, the highest load for its weight",
-        Shown(service_label(name)),
-        grouped(without_advice.bases)
-    ))
+    fall(safety.check_before.usable_space(target)?, safety.check_after.usable_space(target)?)
 }
 
-/// The number of bases that a service gets.
-struct Share<'a> {
-    service: &'a ServiceLoad,
-    bases: u64,
+/// The highest of some numbers of bases for a weight, among the services after a plan.
+fn highest(review: &Review, bases: impl Fn(&ServiceLoad) -> Option<u64>) -> Option<Ratio> {
+    let by_weight = |load: &ServiceLoad| {
+        Some(Ratio::new(bases(load)?, review.target.at(load.service()?).weight().get().into()))
+    };
+    review.safety.check_after.loads().iter().filter_map(by_weight).max()
 }
 
-impl<'a> Share<'a> {
-    /// The upper end of the band of each service.
-    fn all(check: &'a CheckReport) -> Vec<Self> {
-        let share = |service: &'a ServiceLoad| Some(Self { service, bases: service.band()?.ceil });
-        check.loads().iter().filter_map(share).collect()
+/// The usable space after a plan. A check and a limited plan reach their loads later, so each of
+/// their loads counts as the nearest one in its band.
+fn final_space(review: &Review) -> Option<UsableSpace> {
+    let Review { wish, plan, target, safety, .. } = review;
+    if !wish.is_check() && plan.shortfall().is_none_or(|left| left.moves() == 0) {
+        return safety.check_after.usable_space(target);
     }
+    let in_band = |load: &ServiceLoad| {
+        let band = load.band().filter(|_| load.is_available())?;
+        Some((load.service()?, load.load().clamp(band.floor, band.ceil)))
+    };
+    UsableSpace::new(target, safety.check_after.loads().iter().filter_map(in_band))
+}
 
-    /// The load of each service.
-    fn reached(check: &'a CheckReport) -> Vec<Self> {
-        check.loads().iter().map(|service| Self { service, bases: service.load() }).collect()
+fn fall(old: UsableSpace, new: UsableSpace) -> Option<String> {
+    if new.usable >= old.usable || new.to_string() == old.to_string() {
+        return None;
     }
-
-    fn by_weight(&self) -> Ratio {
-        let weight = self.service.weight().map_or(1, NonZeroU16::get);
-        Ratio::new(self.bases, weight.into())
+    if new.total == old.total {
+        return Some(format!("this leaves {new} usable instead of {}", old.part()));
     }
+    Some(format!("this leaves {}", new.since(&old)))
 }
 
 /// A sentence if the loads of services, or else those of domains, end further from their bands.

@@ -212,7 +212,7 @@ impl<'a> Case<'a> {
         let mut refusal = Refusal::new(error);
         for mut advice in remedies {
             if Kind::of(&advice.proposal.settings) == Kind::NewServices {
-                advice.side_effect = price::higher_load_than_now(&advice.review);
+                advice.side_effect = price::less_space_than_now(&advice.review);
             }
             if changes_cluster(&advice.proposal.settings) {
                 refusal.cluster_changes.push(advice);

@@ -2,17 +2,28 @@
 
 use crate::cluster::{Level, Rules};
 use crate::impact::Harm;
+use crate::review::drawback::LossKind;
 use crate::review::findings::{has_level, loss_warnings};
 use crate::review::guards::{Baseline, Decline, Exposure};
-use crate::review::{Concern, Drawback, Review};
+use crate::review::{Concern, Drawback, Relevance, Review};
 use crate::util::plural;
 
-/// The risks of the `new` result that the `old` one doesn't have, the worst first.
-pub(super) fn of_advice(old: &Review, new: &Review) -> Vec<Drawback> {
+/// The risks of the `new` result that the `old` one doesn't have, the worst first. A loss is a minor
+/// note if it is no larger than in the `present` mapping.
+pub(super) fn of_advice(present: &Exposure, old: &Review, new: &Review) -> Vec<Drawback> {
     let decline = Decline::new(&old.exposure, new.state());
     let mut risks =
         without_implied(loss_warnings(&decline, Baseline::WithoutAdvice), &new.exposure);
-    if risks.is_empty()
+    for risk in &mut risks {
+        if let Some(LossKind { level, harm, domains: 1 }) = risk.loss
+            && new.exposure.harmed(level, harm, None) <= present.harmed(level, harm, None)
+            && new.exposure.exposed(level, harm) <= present.exposed(level, harm)
+        {
+            risk.is_warning = false;
+            risk.relevance = Relevance::Minor;
+        }
+    }
+    if risks.iter().all(|risk| risk.relevance == Relevance::Minor)
         && let Some(risk) = while_services_are_down(old, new)
     {
         risks.push(risk);
@@ -67,8 +78,8 @@ fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
 pub(super) fn of_remedy(refused: Rules, old_replicas: usize, new: &Review) -> Vec<Drawback> {
     let mut risks = Vec::new();
     for drawback in &new.drawbacks {
-        if (drawback.is_warning && drawback.concern != Concern::Lock) || drawback.concern.is_loss()
-        {
+        let is_of_input = matches!(drawback.concern, Concern::Lock | Concern::OddWeight);
+        if (drawback.is_warning && !is_of_input) || drawback.concern.is_loss() {
             risks.push(drawback.clone().without_proposals());
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::shares::{level_of_services, with_level};
-use crate::check::{BreachKind, ServiceLoad};
+use crate::check::{BreachKind, CheckReport, ServiceLoad};
 use crate::cluster::{Level, Topology, service_label};
 use crate::impact::{DomainsLost, WorstOptions};
 use crate::mapping::PrefixMapping;
@@ -106,8 +106,7 @@ fn worst_pair(mapping: &PrefixMapping, topology: &Topology) -> Option<DomainsLos
 
 /// The loads before and after a plan.
 struct Loads<'a> {
-    /// Ascending by name.
-    before: &'a [ServiceLoad],
+    before: &'a CheckReport,
     /// The number of services that had replicas.
     holders: usize,
     replicas_before: u128,
@@ -116,20 +115,19 @@ struct Loads<'a> {
 }
 
 impl<'a> Loads<'a> {
-    fn new(before: &'a [ServiceLoad], after: &[ServiceLoad]) -> Self {
+    fn new(before: &'a CheckReport, after: &[ServiceLoad]) -> Self {
         let sum = |loads: &[ServiceLoad]| loads.iter().map(|load| u128::from(load.load())).sum();
-        let replicas_before: u128 = sum(before);
+        let replicas_before: u128 = sum(before.loads());
         Self {
             before,
-            holders: before.iter().filter(|load| load.load() > 0).count(),
+            holders: before.loads().iter().filter(|load| load.load() > 0).count(),
             replicas_before,
             replicas_after: replicas_before.max(sum(after)),
         }
     }
 
     fn before(&self, service: &ServiceLoad) -> u64 {
-        let place = self.before.binary_search_by(|other| other.name().cmp(service.name()));
-        place.map_or(0, |place| self.before[place].load())
+        self.before.load_of(service.name()).map_or(0, ServiceLoad::load)
     }
 
     /// Whether a load is more than 1.5 times the mean load of this many services.
@@ -150,7 +148,7 @@ impl<'a> Loads<'a> {
 pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
     let safety = &review.safety;
     let after = safety.check_after.loads();
-    let loads = Loads::new(safety.check_before.loads(), after);
+    let loads = Loads::new(&safety.check_before, after);
     let has_risen =
         |load: &&ServiceLoad| loads.is_high(load, loads.holders) && loads.is_raised(load);
     let risen: Vec<_> = after.iter().filter(has_risen).collect();

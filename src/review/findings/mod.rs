@@ -8,6 +8,7 @@ mod rules;
 mod shares;
 mod vital_site;
 mod warnings;
+mod weights;
 mod worst_losses;
 
 pub(super) use losses::loss_warnings;
@@ -36,6 +37,7 @@ impl Case<'_> {
             self.unfinished(review),
             loads::peak(self.mapping, review),
             self.full_and_locked(review),
+            weights::odd_weight(review),
         ];
         drawbacks.extend(others.into_iter().flatten());
         drawbacks.sort_by_key(|drawback| drawback.concern);

@@ -27,7 +27,7 @@ impl Drawback {
         spread: &Spread,
     ) -> Vec<Self> {
         let host = vital_host(topology, rules, check, spread);
-        let loads = unequal_loads(topology, digits, rules);
+        let loads = unequal_loads(topology, digits, rules, check);
         [host, loads].into_iter().flatten().collect()
     }
 }
@@ -74,7 +74,8 @@ impl Case<'_> {
             // A plan that makes a host vital has a warning instead.
             notes.push(self.with_worst_host(note, review).unchanged_if(self.wish.has_moves()));
         }
-        if let Some(note) = unequal_loads(target, self.mapping.digits(), rules) {
+        if let Some(note) = unequal_loads(target, self.mapping.digits(), rules, &safety.check_after)
+        {
             let is_news = note.ignores_weights() || self.is_about_shares(review);
             notes.push(note.unchanged_if(!is_news));
         }

@@ -4,7 +4,7 @@ use std::num::NonZeroU16;
 
 use itertools::Itertools;
 
-use crate::check::{CheckReport, HighestLoad};
+use crate::check::{CheckReport, HighestLoad, UsableSpace};
 use crate::cluster::{Digits, Level, Ratio, Rules, Service, ServiceIndex, Topology};
 use crate::placement::Shares;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
@@ -16,16 +16,20 @@ const NOTABLE: Ratio = Ratio::whole(2);
 /// The same if services have weights. Whoever gives weights expects the loads to follow them.
 const NOTABLE_WITH_WEIGHTS: Ratio = Ratio::new(5, 4);
 
+/// Other rules are worth a hint if they gain more than this many percent of usable space.
+const MIN_GAIN: u16 = 5;
+
 /// Shares are compared as whole numbers, in this many parts of a replica.
 const PARTS: u16 = u16::MAX;
 
 /// How far the fair shares of some rules are from loads by weight.
 struct Imbalance {
     shares: Shares,
-    /// Of the shares. A service at its maximum load doesn't count, since its low load is intended.
+    /// Of the shares.
     highest: HighestLoad,
-    /// The ratio of `highest`, rounded to the nearest percent.
-    percent: u64,
+    space: UsableSpace,
+    /// Like `highest`, without the shares that are low only because of a maximum load.
+    unintended: HighestLoad,
     /// Whether available services differ in weight, and equal weights would give the same shares.
     ignores_weights: bool,
 }
@@ -37,37 +41,45 @@ fn percent(ratio: Ratio) -> u64 {
 impl Imbalance {
     fn new(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Self> {
         let shares = Shares::new(cluster, digits, rules).ok()?;
-        let load = |&service: &ServiceIndex| {
-            let share = shares.services()[service.index()];
-            let max_load = cluster.at(service).max_load();
-            let is_full =
-                max_load.is_some_and(|max_load| share == Ratio::whole(max_load.get().into()));
-            (!is_full).then(|| (service, share.times(PARTS).floor()))
+        let share = |service: ServiceIndex| shares.services()[service.index()];
+        let open = cluster.by_location().iter().filter(|&&at| cluster.at(at).is_available());
+        let loads = open.map(|&service| (service, share(service).times(PARTS).floor()));
+        let highest = HighestLoad::new(cluster, loads.clone(), 0)?;
+        let space = UsableSpace::new(cluster, loads.clone())?;
+        let is_intended = |service| {
+            share(service) == Ratio::whole(cluster.at(service).limit(u64::MAX))
+                && highest.services.binary_search(&service).is_err()
         };
-        let highest = HighestLoad::new(cluster, cluster.by_location().iter().filter_map(load), 0)?;
+        let unintended =
+            HighestLoad::new(cluster, loads.filter(|&(service, _)| !is_intended(service)), 0)?;
 
         let available = cluster.services().iter().filter(|service| service.is_available());
         let has_weights = !available.map(Service::weight).all_equal();
         let ignores_weights = has_weights && !weights_have_effect(cluster, digits, rules, &shares);
-        Some(Self { shares, percent: percent(highest.ratio), highest, ignores_weights })
+        Some(Self { shares, highest, space, unintended, ignores_weights })
+    }
+
+    fn has_clearly_more_space(&self, other: &Self) -> bool {
+        self.space.percent.times(100) > other.space.percent.times(100 + MIN_GAIN)
+    }
+
+    fn is_due_to_max_loads(&self, cluster: &Topology, digits: Digits, rules: Rules) -> bool {
+        let unlimited =
+            cluster.with_each(cluster.by_location(), |service| service.with_max_load(None));
+        Self::new(&unlimited, digits, rules).is_some_and(|other| other.has_clearly_more_space(self))
     }
 
     /// What these shares promise, if they are clearly more even than the `old` ones.
-    fn improvement_on(&self, old: &Self, has_weights: bool) -> Option<String> {
-        // The ratio has to fall by more than a tenth.
-        let is_lower = self.percent.saturating_mul(10) < old.percent.saturating_mul(9);
+    fn improvement_on(&self, old: &Self, has_weights: bool, space: UsableSpace) -> Option<String> {
+        let is_larger = self.has_clearly_more_space(old);
         let uses_weights = old.ignores_weights && !self.ignores_weights;
-        if !is_lower && !uses_weights {
-            return None;
-        }
-        let ratio = self.highest.ratio.to_decimal(1);
-        let promise = match self.highest.place {
+        let becomes_even = old.unintended.place.is_some() && self.unintended.place.is_none();
+        (is_larger || uses_weights || becomes_even).then(|| match self.unintended.place {
             None if has_weights => "gives each service a load by its weight".to_owned(),
             None => "gives all services the same load".to_owned(),
-            _ if is_lower => format!("lowers the difference in load to {ratio} times"),
+            _ if is_larger => format!("makes {space} usable"),
             _ => "lets the weights take effect".to_owned(),
-        };
-        Some(promise)
+        })
     }
 
     /// The parts of the fullest services: `33% of the replicas to 6% of the space`.
@@ -104,7 +116,8 @@ pub(in crate::review) fn more_even_loads(old: &Review, new: &Review) -> Option<S
     let digits = old.plan.digits();
     let old_imbalance = Imbalance::new(&old.target, digits, old.options.rules)?;
     let new_imbalance = Imbalance::new(&new.target, digits, new.options.rules)?;
-    new_imbalance.improvement_on(&old_imbalance, new.target.has_weights())
+    let space = new.safety.check_after.usable_space(&new.target)?;
+    new_imbalance.improvement_on(&old_imbalance, new.target.has_weights(), space)
 }
 
 /// Whether the loads of services differ clearly more after a plan than before it.
@@ -121,34 +134,48 @@ pub(super) fn makes_loads_unequal(review: &Review) -> bool {
 ///
 /// Either domains of different sizes get equal loads, or a cap limits a large domain. The shares
 /// for the whole cluster show which, since only the caps affect them.
-pub(super) fn unequal_loads(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Drawback> {
+pub(super) fn unequal_loads(
+    cluster: &Topology,
+    digits: Digits,
+    rules: Rules,
+    check: &CheckReport,
+) -> Option<Drawback> {
     let current = Imbalance::new(cluster, digits, rules)?;
     let highest = &current.highest;
-    if !highest.is_notable(cluster) && !current.ignores_weights {
+    if !current.unintended.is_notable(cluster) && !current.ignores_weights {
         return None;
     }
 
     let has_weights = cluster.has_weights();
     let by_service = RulesByService::new(rules, cluster)?;
     let best = Imbalance::new(cluster, digits, by_service.rules)?;
-    let promise = best.improvement_on(&current, has_weights);
-    let full = full_domain(cluster, digits, by_service.rules, &best.shares, best.highest.lowest);
+    let promise = best.improvement_on(&current, has_weights, best.space);
+    let full = full_domain(cluster, digits, by_service.rules, &best.shares, best.unintended.lowest);
     let level = rules.get_level();
 
     let cause = match (&promise, full) {
         (Some(_), _) => format!("equal loads on all {level}s give"),
+        (None, _) if current.is_due_to_max_loads(cluster, digits, rules) => {
+            "the maximum loads give".to_owned()
+        }
         (None, Some(full)) => format!("{} gives", full.rule(rules)),
         (None, None) => "the rules give".to_owned(),
     };
     let parts = current.parts(cluster, digits.count() as u64 * u64::from(rules.replicas()));
 
+    // Loads are whole numbers, so their figure differs a little from that of the shares.
+    let usable = match check.usable_space(cluster) {
+        Some(space) if check.outside_band() == Some(0) => format!("{space} usable"),
+        _ => format!("{} usable at fair shares", current.space),
+    };
     let fullest = highest.place.as_ref().map(|place| {
         let fills = if highest.domains == 1 { "fills" } else { "fill" };
-        format!("{place} {fills} up first, {} times as fast as others", highest.lead.to_decimal(1))
+        format!("{place} {fills} up first, with {usable}")
     });
     let ignored = current.ignores_weights.then_some("weights have no effect");
     let fact = ignored.into_iter().chain(fullest.as_deref()).join(", so ");
-    let names = [highest.service, highest.lowest].map(|service| cluster.at(service).address());
+    let names =
+        [highest.service, current.unintended.lowest].map(|service| cluster.at(service).address());
     let concern = if has_weights { Concern::Weight } else { Concern::Unequal };
     let note = Drawback::note(concern, fact).because(format!("{cause} {parts}"));
     // The lack of names tells a program that the weights have no effect.

@@ -19,9 +19,12 @@ fn a_way_to_outlive_a_loss_has_its_loads_in_the_text_and_on_the_page() {
     let text = answer(meta0(&command).current_dir(&folder), 0);
     let [page, picture] =
         ["o.html", "o.svg"].map(|it| fs::read_to_string(folder.path().join(it)).unwrap());
-    // Each rack holds 16 replicas: r3 on one service, and r1 on four.
+    // Each rack holds 16 replicas: r3 on one service. When it is full, 3 of 8 disks are in use.
     for report in [&text, &page] {
-        assert!(report.contains("r3 goes from 6 to 16 bases, 4 times the load"), "{report}");
+        assert!(
+            report.contains("r3 goes from 6 to 16 bases, which leaves 37.5% of the"),
+            "{report}"
+        );
     }
     assert!(picture.contains("at most 1 replica of a base in a rack</title>"), "{picture}");
 }
@@ -50,7 +53,7 @@ fn a_hint_after_a_decommission_says_that_loads_become_uneven() {
 }
 
 #[test]
-fn a_drain_and_a_decommission_both_name_the_load_that_a_cap_costs() {
+fn a_drain_and_a_decommission_both_name_the_space_that_a_cap_costs() {
     let services = "a=r1.h1.v*7 b=r1.h2.v*2 c=r2.h3.v*7 d=r2.h4.v*2 e=r3.h5.v*7 f=r3.h6.v*2";
     let options = BootstrapOptions::new(Rules::default().cluster_level());
     let mapping = PrefixMapping::bootstrap(&topology(services), digits(1), &options).unwrap();
@@ -60,13 +63,18 @@ fn a_drain_and_a_decommission_both_name_the_load_that_a_cap_costs() {
             let command = format!("{command} {files} --level cluster {more}");
             answer(meta0(&command).current_dir(&folder), 0)
         };
-        let load = |more: &str| {
+        let percent = |more: &str| {
             let report: Value =
                 serde_json::from_str(&run(&format!("--format json {more}"))).unwrap();
-            report["after"]["services"][1]["load"].clone()
+            // Small disks fill up first, and each has 10 % of the space. There are 48 replicas.
+            let load = |at: usize| report["after"]["services"][at]["load"].as_u64().unwrap();
+            10 * 48 / load(1).max(load(3)).max(load(5))
         };
-        let price =
-            format!("but b gets {} bases instead of {},", load("--at-most rack=1"), load(""));
+        let price = format!(
+            "but this leaves {}% of the space usable instead of {}",
+            percent("--at-most rack=1"),
+            percent("")
+        );
         assert!(run("").contains(&price), "{price}\n{}", run(""));
     }
 }

@@ -112,9 +112,8 @@ fn a_cluster_without_racks_gets_no_word_about_them() {
 }
 
 #[test]
-fn a_plan_shows_the_highest_load_for_its_weight() {
-    let figures =
-        "2 bases per weight 1 in site y and site z, 2 times the lowest load; before: 4, 4 times";
+fn a_plan_shows_the_usable_space_in_the_unit_of_a_header() {
+    let figures = "24 of 32 TB usable (before: 12 of 28)";
     Cluster::with_three_sites().assert_says("rebalance --add z.r1.g.d --weight g=4", 0, figures);
 }
 

@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use serde_json::Value;
+
 use super::assumptions::Cluster;
 use crate::program::{answer, folder_with, meta0};
 
@@ -17,28 +19,71 @@ const BY_SIZE: &str = "--level cluster --min-dist 2 --at-most site=1 --weight-fr
 #[test]
 fn the_site_that_fills_up_first_is_named_with_the_rule_and_in_the_picture() {
     let cluster = Cluster::new(SIZES, BY_SIZE);
-    cluster.assert_says("check", 0, " site small fills up first, 4 times as fast as others");
+    cluster.assert_says("check", 0, " site small fills up first, with 2.88 of 12.5 TB usable");
     cluster.assert_says(
         "check",
         0,
         "at_most site=1 gives 33% of the replicas to 8% of the space\n",
     );
     let picture = cluster.text("check --svg -", 0);
-    assert_eq!(picture.matches(r#"<g class="fullest"><title>"#).count(), 1, "{picture}");
-    assert!(picture.contains(r#"<g class="fullest"><title>d:1 "#), "{picture}");
+    assert!(picture.contains("2.88 of 12.5 TB usable, limited by site small"), "{picture}");
+    assert_eq!(picture.matches(r#"<g class="spare"><title>"#).count(), 3, "{picture}");
+    assert!(!picture.contains(r#"<g class="spare"><title>d:1 "#), "{picture}");
 
     // A purchase elsewhere gains nothing.
     let elsewhere = cluster.text("rebalance --add mid.all.e.d --weight e=960GB", 0);
     assert!(elsewhere.contains(" site small fills up first"), "{elsewhere}");
-    assert!(elsewhere.contains("highest   16.7 bases per weight 1 in site small, "), "{elsewhere}");
+    assert!(elsewhere.contains("2.88 of 13.4 TB usable (before: 2.88 of 12.5)"), "{elsewhere}");
 }
 
 #[test]
 fn the_figures_before_a_plan_depend_only_on_the_old_mapping() {
     let cluster = Cluster::new(SIZES, BY_SIZE).with_options("--at-most site=2");
-    for change in ["", "--down small", "--add small.all.e.d"] {
-        cluster.assert_says(&format!("rebalance {change}"), 0, "; before: 16.7, 8 times\n");
+    for change in ["", "--down small", "--add small.all.e.d", "--weight small=8TB"] {
+        cluster.assert_says(&format!("rebalance {change}"), 0, " (before: 2.88 of 12.5)\n");
     }
+}
+
+#[test]
+fn the_first_lines_rank_purchases() {
+    let cluster = Cluster::new(SIZES, BY_SIZE);
+    for (purchase, space) in [
+        ("--add big.all.e.d --weight e=2.88", "2.88 of 15.4"),
+        ("--add small.all.e.d --weight e=2.88", "11.5 of 15.4"),
+        ("--weight small=1.92", "5.76 of 13.4"),
+    ] {
+        let report = cluster.text(&format!("rebalance {purchase}"), 0);
+        let line = format!("{space} TB usable (before: 2.88 of 12.5)");
+        assert!(report.lines().take(3).any(|text| text == line), "{report}");
+    }
+    let json = cluster.text("rebalance --weight small=1.92 --format json", 0);
+    let json: Value = serde_json::from_str(&json).unwrap();
+    assert_eq!([&json["space_before"]["usable"], &json["space_after"]["usable"]], [2.88, 5.76]);
+    assert!(
+        !Cluster::new("address,host\na:1,a\nb:1,b\nc:1,c\n", "")
+            .text("rebalance", 0)
+            .contains("usable")
+    );
+}
+
+#[test]
+fn a_rules_file_takes_no_size_whose_unit_can_be_wrong() {
+    let store = |column: &str| meta0(&format!("rules --weight-from {column} --weight h=3840GB"));
+    assert!(answer(&mut store("size_tb"), 0).contains("3.84"));
+    for (column, hint) in [("size", "in TB: write 3.84\n"), ("size_gb", "write 3840,")] {
+        let output = store(column).output().unwrap();
+        assert_eq!(output.status.code(), Some(2));
+        assert!(String::from_utf8(output.stderr).unwrap().contains(hint));
+    }
+}
+
+#[test]
+fn a_named_cap_above_that_of_its_level_gets_a_note() {
+    let cluster = Cluster::new(SIZES, BY_SIZE);
+    let loose = cluster.with_options("--at-most site=1,big=2");
+    loose.assert_says("check", 0, "--at-most big=2 limits nothing");
+    let tight = loose.with_options("--at-most site=2,big=1");
+    assert!(!tight.text("rebalance", 0).contains("limits nothing"));
 }
 
 #[test]
@@ -48,7 +93,11 @@ fn a_weight_can_have_the_units_of_its_column() {
         |weight: &str, status| cluster.text(&format!("rebalance --weight a={weight}"), status);
     assert_eq!(with("1920GB", 0), with("1.92", 0));
     assert!(with("1TiB", 2).contains("hint: write 1.099511627776, without a unit"));
-    Cluster::with_three_sites().assert_says("check --weight a:1=960GB", 2, "have none");
+    Cluster::new("address,host\na:1,a\nb:1,b\nc:1,c\n", "").assert_says(
+        "check --weight a:1=960GB",
+        2,
+        "have none",
+    );
 }
 
 #[test]
@@ -57,7 +106,17 @@ fn a_bootstrap_names_the_option_for_an_ignored_column_of_sizes() {
         let command = format!("bootstrap --services - --digits 1 {options}");
         answer(meta0(&command).write_stdin(list), 0)
     };
-    assert!(bootstrap(SIZES, "--at-most site=1").contains("hint: --weight-from size "));
+    let plain = "address,host,COLUMN\na:1,a,2\nb:1,b,2\nc:1,c,4\nd:1,d,4\n";
+    for column in ["Size TB", "size_tb", "TB", "SizeTB"] {
+        let list = plain.replace("COLUMN", column);
+        let report = bootstrap(&list, "");
+        let (_, hint) = report.split_once("hint: ").unwrap();
+        let (options, _) = hint.split_once(" gives ").unwrap();
+        let report = bootstrap(&list, options);
+        assert!(report.contains(" 12 of 12 TB usable"), "{report}");
+        assert!(bootstrap(&list, &options.replace("tb", "Tb")).contains(" 12 of 12 TB usable"));
+    }
+    assert!(bootstrap(SIZES, "--at-most site=1").contains("hint: --weight-from size --level "));
     assert!(!bootstrap(SIZES, BY_SIZE).contains("--weight-from"));
     assert!(!bootstrap(&SIZES.replace("960 GB", "3.84 TB"), "").contains("--weight-from"));
 }

@@ -31,8 +31,8 @@ fn the_json_of_a_small_check() {
     let json = check_three("--format json");
     let (counts, findings) = json.split_once(r#""drawbacks":"#).unwrap();
     let notes = concat!(
-        r#"{"severity":"note","about":"unequal","text":"rack r2 fills up first, 2 times as fast as "#,
-        r#"others: min_dist 2 gives 50% of the replicas to 33% of the services"}]}"#,
+        r#"{"severity":"note","about":"unequal","text":"rack r2 fills up first, with 66.7% of the "#,
+        r#"space usable at fair shares: min_dist 2 gives 50% of the replicas to 33% of the services"}]}"#,
         "\n"
     );
     assert!(findings.ends_with(notes), "{findings}");
@@ -66,8 +66,15 @@ fn the_json_of_a_small_check() {
             r#"{"name":"r1.h1.d2","load":1,"unavailable":0,"floor":8,"ceil":8},"#,
             r#"{"name":"r2.h1.d1","load":1,"unavailable":0,"floor":16,"ceil":16}]}},"after":null,"#,
             r#""spread_before":{"crowded":1,"confined":{"site":2,"rack":1,"host":1,"volume":0}},"#,
+            r#""space_before":{"usable":2.0,"total":3.0,"percent":66.66666666666667,"unit":null},"#,
         )
     );
+}
+
+/// The usable space after its way through text, which can change the last digit of a number.
+fn space(mapping: &PrefixMapping, topology: &Topology) -> Value {
+    let check = mapping.check(topology, &CheckOptions::new(Rules::default()));
+    json!(check.usable_space(topology)).to_string().parse().unwrap()
 }
 
 fn read_damaged() -> (Topology, PrefixMapping) {
@@ -108,6 +115,7 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     wanted["bases"] = json!(256);
     wanted["before"] = serde_json::to_value(mapping.check(&topology, &judge)).unwrap();
     wanted["after"] = Value::Null;
+    wanted["space_before"] = space(&mapping, &topology);
     wanted["spread_before"] = json!(mapping.spread(&topology, rules));
     wanted["notes"] = json!(["outage", "mapping", "data_at_risk", "worst_loss", "unequal", "down"]);
     let meant = "--missing place --unknown evacuate";
@@ -136,7 +144,9 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     };
     wanted["before"] = check(&mapping, &topology);
     wanted["after"] = check(&mapping.apply(&plan).unwrap(), &drained);
+    wanted["space_before"] = space(&mapping, &topology);
     wanted["spread_before"] = json!(mapping.spread(&topology, rules));
+    wanted["space_after"] = space(&mapping.apply(&plan).unwrap(), &drained);
     wanted["spread_after"] = json!(mapping.apply(&plan).unwrap().spread(&drained, rules));
     wanted["moves"] = json!(plan.moves());
     wanted["removals"] = json!(plan.removals());

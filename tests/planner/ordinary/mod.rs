@@ -3,6 +3,7 @@
 mod holds;
 mod loads;
 mod regular;
+mod space;
 
 use rand::SeedableRng;
 use rand::rngs::StdRng;

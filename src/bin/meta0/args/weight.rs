@@ -10,15 +10,32 @@ pub(crate) struct Weight {
     pub(crate) number: DecimalWeight,
     /// If the user gave a size, the unit to which it is converted: that of a column of such sizes.
     unit: Option<Unit>,
+    /// Whether it is from the command line, and not from a rules file.
+    pub(super) is_typed: bool,
 }
 
 impl From<DecimalWeight> for Weight {
     fn from(number: DecimalWeight) -> Self {
-        Self { number, unit: None }
+        Self { number, unit: None, is_typed: false }
     }
 }
 
 impl Weight {
+    /// Fails if this is a size. A rules file has no units, and no list that would show the right one.
+    pub(crate) fn check_plain(self, name: &str, column: Option<&str>) -> Result<(), Failure> {
+        let Some(own) = self.unit else { return Ok(()) };
+        if let Some(unit) = column.and_then(Unit::in_name) {
+            return self.check_unit(name, Some(unit));
+        }
+        Err(Failure::new(format!("--weight for {name:?}: a rules file can't store a unit"))
+            .hint("write a plain number, in the unit of the other weights")
+            .hint(format!(
+                "if each size in the list has a unit, they count in {}: write {}",
+                own.name(),
+                self.number
+            )))
+    }
+
     /// Fails if this is a size, and the weights of the list have another `unit`, or none.
     pub(super) fn check_unit(self, name: &str, unit: Option<Unit>) -> Result<(), Failure> {
         let Some(own) = self.unit.filter(|&own| Some(own) != unit) else { return Ok(()) };
@@ -48,5 +65,9 @@ pub(crate) fn weight(text: &str) -> Result<(String, Weight), &'static str> {
         let converted = from.convert(&number.to_string(), to);
         number = converted.and_then(|text| text.parse().ok()).ok_or(EXPECTED)?;
     }
-    if name.is_empty() { Err(EXPECTED) } else { Ok((name.to_owned(), Weight { number, unit })) }
+    if name.is_empty() {
+        Err(EXPECTED)
+    } else {
+        Ok((name.to_owned(), Weight { number, unit, is_typed: true }))
+    }
 }

@@ -59,6 +59,9 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     // Reports invalid rules and bases now, not when the file is used.
     args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;
+    for (name, weight) in &args.rules.weight {
+        weight.check_plain(name, args.rules.weight_from.as_deref())?;
+    }
 
     // The note about dropped values reads the old file, so it comes before the new file.
     let notes = [args.unstored_note(), args.dropped_note()];

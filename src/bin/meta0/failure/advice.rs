@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
 use meta0::parts::{Naming, ServiceIndex};
-use meta0::review::{Advice, Concern, Drawback, Setting};
+use meta0::review::{Advice, Concern, Drawback, Relevance, Setting};
 use meta0::{RebalanceOptions, Service, Topology};
 
 use crate::text::hardware::{purchase, trial};
@@ -214,13 +214,15 @@ pub(crate) fn prices(advice: &Advice) -> Vec<String> {
     prices
 }
 
-/// A line below a hint for each risk. A wait comes last, since a short report has only the first
-/// line, and has to say if a hint is less safe.
+/// A line below a hint for each risk. Those that make it less safe come first, since a short report
+/// has only the first line.
 pub(crate) fn risk_lines(risks: &[Drawback]) -> Vec<String> {
-    let (waits, others): (Vec<_>, Vec<_>) =
-        risks.iter().partition(|risk| risk.concern == Concern::Waiting);
+    let (mild, others): (Vec<_>, Vec<_>) = risks.iter().partition(|risk| {
+        matches!(risk.concern, Concern::Waiting | Concern::OddWeight)
+            || (risk.relevance == Relevance::Minor && !risk.is_warning)
+    });
     let less_safe = others.into_iter().map(|risk| format!("less safe: {risk}"));
-    less_safe.chain(waits.into_iter().map(|wait| format!("but {wait}"))).collect()
+    less_safe.chain(mild.into_iter().map(|risk| format!("but {risk}"))).collect()
 }
 
 /// The name that stands for all services.

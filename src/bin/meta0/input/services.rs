@@ -23,8 +23,8 @@ pub(crate) struct Cluster {
     pub(crate) size_columns: Vec<String>,
     /// The unit of the column of --weight-from, if it has sizes with units.
     pub(crate) unit: Option<Unit>,
-    /// The addresses of the services whose weight is blank in the list.
-    pub(crate) blank_weights: Vec<String>,
+    /// The services with the sizes of the list and the rules file, if --weight may resize some.
+    pub(crate) unresized: Option<Topology>,
     /// A note about names of the rules file that the list lacks.
     pub(crate) obsolete: Option<Note>,
     /// Warnings about the locations of planned services. They come first in a report, since it may
@@ -42,7 +42,7 @@ impl Cluster {
             list: "[]".to_owned(),
             size_columns: Vec::new(),
             unit: None,
-            blank_weights: Vec::new(),
+            unresized: None,
             obsolete: None,
             warnings: Vec::new(),
         }
@@ -73,7 +73,6 @@ impl Input {
             return Err(self.without_services(&services, &list.notes));
         }
         list.notes.extend(list_notes(&services));
-        let blank_weights = services.blank_weights().to_vec();
         let mut topology = Topology::new(services).map_err(|error| self.failure(&error))?;
 
         // `--location-from-address` has two effects: it reads bare names as hosts, and it has given
@@ -92,7 +91,7 @@ impl Input {
             list: list.json,
             size_columns: list.size_columns,
             unit: list.unit,
-            blank_weights,
+            unresized: None,
             obsolete: None,
             warnings: Vec::new(),
         })

@@ -45,6 +45,10 @@ pub(crate) fn drawback_note(
 fn implied_state(drawback: &Drawback, cluster: &Topology) -> Option<&'static str> {
     match drawback.concern {
         Concern::Evacuation => Some("score"),
+        Concern::OddWeight => {
+            let blank = cluster.services().iter().filter(|service| service.has_blank_weight());
+            blank.map(Service::address).eq(&drawback.names).then_some("blank_weight")
+        }
         Concern::Lock => {
             (drawback.names.len() == cluster.put_locked().count()).then_some("put_locked")
         }
@@ -107,6 +111,9 @@ pub(crate) fn end_holds_hint(names: &[String], file: &Path, advice: Option<&Advi
 const fn general_hint(concern: Concern) -> Option<&'static str> {
     Some(match concern {
         Concern::EmptyStart => "if one of their services can return, wait for it",
+        Concern::OddWeight => {
+            "give each service a weight, all in one unit. To empty a service, drain it"
+        }
         Concern::NewBases => "if these bases have had services, dump the mapping again",
         Concern::Waiting => "start the peer first, or repeat `meta0 plan run` when it is up",
         Concern::WithoutQuorum => "bring back one of their services, or add services",

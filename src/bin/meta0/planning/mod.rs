@@ -142,6 +142,11 @@ impl<'a> PlanContext<'a> {
         let Review { plan, topology, options, safety, .. } = review;
         let mapping = &self.setup.mapping;
         let mut assessment = Assessment::of_plan(command, review, mapping, rule_args);
+        if let Some((before, sizes)) =
+            assessment.before.as_mut().zip(self.cluster.unresized.as_ref())
+        {
+            before.sizes = sizes;
+        }
         if self.mark.is_some() || safety.check_before.count(BreachKind::Excess) > 0 {
             assessment.run =
                 run_note(self.mark.as_ref(), (mapping, topology), options.get_rules().replicas());

@@ -1,9 +1,10 @@
 //! The part of a report that shows the cluster: its pictures, moves, waves, problems and loads.
 
 use std::cmp::Reverse;
+use std::num::NonZeroU64;
 
-use meta0::reports::BreachKind;
-use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Topology};
+use meta0::reports::{BreachKind, HighestLoad, UsableSpace};
+use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Service, Topology};
 
 use crate::input::Placement;
 use crate::report::html::{Flow, LossEffects, Moved, Picture, Waves};
@@ -21,6 +22,8 @@ pub(crate) struct Snapshot<'a> {
     caption: &'static str,
     pub(crate) check: &'a CheckReport,
     pub(crate) placement: Placement<'a>,
+    /// The services with their sizes at this time.
+    pub(crate) sizes: &'a Topology,
 }
 
 impl<'a> Snapshot<'a> {
@@ -29,7 +32,42 @@ impl<'a> Snapshot<'a> {
         check: &'a CheckReport,
         placement: Placement<'a>,
     ) -> Self {
-        Self { caption, check, placement }
+        Self { caption, check, placement, sizes: placement.1 }
+    }
+
+    pub(super) fn space(self) -> Option<UsableSpace> {
+        self.check.usable_space(self.sizes)
+    }
+
+    /// The usable space, if the sizes of the disks are known.
+    pub(super) fn sized_space(self) -> Option<UsableSpace> {
+        let has_size =
+            |service: &Service| service.unscaled_weight().whole() != Some(NonZeroU64::MIN);
+        self.space()
+            .filter(|space| space.unit.is_some() || self.sizes.services().iter().any(has_size))
+    }
+
+    /// The services that fill up first, if the others are far from full then.
+    fn fullest(self) -> Option<HighestLoad> {
+        // Without sizes, the bands say all about a mapping that isn't balanced.
+        let is_telling = self.check.outside_band() == Some(0) || self.sized_space().is_some();
+        self.check.highest_load(self.sizes).filter(|load| is_telling && load.is_notable(self.sizes))
+    }
+
+    /// The picture, with the bands of `check`.
+    fn picture(self, check: &CheckReport, effects: &LossEffects) -> Picture {
+        let fullest = self.fullest();
+        let place = fullest.as_ref().and_then(|load| load.place.as_ref());
+        let caption = match (self.space(), place) {
+            (Some(space), Some(place)) => {
+                format!("{}: {space} usable, limited by {place}", self.caption)
+            }
+            (Some(space), None) if self.sized_space().is_some() => {
+                format!("{}: {space} usable", self.caption)
+            }
+            _ => self.caption.to_owned(),
+        };
+        Picture::new(caption, check, fullest.as_ref().map(|load| &*load.services), effects)
     }
 
     pub(super) fn checks_since(self, before: Option<Self>) -> Checks<'a> {
@@ -137,11 +175,11 @@ impl<'a> ClusterView<'a> {
         );
         let mut effects = Vec::new();
         let mut start = self.start_with_planned_bands();
-        for &Snapshot { caption, check, placement } in self.earlier.iter().chain([&self.latest]) {
+        for snapshot in self.earlier.iter().chain([&self.latest]) {
             let start = start.take();
-            let check = start.as_ref().unwrap_or(check);
-            let effect = LossEffects::new(placement);
-            pictures.pictures.push(Picture::new(caption, check, placement.1, &effect));
+            let check = start.as_ref().unwrap_or(snapshot.check);
+            let effect = LossEffects::new(snapshot.placement);
+            pictures.pictures.push(snapshot.picture(check, &effect));
             effects.push(effect);
         }
 

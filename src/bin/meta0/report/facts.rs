@@ -2,13 +2,12 @@
 
 use meta0::Base;
 use meta0::plans::Shortfall;
-use meta0::reports::BreachKind;
+use meta0::reports::{BreachKind, UsableSpace};
 use meta0::review::Review;
 
 use crate::args::RuleArgs;
 use crate::cluster::added::added_text;
 use crate::report::copies::Copies;
-use crate::report::price::highest_load;
 use crate::report::sentences::{kept_data, rules_lines, survived_losses, weights_text};
 use crate::report::{Checks, Fact, Medium};
 use crate::text::words::{agree, first_bases, first_names, grouped, if_any, plural};
@@ -25,6 +24,8 @@ pub(super) struct Facts<'a> {
     pub(super) drained: &'a [String],
     pub(super) held_bases: &'a [Base],
     pub(super) copies: Option<Copies>,
+    /// The usable space, unless the first lines have it.
+    pub(super) space: Option<UsableSpace>,
 }
 
 impl Facts<'_> {
@@ -44,10 +45,7 @@ impl Facts<'_> {
             facts.push(Fact::new("drained", first_names(self.drained)));
         }
         facts.extend(Fact::list("held", self.held()));
-        if let Some(weights) = weights_text(topology, rule_args) {
-            facts.push(Fact::new("weights", weights));
-            facts.extend(Fact::list("highest", highest_load(self.checks)));
-        }
+        facts.extend(Fact::list("weights", weights_text(topology, rule_args)));
 
         facts.extend(self.survived_losses());
         facts.extend(self.kept_data());
@@ -87,7 +85,8 @@ impl Facts<'_> {
         let unavailable = if_any(states.len(), |_| format!(" ({})", states.join(", ")));
         let digits = self.rule_args.digits();
         let bases = plural(digits.count(), "base");
-        format!("{services}{unavailable}, {bases} ({})", plural(digits.get(), "digit"))
+        let space = self.space.map(|space| format!(", {space} usable")).unwrap_or_default();
+        format!("{services}{unavailable}, {bases} ({}){space}", plural(digits.get(), "digit"))
     }
 
     /// The held services, as the user named them, and the held bases.

@@ -1,12 +1,11 @@
 //! What a plan or a suggested change does to the loads, in words.
 
-use meta0::reports::{Band, HighestLoad, ServiceLoad};
+use meta0::reports::{Band, ServiceLoad};
 use meta0::{CheckReport, Location, Topology};
 
-use crate::report::Checks;
-use crate::text::words::{escaped, grouped};
+use crate::text::words::grouped;
 
-/// Says how the highest load changes between two checks, and compares it with the lowest one.
+/// Says how the highest load changes between two checks, and what this leaves of the space.
 /// `topology` is that of the check `after`.
 pub(crate) fn load_change(
     before: &CheckReport,
@@ -15,36 +14,14 @@ pub(crate) fn load_change(
 ) -> Option<String> {
     let available: Vec<_> = after.loads().iter().filter(|load| load.is_available()).collect();
     let figures = after.highest_load(topology)?;
-    let load_of = |service| {
-        let address = topology.service(service)?.address();
-        after.loads().iter().find(|load| load.name() == address)
-    };
-    let highest = load_of(figures.service)?;
+    let address = topology.service(figures.service)?.address();
+    let highest = after.loads().iter().find(|load| load.name() == address)?;
 
     let change = Group::around(highest, &available, before).change();
     if figures.place.is_none() {
         return Some(change);
     }
-    let weighted = if highest.weight().is_some() { " for their weight" } else { "" };
-    let least_loaded = Group::around(load_of(figures.lowest)?, &available, before).name;
-    let ratio = figures.ratio.to_decimal(1);
-    Some(format!("{change},{weighted} {ratio} times the load of {least_loaded}"))
-}
-
-/// The highest load for its weight after a plan and before it, each compared with the lowest:
-/// `32 bases per weight 1 in site b, 4.5 times the lowest load; before: 26, 3.6 times`.
-pub(super) fn highest_load(checks: Checks<'_>) -> Option<String> {
-    let Checks { topology, before, state } = checks;
-    let figures = |load: &HighestLoad| [load.bases, load.ratio].map(|figure| figure.to_decimal(1));
-    let [old_bases, old_ratio] = figures(&before?.highest_load(topology)?);
-    let highest = state.highest_load(topology)?;
-    let [bases, ratio] = figures(&highest);
-    let place = highest.place.map(|place| format!(" in {}", escaped(&place))).unwrap_or_default();
-    let noun = if bases == "1" { "base" } else { "bases" };
-    Some(format!(
-        "{bases} {noun} per weight {}{place}, {ratio} times the lowest load; before: {old_bases}, {old_ratio} times",
-        grouped(highest.unit)
-    ))
+    Some(format!("{change}, which leaves {} usable", after.usable_space(topology)?))
 }
 
 /// The services of a domain that all have the same band.

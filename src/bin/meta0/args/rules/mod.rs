@@ -23,7 +23,7 @@ use crate::args::{
 use crate::cluster::topology::with_changed;
 use crate::failure::Failure;
 use crate::input::weights::blank_weight_note;
-use crate::input::{Cluster, Input, ListOptions, bases};
+use crate::input::{Cluster, Input, ListOptions, Unit, bases};
 use crate::live::NamespaceArgs;
 use crate::output::Named;
 
@@ -259,11 +259,23 @@ impl RuleArgs {
         mapping: Option<&PrefixMapping>,
     ) -> Result<Cluster, Failure> {
         let topology = self.weigh(&listed, mapping)?;
-        if self.weight_from.is_none() {
-            listed.notes.extend(blank_weight_note(&listed.blank_weights, &topology));
-        }
+        listed.notes.extend(blank_weight_note(&topology));
+        listed.unresized = self.unresized(&listed, mapping);
         let obsolete = self.obsolete_note(Naming { cluster: &topology, mapping });
         Ok(Cluster { topology, obsolete, ..listed })
+    }
+
+    /// The cluster without the weights of the command line. `None` unless there are both these and
+    /// others: weights that only the command line has describe the disks as they are.
+    fn unresized(&self, listed: &Cluster, mapping: Option<&PrefixMapping>) -> Option<Topology> {
+        let mut stored = self.clone();
+        stored.weight.retain(|(_, weight)| !weight.is_typed);
+        if stored.weight.len() == self.weight.len() {
+            return None;
+        }
+        let topology = stored.weigh(listed, mapping).ok()?;
+        let has_sizes = topology.services().iter().any(|service| service.weight().get() > 1);
+        (has_sizes || self.weight_from.is_some()).then_some(topology)
     }
 
     /// The cluster with all caps of these rules, for an old plan.
@@ -296,12 +308,13 @@ impl RuleArgs {
         cluster: &Cluster,
         mapping: Option<&PrefixMapping>,
     ) -> Result<Topology, Failure> {
+        let unit = cluster.unit.or_else(|| Unit::in_name(self.weight_from.as_ref()?));
         for (name, weight) in &self.weight {
-            weight.check_unit(name, cluster.unit)?;
+            weight.check_unit(name, unit)?;
         }
         let naming = Naming { cluster: &cluster.topology, mapping };
         let weighed = naming.weigh(&self.to_file_for(naming), &cluster.list, None);
-        weighed.map_err(|mut error| {
+        let weighed = weighed.map_err(|mut error| {
             // The library names the key of a rules file, but the user may have typed an option.
             error.key = match error.key.strip_prefix("weight_from") {
                 Some(tag) => format!("--weight-from{tag}"),
@@ -309,7 +322,8 @@ impl RuleArgs {
                 None if error.key == "max_load" => self.origin("--max-load"),
                 None => self.origin("--weight"),
             };
-            error.into()
-        })
+            error
+        })?;
+        Ok(unit.map(|unit| weighed.with_weight_unit(unit.name())).unwrap_or(weighed))
     }
 }

@@ -89,7 +89,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), setup.options.get_rules());
-    notes.extend(size_column_note(&cluster));
+    notes.extend(size_column_note(&cluster, setup.options.get_rules()));
     notes.extend(ignored);
     notes.extend(added_and_drained(topology, setup.options.get_drain()));
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));

@@ -105,10 +105,11 @@ impl Numbers {
         self.columns.contains_key("weight")
     }
 
-    /// The normalized names of the columns that have different sizes with units.
+    /// The normalized names of the columns that have different sizes, with units in their cells or name.
     pub(super) fn size_columns(&self) -> Vec<String> {
         let has_sizes = |(key, column): &(&String, &Evidence)| {
-            column.samples.len() > 1 && self.unit_of(key).is_some() && normalized(key) == **key
+            let has_unit = self.unit_of(key).or_else(|| Unit::in_name(key)).is_some();
+            column.samples.len() > 1 && has_unit && normalized(key) == **key
         };
         self.columns.iter().filter(has_sizes).map(|(key, _)| key.clone()).collect()
     }

@@ -46,9 +46,22 @@ impl Unit {
         }
     }
 
-    /// The name of a [common](Self::common) unit.
-    pub(crate) fn name(self) -> &'static str {
-        if self == Self::TIB { "TiB" } else { "TB" }
+    /// The unit in the name of a column, such as `Size TB`, `size_gb` or `Taille (To)`.
+    pub(crate) fn in_name(column: &str) -> Option<Self> {
+        let column = column.to_lowercase();
+        let words = column.split(|letter: char| !letter.is_alphanumeric());
+        // Outside of brackets, `to` and `go` are words.
+        let is_unit = |word: &&str| word.ends_with('b') || column.contains(&format!("({word})"));
+        let mut units = words.filter(is_unit);
+        units.find_map(|word| {
+            Self::named(word.trim_start_matches("size").trim_start_matches("capacity"))
+        })
+    }
+
+    pub(crate) const fn name(self) -> &'static str {
+        let is_binary = self.base == Self::TIB.base;
+        let names = if is_binary { ["MiB", "GiB", "TiB", "PiB"] } else { ["MB", "GB", "TB", "PB"] };
+        names[self.exponent as usize - 2]
     }
 
     /// Converts a plain number of this unit to another. `None` if it is no number, or too large.

@@ -8,9 +8,9 @@ use std::num::NonZeroU16;
 
 use meta0::parts::Naming;
 use meta0::plans::Shortfall;
-use meta0::reports::Spread;
+use meta0::reports::{Spread, UsableSpace};
 use meta0::review::{Concern, Drawback, Relevance, Review};
-use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Tolerance};
+use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Service, Tolerance};
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
@@ -127,7 +127,10 @@ impl<'a> Assessment<'a> {
         let findings = self.findings();
         let has_but = self.caveat(&findings).is_some();
         let verdict = if has_but { self.verdict.with_but() } else { self.verdict };
-        let mut report = Report::new(self.command, verdict, self.head(&findings).into_text());
+        let space_change = self.space_change();
+        let mut head = self.head(&findings).into_text();
+        head.extend(space_change.iter().map(|line| format!("{line}\n")));
+        let mut report = Report::new(self.command, verdict, head);
         let facts = Facts {
             review: self.review,
             checks: self.checks(),
@@ -135,6 +138,7 @@ impl<'a> Assessment<'a> {
             drained: &self.drains().matched,
             held_bases: self.held_bases(),
             copies: self.copies,
+            space: self.subject.sized_space().filter(|_| space_change.is_none()),
         };
         report.facts = facts.all();
         let tables = if all { Tables::All } else { Tables::Short };
@@ -144,6 +148,14 @@ impl<'a> Assessment<'a> {
             details: Some(Details { plan: self.plan(), options: &self.review.options, tables }),
         });
         report.notes(findings).warnings(self.warnings).detail(Detail::by_option(all))
+    }
+
+    /// The usable space after and before a plan, if it changes and the sizes are known.
+    fn space_change(&self) -> Option<String> {
+        let after = self.subject.sized_space()?;
+        let before = self.before?.space()?;
+        let adds_disks = self.review.topology.services().iter().any(Service::is_imagined);
+        (after != before || adds_disks).then(|| after.since(&before))
     }
 
     /// The keys of the JSON.
@@ -169,6 +181,9 @@ impl<'a> Assessment<'a> {
             after: is_new.then_some(state),
             spread_before: if is_new { spread_before } else { Some(&safety.spread_after) },
             spread_after: is_new.then_some(&safety.spread_after),
+            space_before: if is_new { self.before } else { Some(self.subject) }
+                .and_then(Snapshot::space),
+            space_after: self.subject.space().filter(|_| is_new),
             plan: self.plan().map(|plan| PlanCounts::with_bound(plan, self.bound)),
             copies: self.copies,
             review: ReviewKeys::new(self.review),
@@ -429,6 +444,10 @@ struct Json<'a> {
     spread_before: Option<&'a Spread>,
     #[serde(skip_serializing_if = "Option::is_none")]
     spread_after: Option<&'a Spread>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    space_before: Option<UsableSpace>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    space_after: Option<UsableSpace>,
     #[serde(flatten)]
     plan: Option<PlanCounts>,
     #[serde(flatten)]

@@ -7,7 +7,7 @@ use askama::Template;
 use meta0::parts::ServiceIndex;
 use meta0::questions::{Harm, WorstOptions};
 use meta0::reports::{Band, DomainLoad, ServiceLoad};
-use meta0::{CheckReport, Level, Topology};
+use meta0::{CheckReport, Level};
 
 use crate::input::Placement;
 use crate::report::html::label::{Font, MARGIN};
@@ -20,7 +20,7 @@ pub(crate) const LEGEND: [(&str, &str); 12] = [
     ("less2", "over 10% too few"),
     ("less1", "slightly too few"),
     ("fair", "in its band"),
-    ("fullest", "in its band, but fills up first"),
+    ("spare", "in its band, with unusable space"),
     ("more1", "slightly too many"),
     ("more2", "over 10% too many"),
     ("more3", "over 33% too many"),
@@ -33,23 +33,18 @@ pub(crate) const LEGEND: [(&str, &str); 12] = [
 /// A picture of the cluster at one time.
 #[derive(Debug)]
 pub(crate) struct Picture {
-    pub(crate) caption: &'static str,
+    pub(crate) caption: String,
     pub(crate) panels: Vec<Shape>,
 }
 
 impl Picture {
     pub(crate) fn new(
-        caption: &'static str,
+        caption: String,
         state: &CheckReport,
-        topology: &Topology,
+        fullest: Option<&[ServiceIndex]>,
         effects: &LossEffects,
     ) -> Self {
-        // While loads are outside their bands, it is too early to say which is the highest.
-        let is_balanced = state.outside_band() == Some(0);
-        let highest =
-            state.highest_load(topology).filter(|it| is_balanced && it.is_notable(topology));
-        let fullest = highest.map(|highest| highest.services).unwrap_or_default();
-        Self { caption, panels: Shape::all(state, Marks { effects, fullest: &fullest }) }
+        Self { caption, panels: Shape::all(state, Marks { effects, fullest }) }
     }
 }
 
@@ -57,8 +52,8 @@ impl Picture {
 #[derive(Clone, Copy)]
 struct Marks<'a> {
     effects: &'a LossEffects,
-    /// The services that fill up first, ascending.
-    fullest: &'a [ServiceIndex],
+    /// The services that fill up first, ascending. `None` if all fill up about alike.
+    fullest: Option<&'a [ServiceIndex]>,
 }
 
 /// A block and its parts, as SVG.
@@ -121,10 +116,12 @@ impl Shape {
 
 /// The CSS classes of a block: its colour, and a mark if its loss stops bases.
 fn css_class(block: &Block<'_>, Marks { effects, fullest }: Marks<'_>, depth: usize) -> String {
-    let is_fullest = |service| fullest.binary_search(&service).is_ok();
+    let has_spare = |service| fullest.is_some_and(|all| all.binary_search(&service).is_err());
     let colour = match block.content {
-        Content::Service(load) if load.is_available() && load.service().is_some_and(is_fullest) => {
-            "fullest".to_owned()
+        Content::Service(load)
+            if colour(load) == "fair" && load.service().is_some_and(has_spare) =>
+        {
+            "spare".to_owned()
         }
         Content::Service(load) => colour(load).to_owned(),
         _ => format!("d{depth}"),
@@ -347,7 +344,7 @@ fn effects_by_domain(
 
 #[cfg(test)]
 mod tests {
-    use meta0::{BootstrapOptions, CheckOptions, Digits, PrefixMapping, Rules, Service};
+    use meta0::{BootstrapOptions, CheckOptions, Digits, PrefixMapping, Rules, Service, Topology};
     use proptest::prelude::*;
 
     use super::*;
@@ -379,7 +376,7 @@ mod tests {
             let mapping = PrefixMapping::bootstrap(&old, Digits::MAX, &BootstrapOptions::new(rules));
             let topology = Topology::new((0..hosts * disks).map(service)).unwrap();
             let state = mapping.unwrap().check(&topology, &CheckOptions::new(rules));
-            let picture = Picture::new("", &state, &topology, &LossEffects(Default::default()));
+            let picture = Picture::new(String::new(), &state, None, &LossEffects(Default::default()));
             picture.panels.iter().for_each(assert_labels_apart);
         }
     }

@@ -1,0 +1,83 @@
+//! The warning about a weight that looks like a slip.
+
+use itertools::Itertools;
+
+use crate::cluster::{Service, Topology, service_label};
+use crate::review::{Concern, Drawback, Review};
+use crate::util::{Shown, first_few, grouped, plural};
+
+/// A weight is far from the next one at this factor, as after a lost digit.
+const FAR: u32 = 10;
+
+/// The same for a service that has no replicas to lose. No real disks differ this much.
+const VERY_FAR: u32 = 100;
+
+/// A service is nearly empty if its load is this many times lower than before.
+const EMPTIER: u64 = 5;
+
+pub(super) fn odd_weight(review: &Review) -> Option<Drawback> {
+    if !review.target.has_weights() {
+        return None;
+    }
+    blank_weights(&review.target).or_else(|| nearly_empty(review))
+}
+
+/// The blank weights of a list, unless it only marks a few larger services.
+fn blank_weights(cluster: &Topology) -> Option<Drawback> {
+    let (blank, others): (Vec<_>, Vec<_>) =
+        cluster.services().iter().partition(|service| service.has_blank_weight());
+    let default = weight(blank.first()?);
+    let next = others.iter().copied().map(weight).filter(|&other| other != default).min()?;
+    if blank.len() > others.len() && next <= FAR * default {
+        return None;
+    }
+    let names = blank.iter().map(|service| service.address());
+    let text = format!(
+        "{} {} a blank weight, which counts as 1: {}",
+        plural(blank.len() as u64, "service"),
+        if blank.len() == 1 { "has" } else { "have" },
+        first_few(names.clone().map(Shown), 3)
+    );
+    Some(Drawback::warning(Concern::OddWeight, text).with_names(names))
+}
+
+/// A service below the widest gap between weights, if the plan leaves it nearly empty. Its band
+/// decides, so the first of several limited plans has the warning too.
+fn nearly_empty(review: &Review) -> Option<Drawback> {
+    let Review { target, safety, wish, .. } = review;
+    let available = target.services().iter().filter(|service| service.is_available());
+    let by_weight: Vec<_> = available.sorted_by_key(|service| service.weight()).collect();
+    let gap_at = |place: &usize| weight(by_weight[*place]) / weight(by_weight[place - 1]);
+    let place = (1..by_weight.len()).max_by_key(gap_at).filter(|place| gap_at(place) >= FAR)?;
+    let (small, large) = by_weight.split_at(place);
+
+    let (service, effect) = small.iter().find_map(|service| {
+        let after = safety.check_after.load_of(service.address())?;
+        let before = safety.check_before.load_of(service.address())?.load();
+        let share = after.band()?.ceil;
+        if share >= service.limit(u64::MAX) {
+            return None;
+        }
+        if after.load() < before && EMPTIER * after.band()?.floor <= before && share + 1 < before {
+            let effect = format!("at most {} of {}", grouped(share), plural(before, "base"));
+            return Some((service, effect));
+        }
+        let is_new = wish.is_bootstrap() || (before == 0 && service.is_imagined());
+        let mean = (review.plan.digits().count() / by_weight.len()) as u64;
+        (is_new && gap_at(&place) >= VERY_FAR && share <= mean.max(1))
+            .then(|| (service, format!("at most {}", plural(share, "base"))))
+    })?;
+
+    // The slip is likelier on the side with fewer services.
+    let odd = if small.len() <= large.len() { small } else { large };
+    let [name, other] = [service, large[0]].map(|service| Shown(service_label(service.address())));
+    let [low, high] = [service, large[0]].map(Service::unscaled_weight);
+    let fact = format!("the weight {low} leaves {name} {effect}");
+    let reason = format!("{other} has the weight {high}");
+    let warning = Drawback::warning(Concern::OddWeight, fact).because(reason);
+    Some(warning.with_names(odd.iter().map(|service| service.address())))
+}
+
+fn weight(service: &Service) -> u32 {
+    service.weight().get().into()
+}

@@ -1,0 +1,114 @@
+//! Usable space, slips in weights, and losses of data, as a program that embeds the library sees them.
+
+use meta0::files::RulesFile;
+use meta0::review::{Concern, Relevance, Review, Verdict, Wish};
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+/// A list of hosts with one disk each. The sites take turns.
+fn list(key: &str, sizes: &[impl Serialize], sites: usize) -> String {
+    let service = |(n, size)| json!({"address": format!("{n}"), "location": format!("s{}.r.h{n}.d", n % sites), key: size});
+    sizes.iter().enumerate().map(service).collect::<Value>().to_string()
+}
+
+fn rules(mut keys: Value) -> RulesFile {
+    keys["digits"] = json!(2);
+    keys["level"] = json!("cluster");
+    serde_json::from_value(keys).unwrap()
+}
+
+/// The rebalance of a first mapping, after the list has changed.
+fn rebalance(rules: &RulesFile, old_list: &str, new_list: &str) -> Review {
+    let mapping = rules.bootstrap(old_list).unwrap().after.to_json();
+    rules.apply(new_list, &mapping).unwrap().review(&Wish::rebalance()).unwrap()
+}
+
+#[test]
+fn the_usable_space_is_in_use_when_the_first_disk_is_full() {
+    let rules = rules(json!({"weight_from": "size", "at_most": {"site": 1}}));
+    for seed in 0..40 {
+        let mut random = StdRng::seed_from_u64(seed);
+        let unit = [0.25, 1.0, 960.0, 1e12, 1e18][random.random_range(0..5)];
+        let count = random.random_range(4..12);
+        let sizes: Vec<_> =
+            (0..count).map(|_| unit * f64::from(random.random_range(1..18))).collect();
+        let review = rules.bootstrap(&list("size", &sizes, 4)).unwrap();
+
+        let text = review.after.to_json();
+        let load = |n: usize| text.matches(&format!("\"{n}\"")).map(|_| 1.0).sum::<f64>();
+        let base_size = (0..count).map(|n| sizes[n] / load(n)).fold(f64::MAX, f64::min);
+        let usable: f64 = (0..count).map(|n| base_size * load(n)).sum();
+        let total: f64 = sizes.iter().sum();
+
+        let space = review.safety.check_after.usable_space(&review.topology).unwrap();
+        let figures =
+            [(space.usable, usable), (space.total, total), (space.percent, 100.0 * usable / total)];
+        for (figure, recounted) in figures {
+            assert!((figure.to_f64() / recounted - 1.0).abs() < 1e-9, "seed {seed}: {space}");
+        }
+        let note = review.find(Concern::Weight).filter(|note| note.text.contains("first"));
+        assert!(
+            note.is_none_or(|note| note.text.contains(&format!(" {space} usable:"))),
+            "{note:?}"
+        );
+    }
+}
+
+#[test]
+fn a_service_at_its_maximum_load_can_fill_up_first() {
+    let rules = rules(json!({"replicas": 1, "max_load": {"*": 64}}));
+    let review = rules.bootstrap(&list("weight", &[8, 2, 8, 4], 4)).unwrap();
+    let note = &review.find(Concern::Weight).unwrap().text;
+    assert!(note.contains("site s1 fills up first, with 36.4% of the space usable"), "{note}");
+    assert!(note.contains("the maximum loads give"), "{note}");
+}
+
+#[test]
+fn a_slip_in_a_weight_is_not_approved() {
+    let rules = rules(json!({}));
+    let with_first = |weight: Option<u16>| {
+        let mut weights = [Some(4000); 6];
+        weights[0] = weight;
+        list("weight", &weights, 1)
+    };
+    for slip in [None, Some(1), Some(4), Some(400)] {
+        let review = rebalance(&rules, &with_first(Some(4000)), &with_first(slip));
+        assert!(review.approved_plan().is_err(), "{slip:?}");
+        assert_eq!(review.find(Concern::OddWeight).unwrap().names, ["0"]);
+    }
+    assert_eq!(rules.bootstrap(&with_first(Some(4))).unwrap().verdict, Verdict::OkBut);
+
+    // Real disks differ, and a weight that is in effect needs no second warning.
+    for (old, new) in [(4000, 960), (4000, 18_000), (4, 4)] {
+        let review = rebalance(&rules, &with_first(Some(old)), &with_first(Some(new)));
+        assert!(review.approved_plan().is_ok(), "{review:?}");
+    }
+}
+
+#[test]
+fn a_plan_shows_a_preventable_loss_of_data_that_it_does_not_change() {
+    let in_one_site =
+        |n: usize| (format!("{n:02X}00"), json!([0, 2, 4].map(|host| (host + n % 2).to_string())));
+    let mapping = (0..256).map(in_one_site).collect::<Value>().to_string();
+    let setup = rules(json!({})).apply(&list("weight", &[1; 6], 2), &mapping).unwrap();
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    let loss = review.preventable_data_loss().unwrap();
+    assert_eq!((loss.bases, loss.relevance), (128, Relevance::Main));
+    assert!(review.approved_plan().unwrap().is_empty());
+}
+
+#[test]
+fn advice_is_less_safe_only_if_its_loss_is_larger_than_the_present_one() {
+    let services = list("weight", &[3, 2, 3, 2, 3, 2], 2);
+    let by_weight = rules(json!({}));
+    let by_host: RulesFile = serde_json::from_value(json!({"digits": 2})).unwrap();
+    for (present, is_less_safe) in [(&by_host, true), (&by_weight, false)] {
+        let mapping = present.bootstrap(&services).unwrap().after.to_json();
+        let review =
+            by_host.apply(&services, &mapping).unwrap().review(&Wish::rebalance()).unwrap();
+        let advice = review.advice_against(review.find(Concern::Weight).unwrap()).unwrap();
+        assert_eq!(advice.risks[0].is_warning, is_less_safe, "{:?}", advice.risks);
+    }
+}
