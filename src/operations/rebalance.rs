@@ -1,4 +1,11 @@
 //! Rebalance: the plan with the fewest moves to a valid and balanced mapping.
+//!
+//! 1. [`Task::new`] computes the fair shares, and decides which replicas may move.
+//! 2. [`Task::survey`] counts the loads, and finds the bases that break a rule.
+//! 3. [`Task::solve`] finds the moves by a minimum-cost flow, and puts those of each base in order.
+//! 4. [`Task::prove`] computes the lower bound that shows them to be the fewest.
+//!
+//! A limit on moves replaces only step 3.
 
 use crate::check::CheckOptions;
 use crate::cluster::Topology;
@@ -65,11 +72,11 @@ impl Task<'_> {
     /// Plans a rebalance within the limits on moves, with its proof.
     pub(crate) fn rebalance(&self) -> Plan {
         let Goal::Rebalance(options) = &self.goal else { unreachable!("the task is a rebalance") };
-        let limits = MoveLimits {
-            all: options.get_max_moves().unwrap_or(usize::MAX),
-            per_base: options.get_max_moves_per_base().unwrap_or(usize::MAX),
+        let survey = self.survey();
+        let solution = match MoveLimits::of(options, &survey) {
+            None => self.solve(survey),
+            Some(limits) => self.solve_within(survey, limits),
         };
-        let solution = self.solve_within(self.survey(), limits);
         let proof = self.prove(&solution);
         let plan = self.plan(solution.changes, Some(proof));
 

@@ -47,6 +47,7 @@ use super::load_nodes::LoadNodes;
 use super::solve::{CompletePlan, InitialFlow, Solution};
 use super::survey::Survey;
 use super::task::Task;
+use crate::options::RebalanceOptions;
 
 /// The maximum number of moves, in total and for each base.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,6 +58,16 @@ pub(crate) struct MoveLimits {
 
 impl MoveLimits {
     const NONE: Self = Self { all: usize::MAX, per_base: usize::MAX };
+
+    /// The limits of a rebalance. `None` if no plan for these bases can exceed them.
+    pub(crate) fn of(options: &RebalanceOptions, survey: &Survey<'_>) -> Option<Self> {
+        let limits = Self {
+            all: options.get_max_moves().unwrap_or(usize::MAX),
+            per_base: options.get_max_moves_per_base().unwrap_or(usize::MAX),
+        };
+        let num_bases = survey.bases.changed.len();
+        (limits.total(num_bases) < survey.bases.width * num_bases).then_some(limits)
+    }
 
     /// The maximum number of moves that both limits allow this many bases.
     fn total(self, bases: usize) -> usize {
@@ -119,13 +130,7 @@ impl Fallback {
 impl Task<'_> {
     /// Plans a rebalance within limits on moves.
     pub(crate) fn solve_within(&self, survey: Survey<'_>, limits: MoveLimits) -> Solution {
-        let num_bases = self.mapping.num_bases();
-        let max_moves = limits.total(num_bases);
-        // No plan can exceed such limits.
-        if max_moves >= survey.bases.width * num_bases {
-            return self.solve(survey);
-        }
-
+        let max_moves = limits.total(self.mapping.num_bases());
         let mut problem = Problem::new(self, survey);
         let optimum = problem.optimum(limits);
         let mut harmful_solution = None;

@@ -1,0 +1,144 @@
+//! Turns the rows of a solved flow into the ordered changes of each base.
+
+use crate::mapping::{PrefixMapping, RawChange};
+use crate::planner::flow::{Bases, Changed};
+use crate::planner::sequence::Sequencer;
+use crate::planner::task::Task;
+use crate::proof::Role;
+use crate::util::{MappingIndex, TaskIndex};
+
+impl Task<'_> {
+    /// The changes of all bases, in an order that breaks no rule that a base keeps.
+    pub(crate) fn changes(&self, bases: &Bases<'_>) -> Vec<RawChange<TaskIndex>> {
+        let mut sequencer = Sequencer::new(&self.caps, &self.topology);
+        let mut changes = Vec::new();
+        let mut has = Vec::new();
+        let mut wants = Vec::new();
+        for (index, changed) in bases.all_changed() {
+            let base = u16::try_from(index).expect("at most 65,536 bases");
+            match changed {
+                Changed::Nowhere => {}
+                Changed::Cell(cell) => {
+                    let cell = usize::from(cell);
+                    let old_name = self.mapping.cells(index).get(cell).copied();
+                    let from = self.ids.id(old_name.unwrap_or(MappingIndex::NONE));
+                    let to = TaskIndex::from(bases.row(index)[cell]);
+                    // A path may have returned the cell to its old service.
+                    if from != to {
+                        changes.push(RawChange { base, from, to });
+                    }
+                }
+                Changed::Anywhere => {
+                    has.clear();
+                    has.extend(self.mapping.row(index).iter().map(|&name| self.ids.id(name)));
+                    self.find_wanted(bases, index, &has, &mut wants);
+                    sequencer.add(base, &has, &wants, |id| self.roles.stays(id), &mut changes);
+                }
+            }
+        }
+        changes
+    }
+
+    /// The changes that lead to the mapping `after`, which names services by address. They are in
+    /// an order that breaks no rule that a base keeps.
+    pub(crate) fn changes_to(&self, after: &PrefixMapping) -> Vec<RawChange<TaskIndex>> {
+        let after_ids: Vec<TaskIndex> = after.names().map(|name| self.id(name)).collect();
+        let mut sequencer = Sequencer::new(&self.caps, &self.topology);
+        let mut changes = Vec::new();
+        let mut has = Vec::new();
+        let mut wants = Vec::new();
+        let rows = self.mapping.rows().zip(after.rows());
+        for (base, (row_before, row_after)) in (0..=u16::MAX).zip(rows) {
+            has.clear();
+            has.extend(row_before.iter().map(|&name| self.ids.id(name)));
+            wants.clear();
+            wants.extend(row_after.iter().map(|name| after_ids[name.index()]));
+            let differs = has.len() != wants.len() || wants.iter().any(|id| !has.contains(id));
+            if differs {
+                sequencer.add(base, &has, &wants, |id| self.roles.stays(id), &mut changes);
+            }
+        }
+        changes
+    }
+
+    /// Sets `wants` to the services of a base after the plan, possibly with repeats. `has` lists
+    /// its services before the plan.
+    #[inline]
+    fn find_wanted(
+        &self,
+        bases: &Bases<'_>,
+        base: usize,
+        has: &[TaskIndex],
+        wants: &mut Vec<TaskIndex>,
+    ) {
+        wants.clear();
+        let placed = bases.row(base).iter().filter(|place| place.is_some());
+        wants.extend(placed.map(|&place| TaskIndex::from(place)));
+        // Fixed replicas on unknown services have no place, so the row lacks them.
+        wants.extend(has.iter().filter(|&&id| self.roles.role(id) == Role::Fixed));
+
+        // If nothing is held, every base has room for all its replicas.
+        let may_lack_room = !self.roles.fixed_place.is_empty() && !self.roles.is_decommission;
+        if may_lack_room || bases.waivers.contains_key(&base) {
+            self.keep_leaving(bases, base, wants);
+        }
+    }
+
+    /// Adds leaving replicas to the wanted services of a base that would otherwise have fewer than
+    /// before. This happens if it has no room for new ones, or if moves are limited.
+    ///
+    /// Any copy is better than none: a service with score 0 still works, and one that is down may
+    /// return. The possible sets of services form a matroid, so this greedy choice keeps as many as
+    /// any other.
+    fn keep_leaving(&self, bases: &Bases<'_>, base: usize, wants: &mut Vec<TaskIndex>) {
+        let counts = self.counts(base);
+        let least = counts.all.min(self.replicas.into());
+        let least_up = counts.least_up(self.replicas.into());
+        wants.sort_unstable();
+        wants.dedup();
+
+        let is_chosen = |id: TaskIndex| bases.stays(base).contains(&self.ids.place(id));
+        let mut leaving: Vec<_> = self.ids_with(base, Role::Leaving).collect();
+        leaving.sort_by_key(|&id| KeepOrder {
+            is_unchosen: !is_chosen(id),
+            is_down: !self.caps.is_up(id),
+            id,
+        });
+        for id in leaving {
+            let up = wants.iter().filter(|&&other| self.caps.is_up(other)).count();
+            let is_needed_up = up < least_up && self.caps.is_up(id);
+            let is_needed = is_chosen(id) || wants.len() < least || is_needed_up;
+            if is_needed && self.fits_beside(bases, base, wants, id) {
+                wants.push(id);
+            }
+        }
+    }
+
+    /// Whether a base with replicas on `others` may also have one on the service `id`.
+    fn fits_beside(
+        &self,
+        bases: &Bases<'_>,
+        base: usize,
+        others: &[TaskIndex],
+        id: TaskIndex,
+    ) -> bool {
+        let place = self.ids.place(id);
+        // An unknown service is in no domain.
+        if place.is_none() {
+            return true;
+        }
+        let places = others.iter().map(|&other| self.ids.place(other));
+        bases.allows_beside(base, &places.filter(|place| place.is_some()), place, &self.caps)
+    }
+}
+
+/// The order in which a base keeps its leaving replicas, the lowest first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct KeepOrder {
+    /// A limited plan has left room for the replicas that it has chosen to keep.
+    is_unchosen: bool,
+    /// Only a replica that is up counts for the quorum.
+    is_down: bool,
+    /// Known services come before unknown names.
+    id: TaskIndex,
+}

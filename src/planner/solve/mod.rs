@@ -1,0 +1,113 @@
+//! Solves a task that has no limit on moves.
+//!
+//! 1. Each base keeps as many of its services as the rules allow ([`start`]).
+//! 2. A [minimum-cost flow](super::flow) places the other replicas, and takes the loads to their
+//!    bands. A replica on a new service costs one move.
+//! 3. The old and the new services of each base give its ordered [`changes`].
+//! 4. The potentials of the flow [prove](Task::prove) that no plan has fewer moves.
+
+mod changes;
+mod start;
+
+pub(super) use start::InitialFlow;
+
+use super::flow::{Bases, Mixing};
+use super::load_nodes::LoadNodes;
+use super::survey::Survey;
+use super::task::Task;
+use crate::mapping::RawChange;
+use crate::plan::Proof;
+use crate::proof::{Certificate, Numbers};
+use crate::util::TaskIndex;
+
+impl Task<'_> {
+    /// The changes with the fewest moves, and what their proof needs.
+    pub(crate) fn solve(&self, survey: Survey<'_>) -> Solution {
+        let (start, load_nodes) = self.start(survey);
+        let solver = start.solver(&load_nodes.nodes);
+        let (bases, potentials) = solver.run(Mixing::Free);
+        self.solution(&bases, &potentials, &load_nodes)
+    }
+
+    /// The changes and the proof of a complete flow.
+    pub(super) fn solution(
+        &self,
+        bases: &Bases<'_>,
+        potentials: &[i64],
+        load_nodes: &LoadNodes,
+    ) -> Solution {
+        let changes = if bases.is_any_changed { self.changes(bases) } else { Vec::new() };
+        let moves = count_moves(&changes);
+        // Zero moves need no proof, unless it has to show that no plan has better loads.
+        if !self.may_miss_bands && moves == 0 {
+            return changes.into();
+        }
+        let numbers = load_nodes.numbers(&self.topology, &self.caps, potentials);
+        let loads = load_nodes.with_fixed(&self.final_loads(bases));
+        Solution { changes, complete: Some(CompletePlan { moves, loads, numbers }) }
+    }
+
+    /// The number of movable replicas of each service, by place. Empty if all loads have to be in
+    /// their bands.
+    pub(super) fn final_loads(&self, bases: &Bases<'_>) -> Vec<i64> {
+        if self.may_miss_bands { bases.movable_loads(self.caps.places()) } else { Vec::new() }
+    }
+
+    /// Proves the number of moves of a solution. The lower bound is recomputed from the input by
+    /// code that is independent of the solver.
+    pub(crate) fn prove(&self, solution: &Solution) -> Proof {
+        let Some(CompletePlan { moves, loads, numbers }) = &solution.complete else {
+            return Proof { certificate: Certificate::default(), lower_bound: 0 };
+        };
+        let terms = self.terms();
+        let penalty = if loads.is_empty() { 0 } else { terms.penalty(loads) };
+        // The bound covers moves and penalties together, and can't exceed their sum in this
+        // solution. Without the penalty, it is a bound on the moves.
+        let bound = terms.bound(numbers, Some(*moves as i128 + penalty)) - penalty;
+        let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
+        let certificate = numbers.by_name(&self.topology);
+        Proof { certificate, lower_bound }
+    }
+
+    /// Whether all replicas have room under the maximum loads. Without fixed replicas, the shares
+    /// prove this.
+    pub(super) fn fits_max_loads(&self) -> bool {
+        if !self.may_miss_bands || !self.topology.has_max_loads() {
+            return true;
+        }
+        let (start, load_nodes) = self.start(self.survey());
+        start.solver(&load_nodes.nodes).try_run(Mixing::None).is_some()
+    }
+}
+
+/// The solution of a flow.
+#[derive(Debug)]
+pub(crate) struct Solution {
+    /// The changes of a base are adjacent and in order.
+    pub(crate) changes: Vec<RawChange<TaskIndex>>,
+    /// `None` if no moves are needed, or if there is no proof.
+    pub(crate) complete: Option<CompletePlan>,
+}
+
+/// The facts about the complete plan that a proof needs. A limited plan has them too, so that it
+/// can report how many moves are left.
+#[derive(Debug)]
+pub(crate) struct CompletePlan {
+    pub(crate) moves: usize,
+    /// The load of each service, by place. Empty unless loads may have to be outside their bands.
+    pub(super) loads: Vec<u64>,
+    /// The numbers of the certificate.
+    pub(crate) numbers: Numbers,
+}
+
+impl From<Vec<RawChange<TaskIndex>>> for Solution {
+    /// A solution without a proof that it has the fewest moves.
+    fn from(changes: Vec<RawChange<TaskIndex>>) -> Self {
+        Self { changes, complete: None }
+    }
+}
+
+/// The number of moves among these changes.
+pub(crate) fn count_moves(changes: &[RawChange<TaskIndex>]) -> usize {
+    changes.iter().filter(|change| change.to.is_some()).count()
+}

@@ -1,0 +1,110 @@
+//! The start of a flow: the replicas that bases keep, and the preferences that break ties.
+
+use crate::cluster::Tolerance;
+use crate::planner::caps::Caps;
+use crate::planner::flow::{Bases, FairLoad, LoadTree, NodeSpec, Random, Solver, TieBreakers};
+use crate::planner::load_nodes::LoadNodes;
+use crate::planner::survey::{Kept, Survey};
+use crate::planner::task::Task;
+use crate::util::TaskIndex;
+
+/// The number of bases on which the random numbers of a plan depend.
+const SAMPLE: usize = 256;
+
+impl Task<'_> {
+    /// The start of a flow, in which each base keeps as many own services as the rules allow, and
+    /// the nodes that carry its loads.
+    pub(in crate::planner) fn start<'s>(
+        &'s self,
+        mut survey: Survey<'s>,
+    ) -> (InitialFlow<'s>, LoadNodes) {
+        let fixed_loads = std::mem::take(&mut survey.fixed_loads);
+        let has_urgent_copies = self.has_urgent_copies();
+        let has_free_loads =
+            has_urgent_copies || self.may_miss_bands || self.goal.tolerance() != Tolerance::ZERO;
+        let ties = TieBreakers {
+            even: self.even.as_ref(),
+            floors: &self.floors,
+            hosts: &self.hosts,
+            fair: if has_free_loads { self.fair_loads(&fixed_loads) } else { Vec::new() },
+            has_urgent_copies,
+            waiting: &self.waiting,
+            random: self.random(&survey.loads, &fixed_loads),
+        };
+        let caps = &self.caps;
+        let load_nodes =
+            LoadNodes::new(&self.topology, &self.shares, caps, fixed_loads, self.may_miss_bands);
+
+        let total = survey.replicas_to_place();
+        let kept = survey.keep(caps, ties.even, |place| load_nodes.nodes[place.index()].high);
+        (InitialFlow { caps, ties, bases: survey.bases, kept, total }, load_nodes)
+    }
+
+    /// Whether a rebalance replaces replicas that are down or unknown.
+    fn has_urgent_copies(&self) -> bool {
+        let is_lost = |&id: &TaskIndex| !self.caps.is_up(id) && !self.roles.stays(id);
+        !self.roles.is_decommission && self.ids.by_name.iter().any(is_lost)
+    }
+
+    /// The fair load of each place.
+    fn fair_loads(&self, fixed_loads: &[u64]) -> Vec<FairLoad> {
+        let services = self.topology.by_location().iter().zip(fixed_loads);
+        let fair_loads = services.map(|(&service, fixed)| {
+            let share = self.shares.services()[service.index()];
+            FairLoad {
+                twice_share: (share.floor() + share.ceil()).cast_signed(),
+                weight: self.topology.at(service).weight().get().into(),
+                fixed: fixed.cast_signed(),
+            }
+        });
+        fair_loads.collect()
+    }
+
+    /// The random numbers that break ties. Successive plans need different numbers to keep a
+    /// mapping mixed. So the seed depends on all loads and on a sample of the bases. Hashing the
+    /// whole table would take longer and mix no better.
+    fn random(&self, movable: &[i64], fixed: &[u64]) -> Random {
+        let loads =
+            movable.iter().zip(fixed).map(|(movable, fixed)| movable.unsigned_abs() + fixed);
+
+        let num_bases = self.mapping.num_bases();
+        let sample = (0..num_bases).step_by(num_bases.div_ceil(SAMPLE));
+        let names = sample.flat_map(|base| self.mapping.row(base));
+        let ids = names.map(|&name| self.ids.id(name).index() as u64);
+        Random::new(loads.chain(ids))
+    }
+}
+
+/// The bases at the start of a flow.
+#[derive(Debug, Clone)]
+pub(in crate::planner) struct InitialFlow<'a> {
+    caps: &'a Caps,
+    ties: TieBreakers<'a>,
+    bases: Bases<'a>,
+    kept: Kept,
+    /// The number of replicas to place: those that stay, and those that bases lack.
+    pub(in crate::planner) total: i64,
+}
+
+impl<'a> InitialFlow<'a> {
+    /// The number of replicas that each base lacks, if it lacks any.
+    pub(in crate::planner) fn lacking(&self) -> impl Iterator<Item = usize> {
+        self.kept.short.iter().map(|&(_, lacking)| lacking.into())
+    }
+
+    /// Whether a base has to drop a replica that is allowed to stay on its service.
+    pub(in crate::planner) const fn has_broken_bases(&self) -> bool {
+        self.bases.is_any_changed
+    }
+
+    /// Whether held services leave a base no room within the rules.
+    pub(in crate::planner) fn has_waivers(&self) -> bool {
+        !self.bases.waivers.is_empty()
+    }
+
+    /// A solver that takes the loads to these bands.
+    pub(in crate::planner) fn solver(self, bands: &[NodeSpec]) -> Solver<'a> {
+        let tree = LoadTree::new(bands.to_vec(), &self.kept.loads, self.total);
+        Solver::new(self.caps, self.ties, self.bases, tree, self.kept.short)
+    }
+}
