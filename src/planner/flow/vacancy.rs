@@ -124,11 +124,7 @@ impl Solver<'_> {
 
     /// The first own service that the base has lost and that passes a test.
     fn find_lost(&self, base: usize, is_wanted: impl Fn(Place) -> bool) -> Option<Place> {
-        if !self.bases.is_changed(base) {
-            return None;
-        }
-        let mut displaced = self.bases.displaced(base);
-        displaced.find(|&service| is_wanted(service) && !self.bases.holds(base, service))
+        self.bases.lost(base).find(|&service| is_wanted(service))
     }
 
     /// Like [`Self::find_lost`], but skips services in `full_domains`, which must be those of
