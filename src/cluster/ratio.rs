@@ -360,6 +360,14 @@ mod tests {
     }
 
     #[test]
+    fn a_whole_number_with_long_terms_is_below_the_next_fraction() {
+        let whole = Ratio::wide(3 << 100, 1 << 100);
+        let more = Ratio::wide((3 << 99) + 1, 1 << 99);
+        assert_eq!((whole.cmp(&more), more.cmp(&whole)), (Ordering::Less, Ordering::Greater));
+        assert_eq!(whole, Ratio::wide(3 << 99, 1 << 99));
+    }
+
+    #[test]
     fn what_128_bits_do_not_hold_is_ordered_and_rounded() {
         let long = |numerator, denominator| Ratio { numerator, denominator };
         let low = long(u128::MAX / 3, u128::MAX / 2);
