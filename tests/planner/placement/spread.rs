@@ -55,6 +55,24 @@ impl Case {
         bands::Kept::held(&self.mapping, &self.topology, (self.rules, self.tolerance), &self.held)
     }
 
+    /// Reports take the even caps from the mapping after the plan, without a tolerance.
+    fn assert_crowding_is_reported(&self, Planned { plan, after }: &Planned) {
+        let Self { topology, mapping, rules, held, .. } = self;
+        let kept = bands::Kept::held(after, topology, (*rules, Tolerance::ZERO), held);
+        let even = EvenCaps::beside(topology, mapping.digits(), *rules, &kept);
+        let more_crowded = even.more_crowded(mapping, after);
+        let safety = plan.safety(mapping, topology, &self.options(*rules)).unwrap();
+        assert_eq!(safety.crowded, more_crowded.len());
+
+        // The method of the mapping takes no holds, but a put lock counts as one.
+        let mut services = topology.services().to_vec();
+        for service in topology.select_all(held).unwrap() {
+            services[service.index()] = services[service.index()].clone().with_put_locked(true);
+        }
+        let locked = Topology::new(services).unwrap();
+        assert_eq!(after.bases_more_crowded_than(mapping, &locked, *rules), more_crowded);
+    }
+
     /// The best result in which no base is crowded. `None` if some base has no room then.
     fn best_without_crowding(&self) -> Option<Least> {
         let even = self.even_caps();
@@ -107,13 +125,10 @@ proptest! {
 
     #[test]
     fn no_base_gets_more_crowded_if_a_plan_with_as_few_moves_avoids_it(case in cases(1)) {
-        let Case { topology, mapping, rules, .. } = &case;
+        let Case { mapping, rules, .. } = &case;
         let planned = case.plan(*rules);
         let more_crowded = case.even_caps().more_crowded(mapping, &planned.after);
-        if case.held.is_empty() {
-            let reported = planned.after.bases_more_crowded_than(mapping, topology, *rules);
-            prop_assert_eq!(&reported, &more_crowded);
-        }
+        case.assert_crowding_is_reported(&planned);
 
         let best = case.best_without_more_crowding();
         if best.is_some_and(|best| case.is_as_good(&best, &planned)) {
