@@ -36,11 +36,11 @@ impl PrefixMapping {
     #[doc(alias = "check_replicas")]
     #[must_use]
     pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {
-        self.check_beside(topology, options, &[])
+        self.check_with_holds(topology, options, &[])
     }
 
     /// The check with the bands that a plan aims at if it holds some services.
-    pub(crate) fn check_beside(
+    pub(crate) fn check_with_holds(
         &self,
         topology: &Topology,
         options: &CheckOptions,
@@ -54,11 +54,11 @@ impl PrefixMapping {
     /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
-        self.spread_beside(topology, rules, &[])
+        self.spread_with_holds(topology, rules, &[])
     }
 
     /// The spread with the even caps of a plan that holds some services.
-    pub(crate) fn spread_beside(
+    pub(crate) fn spread_with_holds(
         &self,
         topology: &Topology,
         rules: Rules,
@@ -80,11 +80,11 @@ impl PrefixMapping {
         topology: &Topology,
         rules: Rules,
     ) -> Vec<Base> {
-        self.more_crowded_beside(other, topology, rules, &[])
+        self.more_crowded_with_holds(other, topology, rules, &[])
     }
 
     /// The same with the even caps of a plan that holds some services.
-    pub(crate) fn more_crowded_beside(
+    pub(crate) fn more_crowded_with_holds(
         &self,
         other: &Self,
         topology: &Topology,

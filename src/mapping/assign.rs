@@ -92,7 +92,7 @@ impl PrefixMapping {
     /// Replaces the row of a base by ascending names. The mapping must have all these names, and
     /// the table enough cells.
     fn set_row(&mut self, base: Base, services: &[&str]) {
-        let index_of = |name: &&str| self.name_of(name).expect("the mapping has the name");
+        let index_of = |name: &&str| self.index_of(name).expect("the mapping has the name");
         let indices: Vec<_> = services.iter().map(index_of).collect();
 
         // The cached digest belongs to the old row.

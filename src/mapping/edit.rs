@@ -65,7 +65,7 @@ impl PrefixMapping {
         let mut next = 0;
         names.iter().map(move |name| {
             let is_next = self.names.get(next) == Some(name);
-            let found = if is_next { Some(MappingIndex::new(next)) } else { self.name_of(name) };
+            let found = if is_next { Some(MappingIndex::new(next)) } else { self.index_of(name) };
             let Some(index) = found else { return MappingIndex::NONE };
             next = index.index() + 1;
             index

@@ -48,7 +48,7 @@ impl PrefixMapping {
     /// [`PrefixMapping::iter`], which visits each base once.
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
-        let wanted = self.name_of(name);
+        let wanted = self.index_of(name);
         let has_service =
             move |row: &[MappingIndex]| wanted.is_some_and(|name| row.contains(&name));
         self.digits.bases().filter(move |base| has_service(self.row(base.index())))

@@ -165,11 +165,11 @@ impl PrefixMapping {
     }
 
     pub(crate) fn has_name(&self, name: &str) -> bool {
-        self.name_of(name).is_some()
+        self.index_of(name).is_some()
     }
 
     /// The index of a name, if the mapping has this name.
-    pub(crate) fn name_of(&self, name: &str) -> Option<MappingIndex> {
+    pub(crate) fn index_of(&self, name: &str) -> Option<MappingIndex> {
         let index = self.names.binary_search_by(|other| (**other).cmp(name)).ok()?;
         Some(MappingIndex::new(index))
     }

@@ -109,7 +109,7 @@ impl Task<'_> {
         }
 
         let budget = options.get_max_moves().and_then(|max_moves| {
-            let proof = (&complete.numbers, plan.lower_bound()?);
+            let proof = (&complete.potentials, plan.lower_bound()?);
             let changed_bases = plan.changed_flags();
             self.terms().budget((&after, &changed_bases), proof, max_moves)
         });

@@ -6,8 +6,28 @@
 
 use std::ops::Range;
 
-use super::share::{NO_CAP, Shares};
-use crate::cluster::{CapRule, Level, Rules, Topology};
+use super::share::Shares;
+use crate::cluster::{CapRule, Level, Ratio, Rules, Topology};
+
+/// The cap of a domain in which a base may have any number of replicas.
+const NO_CAP: u16 = u16::MAX;
+
+impl Shares {
+    /// The even cap of every domain of a level. It is 1 for a domain without a share, whose
+    /// replicas have to leave anyway.
+    pub(crate) fn even_caps(&self, level: Level, rules: Rules) -> Vec<u16> {
+        self.domains_with_absent(level).iter().map(|&share| self.even_cap(share, rules)).collect()
+    }
+
+    /// The even cap of a domain with this share; [`NO_CAP`] if it allows all replicas of a base.
+    fn even_cap(&self, share: Ratio, rules: Rules) -> u16 {
+        let per_base = share.ceil().div_ceil(self.bases).max(1);
+        match u16::try_from(per_base) {
+            Ok(cap) if cap < rules.replicas() => cap,
+            _ => NO_CAP,
+        }
+    }
+}
 
 /// The caps that one rule sets at one level.
 #[derive(Debug, Clone)]

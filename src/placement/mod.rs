@@ -1,6 +1,7 @@
 //! What the rules allow on a topology: the room of one base, and the fair share of each service.
 
 mod addition;
+mod band;
 mod caps;
 mod filling;
 mod hardware;
@@ -12,9 +13,10 @@ mod shortage;
 mod traffic;
 
 pub use addition::Addition;
+pub use band::Band;
 pub use remedy::Remedy;
 pub use room::{FullDomain, Unsatisfiable};
-pub use share::{Band, Shares};
+pub use share::Shares;
 
 pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
 pub(crate) use held::Held;

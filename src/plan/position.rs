@@ -160,7 +160,7 @@ struct Matcher<'a> {
 impl<'a> Matcher<'a> {
     fn new(plan: &'a Plan, current: &PrefixMapping) -> Self {
         let order = plan.order_by_base();
-        let in_mapping = |name: &str| current.name_of(name).unwrap_or(MappingIndex::NONE);
+        let in_mapping = |name: &str| current.index_of(name).unwrap_or(MappingIndex::NONE);
         let mapping_names: Vec<_> = plan.names.iter().map(|name| in_mapping(name)).collect();
 
         let mut tally = Tally::default();

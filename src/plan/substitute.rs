@@ -91,7 +91,7 @@ impl Plan {
         let target = self.target(topology);
         let options = CheckOptions::new(goal.rules()).tolerance(goal.tolerance());
         let hold: Vec<_> = self.held().map(str::to_owned).collect();
-        let check = |mapping: &PrefixMapping| mapping.check_beside(&target, &options, &hold);
+        let check = |mapping: &PrefixMapping| mapping.check_with_holds(&target, &options, &hold);
         let (Ok(new), Ok(old)) = (mapping.apply(substitute), mapping.apply(self)) else {
             return false;
         };

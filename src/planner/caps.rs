@@ -290,7 +290,7 @@ impl Floors {
         let bases = bases as u64;
         let mut levels = Vec::new();
         for level in [Level::Site, Level::Rack, Level::Host] {
-            let domain_shares = shares.with_absent(level);
+            let domain_shares = shares.domains_with_absent(level);
             let floors: Vec<u64> =
                 domain_shares.iter().map(|share| share.floor() / bases).collect();
             // If no domain has a floor, no finer one has.

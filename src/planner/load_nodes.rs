@@ -10,7 +10,7 @@ use super::caps::Caps;
 use super::flow::NodeSpec;
 use crate::cluster::{Level, Topology};
 use crate::placement::{Band, Shares};
-use crate::proof::{DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
+use crate::proof::{DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
 use crate::util::Node;
 
 /// The nodes of the flow: the services by place, then the domains, then the root.
@@ -106,12 +106,17 @@ impl LoadNodes {
         loads.map(|(fixed, movable)| fixed + movable.unsigned_abs()).collect()
     }
 
-    /// Turns the potentials of the nodes into the numbers of a certificate.
+    /// Turns the potentials of the nodes into those of a certificate.
     ///
-    /// The lower bound doesn't change if the same value is subtracted from all numbers. So the most
-    /// frequent potential is subtracted, since numbers that are 0 aren't stored. Domains without a
+    /// The lower bound doesn't change if the same value is subtracted from all of them. So the most
+    /// frequent potential is subtracted, since zeros aren't stored. Domains without a
     /// service that may receive replicas also get 0.
-    pub(crate) fn numbers(&self, topology: &Topology, caps: &Caps, potentials: &[i64]) -> Numbers {
+    pub(crate) fn potentials(
+        &self,
+        topology: &Topology,
+        caps: &Caps,
+        potentials: &[i64],
+    ) -> Potentials {
         let zero = most_frequent_potential(caps, potentials);
         let root = potentials.last().map_or(0, |potential| potential - zero);
         let domains = self.domain_numbers(topology, potentials, zero, root);
@@ -119,7 +124,7 @@ impl LoadNodes {
         let services = potentials.iter().zip(&caps.open_flags);
         let services =
             services.map(|(potential, &is_open)| if is_open { potential - zero } else { 0 });
-        Numbers { services: services.collect(), domains, root }
+        Potentials { services: services.collect(), domains, root }
     }
 
     /// The number of each domain, by level. The potential `zero` becomes 0, and `root` is the

@@ -17,6 +17,7 @@
 //! | term | meaning |
 //! |---|---|
 //! | [place](crate::util::Place) | the position of a service in the order of locations |
+//! | [potential](crate::proof::Potentials) | the dual value of a node in the flow: its number in a certificate |
 //! | row, cell | the services of a base, and one of them |
 //! | open service | may receive replicas |
 //! | own service | held the base before the plan, and may keep or lose it |

@@ -113,7 +113,7 @@ impl Selection {
         name: &str,
     ) -> Result<(), RebalanceError> {
         let service = topology.find(name);
-        let unknown = if service.is_some() { None } else { mapping.name_of(name) };
+        let unknown = if service.is_some() { None } else { mapping.index_of(name) };
         let located = topology.in_location(name);
         let is_service = service.is_some() || unknown.is_some();
 

@@ -219,7 +219,7 @@ impl<'a> Task<'a> {
         if let Some(service) = self.topology.find(name) {
             return self.topology.place(service).into();
         }
-        self.mapping.name_of(name).map_or(TaskIndex::NONE, |unknown| self.ids.id(unknown))
+        self.mapping.index_of(name).map_or(TaskIndex::NONE, |unknown| self.ids.id(unknown))
     }
 
     /// The address of a known service, or the name of an unknown service in the mapping.

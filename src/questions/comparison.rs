@@ -118,7 +118,7 @@ fn unless_unsatisfiable(
 /// The check with the bands of a rebalance.
 fn check(mapping: &PrefixMapping, topology: &Topology, options: &RebalanceOptions) -> CheckReport {
     let check = CheckOptions::new(options.rules).tolerance(options.tolerance);
-    mapping.check_beside(topology, &check, &options.hold)
+    mapping.check_with_holds(topology, &check, &options.hold)
 }
 
 impl Setup {

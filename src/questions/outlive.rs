@@ -13,7 +13,7 @@
 //!    satisfy it, this is one way.
 //! 3. With more replicas, a domain can hold more of a base, which may save more moves than the new
 //!    replicas need: a rack can hold one of 4 replicas, and two of 5. The next higher cap is tried.
-//!    A still higher cap is not: it needs `2 * losses` more replicas, and saves at most one move in
+//!    A still higher cap is not tried: it needs `2 * losses` more replicas, and saves at most one move in
 //!    each domain that holds so many replicas of the base. There are fewer than `2 * losses` of
 //!    these. It can still be cheaper by chance, if its fair shares are nearer to the present loads.
 //! 4. If the cluster can't satisfy the cap of step 2, fewer replicas are tried too, and each

@@ -103,9 +103,9 @@ impl GoalCheck<'_> {
         else {
             return Ok(None);
         };
-        let numbers = proof.certificate.numbers(topology)?;
+        let potentials = proof.certificate.potentials(topology)?;
         let is_changed = self.plan.changed_flags();
-        Ok(terms.budget((self.after, &is_changed), (&numbers, bound), max_moves))
+        Ok(terms.budget((self.after, &is_changed), (&potentials, bound), max_moves))
     }
 
     /// Whether the claimed bound agrees with the recomputed one. The rest of a limited plan may
@@ -124,11 +124,11 @@ impl GoalCheck<'_> {
         terms: &Terms<'_>,
         topology: &Topology,
     ) -> Result<usize, VerifyError> {
-        let numbers = proof.certificate.numbers(topology)?;
+        let potentials = proof.certificate.potentials(topology)?;
         let unproven = VerifyError::LowerBound { claimed: proof.lower_bound, found: 0 };
         if self.goal.limits_moves() {
             terms.refuse_other_changes(self.after)?;
-            let cost_bound = terms.bound(&numbers, None);
+            let cost_bound = terms.bound(&potentials, None);
             let found = self.bound_of_complete_plan(cost_bound, proof.lower_bound);
             return found.ok_or(unproven);
         }
@@ -137,7 +137,7 @@ impl GoalCheck<'_> {
         let penalty = terms.penalty_after(self.after)?;
         let cost = self.moves as i128 + penalty;
         // The computation can stop as soon as the bound proves the claim.
-        let cost_bound = terms.bound(&numbers, Some(cost));
+        let cost_bound = terms.bound(&potentials, Some(cost));
         match usize::try_from(cost_bound - penalty) {
             Ok(bound) => Ok(bound),
             // The penalty alone exceeds the bound. So another plan may have loads closer to their

@@ -68,7 +68,7 @@ impl SafetyCheck {
     ) -> Self {
         let mut plan_holders = Vec::with_capacity(plan.names.len());
         for name in &plan.names {
-            if let Some(known) = before.name_of(name) {
+            if let Some(known) = before.index_of(name) {
                 plan_holders.push(known.index());
             } else {
                 plan_holders.push(places.len());

@@ -89,8 +89,9 @@ impl Task<'_> {
         problem.follow_curve(|milestone, potentials| {
             let is_proven = !self.may_miss_bands && milestone.short == 0;
             let certificate = is_proven.then(|| {
-                let numbers = problem.load_nodes.numbers(&self.topology, &self.caps, potentials);
-                numbers.by_name(&self.topology)
+                let potentials =
+                    problem.load_nodes.potentials(&self.topology, &self.caps, potentials);
+                potentials.by_name(&self.topology)
             });
             milestones.push((milestone, certificate));
         });

@@ -31,7 +31,7 @@ impl Task<'_> {
             return None;
         }
 
-        // A hold only removes choices, so the same numbers prove at least the same bound.
+        // A hold only removes choices, so the same potentials prove at least the same bound.
         let complete = CompletePlan { loads: loads.to_vec(), ..complete };
         Some(Solution { changes, complete: Some(complete) })
     }

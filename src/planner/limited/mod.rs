@@ -160,8 +160,8 @@ impl Task<'_> {
 
         let potentials = problem.sharpest_potentials(limits, &attempt, &optimum);
         let potentials = potentials.unwrap_or(optimum.potentials);
-        let numbers = problem.load_nodes.numbers(&self.topology, &self.caps, &potentials);
-        let complete = CompletePlan { moves: optimum.moves, loads, numbers };
+        let potentials = problem.load_nodes.potentials(&self.topology, &self.caps, &potentials);
+        let complete = CompletePlan { moves: optimum.moves, loads, potentials };
         Solution { changes: self.changes(&attempt.bases), complete: Some(complete) }
     }
 }

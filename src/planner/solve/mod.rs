@@ -17,7 +17,7 @@ use super::survey::Survey;
 use super::task::Task;
 use crate::mapping::RawChange;
 use crate::plan::Proof;
-use crate::proof::{Certificate, Numbers};
+use crate::proof::{Certificate, Potentials};
 use crate::util::TaskIndex;
 
 impl Task<'_> {
@@ -42,9 +42,9 @@ impl Task<'_> {
         if !self.may_miss_bands && moves == 0 {
             return changes.into();
         }
-        let numbers = load_nodes.numbers(&self.topology, &self.caps, potentials);
+        let potentials = load_nodes.potentials(&self.topology, &self.caps, potentials);
         let loads = load_nodes.with_fixed(&self.final_loads(bases));
-        Solution { changes, complete: Some(CompletePlan { moves, loads, numbers }) }
+        Solution { changes, complete: Some(CompletePlan { moves, loads, potentials }) }
     }
 
     /// The number of movable replicas of each service, by place. Empty if all loads have to be in
@@ -56,16 +56,16 @@ impl Task<'_> {
     /// Proves the number of moves of a solution. The lower bound is recomputed from the input by
     /// code that is independent of the solver.
     pub(crate) fn prove(&self, solution: &Solution) -> Proof {
-        let Some(CompletePlan { moves, loads, numbers }) = &solution.complete else {
+        let Some(CompletePlan { moves, loads, potentials }) = &solution.complete else {
             return Proof { certificate: Certificate::default(), lower_bound: 0 };
         };
         let terms = self.terms();
         let penalty = if loads.is_empty() { 0 } else { terms.penalty(loads) };
         // The bound covers moves and penalties together, and can't exceed their sum in this
         // solution. Without the penalty, it is a bound on the moves.
-        let bound = terms.bound(numbers, Some(*moves as i128 + penalty)) - penalty;
+        let bound = terms.bound(potentials, Some(*moves as i128 + penalty)) - penalty;
         let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
-        let certificate = numbers.by_name(&self.topology);
+        let certificate = potentials.by_name(&self.topology);
         Proof { certificate, lower_bound }
     }
 
@@ -96,8 +96,8 @@ pub(crate) struct CompletePlan {
     pub(crate) moves: usize,
     /// The load of each service, by place. Empty unless loads may have to be outside their bands.
     pub(super) loads: Vec<u64>,
-    /// The numbers of the certificate.
-    pub(crate) numbers: Numbers,
+    /// The potentials of the certificate.
+    pub(crate) potentials: Potentials,
 }
 
 impl From<Vec<RawChange<TaskIndex>>> for Solution {

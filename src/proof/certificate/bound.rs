@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 use std::iter;
 
-use super::Numbers;
+use super::Potentials;
 use super::greedy::{Greedy, MinTerm};
 use super::savings::Savings;
 use super::terms::{Counts, Node, Replicas, Role, Terms};
@@ -40,47 +40,47 @@ impl Totals {
 impl Terms<'_> {
     /// The lower bound that these numbers prove on the cost of every plan. A weaker bound is faster
     /// to compute. It is returned if it is at least `enough`.
-    pub(crate) fn bound(&self, numbers: &Numbers, enough: Option<i128>) -> i128 {
-        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &numbers.services);
+    pub(crate) fn bound(&self, potentials: &Potentials, enough: Option<i128>) -> i128 {
+        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &potentials.services);
         if self.may_miss_bands {
-            return self.bound_with_penalty(&mut greedy, numbers);
+            return self.bound_with_penalty(&mut greedy, potentials);
         }
 
-        let node_terms = self.node_terms_in_bands(numbers);
+        let node_terms = self.node_terms_in_bands(potentials);
         if let Some(enough) = enough
-            && let Some(base_terms) = self.base_terms_without_caps(&greedy, numbers)
+            && let Some(base_terms) = self.base_terms_without_caps(&greedy, potentials)
             && base_terms + node_terms >= enough
         {
             return base_terms + node_terms;
         }
-        self.base_totals(&mut greedy, &numbers.services).cost + node_terms
+        self.base_totals(&mut greedy, &potentials.services).cost + node_terms
     }
 
     /// The lower bound on the moves plus the penalty for loads outside their bands.
-    fn bound_with_penalty(&self, greedy: &mut Greedy<'_>, numbers: &Numbers) -> i128 {
+    fn bound_with_penalty(&self, greedy: &mut Greedy<'_>, potentials: &Potentials) -> i128 {
         let bases = if self.roles.is_decommission {
             self.decommission_totals(greedy)
         } else {
-            self.base_totals(greedy, &numbers.services)
+            self.base_totals(greedy, &potentials.services)
         };
         let placed = i64::try_from(bases.placed).expect("a table has room for 2^28 replicas");
-        let node_terms = self.node_terms_with_penalty(numbers, &bases.fixed_loads, placed);
-        let root_term = i128::from(placed) * i128::from(numbers.root);
+        let node_terms = self.node_terms_with_penalty(potentials, &bases.fixed_loads, placed);
+        let root_term = i128::from(placed) * i128::from(potentials.root);
         bases.cost + node_terms + root_term
     }
 
     /// The lower bound on moves for loads in their bands, even if they may have to be outside. It
     /// applies if every base can become valid.
-    pub(super) fn bound_in_bands(&self, numbers: &Numbers) -> i128 {
-        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &numbers.services);
-        let bases = self.base_totals(&mut greedy, &numbers.services);
+    pub(super) fn bound_in_bands(&self, potentials: &Potentials) -> i128 {
+        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &potentials.services);
+        let bases = self.base_totals(&mut greedy, &potentials.services);
         // Bands are for whole loads. So the terms of the bases have to include the fixed replicas,
         // which cost `-p(s)` like any replica that stays.
         let mut base_terms = bases.cost;
-        for (&load, &number) in bases.fixed_loads.iter().zip(&numbers.services) {
+        for (&load, &number) in bases.fixed_loads.iter().zip(&potentials.services) {
             base_terms -= i128::from(load) * i128::from(number);
         }
-        base_terms + self.node_terms_in_bands(numbers)
+        base_terms + self.node_terms_in_bands(potentials)
     }
 
     /// The number of replicas that a decommission has to place. Each of them is a move.
@@ -95,7 +95,11 @@ impl Terms<'_> {
     /// Without caps, a base takes all its own services and fills up at the minimum cost. Returns
     /// `None` if an own service costs more than that, or if the table is wider than the wanted
     /// number of replicas. A base would not take all its own services then.
-    fn base_terms_without_caps(&self, greedy: &Greedy<'_>, numbers: &Numbers) -> Option<i128> {
+    fn base_terms_without_caps(
+        &self,
+        greedy: &Greedy<'_>,
+        potentials: &Potentials,
+    ) -> Option<i128> {
         if self.mapping.width() > self.replicas {
             return None;
         }
@@ -108,7 +112,7 @@ impl Terms<'_> {
             if *role != Role::Own || load == 0 {
                 continue;
             }
-            let cost = -i128::from(numbers.services[place.index()]);
+            let cost = -i128::from(potentials.services[place.index()]);
             if cost > min_cost {
                 return None;
             }
@@ -229,10 +233,10 @@ impl Terms<'_> {
     }
 
     /// The sum of the minimum terms of all nodes and of the root, if every load is in its band.
-    fn node_terms_in_bands(&self, numbers: &Numbers) -> i128 {
+    fn node_terms_in_bands(&self, potentials: &Potentials) -> i128 {
         let total = self.total_replicas() as i128;
-        let mut sum = total * i128::from(numbers.root);
-        self.for_each_node(numbers, |node| {
+        let mut sum = total * i128::from(potentials.root);
+        self.for_each_node(potentials, |node| {
             // With a tolerance, a band can end above the total number of replicas.
             let term = |load: u64| i128::from(node.slope) * i128::from(load).min(total);
             // The term is linear in the load, so its minimum is at an end of the band.
@@ -244,11 +248,16 @@ impl Terms<'_> {
     /// The sum of the minimum terms of all nodes, if a replica outside a band costs the weight of
     /// its node. Each node can have up to `placed` replicas beside the fixed ones, unless they
     /// would exceed its maximum load.
-    fn node_terms_with_penalty(&self, numbers: &Numbers, fixed_loads: &[u64], placed: i64) -> i128 {
+    fn node_terms_with_penalty(
+        &self,
+        potentials: &Potentials,
+        fixed_loads: &[u64],
+        placed: i64,
+    ) -> i128 {
         let fixed_loads = PrefixSums::new(fixed_loads.iter().copied());
         let open_services = PrefixSums::new(self.roles.open.iter().copied().map(u64::from));
         let mut sum = 0;
-        self.for_each_node(numbers, |node| {
+        self.for_each_node(potentials, |node| {
             let fixed = fixed_loads.within(&node);
             let room = i64::try_from(node.max_load.saturating_sub(fixed)).unwrap_or(placed);
             let is_open = open_services.within(&node) > 0;
@@ -263,7 +272,7 @@ impl Terms<'_> {
         let loads = PrefixSums::new(loads.iter().copied());
         let mut penalty = 0;
         // The numbers only set the slopes, which a penalty doesn't use.
-        self.for_each_node(&Numbers::zeros(self.topology), |node| {
+        self.for_each_node(&Potentials::zeros(self.topology), |node| {
             let miss = node.band.distance(loads.within(&node));
             penalty += i128::from(miss) * i128::from(node.weight);
         });

@@ -44,7 +44,7 @@
 
 use std::fmt;
 
-use super::Numbers;
+use super::Potentials;
 use super::census::Censuses;
 use super::repairs::{Backlog, count_down, max_repairs_beside_replacements, next_price};
 use super::terms::{Node, Terms};
@@ -87,14 +87,14 @@ impl Terms<'_> {
     pub(crate) fn budget(
         &self,
         (after, changed): (&PrefixMapping, &[bool]),
-        (numbers, bound): (&Numbers, usize),
+        (potentials, bound): (&Potentials, usize),
         moves: usize,
     ) -> Option<Budget> {
         if self.may_miss_bands && moves >= bound {
             return None;
         }
         let mut nodes = Vec::new();
-        self.for_each_node(numbers, |node| nodes.push(node));
+        self.for_each_node(potentials, |node| nodes.push(node));
         let censuses = self.censuses(after, changed);
         let Censuses { before, after } = &censuses;
 
@@ -104,7 +104,8 @@ impl Terms<'_> {
         let min_backlog = self.min_backlog_within_loads(&nodes, &censuses, moves, min_of_any_plan);
 
         let misplaced_before = self.misplaced(&nodes, &before.loads);
-        let spread = if self.counts_only_moves(numbers, bound) { self.spread(numbers) } else { 0 };
+        let spread =
+            if self.counts_only_moves(potentials, bound) { self.spread(potentials) } else { 0 };
         // `moves + spread * misplaced >= bound` holds only for a valid mapping.
         let unavoidable = if min_backlog.repairs == 0 && spread > 0 {
             bound.saturating_sub(moves).div_ceil(spread)
@@ -141,13 +142,13 @@ impl Terms<'_> {
 
     /// Whether the numbers say something about single moves. With a hold, they may include
     /// penalties.
-    fn counts_only_moves(&self, numbers: &Numbers, bound: usize) -> bool {
+    fn counts_only_moves(&self, potentials: &Potentials, bound: usize) -> bool {
         if !self.may_miss_bands {
             return true;
         }
         let mut services = self.topology.by_place().zip(&self.roles.open);
         let is_any_held = services.any(|(service, &is_open)| service.is_available() && !is_open);
-        !is_any_held && self.bound_in_bands(numbers) == bound as i128
+        !is_any_held && self.bound_in_bands(potentials) == bound as i128
     }
 
     /// The number of replicas that stay misplaced because held services can't get any.
@@ -180,11 +181,11 @@ impl Terms<'_> {
     }
 
     /// The largest difference between the numbers of two services that can get replicas.
-    fn spread(&self, numbers: &Numbers) -> usize {
-        let services = numbers.services.iter().zip(&self.roles.open);
-        let open_numbers = services.filter(|(_, is_open)| **is_open).map(|(number, _)| *number);
-        let Some(lowest) = open_numbers.clone().min() else { return 0 };
-        let highest = open_numbers.fold(lowest, i64::max);
+    fn spread(&self, potentials: &Potentials) -> usize {
+        let services = potentials.services.iter().zip(&self.roles.open);
+        let open_potentials = services.filter(|(_, is_open)| **is_open).map(|(number, _)| *number);
+        let Some(lowest) = open_potentials.clone().min() else { return 0 };
+        let highest = open_potentials.fold(lowest, i64::max);
         usize::try_from(highest.abs_diff(lowest)).unwrap_or(usize::MAX)
     }
 

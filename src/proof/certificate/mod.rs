@@ -122,15 +122,15 @@ pub struct Certificate {
     #[serde(deserialize_with = "read_root")]
     root: i64,
     #[serde(deserialize_with = "read_named")]
-    site: NamedNumbers,
+    site: NamedPotentials,
     #[serde(deserialize_with = "read_named")]
-    rack: NamedNumbers,
+    rack: NamedPotentials,
     #[serde(deserialize_with = "read_named")]
-    host: NamedNumbers,
+    host: NamedPotentials,
     #[serde(deserialize_with = "read_named")]
-    volume: NamedNumbers,
+    volume: NamedPotentials,
     #[serde(deserialize_with = "read_named")]
-    service: NamedNumbers,
+    service: NamedPotentials,
 }
 
 impl fmt::Debug for Certificate {
@@ -143,7 +143,7 @@ impl fmt::Debug for Certificate {
 }
 
 /// Numbers by name. Zeros are left out.
-type NamedNumbers = BTreeMap<Box<str>, i64>;
+type NamedPotentials = BTreeMap<Box<str>, i64>;
 
 impl Certificate {
     /// The number of the root.
@@ -240,9 +240,9 @@ impl Certificate {
         let topology = goal.drained(&mapping, topology)?;
         let shares =
             goal.shares(&mapping, &topology, None).map_err(CertificateError::Unsatisfiable)?;
-        let numbers = self.numbers(&topology)?;
+        let potentials = self.potentials(&topology)?;
         let terms = Terms::new((&mapping, places), &topology, &shares, goal)?;
-        Ok(terms.bound(&numbers, None))
+        Ok(terms.bound(&potentials, None))
     }
 
     /// The numbers by place and domain.
@@ -250,11 +250,11 @@ impl Certificate {
     /// # Errors
     ///
     /// [`CertificateError`] for a name that the topology lacks.
-    pub(crate) fn numbers(&self, topology: &Topology) -> Result<Numbers, CertificateError> {
-        let mut numbers = Numbers::zeros(topology);
-        numbers.root = self.root;
+    pub(crate) fn potentials(&self, topology: &Topology) -> Result<Potentials, CertificateError> {
+        let mut potentials = Potentials::zeros(topology);
+        potentials.root = self.root;
         for level in Level::ALL {
-            self.fill_domains(topology, level, &mut numbers.domains[level.index()])?;
+            self.fill_domains(topology, level, &mut potentials.domains[level.index()])?;
         }
         for (address, number) in self.services() {
             // `find` also accepts an ID, but a certificate names services only by address.
@@ -262,9 +262,9 @@ impl Certificate {
             let Some(service) = topology.find(address).filter(has_address) else {
                 return Err(CertificateError::UnknownService { service: address.to_owned() });
             };
-            numbers.services[topology.place(service).index()] = number;
+            potentials.services[topology.place(service).index()] = number;
         }
-        Ok(numbers)
+        Ok(potentials)
     }
 
     /// Writes the numbers of a level into `numbers`, which has a 0 for each of its domains.
@@ -272,7 +272,7 @@ impl Certificate {
         &self,
         topology: &Topology,
         level: Level,
-        numbers: &mut [i64],
+        potentials: &mut [i64],
     ) -> Result<(), CertificateError> {
         // This saves building the names of all domains.
         if self.domains(level).len() == 0 {
@@ -284,7 +284,7 @@ impl Certificate {
             let Some(&index) = index_by_name.get(name) else {
                 return Err(CertificateError::UnknownDomain { level, name: name.to_owned() });
             };
-            numbers[index] = number;
+            potentials[index] = number;
         }
         Ok(())
     }
@@ -308,7 +308,9 @@ impl Goal {
         let shares = match Shares::new(topology, digits, rules) {
             Ok(shares) => shares,
             Err(proof) => match terms::absent_replicas(mapping, topology, self) {
-                Ok(absent) if absent > 0 => Shares::beside(topology, digits, rules, absent)?,
+                Ok(absent) if absent > 0 => {
+                    Shares::without_absent(topology, digits, rules, absent)?
+                }
                 _ => return Err(proof),
             },
         };
@@ -343,10 +345,10 @@ fn check_range(number: i64) -> Result<i64, CertificateError> {
 }
 
 /// Sets the number of a name. A 0 is left out, so that equal certificates compare as equal.
-fn set(numbers: &mut NamedNumbers, name: &str, number: i64) -> Result<(), CertificateError> {
+fn set(potentials: &mut NamedPotentials, name: &str, number: i64) -> Result<(), CertificateError> {
     match check_range(number)? {
-        0 => numbers.remove(name),
-        number => numbers.insert(name.into(), number),
+        0 => potentials.remove(name),
+        number => potentials.insert(name.into(), number),
     };
     Ok(())
 }
@@ -366,9 +368,9 @@ impl fmt::Display for Certificate {
     }
 }
 
-/// A number for each service, each domain and the root of a topology.
+/// The numbers of a certificate: a potential for each service, each domain and the root.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Numbers {
+pub(crate) struct Potentials {
     /// By place.
     pub(crate) services: Vec<i64>,
     /// By level, in the order of [`Topology::domains`].
@@ -376,7 +378,7 @@ pub(crate) struct Numbers {
     pub(crate) root: i64,
 }
 
-impl Numbers {
+impl Potentials {
     fn zeros(topology: &Topology) -> Self {
         let zeros = |level| vec![0; topology.domains(level).len()];
         let services = vec![0; topology.services().len()];
@@ -421,33 +423,33 @@ fn read_root<'de, D: Deserializer<'de>>(deserializer: D) -> Result<i64, D::Error
 }
 
 /// Reads an object with a number for each name. Each name may occur once.
-fn read_named<'de, D: Deserializer<'de>>(deserializer: D) -> Result<NamedNumbers, D::Error> {
+fn read_named<'de, D: Deserializer<'de>>(deserializer: D) -> Result<NamedPotentials, D::Error> {
     deserializer.deserialize_map(NamedVisitor)
 }
 
 struct NamedVisitor;
 
 impl<'de> Visitor<'de> for NamedVisitor {
-    type Value = NamedNumbers;
+    type Value = NamedPotentials;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object of names and whole numbers")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<NamedNumbers, A::Error> {
-        let mut numbers = Vec::new();
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<NamedPotentials, A::Error> {
+        let mut potentials = Vec::new();
         while let Some((name, number)) = map.next_entry::<Box<str>, i64>()? {
-            numbers.push((name, check_range(number).map_err(A::Error::custom)?));
+            potentials.push((name, check_range(number).map_err(A::Error::custom)?));
         }
 
         // Zeros are dropped last, since a name with a 0 and another number is also an error.
-        numbers.sort_unstable();
-        for ((name, _), (next_name, _)) in numbers.iter().zip(numbers.iter().skip(1)) {
+        potentials.sort_unstable();
+        for ((name, _), (next_name, _)) in potentials.iter().zip(potentials.iter().skip(1)) {
             if name == next_name {
                 return Err(A::Error::custom(format_args!("{name:?} has two numbers")));
             }
         }
-        Ok(numbers.into_iter().filter(|(_, number)| *number != 0).collect())
+        Ok(potentials.into_iter().filter(|(_, number)| *number != 0).collect())
     }
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::greedy::Caps;
-use super::{CertificateError, DOMAIN_WEIGHT, Numbers, SERVICE_WEIGHT};
+use super::{CertificateError, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct, least_up};
 use crate::options::{DecommissionOptions, RebalanceOptions};
@@ -101,16 +101,17 @@ impl<'a> Terms<'a> {
     }
 
     /// Passes every domain and every available service to `visit`. A domain comes before its parts.
-    pub(super) fn for_each_node(&self, numbers: &Numbers, mut visit: impl FnMut(Node)) {
+    pub(super) fn for_each_node(&self, potentials: &Potentials, mut visit: impl FnMut(Node)) {
         // For each place, the number of the domain around it at the previous level.
-        let mut parent_numbers = vec![numbers.root; numbers.services.len()];
+        let mut parent_potentials = vec![potentials.root; potentials.services.len()];
         for level in Level::ALL {
             let bands = self.shares.domain_bands(level);
-            let domains = self.topology.domains(level).iter().zip(&numbers.domains[level.index()]);
+            let domains =
+                self.topology.domains(level).iter().zip(&potentials.domains[level.index()]);
             for ((domain, &number), band) in domains.zip(bands) {
                 let Range { start, end } = domain.members();
-                let slope = number - parent_numbers[start];
-                parent_numbers[start..end].fill(number);
+                let slope = number - parent_potentials[start];
+                parent_potentials[start..end].fill(number);
                 visit(Node { start, end, band, max_load: u64::MAX, slope, weight: DOMAIN_WEIGHT });
             }
         }
@@ -123,7 +124,7 @@ impl<'a> Terms<'a> {
                     end: place + 1,
                     band: self.shares.service_band(index),
                     max_load: service.limit(u64::MAX),
-                    slope: numbers.services[place] - parent_numbers[place],
+                    slope: potentials.services[place] - parent_potentials[place],
                     weight: SERVICE_WEIGHT,
                 });
             }

@@ -156,11 +156,11 @@ proptest! {
         let topology = &instance.topology;
         let mut values = values.into_iter().cycle();
         let mut draw = |count: usize| values.by_ref().take(count).collect::<Vec<_>>();
-        let numbers = Numbers {
+        let potentials = Potentials {
             services: draw(topology.services().len()),
             domains: Level::ALL.map(|level| draw(topology.domains(level).len())),
             root: draw(1)[0],
         };
-        prop_assert_eq!(numbers.by_name(topology).numbers(topology).unwrap(), numbers);
+        prop_assert_eq!(potentials.by_name(topology).potentials(topology).unwrap(), potentials);
     }
 }

@@ -162,7 +162,7 @@ impl<'a> Context<'a> {
 
         let check_options =
             CheckOptions::new(options.rules).tolerance(options.tolerance).examples(0);
-        let report = mapping.check_beside(&drained, &check_options, &options.hold);
+        let report = mapping.check_with_holds(&drained, &check_options, &options.hold);
         let mut loads = vec![0; drained.services().len()];
         for load in report.loads() {
             if let Some(service) = load.service() {
@@ -211,7 +211,7 @@ impl<'a> Context<'a> {
 
     /// The share of the domain that contains a service, at a level, with its held replicas.
     fn domain_share(&self, level: Level, service: ServiceIndex) -> Ratio {
-        self.shares.with_absent(level)[self.topology.domain_at(level, service)]
+        self.shares.domains_with_absent(level)[self.topology.domain_at(level, service)]
     }
 
     /// The load of the domain that contains a service, at a level.

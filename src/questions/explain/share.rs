@@ -105,7 +105,7 @@ impl Portion {
         let has_part = |domain: &Domain| {
             topology.members(domain).iter().any(|&member| gets_part(context, member))
         };
-        let domains = topology.domains(level).iter().zip(context.shares.with_absent(level));
+        let domains = topology.domains(level).iter().zip(context.shares.domains_with_absent(level));
         let shares: Vec<_> =
             domains.filter(|(domain, _)| has_part(domain)).map(|(_, &share)| share).collect();
         let water = shares.iter().copied().max().unwrap_or(Ratio::ZERO);

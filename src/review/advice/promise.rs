@@ -89,7 +89,7 @@ impl Promise<'_> {
         }
         // Bases that break only the stricter rules don't count.
         let options = CheckOptions::new(old.options.rules);
-        let check = new.after.check_beside(&old.target, &options, &old.options.hold);
+        let check = new.after.check_with_holds(&old.target, &options, &old.options.hold);
         check.breaches() <= old.safety.check_after.breaches()
     }
 

@@ -108,25 +108,25 @@ impl Safety {
         let rules = options.rules;
         let hold = &options.hold;
         let check = CheckOptions::new(rules).tolerance(options.tolerance).examples(EXAMPLES);
-        let check_before = before.mapping.check_beside(before.topology, &check, hold);
-        let spread_before = before.mapping.spread_beside(before.topology, rules, hold);
+        let check_before = before.mapping.check_with_holds(before.topology, &check, hold);
+        let spread_before = before.mapping.spread_with_holds(before.topology, rules, hold);
 
         // An unchanged state needs no further passes over the table.
         let is_same = before.mapping == after.mapping && before.topology == after.topology;
         let check_after = if is_same {
             check_before.clone()
         } else {
-            after.mapping.check_beside(after.topology, &check, hold)
+            after.mapping.check_with_holds(after.topology, &check, hold)
         };
         let spread_after = if is_same {
             spread_before.clone()
         } else {
-            after.mapping.spread_beside(after.topology, rules, hold)
+            after.mapping.spread_with_holds(after.topology, rules, hold)
         };
         let crowded = if is_same || spread_after.crowded().is_empty() {
             0
         } else {
-            after.mapping.more_crowded_beside(before.mapping, after.topology, rules, hold).len()
+            after.mapping.more_crowded_with_holds(before.mapping, after.topology, rules, hold).len()
         };
 
         let Decline { losses, confined, grown } = Decline::new(before.exposure, after);

@@ -119,8 +119,8 @@ fn amount(count: impl TryInto<i64>) -> i64 {
 }
 
 /// The sums of the first 1, 2, 3 and more numbers.
-fn running_sums(numbers: &[i64]) -> impl Iterator<Item = i64> {
-    numbers.iter().scan(0, |sum, number| {
+fn running_sums(potentials: &[i64]) -> impl Iterator<Item = i64> {
+    potentials.iter().scan(0, |sum, number| {
         *sum += number;
         Some(*sum)
     })

@@ -1,52 +1,22 @@
 //! Fair shares: the number of bases that each service and each domain should hold.
 //!
-//! [`filling`](super::filling) computes the shares of services and explains why they are fair. Here
-//! they are added up for domains and rounded to bands.
+//! 1. The caps and maximum loads give each domain its [`Room`]. Too little room is an error.
+//! 2. Water [`filling`](super::filling) divides the replicas among the services, within this room.
+//! 3. The share of a domain is the sum of its parts.
+//! 4. A share, rounded down and up, is a [`Band`].
+
+mod holds;
+
+pub(super) use holds::HeldShares;
+pub(crate) use holds::ShareKind;
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
-
+use super::band::Band;
 use super::filling::fair_shares;
 use super::room::{Room, Unsatisfiable};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
-use crate::util::{Brief, debug_struct, each_brief, padded};
-
-/// The cap of a domain in which a base may have any number of replicas.
-pub(super) const NO_CAP: u16 = u16::MAX;
-
-/// The range of balanced loads: `floor..=ceil`, in replicas.
-///
-/// A share can be a fraction, so its band is the share rounded down and up. A [`Tolerance`] of `t`
-/// widens the band to `floor(share * (1 - t))` and `ceil(share * (1 + t))`, but not past a
-/// [maximum load](crate::Service::with_max_load). If a topology can satisfy the rules, there is
-/// always a valid mapping with the loads of all services and domains in their bands.
-///
-/// Prints as `floor..ceil`, or as one number if both are the same.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub struct Band {
-    /// The lowest load in the band.
-    pub floor: u64,
-    /// The highest load in the band.
-    pub ceil: u64,
-}
-
-impl Band {
-    /// The number of replicas by which a load is above or below the band; 0 inside it.
-    #[must_use]
-    pub const fn distance(self, load: u64) -> u64 {
-        if load < self.floor { self.floor - load } else { load.saturating_sub(self.ceil) }
-    }
-}
-
-impl fmt::Display for Band {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match *self {
-            Self { floor, ceil } if floor == ceil => padded(f, format_args!("{floor}")),
-            Self { floor, ceil } => padded(f, format_args!("{floor}..{ceil}")),
-        }
-    }
-}
+use crate::util::{Brief, debug_struct, each_brief};
 
 /// The fair share of every service and every domain: the number of bases that it should hold.
 ///
@@ -95,33 +65,12 @@ pub struct Shares {
     domains: [Vec<Ratio>; 4],
     /// By service, with `u64::MAX` for a service without a maximum. Empty if none has a maximum.
     max_loads: Vec<u64>,
-    bases: u64,
+    pub(super) bases: u64,
     tolerance: Tolerance,
     /// The replicas that the available services lack room for, and that stay elsewhere.
     pub(super) absent: u64,
     /// `None` unless held services have their loads as shares.
     held: Option<Box<HeldShares>>,
-}
-
-/// How held and put-locked services count.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ShareKind {
-    /// Like all other services.
-    Plain,
-    /// With their loads. The other services share the rest.
-    Held,
-    /// The same within the even caps of the plain shares.
-    HeldAndCapped,
-}
-
-/// What [held services](super::held) change in the shares.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct HeldShares {
-    pub(super) kind: ShareKind,
-    /// Ascending.
-    pub(super) services: Vec<ServiceIndex>,
-    /// See [`Shares::with_absent`].
-    pub(super) domains: [Vec<Ratio>; 4],
 }
 
 impl fmt::Debug for Shares {
@@ -144,31 +93,19 @@ impl Shares {
     /// [`Unsatisfiable`] if the topology has no room for all replicas of a base, or if its maximum
     /// loads are too small. The error has the proof.
     pub fn new(topology: &Topology, digits: Digits, rules: Rules) -> Result<Self, Unsatisfiable> {
-        Self::beside(topology, digits, rules, 0)
+        Self::without_absent(topology, digits, rules, 0)
     }
 
     /// The shares if `absent` replicas stay outside the available services.
-    pub(crate) fn beside(
+    pub(crate) fn without_absent(
         topology: &Topology,
         digits: Digits,
         rules: Rules,
         absent: u64,
     ) -> Result<Self, Unsatisfiable> {
         let bases = digits.count() as u64;
-        let mut total = (bases * u64::from(rules.replicas())).saturating_sub(absent);
         let room = Room::for_bases(topology, rules, bases);
-
-        // Replicas that don't move may exceed the caps. So a lack of room for less than one replica
-        // per base is no error here: the shares fill the room, and the planner tests its moves.
-        if absent > 0 && Room::new(topology, rules).total() >= total / bases {
-            total = total.min(room.total());
-        }
-        // A cluster without an available service has no shares, even if all replicas are absent.
-        let needed_room = total.max(1);
-        if room.total() < needed_room {
-            return Err(Unsatisfiable::new(topology, rules, digits.count(), needed_room));
-        }
-
+        let total = replicas_to_share(topology, digits, rules, &room, absent)?;
         let services = fair_shares(topology, digits, rules, &room, total);
         let domains = sum_by_domain(topology, &services);
         debug_assert_eq!(
@@ -184,37 +121,6 @@ impl Shares {
         };
         let tolerance = Tolerance::default();
         Ok(Self { services, domains, max_loads, bases, tolerance, absent, held: None })
-    }
-
-    /// These shares with other ones for the services, which count held loads.
-    pub(super) fn with_held(
-        &self,
-        topology: &Topology,
-        services: Vec<Ratio>,
-        held: HeldShares,
-    ) -> Self {
-        Self {
-            domains: sum_by_domain(topology, &services),
-            services,
-            max_loads: self.max_loads.clone(),
-            held: Some(Box::new(held)),
-            ..*self
-        }
-    }
-
-    pub(crate) fn kind(&self) -> ShareKind {
-        self.held.as_ref().map_or(ShareKind::Plain, |held| held.kind)
-    }
-
-    /// Whether a service has its load as its share.
-    pub(crate) fn is_held(&self, service: ServiceIndex) -> bool {
-        self.held.as_ref().is_some_and(|held| held.services.binary_search(&service).is_ok())
-    }
-
-    /// The share of every domain of a level, with its held replicas that are down. These are in no
-    /// band, but count for the spread of their bases.
-    pub(crate) fn with_absent(&self, level: Level) -> &[Ratio] {
-        self.held.as_ref().map_or(self.domains(level), |held| &held.domains[level.index()])
     }
 
     /// Sets the tolerance, which widens [`Shares::service_bands`] and [`Shares::domain_bands`]. The
@@ -266,25 +172,34 @@ impl Shares {
         self.domains(level).iter().map(|&share| self.band(share))
     }
 
-    /// The even cap of every domain of a level. It is 1 for a domain without a share, whose
-    /// replicas have to leave anyway.
-    pub(crate) fn even_caps(&self, level: Level, rules: Rules) -> Vec<u16> {
-        self.with_absent(level).iter().map(|&share| self.even_cap(share, rules)).collect()
-    }
-
-    /// The even cap of a domain with this share; [`NO_CAP`] if it allows all replicas of a base.
-    fn even_cap(&self, share: Ratio, rules: Rules) -> u16 {
-        let per_base = share.ceil().div_ceil(self.bases).max(1);
-        match u16::try_from(per_base) {
-            Ok(cap) if cap < rules.replicas() => cap,
-            _ => NO_CAP,
-        }
-    }
-
     fn band(&self, share: Ratio) -> Band {
         let (floor, ceil) = self.tolerance.widen(share);
         Band { floor, ceil }
     }
+}
+
+/// The number of replicas that the available services share. Fails if they lack room for them.
+fn replicas_to_share(
+    topology: &Topology,
+    digits: Digits,
+    rules: Rules,
+    room: &Room,
+    absent: u64,
+) -> Result<u64, Unsatisfiable> {
+    let bases = digits.count() as u64;
+    let mut total = (bases * u64::from(rules.replicas())).saturating_sub(absent);
+
+    // Replicas that don't move may exceed the caps. So a lack of room for less than one replica
+    // per base is no error here: the shares fill the room, and the planner tests its moves.
+    if absent > 0 && Room::new(topology, rules).total() >= total / bases {
+        total = total.min(room.total());
+    }
+    // A cluster without an available service has no shares, even if all replicas are absent.
+    let needed_room = total.max(1);
+    if room.total() < needed_room {
+        return Err(Unsatisfiable::new(topology, rules, digits.count(), needed_room));
+    }
+    Ok(total)
 }
 
 /// The share of each domain: the sum of its parts, finest level first.
@@ -307,15 +222,4 @@ pub(super) fn sum_by_domain(topology: &Topology, services: &[Ratio]) -> [Vec<Rat
 
 fn sum(shares: impl Iterator<Item = Ratio>) -> Ratio {
     shares.fold(Ratio::ZERO, Ratio::plus)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_distance_is_from_the_nearer_end_of_a_band() {
-        let band = Band { floor: 2, ceil: 4 };
-        assert_eq!([0, 1, 2, 3, 4, 5, 7].map(|load| band.distance(load)), [2, 1, 0, 0, 0, 1, 3]);
-    }
 }
