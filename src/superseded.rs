@@ -11,7 +11,7 @@ use crate::planner::RebalanceError;
 impl Plan {
     /// Like [`Plan::rest_on`], but fails if somebody else has changed the mapping.
     ///
-    /// Prefer `rest_on`: this method doesn't know the services, and keeps changes that they no
+    /// This method doesn't know the services, and keeps changes that they no
     /// longer allow.
     ///
     /// A limited plan can take replicas from a service above its maximum load, and give it others.
@@ -24,40 +24,14 @@ impl Plan {
     ///
     /// [`RestError`] when the mapping has other digits than the plan, or has changes that the plan
     /// doesn't have.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
-    ///
-    /// let cluster = |hosts: u8| {
-    ///     let service = |n| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
-    ///     Topology::new((1..=hosts).map(service))
-    /// };
-    /// let rules = Rules::new(3)?;
-    /// let digits = Digits::try_from(2)?;
-    /// let mapping = PrefixMapping::bootstrap(&cluster(9)?, digits, &BootstrapOptions::new(rules))?;
-    /// let plan = mapping.rebalance(&cluster(12)?, &RebalanceOptions::new(rules))?.max_per_service(10);
-    ///
-    /// // Two waves later, another process continues from the current mapping.
-    /// let now = mapping.apply_waves(&plan, 2)?;
-    /// let rest = plan.rest_from(&now)?;
-    /// assert!(rest.verify(&now, &cluster(12)?)?.is_minimal());
-    /// assert_eq!(now.apply(&rest)?, mapping.apply(&plan)?);
-    /// assert_eq!(now.apply(&plan.undo_from(&now)?)?, mapping);
-    ///
-    /// // The same two parts, before anything is done.
-    /// let (first, second) = plan.split_at(&mapping, 2)?;
-    /// assert_eq!((mapping.apply(&first)?, second), (now, rest));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    #[deprecated(since = "0.10.0", note = "use `rest_on`")]
     pub fn rest_from(&self, now: &PrefixMapping) -> Result<Self, RestError> {
         self.exact_rest(now)
     }
 
     /// Like [`Plan::undo_on`], but fails if somebody else has changed the mapping.
     ///
-    /// Prefer `undo_on`: this method doesn't know the services.
+    /// This method doesn't know the services.
     ///
     /// Takes as long as [`Plan::progress`].
     ///
@@ -65,43 +39,46 @@ impl Plan {
     ///
     /// [`RestError`] when the mapping has other digits than the plan, or has changes that the plan
     /// doesn't have.
+    #[deprecated(since = "0.10.0", note = "use `undo_on`")]
     pub fn undo_from(&self, now: &PrefixMapping) -> Result<Self, RestError> {
         self.exact_undo(now)
     }
 
     /// [`Plan::own_rest`] without locations.
     ///
-    /// Prefer `rest_on` if you know the services.
-    ///
     /// # Errors
     ///
     /// [`RestError::OtherDigits`].
+    #[deprecated(
+        since = "0.10.0",
+        note = "use `rest_on`, or `own_rest` if the services are unknown"
+    )]
     pub fn rest_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
         self.own_rest(now, None)
     }
 
     /// [`Plan::own_undo`] without locations.
     ///
-    /// Prefer `undo_on` if you know the services.
-    ///
     /// # Errors
     ///
     /// [`RestError::OtherDigits`].
+    #[deprecated(
+        since = "0.10.0",
+        note = "use `undo_on`, or `own_undo` if the services are unknown"
+    )]
     pub fn undo_around(&self, now: &PrefixMapping) -> Result<(Self, Vec<Base>), RestError> {
         self.own_undo(now, None)
     }
 
     /// Returns the same changes in waves with at most `most` changes to and from each service.
     ///
-    /// Prefer [`Plan::max_per_live_service`] if you know the services: this method takes them all
-    /// to be up.
+    /// This method takes all services to be up.
     ///
     /// If each base has one change, there are at most twice as many waves as necessary, since a
     /// change skips only waves that are full for one of its two services.
     ///
-    /// Takes `O(changes * log(changes))`, unless `most` is much smaller than the number of changes
-    /// of one service. Then there are many full waves to skip, 64 at a time. Besides the plan,
-    /// allocates at most 64 bytes per change, 100 per service, and 4 KiB.
+    /// Besides the plan, allocates at most 64 bytes per change, 100 per service, and 4 KiB.
+    #[deprecated(since = "0.10.0", note = "use `max_per_live_service`")]
     pub fn max_per_service(self, most: usize) -> Self {
         self.max_per_leaving_service(most)
     }
@@ -115,6 +92,7 @@ impl Plan {
     /// # Errors
     ///
     /// [`ApplyError`] when the plan was made for another mapping.
+    #[deprecated(since = "0.10.0", note = "use `partial`")]
     pub fn partial_json(&self, mapping: &PrefixMapping) -> Result<Option<String>, ApplyError> {
         self.partial(mapping).map(Partial::into_json)
     }
@@ -124,6 +102,7 @@ impl Plan {
     /// # Errors
     ///
     /// [`ApplyError`] when the plan was made for another mapping.
+    #[deprecated(since = "0.10.0", note = "use `rollback`")]
     pub fn rollback_json(&self, mapping: &PrefixMapping) -> Result<Option<String>, ApplyError> {
         self.rollback(mapping).map(Partial::into_json)
     }
@@ -138,6 +117,7 @@ impl Plan {
     ///
     /// [`ApplyError`] when the plan was made for another mapping. `mapping` is the one before the
     /// first wave.
+    #[deprecated(since = "0.10.0", note = "use `wave_partials`")]
     pub fn wave_json(
         &self,
         mapping: &PrefixMapping,
@@ -154,6 +134,7 @@ impl Plan {
     ///
     /// [`ApplyError`] when the plan was made for another mapping. `mapping` is the one before the
     /// first wave.
+    #[deprecated(since = "0.10.0", note = "use `wave_partials`")]
     pub fn wave_rollback_json(
         &self,
         mapping: &PrefixMapping,
@@ -173,6 +154,7 @@ impl Setup {
     /// # Errors
     ///
     /// Those of [`PrefixMapping::rebalance`].
+    #[deprecated(since = "0.10.0", note = "use `review` with `Wish::rebalance`")]
     pub fn rebalance(&self) -> Result<Plan, RebalanceError> {
         Ok(self.rebalanced()?.plan)
     }

@@ -18,7 +18,7 @@ pub(super) const CASES: [Case; 12] = [
         run(move || mapping.diff(&after).unwrap())
     }),
     Case::new("apply-partial-json", SIZES, |size| {
-        with_plan(size, |mapping, plan| plan.partial_json(mapping).unwrap())
+        with_plan(size, |mapping, plan| plan.partial(mapping).unwrap().into_json())
     }),
     Case::new("plan-write", SIZES, |size| with_plan(size, |_, plan| plan.to_json())),
     Case::new("plan-write-streamed", SIZES, |size| {
@@ -41,16 +41,18 @@ pub(super) const CASES: [Case; 12] = [
         run(move || plan.verify(&mapping, &topology).unwrap())
     }),
     Case::new("apply-capped-waves", SIZES, |size| {
-        with_plan(size, |_, plan| plan.clone().max_per_service(10))
+        let (mapping, plan) = join(size);
+        let topology = fixture::cluster(grown(size));
+        run(move || plan.clone().max_per_live_service(10, &mapping, &topology))
     }),
     Case::new("apply-wave-partials", SIZES, |size| {
         let (mapping, plan) = join(size);
-        let plan = plan.max_per_service(10);
+        let plan = plan.max_per_live_service(10, &mapping, &fixture::cluster(grown(size)));
         run(move || plan.wave_partials(&mapping).unwrap().collect::<Vec<_>>())
     }),
     Case::new("apply-progress", SIZES, |size| {
         let (mapping, plan) = join(size);
-        let plan = plan.max_per_service(10);
+        let plan = plan.max_per_live_service(10, &mapping, &fixture::cluster(grown(size)));
         let now = mapping.apply_waves(&plan, plan.waves().len() / 2).unwrap();
         run(move || plan.progress(&now))
     }),

@@ -100,7 +100,7 @@ impl RulesFile {
     /// let file: RulesFile = serde_json::from_str(text)?;
     /// let setup = file.apply(services, r#"{"0000": ["a:1"]}"#)?;
     /// assert_eq!(setup.topology.services()[1].weight().get(), 3);
-    /// let plan = setup.rebalance()?;
+    /// let plan = setup.review(&meta0::review::Wish::rebalance())?.plan;
     /// assert_eq!((plan.moves(), plan.namespace()), (1, Some("PROD")));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```

@@ -110,8 +110,7 @@ impl Plan {
     /// let partial = plan.partial(&old)?;
     /// assert_eq!(partial.json(), Some(r#"{"0000":["c","d"],"0001":["a","b"]}"#));
     /// assert!(partial.unsaid().is_empty());
-    /// assert_eq!(plan.partial_json(&old)?, partial.into_json());
-    /// assert_eq!(old.diff(&old)?.partial_json(&old)?, None);
+    /// assert_eq!(old.diff(&old)?.partial(&old)?.json(), None);
     ///
     /// // The second base was missing, which no object can express.
     /// let rollback = plan.rollback(&old)?;

@@ -75,7 +75,7 @@ impl Plan {
     /// let digits = Digits::try_from(1)?;
     /// let mapping = |row| PrefixMapping::from_rows(digits, digits.bases().zip([row; 3]));
     /// let before = mapping(["a", "b"])?;
-    /// let plan = before.diff(&mapping(["c", "b"])?)?.max_per_service(2);
+    /// let plan = before.diff(&mapping(["c", "b"])?)?.max_per_wave(2);
     ///
     /// let mut now = before.apply_waves(&plan, 1)?;
     /// let progress = plan.progress(&now);
@@ -196,7 +196,7 @@ impl Progress {
     }
 
     /// Whether the mapping has only changes of the plan: no base is foreign, and nothing else has
-    /// changed. [`Plan::rest_from`] and [`Plan::undo_from`] work only then.
+    /// changed.
     #[must_use]
     pub const fn is_on_the_way(&self) -> bool {
         matches!(self.elsewhere_changed, Some(false))

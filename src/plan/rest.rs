@@ -191,7 +191,7 @@ impl Plan {
     /// // Since the plan was made, `d` went down, and somebody else has moved the last base.
     /// let today = cluster.with_up("d", false)?;
     /// let now = mapping([["a", "b"], ["a", "b"], ["x", "y"]])?;
-    /// assert!(plan.rest_from(&now).is_err());
+    /// assert!(!plan.progress(&now).is_on_the_way());
     /// let (rest, left_out) = plan.rest_on(&now, &today)?;
     /// assert_eq!(now.apply(&rest)?, mapping([["a", "c"], ["a", "b"], ["x", "y"]])?);
     /// assert!(left_out.iter().map(|base| base.index()).eq([1, 2]));
@@ -200,7 +200,7 @@ impl Plan {
     /// assert_eq!(plan.without_bases(&old, &left_out)?.moves(), 1);
     ///
     /// // Without the services, only the foreign base is left out.
-    /// assert_eq!(plan.rest_around(&now)?.1, left_out[1..]);
+    /// assert_eq!(plan.own_rest(&now, None)?.1, left_out[1..]);
     /// assert_eq!(plan.own_rest(&now, Some(&today))?.1, left_out[1..]);
     /// assert!(plan.own_undo(&now, Some(&today))?.0.is_empty());
     /// # Ok::<(), Box<dyn std::error::Error>>(())

@@ -91,7 +91,7 @@ impl Plan {
     /// The waves of the plan, in order. None is empty.
     ///
     /// Their number is the minimum: the number of changes of the most changed base. After
-    /// [`Plan::max_per_service`] there may be more. And if the copy of a replica that is down would
+    /// [`Plan::max_per_live_service`] there may be more. And if the copy of a replica that is down would
     /// wait for a wave with healthy changes, such copies get the first waves alone. Takes `O(1)`.
     ///
     /// # Examples
@@ -104,7 +104,7 @@ impl Plan {
     /// let plan = on(["a", "b"])?.diff(&on(["a", "c"])?)?;
     /// assert_eq!(plan.to_string(), "16 moves of 16 bases in 1 wave");
     ///
-    /// let plan = plan.max_per_service(10);
+    /// let plan = plan.max_per_wave(10);
     /// assert!(plan.waves().map(|wave| wave.len()).eq([10, 6]));
     /// let plan = plan.max_per_wave(4);
     /// assert!(plan.waves().map(|wave| wave.len()).eq([4, 4, 2, 4, 2]));
@@ -153,7 +153,9 @@ impl Plan {
     ///   [`Plan::max_per_wave_on`]. So they get the first waves with room. Other changes share these waves.
     ///
     /// `mapping` is the one that the plan is for. If it has other digits, no base is placed first.
-    /// Takes as long as [`Plan::max_per_service`], and a pass over the mapping.
+    ///
+    /// Takes a pass over the mapping, and `O(changes * log(changes))`, unless `most` is much smaller than
+    /// the number of changes of one service. Then there are many full waves to skip, 64 at a time.
     ///
     /// # Examples
     ///
@@ -196,8 +198,8 @@ impl Plan {
     /// A wave is divided in the order of its bases, so one without a quorum can come late. Prefer
     /// [`Plan::max_per_wave_on`] if you know the services.
     ///
-    /// Limits per service still hold. Set them first, since [`Plan::max_per_service`] and
-    /// [`Plan::max_per_live_service`] make all waves again. Takes `O(waves)`.
+    /// Limits per service still hold. Set them first, since [`Plan::max_per_live_service`]
+    /// makes all waves again. Takes `O(waves)`.
     pub fn max_per_wave(mut self, most: usize) -> Self {
         let mut start = 0;
         let mut ends = Vec::with_capacity(self.ends.len());

@@ -1,5 +1,7 @@
 //! `Debug` prints a summary of a large value, and all of a small one.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use std::error::Error;
 use std::fmt::Debug;
 

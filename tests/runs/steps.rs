@@ -148,7 +148,7 @@ fn a_base_that_cant_reach_its_last_services_has_no_steps() {
 fn missing_bases_are_linked_together() {
     let old = mapping(1, "0: a b");
     let new = mapping(1, "0: b c | 1: a b | 2: b c | 3: a b");
-    let plan = old.diff(&new).unwrap().max_per_service(1);
+    let plan = old.diff(&new).unwrap().max_per_wave(1);
     assert!(plan.waves().len() > 2);
     let steps = steps(&plan, &old, &cluster(""));
     let first = of_kind(&steps, StepKind::Link).next().unwrap();

@@ -48,7 +48,7 @@ fn the_rules_file_makes_hosts_of_bare_names() {
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
     let rules: RulesFile = serde_json::from_str(&read("r.json")).unwrap();
     let setup = rules.apply(SERVICES, &read("m.json")).unwrap();
-    assert_eq!(setup.rebalance().unwrap().moves(), 0);
+    assert_eq!(setup.review(&meta0::review::Wish::rebalance()).unwrap().plan.moves(), 0);
 }
 
 #[test]

@@ -3,6 +3,8 @@
 //! The main test writes a random cluster to files, and gives these files to the library and to the
 //! program. Each command has a function `assert_<command>_agrees`, which compares the two answers.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use std::fs;
 use std::path::Path;
 

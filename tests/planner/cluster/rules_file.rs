@@ -108,7 +108,7 @@ fn the_plan_of_a_rules_file_has_its_namespace() {
         file.namespace = name.map(str::to_owned);
         let setup = file.apply(services, r#"{"0000": ["a:1"]}"#).unwrap();
         assert_eq!(setup.namespace.as_deref(), name);
-        assert_eq!(setup.rebalance().unwrap().namespace(), name);
+        assert_eq!(setup.review(&meta0::review::Wish::rebalance()).unwrap().plan.namespace(), name);
     }
 }
 

@@ -1,5 +1,7 @@
 //! Fixed cases with unusual or extreme input, which random clusters seldom or never have.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use itertools::Itertools;
 use meta0::reports::BreachKind;
 use meta0::{

@@ -1,6 +1,8 @@
 //! Tests the file of a plan: random plans of every kind are written and read back, and one example
 //! is checked key by key. `invalid.rs` has the files that the reader refuses.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 mod invalid;
 
 use std::collections::BTreeSet;

@@ -1,5 +1,7 @@
 //! Random plans that are interrupted half way, for the tests in `progress.rs` and `rest.rs`.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use std::collections::BTreeMap;
 
 use itertools::Itertools;

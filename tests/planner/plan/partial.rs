@@ -1,5 +1,7 @@
 //! Tests the partial mappings that a plan writes to meta0, by merging them as meta0 does.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use std::collections::BTreeMap;
 
 use itertools::Itertools;

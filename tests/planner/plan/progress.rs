@@ -1,6 +1,8 @@
 //! Tests `Plan::progress`: it has to find the completed changes in a mapping, and to notice changes
 //! that are not part of the plan. The tests make the changes themselves, so they know the answer.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use meta0::plans::{Progress, RestError};
 use meta0::{Base, Plan, PrefixMapping};
 

@@ -1,6 +1,8 @@
 //! Tests the rest and the undo of a plan that is half done: where they lead, what they prove, and
 //! how they adapt to services that have gone down.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use itertools::Itertools;
 use meta0::proof::Goal;
 use meta0::{

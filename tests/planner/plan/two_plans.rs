@@ -1,6 +1,8 @@
 //! Two plans on one mapping. The first stops anywhere, a second runs in part or completely, and then
 //! the first is continued or undone. The tests count the replicas of each row themselves.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use std::collections::BTreeSet;
 
 use itertools::Itertools;

@@ -1,5 +1,7 @@
 //! Tests the safety, the order and the size of waves, by replaying plans one wave at a time.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;

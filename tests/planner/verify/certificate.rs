@@ -1,6 +1,8 @@
 //! Compares `Plan::verify` with `tests/certificate/verify.py`, a second verifier that shares no
 //! code with the crate. The two have to agree on every plan, honest or forged.
 
+#![expect(deprecated, reason = "superseded methods stay tested")]
+
 mod bound;
 mod python;
 

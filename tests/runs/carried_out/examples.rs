@@ -85,7 +85,10 @@ fn growth_drain_and_removal_of_replicas_go_forward_and_back() {
     let (before, cluster) = (mapping(1, ""), topology(SERVICES, Set::EMPTY));
     let rules = |replicas| Rules::new(replicas).unwrap();
     let plans = [
-        before.rebalance(&cluster, &RebalanceOptions::new(rules(3))).unwrap().max_per_service(3),
+        before
+            .rebalance(&cluster, &RebalanceOptions::new(rules(3)))
+            .unwrap()
+            .max_per_live_service(3, &before, &cluster),
         before.decommission(&cluster, ["a:1"], &DecommissionOptions::new(rules(3))).unwrap(),
         before.rebalance(&cluster, &RebalanceOptions::new(rules(2))).unwrap(),
     ];

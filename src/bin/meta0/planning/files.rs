@@ -91,8 +91,8 @@ impl<'a> PlanFiles<'a> {
     ) -> Result<Staged<'a>, Failure> {
         let mut staged = Staged::default();
         if self.partial {
-            let json = plan.partial_json(before)?;
-            let json = json.as_deref().unwrap_or("{}");
+            let partial = plan.partial(before)?;
+            let json = partial.json().unwrap_or("{}");
             staged.add("mapping", self.mapping, |out| out.write_all(json.as_bytes()))?;
         } else {
             staged.add("mapping", self.mapping, |out| after.write_json(out))?;

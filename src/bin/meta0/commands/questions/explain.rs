@@ -90,10 +90,10 @@ impl ExplainArgs {
         let explained = mapping.explain_base(topology, base, options).map_err(refused)?;
 
         // Only a base with a problem gets the lines about a rebalance.
-        let plan =
-            if explained.is_sound() { None } else { Some(setup.rebalance().map_err(refused)?) };
-        let changes = match &plan {
-            Some(plan) => plan.changes().filter(|change| change.base == base).collect(),
+        let review = (!explained.is_sound()).then(|| self.input.rebalance(setup)).transpose();
+        let review = review.map_err(|failure| with_services(failure, base, mapping))?;
+        let changes = match &review {
+            Some(review) => review.plan.changes().filter(|change| change.base == base).collect(),
             None => Vec::new(),
         };
 
