@@ -37,7 +37,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::load_tree::{LoadTree, NodeSpec};
-use super::solver::{CapKind, Mixing, Solver, USUAL_CAP_KINDS};
+use super::solver::{CapKind, FairLoad, Mixing, Solver, USUAL_CAP_KINDS};
 use super::sorted_services::Layer;
 use crate::proof::SERVICE_WEIGHT;
 use crate::util::Node;
@@ -45,16 +45,6 @@ use crate::util::Node;
 /// No arc is tight between potentials that are this far apart, since a change of a base costs -1, 0
 /// or 1.
 const GAP: i64 = 2;
-
-/// What an even load is for a service.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct FairLoad {
-    /// The floor plus the ceiling of its share.
-    pub(crate) twice_share: i64,
-    pub(crate) weight: i64,
-    /// The number of its fixed replicas.
-    pub(crate) fixed: i64,
-}
 
 /// The movable load of a service at each level: `(offset + slope * level) / divisor`, rounded down.
 /// The next level has at most one replica more.

@@ -164,9 +164,8 @@ mod vacancy;
 mod waiting;
 
 pub(crate) use bases::{Bases, Before, Changed};
-pub(crate) use level::FairLoad;
 pub(crate) use load_tree::{LoadTree, NodeSpec};
 pub(crate) use path::Swap;
 pub(crate) use random::Random;
-pub(crate) use solver::{CapKind, Mixing, Solver, TieBreakers};
+pub(crate) use solver::{CapKind, FairLoad, Mixing, Solver, TieBreakers};
 pub(crate) use sorted_services::{Key, Layer, SortedServices};

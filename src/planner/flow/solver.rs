@@ -4,7 +4,6 @@ use super::bases::Bases;
 use super::by_service::BasesByService;
 use super::copies::Copies;
 use super::invariants::{debug_check_bases, debug_check_tree, debug_count_moves};
-use super::level::FairLoad;
 use super::load_tree::LoadTree;
 use super::path::Path;
 use super::random::Random;
@@ -318,6 +317,16 @@ pub(crate) struct TieBreakers<'a> {
     /// Whether each base is [waiting](super::waiting). Empty if none is.
     pub(crate) waiting: &'a [bool],
     pub(crate) random: Random,
+}
+
+/// What an even load is for a service.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct FairLoad {
+    /// The floor plus the ceiling of its share.
+    pub(crate) twice_share: i64,
+    pub(crate) weight: i64,
+    /// The number of its fixed replicas.
+    pub(crate) fixed: i64,
 }
 
 /// The effort that a complete flow makes to spread and mix the bases.
