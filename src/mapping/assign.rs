@@ -29,6 +29,17 @@ impl PrefixMapping {
     /// [`AssignError`] if the base has another number of digits than the mapping, if a name is
     /// empty or repeated, or if there are too many names or replicas. The mapping is then
     /// unchanged.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mut mapping = PrefixMapping::new(Digits::MAX);
+    /// let base = Digits::MAX.base(0xAF).ok_or("no such base")?;
+    /// mapping.assign_services(base, ["b", "a"])?;
+    /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b"]}"#);
+    /// # Ok::<(), AnyError>(())
+    /// ```
     pub fn assign_services(
         &mut self,
         base: Base,
@@ -43,6 +54,17 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// [`AssignError::AlreadySet`], and the errors of `assign_services`.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mut mapping = PrefixMapping::new(Digits::MAX);
+    /// let base = Digits::MAX.base(0xAF).ok_or("no such base")?;
+    /// mapping.assign_missing(base, ["a", "b"])?;
+    /// assert!(mapping.assign_missing(base, ["c", "d"]).is_err());
+    /// # Ok::<(), AnyError>(())
+    /// ```
     pub fn assign_missing(
         &mut self,
         base: Base,

@@ -14,6 +14,15 @@ use crate::util::{LIMIT, MappingIndex, distinct_sorted};
 /// # Build and edit
 impl PrefixMapping {
     /// Creates a mapping in which all bases are missing. It allocates nothing.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mapping = PrefixMapping::new(Digits::try_from(1)?);
+    /// assert_eq!(mapping.missing_bases().count(), 16);
+    /// # Ok::<(), AnyError>(())
+    /// ```
     pub const fn new(digits: Digits) -> Self {
         Self {
             digits,
@@ -56,6 +65,16 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// The errors of [`PrefixMapping::from_rows`]. The mapping is then unchanged.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mut mapping = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": ["b"]}"#, Digits::MAX)?;
+    /// mapping.try_extend(Digits::MAX.bases().zip([["c"]]))?;
+    /// assert_eq!(mapping.to_json(), r#"{"0000":["c"],"0001":["b"]}"#);
+    /// # Ok::<(), AnyError>(())
+    /// ```
     pub fn try_extend<N>(
         &mut self,
         rows: impl IntoIterator<Item = (Base, N)>,

@@ -19,6 +19,14 @@ impl PrefixMapping {
     }
 
     /// The number of bases, including missing ones: `16^digits`.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// assert_eq!(PrefixMapping::new(Digits::try_from(2)?).num_bases(), 256);
+    /// # Ok::<(), AnyError>(())
+    /// ```
     #[must_use]
     pub const fn num_bases(&self) -> usize {
         self.digits.count()
@@ -35,6 +43,16 @@ impl PrefixMapping {
     ///
     /// There are none if the base is missing, or if its number of digits is not that of the
     /// mapping.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
+    /// let base = Digits::MAX.base(1).ok_or("no such base")?;
+    /// assert!(mapping.services_of(base).eq(["a", "c"]));
+    /// # Ok::<(), AnyError>(())
+    /// ```
     #[must_use]
     #[inline]
     pub fn services_of(&self, base: Base) -> ServicesOf<'_> {
@@ -46,6 +64,15 @@ impl PrefixMapping {
     ///
     /// `name` is the name of the service in the mapping. For many services, use
     /// [`PrefixMapping::iter`], which visits each base once.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
+    /// assert!(mapping.managed_bases("c").map(Base::index).eq([1]));
+    /// # Ok::<(), AnyError>(())
+    /// ```
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
         let wanted = self.index_of(name);
@@ -55,6 +82,15 @@ impl PrefixMapping {
     }
 
     /// The number of bases that each service holds, ascending by name.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
+    /// assert!(mapping.count_bases_by_service().eq([("a", 2), ("b", 1), ("c", 1)]));
+    /// # Ok::<(), AnyError>(())
+    /// ```
     #[doc(alias = "count_pfx_by_svc")]
     pub fn count_bases_by_service(
         &self,

@@ -27,6 +27,9 @@ impl PrefixMapping {
     /// Other replicas stay, even on unavailable services. So a host can be emptied while another
     /// site is down, and bases can remain invalid.
     ///
+    /// **[Dead bases](Self::dead_bases) start empty** on their new services, since nothing can be
+    /// copied. If their old services may return, [name only the other bases](DecommissionOptions::bases).
+    ///
     /// # Errors
     ///
     /// [`DecommissionError`], with bases and reasons, if no service can take a freed replica. Also

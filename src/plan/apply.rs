@@ -24,6 +24,18 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// [`ApplyError`] when the plan was made for another mapping, or its changes were edited.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let old = PrefixMapping::from_json(r#"{"0000": ["a", "b"]}"#, Digits::MAX)?;
+    /// let new = PrefixMapping::from_json(r#"{"0000": ["a", "c"]}"#, Digits::MAX)?;
+    /// let plan = old.diff(&new)?;
+    /// assert_eq!(old.apply(&plan)?, new);
+    /// assert!(new.apply(&plan).is_err());
+    /// # Ok::<(), AnyError>(())
+    /// ```
     pub fn apply(&self, plan: &Plan) -> Result<Self, ApplyError> {
         self.apply_waves(plan, plan.ends.len())
     }

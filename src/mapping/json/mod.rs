@@ -53,12 +53,23 @@ impl PrefixMapping {
     /// mark are accepted. Prefixes that are absent or have an empty array are ignored: a base has
     /// the services of its other prefixes, and is missing if none has any.
     ///
-    /// The guide has an [example](crate::guide::recipes#locate-an-error-in-json).
+    /// The guide shows how to [locate an error](crate::guide::recipes#locate-an-error-in-json).
     ///
     /// # Errors
     ///
     /// [`JsonError`] for the first error in the text. Prefixes of one base that disagree are an
     /// error. This also happens if the text was made for more digits.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// // With 2 digits, both prefixes belong to one base.
+    /// let text = r#"{"AF00": ["a", "b"], "AF01": ["b", "a"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::try_from(2)?)?;
+    /// assert_eq!(mapping.managed_bases("a").count(), 1);
+    /// # Ok::<(), AnyError>(())
+    /// ```
     #[doc(alias = "load_json")]
     pub fn from_json(text: impl AsRef<[u8]>, digits: Digits) -> Result<Self, JsonError> {
         read(text.as_ref())?.into_mapping(digits, None)
@@ -132,6 +143,15 @@ impl PrefixMapping {
     ///
     /// meta0 merges such a partial object into its table. Bases that are missing or have another
     /// number of digits are left out, and repeated bases are written once.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
+    /// assert_eq!(mapping.to_json_of(mapping.managed_bases("c")), r#"{"0001":["a","c"]}"#);
+    /// # Ok::<(), AnyError>(())
+    /// ```
     #[must_use]
     pub fn to_json_of(&self, bases: impl IntoIterator<Item = Base>) -> String {
         self.json_of_sorted(self.valid_bases(bases).into_iter())
