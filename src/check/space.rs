@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use super::CheckReport;
-use crate::cluster::{Ratio, ServiceIndex, Topology};
+use crate::cluster::{Ratio, Service, ServiceIndex, Topology};
 use crate::util::{grouped, padded, serialize_object};
 
 /// The space that is in use when the first disk is full: the number of replicas divided by the
@@ -82,7 +82,7 @@ impl UsableSpace {
             usable: in_unit(replicas * size, load).reduced(),
             total: in_unit(total, 1).reduced(),
             percent: Ratio::wide(100 * replicas * size, load * total).reduced(),
-            unit: topology.services().iter().find_map(|service| service.weight_unit()),
+            unit: topology.services().iter().find_map(Service::weight_unit),
         })
     }
 

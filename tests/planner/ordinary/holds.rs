@@ -36,7 +36,7 @@ fn an_equal_growth_beside_a_hold_makes_no_loss_fatal() {
         }
         for (topology, options) in variants {
             let plan = mapping.rebalance(&topology, &options).unwrap();
-            let stored = Plan::from_json(&plan.to_json()).unwrap();
+            let stored = Plan::from_json(plan.to_json()).unwrap();
             assert!(stored.verify(&mapping, &topology).unwrap().is_minimal());
             let after = mapping.apply(&plan).unwrap();
             let check = after.check(&healthy, &CheckOptions::new(cluster.rules()));

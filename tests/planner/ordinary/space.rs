@@ -8,8 +8,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 /// A list of hosts with one disk each. The sites take turns.
-fn list(key: &str, sizes: &[impl Serialize], sites: usize) -> String {
-    let service = |(n, size)| json!({"address": format!("{n}"), "location": format!("s{}.r.h{n}.d", n % sites), key: size});
+fn list(key: &str, sizes: &[impl Serialize], num_sites: usize) -> String {
+    let service = |(n, size)| json!({"address": format!("{n}"), "location": format!("s{}.r.h{n}.d", n % num_sites), key: size});
     sizes.iter().enumerate().map(service).collect::<Value>().to_string()
 }
 
