@@ -231,16 +231,23 @@ fn play_many<S: Strategy<Value = Schedule>>(count: u32, schedules: impl Fn() -> 
 #[test]
 #[ignore = "takes many minutes"]
 fn a_million_schedules_lose_only_excused_writes_at_known_rates() {
-    let tally = play_many(1_000_000, || {
-        prop_oneof![
-            12 => healthy(&[3, 3, 3, 5, 2, 1]),
-            4 => with_dead_services(),
-            2 => renumbered(),
-            1 => with_missing_bases(),
-            1 => halfway(),
-        ]
-    });
-    tally.assert_near(measured);
+    play_many(1_000_000, all_of_bases).assert_near(measured);
+}
+
+#[test]
+#[ignore = "takes many minutes"]
+fn many_schedules_of_bases_lose_only_excused_writes_at_known_rates() {
+    play_many(100_000, all_of_bases).assert_near(measured);
+}
+
+fn all_of_bases() -> impl Strategy<Value = Schedule> {
+    prop_oneof![
+        12 => healthy(&[3, 3, 3, 5, 2, 1]),
+        4 => with_dead_services(),
+        2 => renumbered(),
+        1 => with_missing_bases(),
+        1 => halfway(),
+    ]
 }
 
 #[test]
