@@ -54,7 +54,7 @@ jobs:
       - run: cargo semver-checks --default-features --release-type minor --baseline-rev "$BASE"
         env:
           # The commit of the last release.
-          BASE: 08acdc3645f6892c89982359f809712c7e20753c
+          BASE: a92a28d4acc4ac2a7a61f5d9863817507efe600d
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

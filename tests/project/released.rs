@@ -92,8 +92,8 @@ mod questions {
 mod reports {
     use meta0::reports::{
         Addition, Band, Breach, BreachKind, BrokenRule, CheckSummary, Confined, DomainLoad,
-        FullDomain, OverCap, Remedy, ServiceLoad, Shares, Spread, ToleranceDrop, Unsatisfiable,
-        WorstLoss,
+        FullDomain, HighestLoad, OverCap, Remedy, ServiceLoad, Shares, Spread, ToleranceDrop,
+        Unsatisfiable, WorstLoss,
     };
 }
 
@@ -106,7 +106,7 @@ mod review {
 
 mod run {
     use meta0::run::{
-        Audit, Call, Hindrance, NewerTable, Next, OldCopies, Preview, Retention, Run, RunError,
-        RunMark, RunOptions, RunProgress, RunReport, StuckBase,
+        Audit, Call, Hindrance, LINK_TIME, NewerTable, Next, OldCopies, Preview, Retention, Run,
+        RunError, RunMark, RunOptions, RunProgress, RunReport, StuckBase,
     };
 }
