@@ -38,7 +38,7 @@ impl PrefixMapping {
     /// let base = Digits::MAX.base(0xAF).ok_or("no such base")?;
     /// mapping.assign_services(base, ["b", "a"])?;
     /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b"]}"#);
-    /// # Ok::<(), AnyError>(())
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn assign_services(
         &mut self,
@@ -63,7 +63,7 @@ impl PrefixMapping {
     /// let base = Digits::MAX.base(0xAF).ok_or("no such base")?;
     /// mapping.assign_missing(base, ["a", "b"])?;
     /// assert!(mapping.assign_missing(base, ["c", "d"]).is_err());
-    /// # Ok::<(), AnyError>(())
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn assign_missing(
         &mut self,

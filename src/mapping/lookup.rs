@@ -51,7 +51,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
     /// let base = Digits::MAX.base(1).ok_or("no such base")?;
     /// assert!(mapping.services_of(base).eq(["a", "c"]));
-    /// # Ok::<(), AnyError>(())
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]
     #[inline]
