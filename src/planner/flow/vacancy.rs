@@ -124,7 +124,12 @@ impl Solver<'_> {
 
     /// The first own service that the base has lost and that passes a test.
     fn find_lost(&self, base: usize, is_wanted: impl Fn(Place) -> bool) -> Option<Place> {
-        self.bases.lost(base).find(|&service| is_wanted(service))
+        if !self.bases.is_changed(base) {
+            return None;
+        }
+        // `Bases::lost` would search the row before the cheaper test.
+        let mut displaced = self.bases.displaced(base);
+        displaced.find(|&service| is_wanted(service) && !self.bases.holds(base, service))
     }
 
     /// Like [`Self::find_lost`], but skips services in `full_domains`, which must be those of

@@ -8,6 +8,7 @@ mod before;
 use std::collections::BTreeMap;
 
 pub(crate) use before::Before;
+use itertools::Itertools;
 
 use crate::planner::caps::Caps;
 use crate::planner::room::{FullDomains, Waiver};
@@ -186,21 +187,23 @@ impl<'a> Bases<'a> {
         })
     }
 
+    /// The own services of a base that aren't in their old cells. Only these can be lost, and most
+    /// bases have few.
+    #[inline]
+    pub(crate) fn displaced(&self, base: usize) -> impl Iterator<Item = Place> {
+        let row = self.row(base);
+        self.before.names(base).iter().enumerate().filter_map(|(cell, name)| {
+            let own = self.before.own.get(name.index())?;
+            (row.get(cell) != Some(own) && own.is_some()).then_some(*own)
+        })
+    }
+
     /// The own services that a base doesn't hold, without repeats.
     #[inline]
     pub(crate) fn lost(&self, base: usize) -> impl Iterator<Item = Place> {
         // An unchanged base has lost no service, so its row isn't read.
-        let names = if self.is_changed(base) { self.before.names(base) } else { &[] };
-        let row = self.row(base);
-        names.iter().enumerate().filter_map(move |(cell, name)| {
-            let own = self.before.own.get(name.index())?;
-            // Most services are still in their old cells, which saves a search of the row.
-            if row.get(cell) == Some(own) || own.is_none() {
-                return None;
-            }
-            let is_repeat = names[..cell].last() == Some(name);
-            (!is_repeat && !self.holds(base, *own)).then_some(*own)
-        })
+        let displaced = self.is_changed(base).then(|| self.displaced(base)).into_iter().flatten();
+        displaced.filter(move |&service| !self.holds(base, service)).dedup()
     }
 
     /// The current services of a base that may lose it.
