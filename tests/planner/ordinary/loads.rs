@@ -5,10 +5,11 @@ use meta0::files::Setup;
 use meta0::operations::ReplaceOptions;
 use meta0::review::{Concern, Verdict, Wish};
 use meta0::{
-    DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy, Topology,
+    DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy, Tolerance,
+    Topology,
 };
-use rand::RngExt;
 use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
 
 use super::cases;
 use crate::instance::{Cluster, Policy};
@@ -79,6 +80,20 @@ impl Departure {
         per_weight.max().unwrap()
     }
 
+    /// The topology in which the host is drained.
+    fn remaining(&self) -> Topology {
+        domains::drained(&self.topology, self.leaving.iter().map(String::as_str))
+    }
+
+    /// Whether `plan` leaves the loads of services and domains nearer to their bands than `other`.
+    fn is_nearer_to_bands(&self, plan: &Plan, other: &Plan) -> bool {
+        let distance = |plan| {
+            let after = self.mapping.apply(plan).unwrap();
+            judge::distance_from_bands(&after, &self.remaining(), self.rules, Tolerance::ZERO)
+        };
+        distance(plan) < distance(other)
+    }
+
     /// The topology in which the host is dead.
     fn damaged(&self) -> Topology {
         self.topology.with_down_named(&self.leaving).unwrap()
@@ -113,14 +128,26 @@ fn a_decommission_spreads_what_exceeds_the_bands() {
     }
 }
 
+/// The greedy strategy relieves the fullest rack, but takes both sites out of their bands.
+#[test]
+fn the_bands_of_sites_come_before_the_highest_load() {
+    let departure = Departure::draw(478, &mut StdRng::seed_from_u64(478));
+    let plans = [Strategy::Optimal, Strategy::FewestBases]
+        .map(|strategy| departure.decommission(departure.rules, strategy));
+    assert!(departure.is_nearer_to_bands(&plans[0], &plans[1]));
+    let highest = plans.map(|plan| departure.loads_after(&plan).into_iter().max());
+    assert_eq!(highest, [Some(358), Some(353)]);
+}
+
 /// Both rivals keep the even caps, as the default strategy prefers to.
 #[test]
-fn a_decommission_ends_no_fuller_than_the_greedy_strategy() {
+fn a_decommission_ends_fuller_than_the_greedy_strategy_only_to_keep_bands() {
     let mut compared = 0;
+    let mut fuller = 0;
     let mut too_full = 0;
     for (seed, mut rng) in cases(500) {
         let departure = Departure::draw(seed, &mut rng);
-        let Departure { topology, rules, mapping, leaving } = &departure;
+        let Departure { topology, rules, mapping, .. } = &departure;
         let plan = departure.decommission(*rules, Strategy::Optimal);
         assert!(plan.verify(mapping, topology).unwrap().is_minimal());
         if departure.has_unequal_shares_on_purpose() {
@@ -131,15 +158,19 @@ fn a_decommission_ends_no_fuller_than_the_greedy_strategy() {
 
         let greedy = departure.decommission(rules.spread(true), Strategy::FewestBases);
         let of_greedy = departure.highest(&departure.loads_after(&greedy), 0);
-        assert!(departure.highest(&loads, 1) <= of_greedy, "seed {seed}");
+        if departure.highest(&loads, 1) > of_greedy {
+            assert!(departure.is_nearer_to_bands(&plan, &greedy), "seed {seed}");
+            fuller += 1;
+        }
 
-        let remaining = domains::drained(topology, leaving.iter().map(String::as_str));
+        let remaining = departure.remaining();
         let caps = &Caps::new(&remaining, mapping.digits(), rules.spread(true));
         let open = domains::available(remaining.services());
         let freedom = Freedom { mapping, caps, fixed: open.clone(), open, max_moves: u64::MAX };
         too_full += u32::from(freedom.can_be_lower(&loads, 2));
     }
     figures::coverage("compared", compared);
+    figures::quality("more than one replica above the greedy strategy", fuller);
     figures::quality("more than 2 % and one replica above the optimum", too_full);
 }
 
