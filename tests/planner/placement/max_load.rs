@@ -48,6 +48,24 @@ fn caps(instance: &Instance, cluster: &Topology, drained: &[&str]) -> Vec<[usize
         .collect()
 }
 
+/// Whether the replicas also fit under a lower maximum than `needed`. Panics unless `needed` is the
+/// smallest, or the limit of `Unsatisfiable::max_load` applies: the lower one has other even caps.
+#[track_caller]
+fn lower_maximum_fits(
+    instance: &Instance,
+    drained: &[&str],
+    needed: u64,
+    fits: impl Fn(&Topology) -> bool,
+) -> bool {
+    let fits_under = |floor| fits(&raised(&instance.topology, floor));
+    assert!(fits_under(needed));
+    let Some(lower) = (1..needed).find(|&floor| fits_under(floor)) else { return false };
+    let caps_under = |floor| caps(instance, &raised(&instance.topology, floor), drained);
+    assert_ne!(caps_under(lower), caps_under(needed - 1), "{lower} fits too");
+    assert!(!fits_under(needed - 1));
+    true
+}
+
 #[test]
 fn shares_that_do_not_fit_name_the_smallest_maximum() {
     let mut refused = 0;
@@ -97,16 +115,7 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
                 Some(least) => !least.overloads,
             }
         };
-        let fits_under = |floor| fits(&raised(topology, floor));
-        if let Some(lower) = (1..needed).find(|&floor| fits_under(floor)) {
-            // The limit of the next test.
-            let caps_under = |floor| caps(&instance, &raised(topology, floor), &drained);
-            assert_ne!(caps_under(lower), caps_under(needed - 1), "{lower} fits too");
-            assert!(fits_under(needed) && !fits_under(needed - 1));
-            excused += 1;
-        } else {
-            assert_smallest(topology, needed, fits);
-        }
+        excused += usize::from(lower_maximum_fits(&instance, &drained, needed, fits));
         refused += 1;
     });
     figures::quality("a lower maximum works too", excused);
@@ -117,11 +126,13 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
 fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
     let mut planned = 0;
     let mut refused = 0;
+    let mut excused = 0;
     for_all(500, satisfiable(Size::SMALL).with_max_loads(), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let leavers = instance.leavers(seed);
         let names = leavers.services.iter().map(String::as_str).collect_vec();
         let bases = leavers.bases.as_deref();
+        let drained = if bases.is_none() { &names[..] } else { &[] };
         let options = leavers.options(*rules).tolerance(*tolerance);
         let fits = |cluster: &Topology| {
             oracle::least_decommission(mapping, cluster, *rules, *tolerance, &names, bases)
@@ -141,15 +152,32 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
                 }
                 Err(DecommissionError::Unsatisfiable(error)) if strategy == Strategy::Optimal => {
                     let Some(needed) = error.max_load else { continue };
-                    assert_smallest(topology, needed, fits);
+                    excused += usize::from(lower_maximum_fits(&instance, drained, needed, fits));
                     refused += 1;
                 }
                 Err(_) => assert!(!fits(topology)),
             }
         }
     });
+    figures::quality("a lower maximum works too", excused);
     figures::coverage("planned", planned);
     figures::coverage("refused", refused);
+}
+
+/// Up to a maximum of 10, `h0` has an even cap of 3, so each of the six bases needs `b` or `c`.
+/// From 11 on, this cap is 2, and each needs both.
+#[test]
+fn with_spread_a_decommission_can_fit_below_the_maximum_that_it_names() {
+    let topology = topology("a=h1.v0<7 b=h1.v1<7 c=h2.v0<7 d=h0.v0 e=h0.v1 f=h0.v2");
+    let row = |base| format!("{base:X}: d e {}", if base < 6 { "a gone" } else { "b c" });
+    let mapping = mapping(1, &(0..13).map(row).join(" | "));
+    let rules = Rules::new(4).unwrap().level(Level::Host).spread(true);
+    let options = DecommissionOptions::new(rules).bases(mapping.digits().bases().take(6));
+    let plan = |floor| mapping.decommission(&raised(&topology, floor), ["a", "gone"], &options);
+
+    let Err(DecommissionError::Unsatisfiable(error)) = plan(7) else { panic!("{:?}", plan(7)) };
+    assert_eq!(error.max_load, Some(13));
+    assert_eq!((7..=13).filter(|&floor| plan(floor).is_ok()).collect_vec(), [10, 13]);
 }
 
 #[test]
