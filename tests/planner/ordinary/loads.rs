@@ -128,15 +128,18 @@ fn a_decommission_spreads_what_exceeds_the_bands() {
     }
 }
 
-/// The greedy strategy relieves the fullest rack, but takes both sites out of their bands.
+/// The bands of domains come before the highest load. So the excess stays in one rack, while the
+/// greedy strategy spreads it, and takes more domains out of their bands.
 #[test]
-fn the_bands_of_sites_come_before_the_highest_load() {
-    let departure = Departure::draw(478, &mut StdRng::seed_from_u64(478));
-    let plans = [Strategy::Optimal, Strategy::FewestBases]
-        .map(|strategy| departure.decommission(departure.rules, strategy));
-    assert!(departure.is_nearer_to_bands(&plans[0], &plans[1]));
-    let highest = plans.map(|plan| departure.loads_after(&plan).into_iter().max());
-    assert_eq!(highest, [Some(358), Some(353)]);
+fn known_gap_the_bands_of_domains_keep_the_excess_on_few_disks() {
+    for (seed, ours, of_greedy) in [(478, 358, 353), (494, 684, 555)] {
+        let departure = Departure::draw(seed, &mut StdRng::seed_from_u64(seed));
+        let plans = [Strategy::Optimal, Strategy::FewestBases]
+            .map(|strategy| departure.decommission(departure.rules, strategy));
+        assert!(departure.is_nearer_to_bands(&plans[0], &plans[1]));
+        let highest = plans.map(|plan| departure.loads_after(&plan).into_iter().max());
+        assert_eq!(highest, [Some(ours), Some(of_greedy)]);
+    }
 }
 
 /// Both rivals keep the even caps, as the default strategy prefers to.
