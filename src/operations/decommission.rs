@@ -22,7 +22,8 @@ impl PrefixMapping {
     ///
     /// Name the services by address, by ID, by location (`paris.rack1`), or as the mapping does.
     /// They get no replicas. Each freed replica goes where its base keeps all caps. The default
-    /// [`Strategy`] brings the loads nearest to their bands, with a [proof](Plan::certificate).
+    /// [`Strategy`] brings the loads of services nearest to their bands, with a
+    /// [proof](Plan::certificate). It spreads the replicas above these bands evenly.
     ///
     /// Other replicas stay, even on unavailable services. So a host can be emptied while another
     /// site is down, and bases can remain invalid.
@@ -58,7 +59,7 @@ impl PrefixMapping {
         options: &DecommissionOptions,
     ) -> Result<Plan, DecommissionError> {
         let solve = |task: &Task<'_>, survey: Survey<'_>| match options.strategy {
-            Strategy::Optimal => Ok(task.solve(survey)),
+            Strategy::Optimal => Ok(task.solve_decommission(survey)),
             Strategy::FewestBases => place_greedily(task, survey, |load, _| load.cast_signed()),
             Strategy::MostAvailability => place_greedily(task, survey, load_above_band),
         };

@@ -24,7 +24,8 @@ use crate::util::{Brief, WordError, debug_struct, read_word};
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Strategy {
-    /// Minimizes the total distance of all loads from their bands.
+    /// Minimizes the total distance of the services from their bands, and then that of the domains.
+    /// It ignores the domains if this spares the fullest receiver more than one replica.
     #[default]
     Optimal,
     /// The service with the fewest bases. If several have as few, the first by address.

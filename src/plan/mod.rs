@@ -43,7 +43,7 @@ use schedule::{Capacity, Schedule};
 use crate::cluster::{Base, Digits};
 use crate::mapping::{Alias, PrefixMapping, RawChange};
 use crate::placement::ShareKind;
-use crate::proof::{Certificate, Goal};
+use crate::proof::{Certificate, CountedBands, Goal};
 use crate::util::{Brief, PlanIndex, debug_struct, distinct_sorted};
 
 pub use apply::ApplyError;
@@ -145,12 +145,13 @@ pub(crate) enum Origin {
 }
 
 /// The proof that a plan has the fewest moves.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Proof {
     pub(crate) certificate: Certificate,
     /// A lower bound on the moves of every plan with the same goal whose loads are no further
     /// outside their bands.
     pub(crate) lower_bound: usize,
+    pub(crate) bands: CountedBands,
 }
 
 /// The digests of the mappings before and after a plan.

@@ -10,7 +10,7 @@ use super::caps::Caps;
 use super::flow::NodeSpec;
 use crate::cluster::{Level, Topology};
 use crate::placement::{Band, Shares};
-use crate::proof::{DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
+use crate::proof::{CountedBands, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
 use crate::util::Node;
 
 /// The nodes of the flow: the services by place, then the domains, then the root.
@@ -23,6 +23,7 @@ pub(crate) struct LoadNodes {
     finer_nodes: [usize; 4],
     /// The fixed replicas of each service, by place.
     pub(super) fixed: Vec<u64>,
+    pub(super) bands: CountedBands,
 }
 
 impl LoadNodes {
@@ -40,6 +41,7 @@ impl LoadNodes {
             domain_node: [const { Vec::new() }; 4],
             finer_nodes: [0; 4],
             fixed,
+            bands: CountedBands::All,
         };
         // The topmost node above each place so far.
         let mut top = load_nodes.add_services(topology, shares);
@@ -67,6 +69,15 @@ impl LoadNodes {
         find_children(&top, caps, 0..top.len(), &mut children);
         load_nodes.add(NodeSpec::ROOT, &children);
         load_nodes
+    }
+
+    /// The same nodes, but each domain can have any load at no cost.
+    pub(super) fn without_domain_bands(mut self) -> Self {
+        let root = self.nodes.len() - 1;
+        for domain in &mut self.nodes[self.fixed.len()..root] {
+            (domain.low, domain.high) = (0, i64::MAX);
+        }
+        Self { bands: CountedBands::OfServices, ..self }
     }
 
     /// Adds a node for each service, and returns these nodes.

@@ -10,5 +10,5 @@ pub use certificate::{Budget, Certificate, CertificateError};
 pub use goal::Goal;
 
 pub(crate) use certificate::{
-    Counts, DOMAIN_WEIGHT, Potentials, Role, SERVICE_WEIGHT, Terms, WrongResult,
+    CountedBands, Counts, DOMAIN_WEIGHT, Potentials, Role, SERVICE_WEIGHT, Terms, WrongResult,
 };

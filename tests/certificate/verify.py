@@ -9,7 +9,7 @@ ALWAYS = {"format", "command", "digits", "digest", "digest_after", "moves", "rem
 GOAL = {"replicas", "min_dist", "level", "degradation", "at_most", "tolerance", "drained", "held"}
 RULES = "weight", "spread", "max_load", "at_most_in", "counts_held", "capped_shares"
 MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", *RULES},
-         "decommission": {"leaving", "bases", "strategy", *RULES}, "diff": set(),
+         "decommission": {"leaving", "bases", "strategy", "domain_bands", *RULES}, "diff": set(),
          "undo": set(), "part": set()}
 def require(holds, message, error=SystemExit):  # ValueError where a file is bad, not the plan.
     if not holds: raise error(message)
@@ -157,7 +157,7 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         cap = named.get(".".join(filter(None, x)) or "-", replicas) if 0 < len(x) < 5 else replicas
         return cap if cap < replicas else 2**16
     absent = sum(n in held if whole else n not in gone for row in before for n in {*row} - available - drained)
-    for key in "counts_held", "capped_shares": require(type(plan.get(key, True)) is bool, key, ValueError)
+    for key in "counts_held", "capped_shares", "domain_bands": require(type(plan.get(key, True)) is bool, key, ValueError)
     had = Counter(n for row in before for n in {*row})
     keeps = {paths.get(n, (n,)): had[n] for n in held | locked if plan.get("counts_held")}
     def full_cap(x): return min(caps[len(x)], own_cap(x))
@@ -184,7 +184,7 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
                     for x, n in at(now).items() if len(x) == depth and cap < replicas), f"base {base} unsafe")
     numbers = {"root": 0, **dict.fromkeys(LEVELS[1:], {}), **(plan["certificate"] or {})}
     p = {x: numbers[LEVELS[len(x)]].pop(x[-1] if x[4:] else ".".join(x), 0) for x in at(paths)}
-    p[()], prices = numbers.pop("root"), [2**80] * 6 if hard else [2**20] * 5 + [2**40]
+    p[()], prices = numbers.pop("root"), [2**80] * 6 if hard else [2**20 * plan.get("domain_bands", True)] * 5 + [2**40]
     require(not any(any(rest.values()) for rest in numbers.values()) and
             all(abs(number) <= 2**60 for number in p.values()), "no such certificate", ValueError)
     def price(x, load): return max(bands[x][0] - load, load - bands[x][1], 0) * prices[len(x)]

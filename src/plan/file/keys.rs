@@ -18,7 +18,7 @@ use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
 use crate::placement::ShareKind;
 use crate::plan::schedule::Schedule;
 use crate::plan::{Digests, Origin, Plan, Proof, Settings};
-use crate::proof::{Certificate, Goal};
+use crate::proof::{Certificate, CountedBands, Goal};
 
 /// Declares [`Keys`]. Each field is an `Option` of its type: `None` is an absent key, not null.
 macro_rules! keys {
@@ -67,6 +67,8 @@ keys! {
     leaving: Set<Name>,
     bases: Set<BaseName>,
     strategy: StrategyName,
+    /// Written only if it is false, since earlier releases reject the key.
+    domain_bands: bool,
     max_moves: usize,
     max_moves_per_base: usize,
     renamed: AliasMap,
@@ -206,6 +208,9 @@ impl Keys {
                     self.leaving = Some(name_set(services));
                 }
                 self.bases = options.bases.clone().map(base_set);
+                if proof.is_some_and(|proof| proof.bands == CountedBands::OfServices) {
+                    self.domain_bands = Some(false);
+                }
                 // A reader expects a proof exactly if the file names no strategy.
                 if proof.is_none() {
                     self.strategy = Some(match options.strategy {
@@ -233,9 +238,10 @@ impl Keys {
         let origin = self.origin(command, digits)?;
         let has_goal = matches!(origin, Origin::Goal(_));
         let settings = if has_goal { self.settings() } else { Settings::NONE };
+        let bands = self.counted_bands(command);
         self.check_unused_keys(command)?;
         let needs_proof = has_goal && !has_strategy;
-        let proof = self.proof(needs_proof)?;
+        let proof = self.proof(needs_proof, bands)?;
 
         let Digest(before) = take!(self.digest)?;
         let Digest(after) = take!(self.digest_after)?;
@@ -371,14 +377,23 @@ impl Keys {
         Ok(Goal::Decommission { services: leaving, options })
     }
 
+    /// Only a decommission takes the key, so that other commands reject it.
+    fn counted_bands(&mut self, command: Command) -> CountedBands {
+        let is_decommission = matches!(command, Command::Decommission);
+        match self.domain_bands.take_if(|_| is_decommission) {
+            Some(false) => CountedBands::OfServices,
+            Some(true) | None => CountedBands::All,
+        }
+    }
+
     /// The bound and its certificate. A file has both if `is_wanted`, and otherwise neither.
-    fn proof(&mut self, is_wanted: bool) -> Result<Option<Proof>, Invalid> {
+    fn proof(&mut self, is_wanted: bool, bands: CountedBands) -> Result<Option<Proof>, Invalid> {
         let bound = take!(self.lower_bound)?;
         let certificate = take!(self.certificate)?;
         let invalid = |key, message| Err(Invalid::new(Path::key(key), message));
         match (bound, certificate) {
             (Some(lower_bound), Some(Object(certificate))) if is_wanted => {
-                Ok(Some(Proof { certificate, lower_bound }))
+                Ok(Some(Proof { certificate, lower_bound, bands }))
             }
             (Some(_), Some(_)) => {
                 invalid("lower_bound", "expected null: this strategy has no proof")

@@ -59,6 +59,7 @@ impl GoalCheck<'_> {
             if must_be_clean && !report.is_clean() {
                 return Err(VerifyError::NotReached { report: Box::new(report) });
             }
+            let terms = terms.counting(proof.bands);
             let bound = self.check_proof(proof, &terms, &topology)?;
             verified.budget = self.budget(proof, bound, &terms, &topology)?;
             verified.lower_bound = Some(proof.lower_bound);

@@ -161,7 +161,8 @@ impl Task<'_> {
         let potentials = problem.sharpest_potentials(limits, &attempt, &optimum);
         let potentials = potentials.unwrap_or(optimum.potentials);
         let potentials = problem.load_nodes.potentials(&self.topology, &self.caps, &potentials);
-        let complete = CompletePlan { moves: optimum.moves, loads, potentials };
+        let bands = problem.load_nodes.bands;
+        let complete = CompletePlan { moves: optimum.moves, loads, potentials, bands };
         Solution { changes: self.changes(&attempt.bases), complete: Some(complete) }
     }
 }

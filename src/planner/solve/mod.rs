@@ -5,8 +5,11 @@
 //!    bands. A replica on a new service costs one move.
 //! 3. The old and the new services of each base give its ordered [`changes`].
 //! 4. The potentials of the flow [prove](Task::prove) that no plan has fewer moves.
+//!
+//! A [`decommission`] can need a second flow.
 
 mod changes;
+mod decommission;
 mod start;
 
 pub(super) use start::InitialFlow;
@@ -17,16 +20,19 @@ use super::survey::Survey;
 use super::task::Task;
 use crate::mapping::RawChange;
 use crate::plan::Proof;
-use crate::proof::{Certificate, Potentials};
+use crate::proof::{CountedBands, Potentials};
 use crate::util::TaskIndex;
 
 impl Task<'_> {
     /// The changes with the fewest moves, and what their proof needs.
     pub(crate) fn solve(&self, survey: Survey<'_>) -> Solution {
         let (start, load_nodes) = self.start(survey);
-        let solver = start.solver(&load_nodes.nodes);
-        let (bases, potentials) = solver.run(Mixing::Free);
-        self.solution(&bases, &potentials, &load_nodes)
+        self.solve_from(start, &load_nodes)
+    }
+
+    fn solve_from(&self, start: InitialFlow<'_>, load_nodes: &LoadNodes) -> Solution {
+        let (bases, potentials) = start.solver(&load_nodes.nodes).run(Mixing::Free);
+        self.solution(&bases, &potentials, load_nodes)
     }
 
     /// The changes and the proof of a complete flow.
@@ -44,7 +50,8 @@ impl Task<'_> {
         }
         let potentials = load_nodes.potentials(&self.topology, &self.caps, potentials);
         let loads = load_nodes.with_fixed(&self.final_loads(bases));
-        Solution { changes, complete: Some(CompletePlan { moves, loads, potentials }) }
+        let complete = CompletePlan { moves, loads, potentials, bands: load_nodes.bands };
+        Solution { changes, complete: Some(complete) }
     }
 
     /// The number of movable replicas of each service, by place. Empty if all loads have to be in
@@ -56,17 +63,17 @@ impl Task<'_> {
     /// Proves the number of moves of a solution. The lower bound is recomputed from the input by
     /// code that is independent of the solver.
     pub(crate) fn prove(&self, solution: &Solution) -> Proof {
-        let Some(CompletePlan { moves, loads, potentials }) = &solution.complete else {
-            return Proof { certificate: Certificate::default(), lower_bound: 0 };
+        let Some(CompletePlan { moves, loads, potentials, bands }) = &solution.complete else {
+            return Proof::default();
         };
-        let terms = self.terms();
+        let terms = self.terms().counting(*bands);
         let penalty = if loads.is_empty() { 0 } else { terms.penalty(loads) };
         // The bound covers moves and penalties together, and can't exceed their sum in this
         // solution. Without the penalty, it is a bound on the moves.
         let bound = terms.bound(potentials, Some(*moves as i128 + penalty)) - penalty;
         let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
         let certificate = potentials.by_name(&self.topology);
-        Proof { certificate, lower_bound }
+        Proof { certificate, lower_bound, bands: *bands }
     }
 
     /// Whether all replicas have room under the maximum loads. Without fixed replicas, the shares
@@ -98,6 +105,7 @@ pub(crate) struct CompletePlan {
     pub(super) loads: Vec<u64>,
     /// The potentials of the certificate.
     pub(crate) potentials: Potentials,
+    pub(super) bands: CountedBands,
 }
 
 impl From<Vec<RawChange<TaskIndex>>> for Solution {

@@ -76,6 +76,15 @@ pub(crate) const SERVICE_WEIGHT: i64 = 1 << 40;
 /// The cost of a replica outside the band of a domain.
 pub(crate) const DOMAIN_WEIGHT: i64 = 1 << 20;
 
+/// The bands outside which a replica has a cost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum CountedBands {
+    #[default]
+    All,
+    /// Only in a decommission, where the bands of domains would overfill a service.
+    OfServices,
+}
+
 /// The largest absolute value of a number in a certificate, so that no sum overflows.
 const MAX_NUMBER: i64 = 1 << 60;
 
@@ -220,8 +229,9 @@ impl Certificate {
     ///
     /// The cost of a rebalance without held services or bases is its number of moves. If loads may
     /// have to be outside their bands, each replica outside the band of a service adds 2^40, and
-    /// each one outside that of a domain 2^20. The bands are those of a new plan:
-    /// [`Plan::verify`](crate::Plan::verify) uses those that a stored plan was made for.
+    /// each one outside that of a domain 2^20. The bands are those of a new plan, and all of them
+    /// count. [`Plan::verify`](crate::Plan::verify) uses those that a stored plan was made for: a
+    /// decommission [can ignore the domains](crate::Strategy::Optimal).
     ///
     /// The bound is computed from the arguments alone, in
     /// `O(bases * replicas^2 + services * log(services))`.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::greedy::Caps;
-use super::{CertificateError, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
+use super::{CertificateError, CountedBands, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct, least_up};
 use crate::options::{DecommissionOptions, RebalanceOptions};
@@ -29,6 +29,7 @@ pub(crate) struct Terms<'a> {
     pub(super) replicas: usize,
     /// Whether loads may have to be outside their bands.
     pub(super) may_miss_bands: bool,
+    bands: CountedBands,
 }
 
 impl<'a> Terms<'a> {
@@ -50,11 +51,17 @@ impl<'a> Terms<'a> {
             by_rule: caps.by_rule,
             replicas: goal.rules().replicas().into(),
             may_miss_bands,
+            bands: CountedBands::All,
             mapping,
             topology,
             shares,
             roles,
         })
+    }
+
+    /// The same terms, in which only these bands count.
+    pub(crate) fn counting(self, bands: CountedBands) -> Self {
+        Self { bands, ..self }
     }
 
     /// The roles of the names of another mapping, for the same goal.
@@ -102,6 +109,10 @@ impl<'a> Terms<'a> {
 
     /// Passes every domain and every available service to `visit`. A domain comes before its parts.
     pub(super) fn for_each_node(&self, potentials: &Potentials, mut visit: impl FnMut(Node)) {
+        let weight = match self.bands {
+            CountedBands::All => DOMAIN_WEIGHT,
+            CountedBands::OfServices => 0,
+        };
         // For each place, the number of the domain around it at the previous level.
         let mut parent_potentials = vec![potentials.root; potentials.services.len()];
         for level in Level::ALL {
@@ -112,7 +123,7 @@ impl<'a> Terms<'a> {
                 let Range { start, end } = domain.members();
                 let slope = number - parent_potentials[start];
                 parent_potentials[start..end].fill(number);
-                visit(Node { start, end, band, max_load: u64::MAX, slope, weight: DOMAIN_WEIGHT });
+                visit(Node { start, end, band, max_load: u64::MAX, slope, weight });
             }
         }
 

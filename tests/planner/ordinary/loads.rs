@@ -5,11 +5,10 @@ use meta0::files::Setup;
 use meta0::operations::ReplaceOptions;
 use meta0::review::{Concern, Verdict, Wish};
 use meta0::{
-    DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy, Tolerance,
-    Topology,
+    DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy, Topology,
 };
+use rand::RngExt;
 use rand::rngs::StdRng;
-use rand::{RngExt, SeedableRng};
 
 use super::cases;
 use crate::instance::{Cluster, Policy};
@@ -36,6 +35,12 @@ impl Departure {
             cluster = Cluster::regular(&[racks], rng.random_range(2..=4), rng.random_range(2..=6));
             cluster.policy = Policy::Recommended;
         }
+        // With two small sites, the even caps leave a replica the fewest places in its own site.
+        if seed % 6 == 1 {
+            let racks = [rng.random_range(2..=3), rng.random_range(1..=3)];
+            cluster = Cluster::regular(&racks, rng.random_range(2..=4), rng.random_range(1..=3));
+            cluster.policy = Policy::Spread;
+        }
         let mapping = cluster.bootstrap(digits(3), seed);
         let leaving = cluster.any_host(rng);
         if rng.random_bool(0.7) {
@@ -44,11 +49,19 @@ impl Departure {
         Self { topology: cluster.topology(), rules: cluster.rules(), mapping, leaving }
     }
 
-    /// Four racks have three hosts of four disks, with 256 bases on each disk. The successor of `h0`
-    /// is `h12`, in another rack.
+    /// Four racks have three hosts of four disks, with 256 bases on each disk.
     fn to_another_rack() -> Self {
-        let mut cluster = Cluster::regular(&[4], 3, 4);
-        cluster.policy = Policy::Recommended;
+        Self::of_first_host(Cluster::regular(&[4], 3, 4), Policy::Recommended)
+    }
+
+    /// Two sites have two racks of three hosts, with 512 bases on each disk.
+    fn in_one_of_two_sites() -> Self {
+        Self::of_first_host(Cluster::regular(&[2, 2], 3, 2), Policy::Spread)
+    }
+
+    /// The successor of `h0` is in the next rack.
+    fn of_first_host(mut cluster: Cluster, policy: Policy) -> Self {
+        cluster.policy = policy;
         let mapping = cluster.bootstrap(digits(3), 0);
         cluster.add_host(1);
         let leaving = cluster.host(0);
@@ -85,15 +98,6 @@ impl Departure {
         domains::drained(&self.topology, self.leaving.iter().map(String::as_str))
     }
 
-    /// Whether `plan` leaves the loads of services and domains nearer to their bands than `other`.
-    fn is_nearer_to_bands(&self, plan: &Plan, other: &Plan) -> bool {
-        let distance = |plan| {
-            let after = self.mapping.apply(plan).unwrap();
-            judge::distance_from_bands(&after, &self.remaining(), self.rules, Tolerance::ZERO)
-        };
-        distance(plan) < distance(other)
-    }
-
     /// The topology in which the host is dead.
     fn damaged(&self) -> Topology {
         self.topology.with_down_named(&self.leaving).unwrap()
@@ -128,25 +132,28 @@ fn a_decommission_spreads_what_exceeds_the_bands() {
     }
 }
 
-/// The bands of domains come before the highest load. So the excess stays in one rack, while the
-/// greedy strategy spreads it, and takes more domains out of their bands.
+/// Within the bands of the sites, four disks would take all the excess, and end with over 680 bases.
 #[test]
-fn known_gap_the_bands_of_domains_keep_the_excess_on_few_disks() {
-    for (seed, ours, of_greedy) in [(478, 358, 353), (494, 684, 555)] {
-        let departure = Departure::draw(seed, &mut StdRng::seed_from_u64(seed));
-        let plans = [Strategy::Optimal, Strategy::FewestBases]
-            .map(|strategy| departure.decommission(departure.rules, strategy));
-        assert!(departure.is_nearer_to_bands(&plans[0], &plans[1]));
-        let highest = plans.map(|plan| departure.loads_after(&plan).into_iter().max());
-        assert_eq!(highest, [Some(ours), Some(of_greedy)]);
+fn a_decommission_leaves_the_bands_of_domains_to_spare_the_fullest_disks() {
+    let departure = Departure::in_one_of_two_sites();
+    let Departure { topology, rules, mapping, .. } = &departure;
+    let only = ReplaceOptions::new(RebalanceOptions::new(*rules)).only(true);
+    let replacement = mapping.replace_pairs(topology, [("s0.r0.h0", "s0.r1.h12")], &only).unwrap();
+    for plan in [departure.decommission(*rules, Strategy::Optimal), replacement] {
+        assert_eq!(departure.loads_after(&plan).into_iter().max(), Some(555));
+        let stored = Plan::from_json(plan.to_json()).unwrap();
+        assert!(stored.verify(mapping, topology).unwrap().is_minimal());
+
+        let (done, rest) =
+            stored.max_per_wave_on(100, mapping, topology).split_at(mapping, 3).unwrap();
+        assert!(rest.verify(&mapping.apply(&done).unwrap(), topology).unwrap().is_minimal());
     }
 }
 
 /// Both rivals keep the even caps, as the default strategy prefers to.
 #[test]
-fn a_decommission_ends_fuller_than_the_greedy_strategy_only_to_keep_bands() {
+fn a_decommission_ends_no_fuller_than_the_greedy_strategy() {
     let mut compared = 0;
-    let mut fuller = 0;
     let mut too_full = 0;
     for (seed, mut rng) in cases(500) {
         let departure = Departure::draw(seed, &mut rng);
@@ -161,10 +168,7 @@ fn a_decommission_ends_fuller_than_the_greedy_strategy_only_to_keep_bands() {
 
         let greedy = departure.decommission(rules.spread(true), Strategy::FewestBases);
         let of_greedy = departure.highest(&departure.loads_after(&greedy), 0);
-        if departure.highest(&loads, 1) > of_greedy {
-            assert!(departure.is_nearer_to_bands(&plan, &greedy), "seed {seed}");
-            fuller += 1;
-        }
+        assert!(departure.highest(&loads, 1) <= of_greedy, "seed {seed}");
 
         let remaining = departure.remaining();
         let caps = &Caps::new(&remaining, mapping.digits(), rules.spread(true));
@@ -173,7 +177,6 @@ fn a_decommission_ends_fuller_than_the_greedy_strategy_only_to_keep_bands() {
         too_full += u32::from(freedom.can_be_lower(&loads, 2));
     }
     figures::coverage("compared", compared);
-    figures::quality("more than one replica above the greedy strategy", fuller);
     figures::quality("more than 2 % and one replica above the optimum", too_full);
 }
 

@@ -137,8 +137,8 @@ impl<'de> Visitor<'de> for KeyCollector {
 fn keys_are_written_in_a_fixed_order() {
     let all_keys = "format command digits replicas min_dist level degradation at_most spread \
         tolerance weight max_load at_most_in drained held counts_held capped_shares held_bases \
-        leaving bases strategy max_moves max_moves_per_base renamed starting_empty digest \
-        digest_after moves removals lower_bound minimal certificate waves steps";
+        leaving bases strategy domain_bands max_moves max_moves_per_base renamed starting_empty \
+        digest digest_after moves removals lower_bound minimal certificate waves steps";
     let all_keys = all_keys.split_whitespace().collect_vec();
     let rank = |key: &String| all_keys.iter().position(|known| known == key).unwrap();
 

@@ -8,14 +8,14 @@ mod python;
 
 use itertools::Itertools;
 use meta0::operations::Freed;
-use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy};
+use meta0::{DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy};
 use serde_json::{Value, json};
 
 use self::python::Cases;
 use super::forged::{FORGERIES, Forger, reorder_changes};
 use crate::figures;
-use crate::instance::{Instance, Size, first_seed, for_all, satisfiable};
-use crate::notation::{filled, mapping, topology};
+use crate::instance::{Cluster, Instance, Policy, Size, first_seed, for_all, satisfiable};
+use crate::notation::{digits, filled, mapping, topology};
 
 /// A plan, and a word for its kind, which becomes part of the names of its files.
 struct NamedPlan {
@@ -128,6 +128,35 @@ fn both_verifiers_refuse_a_negative_bound_of_a_limited_plan_beside_a_hold() {
     let mut cases = Cases::new("negative");
     cases.add("service".to_owned(), &topology, &mapping, &forged.to_string());
     assert_eq!(cases.assert_verifiers_agree(), 0);
+}
+
+/// A host leaves one of two sites, and its replicas can't stay there without overfilling two hosts.
+#[test]
+#[ignore = "needs python3"]
+fn both_verifiers_ignore_the_bands_of_domains_only_if_a_decommission_says_so() {
+    let mut cluster = Cluster::regular(&[2, 2], 3, 1);
+    cluster.policy = Policy::Spread;
+    let mapping = cluster.bootstrap(digits(2), 0);
+    cluster.add_host(1);
+    let topology = cluster.topology();
+    let options = DecommissionOptions::new(cluster.rules());
+    let plan = mapping.decommission(&topology, cluster.host(0), &options).unwrap();
+    let held = RebalanceOptions::new(cluster.rules()).hold(cluster.host(0));
+    let rebalance = mapping.rebalance(&topology, &held).unwrap();
+
+    let mut cases = Cases::new("domains");
+    cases.add("honest".to_owned(), &topology, &mapping, &plan.to_json());
+    for (name, plan, value) in [
+        ("counted", &plan, json!(true)),
+        ("number", &plan, json!(0)),
+        ("rebalance", &rebalance, json!(false)),
+    ] {
+        let mut forged: Value = serde_json::from_str(&plan.to_json()).unwrap();
+        forged["domain_bands"] = value;
+        cases.add(name.to_owned(), &topology, &mapping, &forged.to_string());
+    }
+    assert_eq!(cases.all[0].result, Ok(()));
+    assert_eq!(cases.assert_verifiers_agree(), 1);
 }
 
 /// So many services are down that the others can't satisfy the rules.
