@@ -180,7 +180,7 @@ impl Solver<'_> {
         })
     }
 
-    fn max_weight(&self) -> i64 {
+    pub(super) fn max_weight(&self) -> i64 {
         self.fair.iter().map(|fair| fair.weight).max().unwrap_or(1)
     }
 

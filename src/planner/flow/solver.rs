@@ -28,7 +28,7 @@ pub(crate) struct Solver<'a> {
     /// See [`TieBreakers::fair`].
     pub(super) fair: Vec<FairLoad>,
     /// See [`TieBreakers::has_urgent_copies`].
-    has_urgent_copies: bool,
+    pub(super) has_urgent_copies: bool,
     /// See [`TieBreakers::waiting`].
     pub(super) waiting: &'a [bool],
     /// Whether paths give waiting bases no further move at the moment.

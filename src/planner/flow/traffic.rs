@@ -9,7 +9,8 @@
 //! 2. Paths of tight arcs restore the load of each service: first those that add no copy between
 //!    sites, then others. All keep the even caps and the floors.
 //! 3. If the loads are restored with fewer copies, continue with 1. Otherwise the bases return to
-//!    their state before step 1.
+//!    their state before step 1. They also do if the pass has piled [urgent](super::urgent) copies on
+//!    a few services of their site.
 //!
 //! Only tight arcs are used, so the potentials still prove the flow. The result isn't always the
 //! fewest copies, since the last paths of step 2 are the shortest and not the cheapest.
@@ -23,6 +24,9 @@ use crate::util::Place;
 
 /// A pass searches the table. It is worth this only if it may save one copy for this many moves.
 const MOVES_PER_SAVED_COPY: usize = 33;
+
+/// To save copies, the [peak](Solver::peak) of a repair may rise by this many percent.
+const PEAK_RISE: i64 = 3;
 
 /// The number of changed bases from which the savings of a pass are estimated.
 const SAMPLE: usize = 1024;
@@ -65,13 +69,18 @@ impl Solver<'_> {
         if !self.saves_traffic {
             return;
         }
+        let mut max_peak = None;
         while self.is_worth_a_pass() {
+            if self.has_urgent_copies && max_peak.is_none() {
+                max_peak = Some(self.peak(0) * (100 + PEAK_RISE) / 100);
+            }
             let needless = self.find_needless(self.bases.all_changed().map(|(base, _)| base));
             let bases_before = self.bases.clone();
             let copies_before = self.count_copies();
             let is_restored = self.replan(needless);
             let savings = copies_before.saturating_sub(self.count_copies());
-            if !is_restored || savings == 0 {
+            let is_too_full = max_peak.is_some_and(|max_peak| self.peak(1) > max_peak);
+            if !is_restored || savings == 0 || is_too_full {
                 self.bases = bases_before;
                 return;
             }

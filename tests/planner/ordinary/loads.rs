@@ -187,9 +187,17 @@ fn a_repair_spreads_its_urgent_copies() {
     assert!(peak <= Some(279 * 102 / 100), "{peak:?}");
 }
 
+/// With the fewest copies between the sites, four disks would take all urgent copies.
+#[test]
+fn a_repair_copies_between_sites_to_spare_the_fullest_disks() {
+    let peak = Departure::in_one_of_two_sites().peaks_of_repair().into_iter().max();
+    assert!(peak <= Some(555 * 105 / 100), "{peak:?}");
+}
+
 #[test]
 fn the_peak_of_a_repair_is_compared_with_a_decommission_and_a_rebalance() {
     let mut too_full = 0;
+    let mut needlessly = 0;
     for (seed, mut rng) in cases(400) {
         let departure = Departure::draw(seed, &mut rng);
         let Departure { rules, mapping, .. } = &departure;
@@ -199,9 +207,15 @@ fn the_peak_of_a_repair_is_compared_with_a_decommission_and_a_rebalance() {
         let complete = complete.unwrap();
         let needed = highest(&urgent).max(highest(&complete));
         let peak = departure.highest(&departure.peaks_of_repair(), 1);
-        too_full += u32::from(100 * peak > 105 * needed);
+        if 100 * peak > 105 * needed {
+            too_full += 1;
+            let middle = mapping.apply(&urgent).unwrap();
+            let rest = middle.rebalance(&departure.damaged(), &RebalanceOptions::new(*rules));
+            needlessly += u32::from(urgent.moves() + rest.unwrap().moves() <= complete.moves());
+        }
     }
     figures::quality("more than 5 % and one replica higher", too_full);
+    figures::quality("of these, without saving a move", needlessly);
 }
 
 #[test]
