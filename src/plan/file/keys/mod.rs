@@ -1,5 +1,7 @@
 //! The keys of a plan file, and their conversion from and to a [`Plan`].
 
+mod goal;
+
 use std::num::{NonZeroU16, NonZeroU32};
 
 use serde::{Deserialize, Deserializer, Serialize};
@@ -12,13 +14,12 @@ use super::values::{
     SkippedStep, Weight,
 };
 use super::waves::Waves;
-use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix, Rules, RulesError, RulesObject};
+use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix};
 use crate::mapping::Alias;
-use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
 use crate::placement::ShareKind;
 use crate::plan::schedule::Schedule;
 use crate::plan::{Digests, Origin, Plan, Proof, Settings};
-use crate::proof::{Certificate, CountedBands, Goal};
+use crate::proof::{Certificate, CountedBands};
 
 /// Declares [`Keys`]. Each field is an `Option` of its type: `None` is an absent key, not null.
 macro_rules! keys {
@@ -127,6 +128,8 @@ macro_rules! take {
     };
 }
 
+use take;
+
 /// The keys that plans of every command can have, and that are still unread after the goal.
 const COMMON_KEYS: [&str; 10] = [
     "copies",
@@ -140,12 +143,6 @@ const COMMON_KEYS: [&str; 10] = [
     "renamed",
     "starting_empty",
 ];
-
-/// The services that a goal drains and holds, each ascending.
-struct GoalServices {
-    drained: Vec<String>,
-    held: Vec<String>,
-}
 
 impl Keys {
     /// The keys of a plan, except for the last three.
@@ -178,50 +175,6 @@ impl Keys {
             Origin::Part => Command::Part,
         });
         keys
-    }
-
-    /// Sets the keys of a goal, and returns its command.
-    fn set_goal(&mut self, goal: &Goal, proof: Option<&Proof>) -> Command {
-        let rules = RulesObject::from(goal.rules());
-        self.replicas = Some(rules.replicas);
-        self.min_dist = Some(rules.min_dist);
-        self.level = rules.level.map(LevelName);
-        self.degradation = Some(rules.degradation);
-        self.at_most = Some(Object(rules.at_most));
-        self.spread = rules.spread.then_some(true);
-        self.tolerance = Some(Fraction(goal.tolerance()));
-
-        match goal {
-            Goal::Rebalance(options) => {
-                self.drained = Some(name_set(&options.drain));
-                self.held = Some(name_set(&options.hold));
-                self.held_bases = base_set_unless_empty(options.hold_bases.clone());
-                self.max_moves = options.get_max_moves();
-                self.max_moves_per_base = options.get_max_moves_per_base();
-                Command::Rebalance
-            }
-            Goal::Decommission { services, options } => {
-                self.drained = Some(name_set(&options.drain));
-                self.held = Some(name_set(&options.hold));
-                // Without this key, the services that leave are the drained ones.
-                if *services != options.drain {
-                    self.leaving = Some(name_set(services));
-                }
-                self.bases = options.bases.clone().map(base_set);
-                if proof.is_some_and(|proof| proof.bands == CountedBands::OfServices) {
-                    self.domain_bands = Some(false);
-                }
-                // A reader expects a proof exactly if the file names no strategy.
-                if proof.is_none() {
-                    self.strategy = Some(match options.strategy {
-                        Strategy::Optimal => StrategyName::Custom,
-                        Strategy::FewestBases => StrategyName::FewestBases,
-                        Strategy::MostAvailability => StrategyName::MostAvailability,
-                    });
-                }
-                Command::Decommission
-            }
-        }
     }
 
     /// Builds the plan, and rejects values that contradict each other.
@@ -292,89 +245,6 @@ impl Keys {
             return Err(Invalid::new(Path::key("starting_empty"), message));
         }
         Ok(bases.into_iter().map(Base::number).collect())
-    }
-
-    fn origin(&mut self, command: Command, digits: Digits) -> Result<Origin, Invalid> {
-        let goal = match command {
-            Command::Rebalance => Goal::Rebalance(self.rebalance(digits)?),
-            Command::Decommission => self.decommission(digits)?,
-            Command::Diff => return Ok(Origin::Diff),
-            Command::Undo => return Ok(Origin::Undo),
-            Command::Part => return Ok(Origin::Part),
-        };
-        Ok(Origin::Goal(Box::new(goal)))
-    }
-
-    fn rules(&mut self) -> Result<Rules, Invalid> {
-        let rules = RulesObject {
-            replicas: take!(self.replicas)?,
-            min_dist: take!(self.min_dist)?,
-            level: Some(take!(self.level)?.0),
-            degradation: take!(self.degradation)?,
-            at_most: take!(self.at_most)?.0,
-            spread: self.spread.take().unwrap_or_default(),
-        };
-        let invalid = |error: RulesError| Invalid::new(Path::key(error.key()), error.to_string());
-        rules.try_into().map_err(invalid)
-    }
-
-    fn services(&mut self) -> Result<GoalServices, Invalid> {
-        let drained = to_names(take!(self.drained)?);
-        let held = to_names(take!(self.held)?);
-        if let Some(service) = held.iter().find(|name| drained.binary_search(name).is_ok()) {
-            let message = format!("{service:?} is both held and drained: expected one of the two");
-            return Err(Invalid::new(Path::key("held"), message));
-        }
-        Ok(GoalServices { drained, held })
-    }
-
-    fn rebalance(&mut self, digits: Digits) -> Result<RebalanceOptions, Invalid> {
-        let GoalServices { drained, held } = self.services()?;
-        let rules = self.rules()?;
-        let Fraction(tolerance) = take!(self.tolerance)?;
-        let held_bases = match self.held_bases.take() {
-            Some(prefixes) => to_bases(prefixes, "held_bases", digits)?,
-            None => Vec::new(),
-        };
-
-        let mut options = RebalanceOptions::new(rules)
-            .tolerance(tolerance)
-            .drain(drained)
-            .hold(held)
-            .hold_bases(held_bases);
-        options.max_moves = self.max_moves.take();
-        if let Some(limit) = self.max_moves_per_base.take() {
-            options = options.max_moves_per_base(limit);
-        }
-        Ok(options)
-    }
-
-    fn decommission(&mut self, digits: Digits) -> Result<Goal, Invalid> {
-        let rules = self.rules()?;
-        let Fraction(tolerance) = take!(self.tolerance)?;
-        let GoalServices { drained, held } = self.services()?;
-        let leaving = self.leaving.take().map_or_else(|| drained.clone(), to_names);
-        if let Some(service) = held.iter().find(|name| leaving.binary_search(name).is_ok()) {
-            let message = format!("{service:?} is both held and leaving: expected one of the two");
-            return Err(Invalid::new(Path::key("held"), message));
-        }
-
-        let mut options = DecommissionOptions::new(rules).tolerance(tolerance);
-        let is_undrained = |name: &&String| drained.binary_search(name).is_err();
-        if let Some(prefixes) = self.bases.take() {
-            options = options.bases(to_bases(prefixes, "bases", digits)?);
-        } else if let Some(service) = leaving.iter().find(is_undrained) {
-            let message = format!("{service:?} loses all its bases: expected it in \"drained\"");
-            return Err(Invalid::new(Path::key("leaving"), message));
-        }
-
-        let strategy = match self.strategy.take() {
-            None | Some(StrategyName::Custom) => Strategy::Optimal,
-            Some(StrategyName::FewestBases) => Strategy::FewestBases,
-            Some(StrategyName::MostAvailability) => Strategy::MostAvailability,
-        };
-        let options = options.drain(drained).hold(held).strategy(strategy);
-        Ok(Goal::Decommission { services: leaving, options })
     }
 
     /// Only a decommission takes the key, so that other commands reject it.
@@ -483,14 +353,6 @@ fn to_bases(Set(prefixes): Set<BaseName>, key: &str, digits: Digits) -> Result<V
         base_starting_at(prefix, digits).ok_or_else(|| not_a_base(Path::key(key), digits))
     };
     prefixes.into_iter().map(to_base).collect()
-}
-
-fn to_names(Set(names): Set<Name>) -> Vec<String> {
-    names.into_iter().map(|Name(name)| name.into()).collect()
-}
-
-fn name_set(names: &[String]) -> Set<Name> {
-    Set(names.iter().map(|name| Name(name.as_str().into())).collect())
 }
 
 fn base_set(bases: impl IntoIterator<Item = Base>) -> Set<BaseName> {
