@@ -55,7 +55,7 @@ mod tests;
 pub use budget::Budget;
 
 pub(crate) use result::WrongResult;
-pub(crate) use terms::{Counts, Role, Terms};
+pub(crate) use terms::{CountedBands, Counts, Role, Terms};
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -75,15 +75,6 @@ pub(crate) const SERVICE_WEIGHT: i64 = 1 << 40;
 
 /// The cost of a replica outside the band of a domain.
 pub(crate) const DOMAIN_WEIGHT: i64 = 1 << 20;
-
-/// The bands outside which a replica has a cost.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum CountedBands {
-    #[default]
-    All,
-    /// Only in a decommission, where the bands of domains would overfill a service.
-    OfServices,
-}
 
 /// The largest absolute value of a number in a certificate, so that no sum overflows.
 const MAX_NUMBER: i64 = 1 << 60;

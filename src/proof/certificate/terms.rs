@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::greedy::Caps;
-use super::{CertificateError, CountedBands, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
+use super::{CertificateError, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct, least_up};
 use crate::options::{DecommissionOptions, RebalanceOptions};
@@ -155,6 +155,15 @@ impl<'a> Terms<'a> {
     pub(crate) fn is_open(&self, service: ServiceIndex) -> bool {
         self.roles.open[self.topology.place(service).index()]
     }
+}
+
+/// The bands outside which a replica has a cost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum CountedBands {
+    #[default]
+    All,
+    /// Only in a decommission, where the bands of domains would overfill a service.
+    OfServices,
 }
 
 /// A service or a domain. Its places are `start..end`.
