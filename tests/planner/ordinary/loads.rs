@@ -121,6 +121,12 @@ impl Departure {
     }
 }
 
+/// Small random clusters hardly ever give such a plan.
+pub(crate) fn decommission_without_domain_bands() -> Plan {
+    let departure = Departure::in_one_of_two_sites();
+    departure.decommission(departure.rules, Strategy::Optimal)
+}
+
 #[test]
 fn a_decommission_spreads_what_exceeds_the_bands() {
     let departure = Departure::to_another_rack();

@@ -5,6 +5,8 @@ mod loads;
 mod regular;
 mod space;
 
+pub(crate) use loads::decommission_without_domain_bands;
+
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 

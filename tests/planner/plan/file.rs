@@ -143,12 +143,14 @@ fn keys_are_written_in_a_fixed_order() {
     let rank = |key: &String| all_keys.iter().position(|known| known == key).unwrap();
 
     let mut seen_keys = BTreeSet::new();
+    let mut assert_order = |plan: Plan| {
+        let keys = keys_in_order(&plan.to_json());
+        assert!(keys.iter().map(rank).is_sorted_by(|a, b| a < b), "{keys:?}");
+        seen_keys.extend(keys);
+    };
+    assert_order(crate::ordinary::decommission_without_domain_bands());
     for_all(200, satisfiable(Size::SMALL), |instance, seed| {
-        for plan in plans_of_every_kind(&instance, seed) {
-            let keys = keys_in_order(&plan.to_json());
-            assert!(keys.iter().map(rank).is_sorted_by(|a, b| a < b), "{keys:?}");
-            seen_keys.extend(keys);
-        }
+        plans_of_every_kind(&instance, seed).into_iter().for_each(&mut assert_order);
     });
     for key in all_keys {
         figures::coverage(key, usize::from(seen_keys.contains(key)));
