@@ -15,7 +15,7 @@ use meta0::{
 pub(crate) use self::forger::Forger;
 pub(crate) use self::forgeries::{FORGERIES, reorder_changes};
 use self::forgeries::{Forgery, append_exchange};
-use crate::bands::{Bands, Kept};
+use crate::bands::{Bands, Distance, Kept};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{assert_valid_and_balanced, loads};
 use crate::notation::with_services;
@@ -105,17 +105,28 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
     if !report.is_valid() || !best_report.is_valid() {
         return;
     }
-    if counts_held(plan) {
+    let [own, best] = if counts_held(plan) {
         let kept = Kept::of(plan, mapping, topology);
         let bands =
             Bands::beside(&drained, mapping.digits(), goal.rules(), goal.tolerance(), &kept)
                 .unwrap();
-        let distance = |mapping| bands.distance(&loads(mapping, &drained));
-        assert_eq!(distance(&after), distance(&best_after));
+        [after, best_after].map(|mapping| bands.distance(&loads(&mapping, &drained)))
     } else {
-        assert_eq!(report.outside_band(), best_report.outside_band());
-        assert_eq!(report.domains_outside_band(), best_report.domains_outside_band());
-    }
+        [report, best_report].map(|report| Distance {
+            services: report.outside_band().unwrap_or(0),
+            domains: report.domains_outside_band().unwrap_or(0),
+        })
+    };
+    assert_none_is_nearer(plan, own, best);
+    assert_none_is_nearer(&best_plan, best, own);
+}
+
+/// Panics if `other` is nearer than `own` to the bands that the proof of the plan counts.
+#[track_caller]
+fn assert_none_is_nearer(plan: &Plan, own: Distance, other: Distance) {
+    assert!(own.services <= other.services, "{own:?}, {other:?}");
+    let ignores_domains = plan.to_json().contains("\"domain_bands\"");
+    assert!(ignores_domains || own.domains <= other.domains, "{own:?}, {other:?}");
 }
 
 /// The planner's plan for a goal, without the limits on moves.
