@@ -22,9 +22,9 @@ const HEADER: &str = "seed moves problems crowded between-sites bootstrap-and-ch
 /// Clusters of the deep run that reach rare steps. Each notices a wrong operator in the library that
 /// the first 300 clusters miss. If a change alters only lines of `recorded-deep.txt`, add one of their
 /// seeds here.
-const RARE: [u64; 30] = [
+const RARE: [u64; 32] = [
     322, 533, 553, 713, 819, 1066, 1106, 1209, 1300, 1313, 1325, 1443, 1493, 1586, 1635, 1768,
-    2064, 2613, 2821, 2968, 2992, 2999, 3261, 3861, 4026, 4238, 4363, 4659, 5299, 5797,
+    2064, 2613, 2821, 2968, 2992, 2999, 3261, 3293, 3861, 4026, 4238, 4363, 4659, 5299, 5586, 5797,
 ];
 
 #[test]
