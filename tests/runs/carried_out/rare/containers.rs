@@ -181,3 +181,18 @@ fn known_gap_a_stopped_run_does_not_name_the_copy_on_a_failed_receiver() {
     let breach = Operator::new(&schedule, false).play().unwrap_err();
     assert_eq!(breach.rule, "a stray file is left");
 }
+
+/// One of two peers has an orphan node, and the other is stopped. The report only quotes a failed
+/// request, and names neither fault.
+#[test]
+fn known_gap_a_report_misses_the_lasting_fault() {
+    let schedule = parse(
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "drain": {}, "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs":
+            [{"incidents": [[22, {"Defect": {"OrphanNode": 0}}], [27, {"Defect": {"Stopped":
+            1}}]], "scope": "Whole"}], "patience": 15, "release": "V4_8", "replicas": 2, "seed":
+            241558, "state": "Healthy", "writes": 100}"#,
+    );
+    let breach = Operator::new(&schedule, false).play().unwrap_err();
+    assert_eq!(breach.rule, "a report names no fault that was injected");
+}
