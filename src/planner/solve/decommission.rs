@@ -1,9 +1,9 @@
 //! Solves a decommission, so that no receiver ends fuller than it has to.
 //!
 //! If replicas exceed the bands of services, the flow keeps them in the domains that still have room
-//! in their own bands. There, the rules can leave them only a few services. So a second flow counts
-//! only the bands of services. It is as near to these bands, and has the same number of moves, but
-//! it can level the excess across domains.
+//! in their own bands. The rules may allow only a few services there, which then get all the excess.
+//! So a second flow counts only the bands of services. It is as near to these bands, and has the
+//! same number of moves, but it can level the excess across domains.
 
 use super::{CompletePlan, Solution};
 use crate::cluster::Ratio;
