@@ -1,15 +1,20 @@
-//! A run ends soon, although each request to meta0 waits 20 s for an election.
+//! A run that stops ends soon, and its report is whole.
 
 use std::time::Duration;
 
 use meta0::run::{RunMark, RunOptions};
 
+use super::containers;
+use super::defect::Defect;
+use super::draining::Runs;
 use super::examples::{moving, options};
 use super::moment::Moment;
 use super::schedule::Incident;
+use super::stage::ADDRESSES;
+use crate::depth;
 use crate::namespace::Settings;
 
-/// The number of time-outs for which a run waits. Two of them belong to its checks.
+/// The number of time-outs for which a run waits if meta0 has no master. Two of them belong to its checks.
 fn waits(options: RunOptions, incidents: &[(Moment, Incident)]) -> u64 {
     let mut player = moving("A0: b c d", Settings::default());
     player.stage.namespace.defects.is_meta0_masterless = true;
@@ -31,4 +36,29 @@ fn a_stopped_run_waits_only_for_the_request_that_is_under_way() {
 #[test]
 fn a_run_that_has_given_up_on_meta0_stores_no_mark() {
     assert_eq!(waits(options().patience(Duration::from_secs(5)), &[]), 4);
+}
+
+#[test]
+fn a_stop_after_a_receiver_has_failed_does_not_hide_its_copy_of_a_container() {
+    let base = containers::base(0);
+    let play = |incidents: &[_]| {
+        let mut player = containers::player(1);
+        let mut runs = Runs::of([containers::moving("a:1", None)]);
+        let report = player.drive(&mut runs, incidents).unwrap().unwrap().unwrap();
+        (player, report, runs.handled)
+    };
+    let (calm, ..) = play(&[]);
+    let receiver = calm.stage.namespace.row(base).iter().max().unwrap();
+    let link = calm.routes.iter().position(|route| route == "reference/force").unwrap();
+    let failure = (link, Incident::Defect(Defect::Stopped(receiver)));
+    let later_requests = play(&[failure]).0.routes.len() - link;
+
+    for gap in (1..later_requests).step_by(depth::pick(7, 1)) {
+        let (player, report, handled) = play(&[failure, (gap, Incident::Stop)]);
+        assert!(player.stage.namespace.holders(base).has(receiver));
+        let is_named = handled.iter().any(|it| it.old_copies.contains_key(ADDRESSES[receiver]));
+        assert!(is_named, "{gap}: {handled:?}");
+        assert_eq!(report.done + report.left, 1, "{gap}");
+        assert!(report.done == 1 || report.stopped, "{gap}");
+    }
 }

@@ -166,7 +166,12 @@ impl Move<'_, '_> {
             // Without another receiver, the report needs the failure of this receiver.
             let Ok(next) = self.prepare(&claim.peers).await else { break };
             claim = next;
-            outcome = self.attempt(&claim, BegunBy::ThisRun).await?;
+            let Some(latest) = self.attempt(&claim, BegunBy::ThisRun).await? else {
+                // The run has stopped, and still has to name the copy on the receiver that has failed.
+                self.subject.handle.with(|state| state.report.stopped = true);
+                break;
+            };
+            outcome = Some(latest);
         }
         Ok(outcome)
     }

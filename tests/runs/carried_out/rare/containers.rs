@@ -159,29 +159,6 @@ fn the_orphan_node_of_a_source_can_block_an_election_after_its_move() {
     );
 }
 
-/// A receiver goes down, so its move is taken back and its copy stays. The run is stopped during the
-/// move to the next receiver, and reports nothing about the container. No write is lost.
-#[test]
-fn known_gap_a_stopped_run_does_not_name_the_copy_on_a_failed_receiver() {
-    let schedule = parse(
-        r#"{"allows_changed":true,"bases":[{"first":1,"past":"Written"},{"past":"Written","surplus":-1},{"first":1,"past":"FileLost"}],
-        "batch":200,"digits":1,"drain":{"from":1,"other":2},"faults":{"orphans":10,"split_slaves":40},
-        "jobs":1,"legs":[{"incidents":[[5,{"Stall":67}],[2,{"Down":4}],[0,{"LateCopyAndRestarts":1}],[0,{"PageAfter":503}],[1,{"PageAfter":502}],
-        [4,"ReplyLost"],[7,"RequestLost"]],
-        "scope":"Settle"},
-        {"incidents":[[2,"Up"],[27,"Up"],[30,"Up"],[4,{"Stall":87}],
-        [2,"ReplyLost"],[0,"LateCopy"],[1,{"Down":1}],[26,"Stop"]],
-        "is_back":true,"removes_kept":true,"scope":"Whole"},
-        {"incidents":[[2,{"Down":3}],[1,{"PageAfter":502}],
-        [2,"Up"],[33,"Up"],[1,{"Freeze":[2,1]}],[3,{"Stall":82}],[0,{"Stall":66}]],
-        "pause":41,"scope":"Whole"}],
-        "patience":20,"release":"V6","removes_kept":true,"replicas":3,"returns_singly":true,
-        "seed":885372,"state":"Healthy","wave":2,"writes":60}"#,
-    );
-    let breach = Operator::new(&schedule, false).play().unwrap_err();
-    assert_eq!(breach.rule, "a stray file is left");
-}
-
 /// One of two peers has an orphan node, and the other is stopped. The report only quotes a failed
 /// request, and names neither fault.
 #[test]
