@@ -72,6 +72,11 @@ impl Cause {
     }
 }
 
+/// Whether a message quotes a service that has waited in vain for a master.
+pub(crate) fn is_failed_election(message: &str) -> bool {
+    message.contains("Election failed")
+}
+
 /// Whether "not found" stands for an error of `stat` that doesn't show the absence of the file.
 fn is_failed_stat(message: &str) -> bool {
     let has_errno = message.contains("not found : (");

@@ -26,7 +26,7 @@ pub use route::{Database, Reference};
 pub use step::{Otherwise, Step, StepKind};
 pub use success::AnswerError;
 
-pub(crate) use cause::Cause;
+pub(crate) use cause::{Cause, is_failed_election};
 pub(crate) use history::{Fetch, History};
 pub(crate) use meta2::{ContainerId, DatabaseId, Index, IndexEntry};
 pub(crate) use route::percent_encode;

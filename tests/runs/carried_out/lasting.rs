@@ -293,6 +293,34 @@ fn a_source_that_stops_before_its_container_is_read_is_named_as_down() {
     ]);
 }
 
+/// Up to OpenIO 7, a read needs an election. In turn: one of two peers stops before the first read; and
+/// it stops later, so that an orphan node blocks the first read of the next command.
+#[test]
+fn a_container_that_cannot_be_read_without_a_master_names_the_fault_behind_that() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}], "batch": 200, "digits": 1, "drain": {}, "is_lasting":
+            true, "jobs": 8, "legs": [{"incidents": [["has, read", {"Defect": {"Stopped": 1}}]],
+            "scope": "Whole"}], "patience": 15, "release": "V6", "replicas": 2, "seed": 241558,
+            "state": "Healthy"}"#,
+        r#"{"bases": [{"past": "Written"}], "batch": 200, "digits": 1, "drain": {}, "is_lasting":
+            true, "jobs": 8, "legs": [{"incidents": [["read", {"Defect": {"OrphanNode": 0}}],
+            ["ask election, read, read", {"Defect": {"Stopped": 1}}]], "scope": "Whole"}],
+            "patience": 15, "release": "V4_8", "replicas": 2, "seed": 241558, "state": "Healthy"}"#,
+    ]);
+}
+
+/// The source keeps its old file, since its disk hangs. Then one of the two peers stops.
+#[test]
+fn a_source_that_has_left_a_container_does_not_count_for_its_quorum() {
+    assert_all_hold(&[
+        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
+            "drain": {}, "is_lasting": true, "jobs": 8, "legs": [{"incidents": [["link, link",
+            {"Defect": {"HungDisk": 0}}], ["release, claim", {"Defect": {"Stopped": 1}}]],
+            "scope": "Whole"}], "patience": 15, "release": "V7", "replicas": 2, "seed": 450493,
+            "state": "Healthy", "writes": 100}"#,
+    ]);
+}
+
 /// In turn: lost requests to leave, and the wait for a stopped master.
 #[test]
 fn a_fault_that_uses_up_the_patience_is_the_cause() {

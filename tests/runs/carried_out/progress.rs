@@ -121,7 +121,7 @@ impl Operator<'_> {
     }
 
     /// Up to OpenIO 7, a read needs an election. If faults have taken the quorum, a run can see only
-    /// that a read fails, or that it can't compare the old file of a receiver.
+    /// that it can't compare the old file of a receiver.
     fn is_unreadable_without_quorum(&self, problem: &Problem) -> bool {
         let is_away = |&peer: &Id| {
             let faults =
@@ -129,11 +129,9 @@ impl Operator<'_> {
             faults.iter().any(|fault| self.player.defects.contains(&fault(peer)))
         };
         let peers = self.player.stage.subjects[0].old;
-        let is_about_a_read =
-            problem.kind() == "kept" || problem.0.to_string().contains("no election");
         self.schedule.release < Release::Master
             && 2 * peers.iter().filter(is_away).count() >= peers.len()
-            && is_about_a_read
+            && problem.kind() == "kept"
     }
 
     /// The only service of a database, if a problem asks for its restart, and its former peer has

@@ -29,7 +29,7 @@ impl Namespace {
             namespace.record_dropped_master(about.base, service);
             let role = if is_local { Role::Alone } else { namespace.role(about.base, service) };
             match role {
-                Role::Undecided => Said::status(503, ""),
+                Role::Undecided => Said::status(503, "Election failed [0000][meta1]"),
                 Role::Unmanaged => Said::status(431, ""),
                 _ => namespace.properties(about.base, service),
             }

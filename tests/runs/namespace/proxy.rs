@@ -355,6 +355,9 @@ impl Namespace {
         let is_down = said.0 == 2 && self.settings.release == Release::Master;
         match said {
             Said(200, _, body) => Reply::new(200, body),
+            Said(503, message, _) if !message.is_empty() => {
+                Reply::error(503, 503, &message).after(self.settings.election_timeout)
+            }
             Said(503, ..) => Reply::failure(503).after(self.settings.election_timeout),
             _ if !self.serving.waited.is_zero() => self.network_error(7, "Read timeout"),
             _ if about.named.is_some() && !is_down => Reply::new(200, String::new()),

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::plan::Peers;
-use crate::proxy::{ContainerId, DatabaseId, IndexEntry};
+use crate::plan::{Peers, has_quorum};
+use crate::proxy::{ContainerId, DatabaseId, IndexEntry, is_failed_election};
 use crate::run::containers::container::Container;
 use crate::run::containers::deletion::Deletion;
 use crate::run::containers::directory::InMeta1;
@@ -12,7 +12,6 @@ use crate::run::containers::index::{self, Change};
 use crate::run::containers::reference;
 use crate::run::containers::state::{Containers, Handle, Known, SeenFiles};
 use crate::run::containers::system::{System, creation_time, is_initialized, sharding};
-use crate::run::database::only;
 use crate::run::engine::persist;
 use crate::run::job::{Files, Replicas, wait_for_services};
 use crate::run::report::{Damage, Hindrance, NewerTable, Retention};
@@ -140,13 +139,26 @@ impl<'a> Subject<'a> {
     /// The system properties of the file of a service, if the file is initialized.
     pub(super) async fn content(&self, service: &str) -> Attempt<Option<System>> {
         let replicas = self.replicas();
-        let read = persist(self.handle, || replicas.system(service)).await;
-        if read.is_err() {
-            // A failed read doesn't show whether the service has stopped, and the report has to know.
-            _ = replicas.files(&only(service)).await;
+        match persist(self.handle, || replicas.system(service)).await {
+            Ok(system) => Ok(Some(system).filter(is_initialized)),
+            Err(failure) => Err(self.cause_of_failed_read(failure).await.into()),
         }
-        let system = read?;
-        if is_initialized(&system) { Ok(Some(system)) } else { Ok(None) }
+    }
+
+    /// Up to OpenIO 7, a read needs an election, so any service of the row can make it fail.
+    async fn cause_of_failed_read(&self, failure: Hindrance) -> Hindrance {
+        let row = self.known().row();
+        // The failure doesn't show which services have stopped, and the report has to know.
+        _ = self.replicas().files(&row).await;
+        if !matches!(&failure, Hindrance::Failed { message } if is_failed_election(message)) {
+            return failure;
+        }
+        let silent = self.handle.with(|state| &row & &state.silent());
+        let lacks_quorum = !has_quorum(&row, |service| !silent.contains(service));
+        match silent.first() {
+            Some(service) if lacks_quorum => Hindrance::Down { service: service.clone() },
+            _ => Hindrance::NoMaster,
+        }
     }
 
     /// Fails unless a service of the row has an initialized file, no sharding is in progress, and no

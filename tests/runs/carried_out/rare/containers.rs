@@ -1,7 +1,6 @@
 //! Rare schedules that drain a meta2 service.
 
 use super::{assert_all_hold, parse};
-use crate::carried_out::operator::Operator;
 use crate::carried_out::tally;
 use crate::namespace::FaultAtRest;
 
@@ -157,19 +156,4 @@ fn the_orphan_node_of_a_source_can_block_an_election_after_its_move() {
             {"Freeze": [8, 4]}]], "pause": 9, "scope": "Audit"}], "release": "V6", "replicas":
             3, "seed": 272, "state": "Healthy", "writes": 5}"#,
     );
-}
-
-/// One of two peers has an orphan node, and the other is stopped. The report only quotes a failed
-/// request, and names neither fault.
-#[test]
-fn known_gap_a_report_misses_the_lasting_fault() {
-    let schedule = parse(
-        r#"{"bases": [{"past": "Written"}, {"past": "Written"}], "batch": 200, "digits": 1,
-            "drain": {}, "faults": {"races": 20}, "is_lasting": true, "jobs": 8, "legs":
-            [{"incidents": [[22, {"Defect": {"OrphanNode": 0}}], [27, {"Defect": {"Stopped":
-            1}}]], "scope": "Whole"}], "patience": 15, "release": "V4_8", "replicas": 2, "seed":
-            241558, "state": "Healthy", "writes": 100}"#,
-    );
-    let breach = Operator::new(&schedule, false).play().unwrap_err();
-    assert_eq!(breach.rule, "a report names no fault that was injected");
 }
