@@ -265,3 +265,19 @@ fn a_plan_that_exceeds_its_maximum_loads_is_not_verified() {
     let refused = Plan::from_json(forged.to_string()).unwrap().verify(&before, &topology);
     assert_eq!(refused, Err(VerifyError::Overloaded { service: "b".to_owned() }));
 }
+
+/// Seven bases are missing, and only `c` may receive replicas. A maximum of 7 gives a plan that places
+/// only seven replicas, but the maximums from 8 to 15 are refused.
+#[test]
+fn known_gap_beside_holds_a_rebalance_fits_below_the_maximum_that_it_names() {
+    let topology = topology("a=r1.h2.v0 b=r0.h0.v0 c=r0.h1.v0<1");
+    let mapping = mapping(1, &(0..9).map(|base| format!("{base:X}: a")).join(" | "));
+    let rules = Rules::new(2).unwrap().spread(true).at_most(Level::Rack, 1).unwrap();
+    let options = RebalanceOptions::new(rules).hold(["a", "b"]);
+    let plan = |floor| mapping.rebalance(&raised(&topology, floor), &options);
+
+    let Err(RebalanceError::Unsatisfiable(error)) = plan(1) else { panic!("{:?}", plan(1)) };
+    assert_eq!(error.max_load, Some(16));
+    assert_eq!((1..=16).filter(|&floor| plan(floor).is_ok()).collect_vec(), [7, 16]);
+    assert_eq!(plan(7).unwrap().moves(), 7);
+}
