@@ -434,3 +434,24 @@ fn a_row_with_a_drawing_in_its_last_cell_is_no_border() {
     let (report, _) = read("ip,port,note\nnode1,7110,x\nnode2,7110,─\nnode3,7110,+--");
     assert_eq!(services(&report["after"]).len(), 3, "{report}");
 }
+
+/// No line of the first list fills its last column or has a usual port, so it counts as text.
+#[test]
+fn known_gap_a_list_with_an_empty_last_column_is_rejected_above_another() {
+    let (report, is_rejected) = read("ip,port,note\nnode1,7000,\nip,port\nnode2,7000\n");
+    assert!(is_rejected, "{report}");
+    assert!(report["error"]["message"].as_str().unwrap().contains("above the header"), "{report}");
+}
+
+/// A lost line break has joined the row of `node13` to the name `IP Address`.
+#[test]
+fn known_gap_a_row_in_a_column_name_with_a_space_is_not_named_as_skipped() {
+    let (report, is_rejected) = read(
+        "location,address\neast.r1.h12.d1,node12:7000\n\
+         east.r1.h13.d1,node13:7000IP Address;port;dc;rack;hostname;model;note\n\
+         node15;6000;east;r1;h15;X200;",
+    );
+    assert!(!is_rejected, "{report}");
+    assert!(!services(&report["after"]).contains_key("node13:7000"), "{report}");
+    assert!(skipped_lines(&report, "lines").is_empty(), "{report}");
+}
