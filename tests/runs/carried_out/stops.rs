@@ -48,7 +48,8 @@ fn a_stop_after_a_receiver_has_failed_does_not_hide_its_copy_of_a_container() {
         (player, report, runs.handled)
     };
     let (calm, ..) = play(&[]);
-    let receiver = calm.stage.namespace.row(base).iter().max().unwrap();
+    let new_peers = calm.stage.namespace.row(base) - calm.stage.subjects[0].old;
+    let receiver = new_peers.iter().next().unwrap();
     let link = calm.routes.iter().position(|route| route == "reference/force").unwrap();
     let failure = (link, Incident::Defect(Defect::Stopped(receiver)));
     let later_requests = play(&[failure]).0.routes.len() - link;

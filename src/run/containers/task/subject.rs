@@ -140,7 +140,8 @@ impl<'a> Subject<'a> {
     pub(super) async fn content(&self, service: &str) -> Attempt<Option<System>> {
         let replicas = self.replicas();
         match persist(self.handle, || replicas.system(service)).await {
-            Ok(system) => Ok(Some(system).filter(is_initialized)),
+            Ok(system) if is_initialized(&system) => Ok(Some(system)),
+            Ok(_) => Ok(None),
             Err(failure) => Err(self.cause_of_failed_read(failure).await.into()),
         }
     }
