@@ -9,16 +9,17 @@ use meta0::operations::{ReplaceError, ReplaceOptions};
 use meta0::plans::VerifyError;
 use meta0::reports::Shares;
 use meta0::{
-    DecommissionError, DecommissionOptions, Level, Plan, RebalanceError, RebalanceOptions, Rules,
-    Service, Strategy, Topology,
+    DecommissionError, DecommissionOptions, Digits, Level, Plan, RebalanceError, RebalanceOptions,
+    Rules, Service, Strategy, Tolerance, Topology,
 };
 use serde_json::json;
 
 use super::STRATEGIES;
+use crate::bands::{self, Kept};
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{filled, mapping, rules, topology, with_services};
 use crate::oracle::{self, Restrictions};
-use crate::{bands, figures, judge};
+use crate::{domains, figures, judge};
 
 /// The same topology with no maximum load below `floor`.
 fn raised(topology: &Topology, floor: u64) -> Topology {
@@ -38,9 +39,8 @@ fn assert_smallest(topology: &Topology, needed: u64, fits: impl Fn(&Topology) ->
 }
 
 /// The caps of the domains around each service. With `spread`, they depend on the maximum loads.
-fn caps(instance: &Instance, cluster: &Topology, drained: &[&str]) -> Vec<[usize; 4]> {
-    let digits = instance.mapping.digits();
-    let caps = judge::Caps::draining(cluster, digits, instance.rules, drained.iter().copied());
+fn caps(cluster: &Topology, digits: Digits, rules: Rules, kept: &Kept) -> Vec<[usize; 4]> {
+    let caps = judge::Caps::beside(cluster, digits, rules, [], kept);
     cluster
         .services()
         .iter()
@@ -53,14 +53,19 @@ fn caps(instance: &Instance, cluster: &Topology, drained: &[&str]) -> Vec<[usize
 #[track_caller]
 fn lower_maximum_fits(
     instance: &Instance,
-    drained: &[&str],
+    Restrictions { held, drained, .. }: Restrictions<'_>,
     needed: u64,
     fits: impl Fn(&Topology) -> bool,
 ) -> bool {
-    let fits_under = |floor| fits(&raised(&instance.topology, floor));
+    let Instance { topology, mapping, rules, tolerance, .. } = instance;
+    let fits_under = |floor| fits(&raised(topology, floor));
     assert!(fits_under(needed));
     let Some(lower) = (1..needed).find(|&floor| fits_under(floor)) else { return false };
-    let caps_under = |floor| caps(instance, &raised(&instance.topology, floor), drained);
+    let caps_under = |floor| {
+        let cluster = domains::drained(&raised(topology, floor), drained.iter().copied());
+        let kept = Kept::held(mapping, &cluster, (*rules, *tolerance), held);
+        caps(&cluster, mapping.digits(), *rules, &kept)
+    };
     assert_ne!(caps_under(lower), caps_under(needed - 1), "{lower} fits too");
     assert!(!fits_under(needed - 1));
     true
@@ -115,7 +120,7 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
                 Some(least) => !least.overloads,
             }
         };
-        excused += usize::from(lower_maximum_fits(&instance, &drained, needed, fits));
+        excused += usize::from(lower_maximum_fits(&instance, restrictions, needed, fits));
         refused += 1;
     });
     figures::quality("a lower maximum works too", excused);
@@ -133,6 +138,7 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
         let names = leavers.services.iter().map(String::as_str).collect_vec();
         let bases = leavers.bases.as_deref();
         let drained = if bases.is_none() { &names[..] } else { &[] };
+        let restrictions = Restrictions { drained, ..Restrictions::default() };
         let options = leavers.options(*rules).tolerance(*tolerance);
         let fits = |cluster: &Topology| {
             oracle::least_decommission(mapping, cluster, *rules, *tolerance, &names, bases)
@@ -152,7 +158,8 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
                 }
                 Err(DecommissionError::Unsatisfiable(error)) if strategy == Strategy::Optimal => {
                     let Some(needed) = error.max_load else { continue };
-                    excused += usize::from(lower_maximum_fits(&instance, drained, needed, fits));
+                    excused +=
+                        usize::from(lower_maximum_fits(&instance, restrictions, needed, fits));
                     refused += 1;
                 }
                 Err(_) => assert!(!fits(topology)),
@@ -178,6 +185,30 @@ fn with_spread_a_decommission_can_fit_below_the_maximum_that_it_names() {
     let Err(DecommissionError::Unsatisfiable(error)) = plan(7) else { panic!("{:?}", plan(7)) };
     assert_eq!(error.max_load, Some(13));
     assert_eq!((7..=13).filter(|&floor| plan(floor).is_ok()).collect_vec(), [10, 13]);
+}
+
+/// Seven bases are missing, and only `c` may receive replicas. Up to a maximum of 7, the only site has
+/// a share of at most 16 and an even cap of 1, so the bases of `a` can't get a second replica.
+/// From 8 on, this cap is 2, and all 16 bases need `c`.
+#[test]
+fn with_spread_and_holds_a_rebalance_can_fit_below_the_maximum_that_it_names() {
+    let topology = topology("a=r1.h2.v0 b=r0.h0.v0 c=r0.h1.v0<1");
+    let mapping = mapping(1, &(0..9).map(|base| format!("{base:X}: a")).join(" | "));
+    let rules = Rules::new(2).unwrap().spread(true).at_most(Level::Rack, 1).unwrap();
+    let options = RebalanceOptions::new(rules).hold(["a", "b"]);
+    let plan = |floor| mapping.rebalance(&raised(&topology, floor), &options);
+
+    let Err(RebalanceError::Unsatisfiable(error)) = plan(1) else { panic!("{:?}", plan(1)) };
+    assert_eq!(error.max_load, Some(16));
+    assert_eq!((1..=16).filter(|&floor| plan(floor).is_ok()).collect_vec(), [7, 16]);
+    assert_eq!([7, 16].map(|floor| plan(floor).unwrap().moves()), [7, 16]);
+
+    let cap_of_site = |floor| {
+        let cluster = raised(&topology, floor);
+        let kept = Kept::held(&mapping, &cluster, (rules, Tolerance::default()), ["a", "b"]);
+        caps(&cluster, mapping.digits(), rules, &kept)[0][Level::Site.index()]
+    };
+    assert_eq!([7, 8, 16].map(cap_of_site), [1, 2, 2]);
 }
 
 #[test]
@@ -264,20 +295,4 @@ fn a_plan_that_exceeds_its_maximum_loads_is_not_verified() {
     forged["max_load"]["b"] = json!(7);
     let refused = Plan::from_json(forged.to_string()).unwrap().verify(&before, &topology);
     assert_eq!(refused, Err(VerifyError::Overloaded { service: "b".to_owned() }));
-}
-
-/// Seven bases are missing, and only `c` may receive replicas. A maximum of 7 gives a plan that places
-/// only seven replicas, but the maximums from 8 to 15 are refused.
-#[test]
-fn known_gap_beside_holds_a_rebalance_fits_below_the_maximum_that_it_names() {
-    let topology = topology("a=r1.h2.v0 b=r0.h0.v0 c=r0.h1.v0<1");
-    let mapping = mapping(1, &(0..9).map(|base| format!("{base:X}: a")).join(" | "));
-    let rules = Rules::new(2).unwrap().spread(true).at_most(Level::Rack, 1).unwrap();
-    let options = RebalanceOptions::new(rules).hold(["a", "b"]);
-    let plan = |floor| mapping.rebalance(&raised(&topology, floor), &options);
-
-    let Err(RebalanceError::Unsatisfiable(error)) = plan(1) else { panic!("{:?}", plan(1)) };
-    assert_eq!(error.max_load, Some(16));
-    assert_eq!((1..=16).filter(|&floor| plan(floor).is_ok()).collect_vec(), [7, 16]);
-    assert_eq!(plan(7).unwrap().moves(), 7);
 }
