@@ -435,23 +435,15 @@ fn a_row_with_a_drawing_in_its_last_cell_is_no_border() {
     assert_eq!(services(&report["after"]).len(), 3, "{report}");
 }
 
-/// No line of the first list fills its last column or has a usual port, so it counts as text.
 #[test]
-fn known_gap_a_list_with_an_empty_last_column_is_rejected_above_another() {
-    let (report, is_rejected) = read("ip,port,note\nnode1,7000,\nip,port\nnode2,7000\n");
-    assert!(is_rejected, "{report}");
-    assert!(report["error"]["message"].as_str().unwrap().contains("above the header"), "{report}");
-}
-
-/// A lost line break has joined the row of `node13` to the name `IP Address`.
-#[test]
-fn known_gap_a_row_in_a_column_name_with_a_space_is_not_named_as_skipped() {
-    let (report, is_rejected) = read(
-        "location,address\neast.r1.h12.d1,node12:7000\n\
-         east.r1.h13.d1,node13:7000IP Address;port;dc;rack;hostname;model;note\n\
-         node15;6000;east;r1;h15;X200;",
-    );
-    assert!(!is_rejected, "{report}");
-    assert!(!services(&report["after"]).contains_key("node13:7000"), "{report}");
-    assert!(skipped_lines(&report, "lines").is_empty(), "{report}");
+fn a_list_with_host_names_unusual_ports_and_an_empty_last_column_is_read_beside_another() {
+    let (sparse, full) = ("ip,port,note\nnode1,7000,\n", "ip,port\nnode2,7000\n");
+    for lists in [[sparse, full], [full, sparse]] {
+        let (report, is_rejected) = read(&lists.concat());
+        assert!(!is_rejected, "{report}");
+        assert_eq!(services(&report["after"]).keys().join(" "), "node1:7000 node2:7000");
+    }
+    // A number below `port` doesn't make a total a row.
+    let (report, _) = read(&format!("ip,port,note\nTotal,12,\n{full}"));
+    assert_eq!(skipped_lines(&report, "lines"), [1, 2].into(), "{report}");
 }

@@ -73,7 +73,14 @@ impl Section<'_> {
 
     fn has_rows(&self) -> bool {
         let width = self.header.width();
-        self.rows.iter().any(|row| row.width() >= width || may_be_service(row.line.text))
+        let is_port = |name| Meaning::of_any(name) == Some(Meaning::Port);
+        let port_column = self.header.cells.iter().position(is_port);
+        self.rows.iter().any(|row| {
+            // The last cells of a row can be empty, and its port need not be a usual one.
+            let port = port_column.and_then(|column| address::port(row.cell(column)));
+            let has_port = port.is_some() && row.cells.len() >= width && !row.is_total();
+            has_port || row.width() >= width || may_be_service(row.line.text)
+        })
     }
 
     /// Fails if the text ends within a port, as in `10.0.0.2:61` below `10.0.0.1:6110`.
