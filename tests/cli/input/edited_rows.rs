@@ -389,6 +389,10 @@ fn a_row_that_has_become_a_part_of_a_header_is_named_whatever_its_port() {
     for (text, line) in [
         ("location,address\nh0.d,node0:7000\nh1.d,node1:7000location;address\nh2.d;node2:7000", 3),
         (
+            "location,address\nh0.d,node0:7000\nh1.d,node1:7000IP Address;port;host\nnode2;6000;h2",
+            3,
+        ),
+        (
             "host,ip,port,modelh0,node0,1024,\"\nh1,node1,1024,\"\naddress,location\nnode3:6000,h3.d",
             2,
         ),

@@ -192,7 +192,9 @@ impl<'a> Divider<'a> {
         }
         self.end_section()?;
 
-        let has_joined_row = header.filled().any(|name| has_row(name, &ANY_PORTS));
+        // With the space of a name such as `IP Address`, the whole cell looks like a sentence.
+        let words = header.filled().flat_map(str::split_whitespace);
+        let has_joined_row = header.filled().chain(words).any(|text| has_row(text, &ANY_PORTS));
         if has_joined_row || matches!(syntax, Syntax::Framed { has_margin: true, .. }) {
             self.skip_margin(header.line);
         }
