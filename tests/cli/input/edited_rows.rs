@@ -447,7 +447,13 @@ fn a_list_with_host_names_unusual_ports_and_an_empty_last_column_is_read_beside_
         assert!(!is_rejected, "{report}");
         assert_eq!(services(&report["after"]).keys().join(" "), "node1:7000 node2:7000");
     }
-    // A number below `port` doesn't make a total a row.
-    let (report, _) = read(&format!("ip,port,note\nTotal,12,\n{full}"));
-    assert_eq!(skipped_lines(&report, "lines"), [1, 2].into(), "{report}");
+}
+
+#[test]
+fn a_table_of_other_things_is_skipped_although_it_has_a_column_of_ports() {
+    for line in ["sw1,48,", "core switch,48,", "12,48,", "Total,1200,", "As of,2026"] {
+        let (report, _) =
+            read(&format!("host,port,note\n{line}\naddress,model\nnode1:6110,X200\n"));
+        assert_eq!(skipped_lines(&report, "lines"), [1, 2].into(), "{line}: {report}");
+    }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::address::{self, is_address, is_digits, may_be_service};
+use super::address::{self, ANY_PORTS, is_address, is_digits, may_be_service};
 use super::lines::{Line, Row, RowsError, is_one_of};
 use super::names::{Meaning, normalized};
 use super::syntax::Syntax;
@@ -75,11 +75,17 @@ impl Section<'_> {
         let width = self.header.width();
         let is_port = |name| Meaning::of_any(name) == Some(Meaning::Port);
         let port_column = self.header.cells.iter().position(is_port);
-        self.rows.iter().any(|row| {
-            // The last cells of a row can be empty, and its port need not be a usual one.
+        // A small number is rather a count, or the port of a switch.
+        let has_service_port = |row: &Row<'_>| {
             let port = port_column.and_then(|column| address::port(row.cell(column)));
-            let has_port = port.is_some() && row.cells.len() >= width && !row.is_total();
-            has_port || row.width() >= width || may_be_service(row.line.text)
+            port.is_some_and(|port| port >= ANY_PORTS.start) && !row.is_total()
+        };
+        self.rows.iter().any(|row| {
+            let fills_last_column = row.width() >= width;
+            let has_all_cells = row.cells.len() >= width;
+            fills_last_column
+                || (has_all_cells && has_service_port(row))
+                || may_be_service(row.line.text)
         })
     }
 
