@@ -74,7 +74,8 @@ pub enum Concern {
     Gone,
     /// A service exceeds its maximum load while the plan runs.
     Peak,
-    /// Put locks keep services above the bands that they would have without the locks.
+    /// Put locks keep services above the bands that they would have without the locks. This is a
+    /// warning only for a check, and for a rebalance that changes nothing.
     Lock,
     /// A check finds uneven loads on held services.
     Hold,

@@ -40,8 +40,10 @@ impl Case<'_> {
             .because(format!("no replica can leave {examples}"))
             .with_names(names)
             .with_proposals([Proposal::new(self.in_rebalance(Setting::Unlock), "relieves them")]);
-        // A decommission wouldn't relieve them without the locks either.
-        Some(Drawback { is_warning: !self.wish.moves_nothing_else(), ..note })
+        // A plan neither causes nor worsens the overload, so it must not wait for a person. And a
+        // decommission wouldn't relieve these services without the locks either.
+        let is_warning = review.plan.is_empty() && !self.wish.moves_nothing_else();
+        Some(Drawback { is_warning, ..note })
     }
 
     /// For a check: the holds of services that are outside their bands.

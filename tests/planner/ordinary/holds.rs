@@ -102,6 +102,15 @@ fn a_lock_that_keeps_services_too_full_is_a_warning() {
 }
 
 #[test]
+fn a_lock_is_only_a_note_for_a_plan_with_moves() {
+    let mut setup = doubled();
+    setup.topology = put_locked(setup.topology, &["h0d0".to_owned()]);
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    assert_eq!(review.approved_plan().unwrap().moves(), 256);
+    assert_eq!(advised(&review, Concern::Lock).1, 384);
+}
+
+#[test]
 fn a_bootstrap_beside_a_lock_passes_the_review() {
     for (seed, mut rng) in cases(1_000) {
         let cluster = Cluster::draw(&mut rng, 3, 2);

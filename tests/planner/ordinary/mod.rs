@@ -1,5 +1,6 @@
 //! The first things that a user tries, judged by what this user would notice.
 
+mod controller;
 mod holds;
 mod loads;
 mod regular;
