@@ -139,3 +139,14 @@ fn more_replicas_get_a_higher_cap_first_unless_the_rules_ask_for_more_losses() {
     assert_eq!(first("--at-most site=1"), "--at-most site=2 gives a plan");
     assert!(first("--level site --degradation 2").starts_with("add 2 sites"));
 }
+
+#[test]
+fn a_hint_unlocks_only_the_services_that_it_needs() {
+    let open = "a=h1.v b=h2.v c=h3.v";
+    let few = format!("{open} d=h4.v!locked e=h5.v!locked f=h6.v!locked");
+    let remedy = first_remedy(&few, "decommission c --drain h5 --hold h6");
+    assert!(remedy.ends_with("`openio cluster unlock meta1 d`"), "{remedy}");
+
+    let remedy = first_remedy(&format!("{few} g=h7.v!locked h=h8.v!locked"), "decommission c");
+    assert!(remedy.contains("`openio cluster unlockall meta1` (it also unlocks"), "{remedy}");
+}

@@ -93,8 +93,7 @@ fn lacking_services(cluster: &Topology, rules: Rules) -> usize {
 /// The message if [`are_all_locked`].
 pub(crate) const ALL_LOCKED: &str = "every service is up, but locked: none can get replicas";
 
-pub(crate) const UNLOCK: &str =
-    "`openio cluster unlockall` unlocks all services, `openio cluster unlock meta1 ADDR` only one";
+pub(crate) const UNLOCK: &str = "`openio cluster unlockall meta1` unlocks them all, `openio cluster unlock meta1 ADDR` only one";
 
 /// The hint for services with score 0. In OpenIO's lists, locked services look the same.
 pub(crate) const UNLOCK_SOME: &str =

@@ -111,7 +111,7 @@ impl Wording<'_> {
         let mut steps = Vec::new();
         let mut words = Vec::new();
         for setting in settings {
-            match self.way(setting) {
+            match self.way(setting, advice) {
                 Way::Options(options) => words.push(options),
                 Way::Step(step) => steps.push(step),
             }
@@ -125,7 +125,7 @@ impl Wording<'_> {
         Instructions { steps, options: words.join(" ") }
     }
 
-    fn way(self, setting: &Setting) -> Way {
+    fn way(self, setting: &Setting, advice: &Advice) -> Way {
         use Way::{Options, Step};
         match setting {
             Setting::Rebalance(names) => Options(repeated_option("--drain", names)),
@@ -157,12 +157,21 @@ impl Wording<'_> {
             Setting::NoHold => Step("leave out --hold".into()),
             Setting::NoLimit => Step(self.without_limits()),
             Setting::Unlock => {
-                Step("unlock the put-locked services with `openio cluster unlockall`".into())
+                let command = unlock_command(&self.put_locked(&advice.review.options));
+                Step(format!("unlock the put-locked services with {command}"))
             }
             Setting::UnlockScore(names) => Step(unlocking(names)),
             Setting::Add(additions) => Step(format!("add {}", purchase(additions, self.cluster))),
             other => Step(format!("apply {other:?}")),
         }
+    }
+
+    /// The put-locked services, except those that these options drain or hold: their locks can stay.
+    fn put_locked(self, options: &RebalanceOptions) -> Vec<String> {
+        let names = options.get_drain().iter().chain(options.get_hold());
+        let closed: BTreeSet<_> = names.flat_map(|name| self.cluster.select(name)).collect();
+        let locked = self.cluster.put_locked().filter(|index| !closed.contains(index));
+        locked.map(|index| self.cluster.services()[index.index()].address().to_owned()).collect()
     }
 
     /// The step that lifts the limits on moves.
@@ -196,10 +205,12 @@ fn unlocking(names: &[String]) -> String {
     format!("unlock the {services} up with the score 0{examples}: {}", unlock_command(names))
 }
 
-/// The command of `OpenIO` that unlocks these services.
+/// The command of `OpenIO` that unlocks these services. Without a type, `unlockall` would also open
+/// the meta2 and rdir services of a host that is being drained.
 pub(crate) fn unlock_command(names: &[String]) -> String {
     if names.len() > IN_COMMAND {
-        return "`openio cluster unlockall`".to_owned();
+        return "`openio cluster unlockall meta1` (it also unlocks all other meta1 services)"
+            .to_owned();
     }
     let names: Vec<_> = names.iter().map(quoted).collect();
     format!("`openio cluster unlock meta1 {}`", names.join(" "))

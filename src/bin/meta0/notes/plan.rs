@@ -79,6 +79,10 @@ fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: Wording<'_>)
             Some(Hint::from(text).with_prices(remedy.map(prices).unwrap_or_default()))
         }
         (_, Some(remedy)) => Some(wording.hint(remedy)),
+        (Concern::Lock, None) => {
+            let unlock = unlock_command(&drawback.names);
+            Some(format!("unlock them with {unlock}, and then rebalance").into())
+        }
         (concern, None) => general_hint(concern).map(Hint::from),
     }
 }
@@ -120,7 +124,6 @@ const fn general_hint(concern: Concern) -> Option<&'static str> {
         Concern::Missing => "`meta0 rebalance --missing place` places bases that aren't held",
         Concern::LastCopies => "if the services that are down can return soon, wait for them",
         Concern::Peak => "check that the disks have room for this load before you run the plan",
-        Concern::Lock => "`openio cluster unlockall` ends the locks; then rebalance",
         Concern::Waves => "carry out all waves without a long break",
         _ => return None,
     })
