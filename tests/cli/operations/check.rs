@@ -62,6 +62,17 @@ fn the_hint_for_a_stored_hold_leads_to_even_loads() {
 }
 
 #[test]
+fn the_hint_for_a_stored_hold_drops_no_other_rule() {
+    let (folder, files) = cluster_files("a:1=a.d b:1=b.d c:1=c.d d:1=d.d", &circle(1, "a b c", 2));
+    let run = |arguments: &str, status| answer(meta0(arguments).current_dir(&folder), status);
+    for (file, rule) in [("weight.json", "--weight d:1=2"), ("load.json", "--max-load d:1=5")] {
+        run(&format!("rules --replicas 2 --hold d:1 {rule} -o {file}"), 0);
+        let report = run(&format!("check {files} --rules {file}"), 1);
+        assert!(report.contains(r#"the key "held""#) && !report.contains("--remove"), "{report}");
+    }
+}
+
+#[test]
 fn a_lock_on_an_overloaded_service_reaches_a_monitor_that_watches_loads() {
     let services = "a:1=a.d!locked b:1=b.d!locked c:1=c.d!locked d:1=d.d";
     let (folder, files) = cluster_files(services, &circle(1, "a b c", 2));

@@ -41,7 +41,8 @@ pub(crate) struct RulesArgs {
     #[command(flatten)]
     services: Hidden<ServicesArgs>,
 
-    /// Take a service, location or base out of the file of --rules. Can be repeated
+    /// Take a service, location or base out of the file of --rules, with its drain, hold, weight
+    /// and limits. Can be repeated
     #[arg(long, value_name = "NAME", value_parser = name())]
     remove: Vec<String>,
 

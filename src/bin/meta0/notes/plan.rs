@@ -9,6 +9,7 @@ use meta0::parts::Naming;
 use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service, Topology};
 
+use crate::args::RulesSource;
 use crate::failure::advice::{Wording, prices, unlock_command};
 use crate::text::note::{Hint, Note};
 use crate::text::words::{first_n, fitting, quoted_option, quoted_path, repeated_option};
@@ -101,14 +102,23 @@ pub(crate) fn store_drain_hint(names: &[String], file: Option<&Path>) -> String 
     }
 }
 
-/// The command that ends the holds of the rules `file`, and the result of the next rebalance.
-pub(crate) fn end_holds_hint(names: &[String], file: &Path, advice: Option<&Advice>) -> Hint {
-    let file = quoted_path(file);
-    let remove = repeated_option("--remove", names);
-    let text = format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold");
-    let Some(advice) = advice else { return text.into() };
+/// How to end the holds of a rules file, and the result of the next rebalance.
+pub(crate) fn end_holds_hint(
+    names: &[String],
+    rules: &RulesSource,
+    advice: Option<&Advice>,
+) -> Option<Hint> {
+    let file = quoted_path(rules.path()?);
+    // `--remove` would also drop the weight and the limits of a name.
+    let text = if rules.has_rules_for_held {
+        format!("delete the key \"held\" from {file}")
+    } else {
+        let remove = repeated_option("--remove", names);
+        format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold")
+    };
+    let Some(advice) = advice else { return Some(text.into()) };
     let text = format!("{text}; then `meta0 rebalance` {}", advice.proposal.effect);
-    Hint::from(text).with_prices(prices(advice))
+    Some(Hint::from(text).with_prices(prices(advice)))
 }
 
 /// What helps against a kind of drawback, whatever the options are.

@@ -35,6 +35,9 @@ pub(crate) struct RulesSource {
     /// The file without the services and locations that the command line names too.
     #[serde(skip)]
     pub(crate) untyped: RulesFile,
+    /// Whether the file has further rules for a held name, such as a weight.
+    #[serde(skip)]
+    pub(crate) has_rules_for_held: bool,
     /// Whether the proxies are those of the file.
     #[serde(skip)]
     pub(super) has_proxies: bool,
@@ -94,6 +97,7 @@ impl RuleArgs {
         let mut untyped = loaded.clone();
         untyped.remove_names(&self.service_names());
         let origins = self.origins(file, &loaded);
+        let has_rules_for_held = has_rules_for_held(&loaded);
 
         let mut merge = Merge::default();
         merge.fill("namespace", &mut self.live.namespace, loaded.namespace.clone());
@@ -112,6 +116,7 @@ impl RuleArgs {
             overridden: merge.overridden,
             origins,
             untyped,
+            has_rules_for_held,
             has_proxies,
         });
         Ok(())
@@ -322,7 +327,7 @@ impl Merge {
 /// Reads a rules file, and removes services and bases from it. Fails if it lacks one of them.
 fn read_without(file: &Input, removed: &[String]) -> Result<RulesFile, Failure> {
     let mut rules: RulesFile = file.read_object(FileKind::RULES)?;
-    if let Some(name) = removed.iter().find(|name| !has_name(&rules, name)) {
+    if let Some(name) = removed.iter().find(|name| !has_any_name(&rules, slice::from_ref(name))) {
         let text = format!("--remove: {file} doesn't name {name:?}");
         return Err(Failure::new(text).hint("spell the name as in the file"));
     }
@@ -331,11 +336,17 @@ fn read_without(file: &Input, removed: &[String]) -> Result<RulesFile, Failure> 
     Ok(rules)
 }
 
-/// Whether a file has this name of a service, a location or a base.
-fn has_name(rules: &RulesFile, name: &String) -> bool {
+fn has_rules_for_held(rules: &RulesFile) -> bool {
+    let mut others = rules.clone();
+    others.held.clear();
+    has_any_name(&others, &rules.held)
+}
+
+/// Whether a file has one of these names of services, locations or bases.
+fn has_any_name(rules: &RulesFile, names: &[String]) -> bool {
     let mut without = rules.clone();
-    without.remove_names(slice::from_ref(name));
-    without != *rules || rules.held_bases.contains(name)
+    without.remove_names(names);
+    without != *rules || rules.held_bases.iter().any(|base| names.contains(base))
 }
 
 /// Gives a file the last weight of each name. The file keeps whole weights apart from the others.

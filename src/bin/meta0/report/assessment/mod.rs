@@ -251,11 +251,12 @@ impl<'a> Assessment<'a> {
     fn note_for(&self, drawback: &Drawback) -> Note {
         let file = self.rule_args.loaded.as_ref().and_then(RulesSource::path);
         let advice = self.review.advice_against(drawback);
-        if let Some(file) = file
+        if let Some(rules) = &self.rule_args.loaded
             && drawback.concern == Concern::Hold
             && !self.stored_holds.is_empty()
+            && let Some(hint) = end_holds_hint(self.stored_holds, rules, advice)
         {
-            return plain_note(drawback).hint(end_holds_hint(self.stored_holds, file, advice));
+            return plain_note(drawback).hint(hint);
         }
         match &self.run {
             // The note about a run names the command that finishes it.
