@@ -45,7 +45,10 @@ pub(crate) fn mark_note(mark: &RunMark, needs_repair: bool) -> Note {
         Note::new("interrupted", format!("a run was interrupted: {mark}"))
             .hint(format!("some bases may be half changed: {}", settling(mark)))
             .hints(needs_repair.then_some(once))
-            .hint("the next run of any plan clears this note. After another plan, run `meta0 audit --repair`")
+            .hint(
+                "the next run of any plan clears this note. After another plan, run `meta0 audit \
+                 --repair`, which corrects stored peers and removes stray files",
+            )
     }
 }
 

@@ -23,7 +23,8 @@ pub(crate) fn stale_meta0_note(services: &[String]) -> Option<Note> {
     }
     let subject = agree(services.len(), "meta0 service is", "meta0 services are");
     let text = format!("{subject} out of date: {}", first_names(services));
-    let hint = "`meta0 audit --repair` brings them up to date. If that fails, restart them";
+    let hint = "`meta0 audit --repair` brings them up to date, and also removes stray files of \
+                bases. If they stay out of date, restart them";
     Some(Note::with_hint("stale_meta0", text, hint).hint(MOVED_META0))
 }
 

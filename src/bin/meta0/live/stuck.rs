@@ -122,7 +122,10 @@ impl Stuck {
         match self {
             Self::Bases => format!("make a new plan with {}", quoted_option("--drain", service)),
             Self::Containers => {
-                format!("first run `meta0 meta2 move {}`", quoted_option("--from", service))
+                format!(
+                    "first empty it with `meta0 meta2 move {}`",
+                    quoted_option("--from", service)
+                )
             }
         }
     }
@@ -253,7 +256,10 @@ fn kept_hints(stuck: Stuck) -> Vec<String> {
     vec![
         "save the old files, which may have the only copy of some writes".to_owned(),
         "if the quorum is lost, try to start the peers and repeat the command".to_owned(),
-        format!("otherwise {change_receiver}, or add --remove-kept, which destroys the old files"),
+        format!(
+            "otherwise {change_receiver}, or add --remove-kept, which destroys the kept copies of \
+             all databases of the run"
+        ),
     ]
 }
 
@@ -385,7 +391,10 @@ fn old_copies_note(reason: Retention, old_copies: &[&OldCopies], removes_unread:
         _ => note
             .because("nothing can be removed from a service that is down")
             .hints(removes_unread.then_some(SAVE_UNREAD))
-            .hint("if the service returns, `meta0 audit --repair` removes its old copies"),
+            .hint(
+                "if the service returns, `meta0 audit --repair` removes its old copies, and the \
+                 stray files of other services",
+            ),
     }
 }
 

@@ -87,8 +87,9 @@ impl Namespace {
     pub(crate) fn upload_warnings(&self) -> Vec<Note> {
         let meta0 = self.compare_meta0();
         let stale = stale_meta0_note(&meta0.stale_meta0).or_else(|| unseen_meta0_note(&meta0));
-        let down = down_meta0_note(&meta0.down_meta0)
-            .map(|note| note.hint("after its start, `meta0 audit --repair` gives it the mapping"));
+        let repair = "after its start, `meta0 audit --repair` gives it the mapping, and also \
+                      removes stray files of bases";
+        let down = down_meta0_note(&meta0.down_meta0).map(|note| note.hint(repair));
         stale.into_iter().chain(down).collect()
     }
 

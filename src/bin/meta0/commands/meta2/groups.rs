@@ -257,7 +257,7 @@ impl Groups {
             );
             let hints = [
                 "only if that container was deleted on purpose, repeat the command with \
-                 --remove-kept",
+                 --remove-kept, which destroys the kept copies of all containers of the run",
                 "otherwise save this file: it may be the only one with the data",
             ];
             group.note("earlier_copies", fact).hints(hints).hints(GET_DATA_BACK)
@@ -366,8 +366,8 @@ pub(super) fn index_hints(faults: &BTreeSet<IndexFault>) -> Vec<&'static str> {
              docs/daily.md",
         ),
         IndexFault::Unassigned => Some(
-            "assign rdir services with `openio rdir bootstrap meta2`, and fill the index with \
-             `meta0 meta2 index VOLUME`",
+            "`openio rdir bootstrap meta2` assigns rdir services to every meta2 service that lacks \
+             them. Then fill the index with `meta0 meta2 index VOLUME`",
         ),
         IndexFault::Lost => Some("create the lost index with `meta0 meta2 index VOLUME`"),
         _ => None,

@@ -63,10 +63,11 @@ impl CompareArgs {
             .or_else(|| self.input.rules.file.clone());
         file.ok_or_else(|| {
             let text = "the old rules are missing: --rules <FILE> or --from-rules <FILE>";
+            // A file with a usual name, such as rules.json, may exist, and -o would replace it.
             let hints = [
-                "`meta0 rules -o rules.json` stores the old rules, with the options of the \
+                "`meta0 rules -o compared.json` stores the old rules, with the options of the \
                  bootstrap",
-                "then add --rules rules.json, and the options that change",
+                "then add --rules compared.json, and the options that change",
             ];
             Failure::new(text).of_kind(Kind::Usage).hints(hints)
         })
