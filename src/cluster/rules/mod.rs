@@ -328,6 +328,11 @@ impl Rules {
         }
     }
 
+    /// Whether the level was chosen, and doesn't follow from the minimum distance.
+    pub(crate) const fn states_level(self) -> bool {
+        self.level.is_some()
+    }
+
     /// Whether [`Rules::cluster_level`] is set.
     #[must_use]
     pub const fn is_cluster_level(self) -> bool {

@@ -134,19 +134,28 @@ impl Case<'_> {
         Some(Drawback::note(Concern::OtherRules, text).with_proposals([proposal]))
     }
 
-    /// The options that change the fair shares and loosen no cap. Single options come first.
+    /// The options that the rules lack, and that change the fair shares and loosen no cap. Single
+    /// options come first.
     fn likely_rules(&self) -> Vec<Vec<Setting>> {
         let rules = self.options.rules;
-        let larger = rules.get_min_dist().get() + 1..=MinDist::SITE.get();
-        let distances: Vec<_> = larger.filter_map(MinDist::new).map(Setting::MinDist).collect();
+        let mut distances = Vec::new();
+        if rules.get_min_dist() == MinDist::default() {
+            distances.extend([MinDist::HOST, MinDist::RACK, MinDist::SITE].map(Setting::MinDist));
+        }
 
         let mut others = Vec::new();
         // A degradation is a cap for the level, so another level would move it.
-        if rules.get_degradation() == 0 {
-            others.extend(Level::ALL.into_iter().rev().map(|level| Setting::Level(Some(level))));
+        if !rules.states_level() && rules.get_degradation() == 0 {
+            for level in Level::ALL.into_iter().rev() {
+                let overrides_weights = self.topology.has_weights() && level > rules.get_level();
+                if !overrides_weights {
+                    others.push(Setting::Level(Some(level)));
+                }
+            }
             others.push(Setting::Level(None));
         }
-        if let Ok(capped) = rules.tolerating(Level::Site, 1)
+        if rules.get_at_most(Level::Site).is_none()
+            && let Ok(capped) = rules.tolerating(Level::Site, 1)
             && capped != rules
         {
             others.push(Setting::caps(capped, &self.topology));

@@ -133,6 +133,21 @@ fn a_check_names_the_rules_that_were_forgotten() {
 }
 
 #[test]
+fn a_check_advises_a_rebalance_if_the_rules_state_the_option_that_differs() {
+    let equal = "a=h1.v b=h1.w c=h2.v d=h2.w e=h3.v f=h3.w g=h4.v h=h4.w";
+    for (services, rules, change) in [
+        (equal, "--min-dist 2 --level cluster", "--weight a=2"),
+        (equal, "--min-dist 2 --level cluster", "--weight h1=0.5"),
+        (equal, "--min-dist 2", "--weight a=2"),
+        (LARGER_SITE, "--level site", "--level volume --min-dist 2 --at-most site=2"),
+    ] {
+        let report = Cluster::new(services, rules).run(&format!("check {change}"));
+        let hint = report["notes"][0]["hint"].as_str().unwrap();
+        assert!(hint.starts_with("`meta0 rebalance"), "{rules} {change}: {hint}");
+    }
+}
+
+#[test]
 fn more_replicas_get_a_higher_cap_first_unless_the_rules_ask_for_more_losses() {
     let services = "a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v d=x.q.h4.v e=y.q.h5.v f=z.q.h6.v";
     let first = |rules| first_remedy(services, &format!("rebalance --replicas 5 {rules}"));
