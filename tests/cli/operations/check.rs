@@ -82,5 +82,15 @@ fn a_lock_on_an_overloaded_service_reaches_a_monitor_that_watches_loads() {
     assert!(run("check", 0).starts_with("OK, BUT put locks prevent 8 moves"));
     assert!(run("check --format nagios", 1).starts_with("META0 WARNING - put locks"));
     run("check --format nagios --fail-on rules", 0);
+    assert!(run("check --format prometheus", 0).contains("\nmeta0_ok 0\n"));
+    assert!(run("check --format prometheus --fail-on rules", 0).contains("\nmeta0_ok 1\n"));
     run("rebalance --strict", 1);
+    run("rebalance --strict --drain a:1 --add e.d --add f.d", 0);
+}
+
+#[test]
+fn a_lost_quorum_reaches_both_monitors_whatever_they_watch() {
+    check("a!down b c d", "--fail-on dead --format nagios", 2);
+    let gauges = check("a!down b c d", "--fail-on dead --format prometheus", 0);
+    assert!(gauges.contains("\nmeta0_ok 0\n"), "{gauges}");
 }

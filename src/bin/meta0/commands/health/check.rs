@@ -154,13 +154,12 @@ impl CheckArgs {
 
         let kinds = self.listed_kinds();
         let to_stderr = !kinds.is_empty() || files.use_stdout();
+        let status = || plugin_status(assessment, self.counts(Finding::Loads));
         let verdict = match self.format {
             MonitorFormat::Prometheus => {
-                metrics(assessment, is_running).print(assessment.verdict, to_stderr)?
+                metrics(assessment, &status(), is_running).print(assessment.verdict, to_stderr)?
             }
-            MonitorFormat::Nagios => {
-                plugin_status(assessment, self.counts(Finding::Loads)).print(to_stderr)?
-            }
+            MonitorFormat::Nagios => status().print(to_stderr)?,
             _ if self.cron && assessment.verdict.is_ok() => assessment.verdict,
             MonitorFormat::Text if self.cron => print_for_cron(assessment, to_stderr)?,
             format => report.print(&assessment.json(), format.plain(), to_stderr)?,
@@ -399,6 +398,7 @@ fn problem_lines(assessment: &Assessment<'_>) -> Vec<String> {
     assessment.monitor_lines().into_iter().chain(run).collect()
 }
 
+/// Decides for both monitors whether they alert.
 fn plugin_status(assessment: &Assessment<'_>, watches_loads: bool) -> PluginStatus {
     let state = assessment.subject.check;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);
@@ -422,11 +422,15 @@ fn plugin_status(assessment: &Assessment<'_>, watches_loads: bool) -> PluginStat
 }
 
 /// Each gauge always has its samples: an alert doesn't fire for one that is absent.
-fn metrics<'a>(assessment: &Assessment<'a>, is_running: bool) -> Metrics<'a> {
+fn metrics<'a>(
+    assessment: &Assessment<'a>,
+    status: &PluginStatus,
+    is_running: bool,
+) -> Metrics<'a> {
     let Snapshot { check, placement: (mapping, topology), .. } = assessment.subject;
     let live = &assessment.rule_args.live;
     let mut metrics = Metrics::new(live.namespace.as_deref());
-    metrics.gauge(OK).sample(&[], u8::from(assessment.verdict.is_ok()));
+    metrics.gauge(OK).sample(&[], u8::from(status.is_ok()));
     metrics
         .gauge(Gauge::new("bases", "Bases of the namespace."))
         .sample(&[], mapping.digits().count());

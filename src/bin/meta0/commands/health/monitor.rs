@@ -85,11 +85,16 @@ pub(crate) struct PluginStatus {
 }
 
 impl PluginStatus {
+    /// Whether a monitor stays silent.
+    pub(crate) fn is_ok(&self) -> bool {
+        self.verdict.is_ok() && !self.is_critical
+    }
+
     /// Returns a verdict with the exit status of the plugin.
     pub(crate) fn print(&self, to_stderr: bool) -> Result<Verdict, Failure> {
         let (word, status) = if self.is_critical {
             ("CRITICAL", 2)
-        } else if self.verdict.is_ok() {
+        } else if self.is_ok() {
             ("OK", 0)
         } else {
             ("WARNING", 1)
