@@ -18,6 +18,9 @@ const CHECK_TYPE_KEY: &str = "sqliterepo.dump.check_type";
 /// report the same version as 7.x does.
 const ATTEMPTS_KEY: &str = "proxy.request.attempts";
 
+/// With this setting, the removal of a file can crash a meta1 service. Proxies have it by default.
+const CACHE_KEY: &str = "resolver.cache.enabled";
+
 /// The setting for the number of digits that name a base.
 pub(in crate::run) const DIGITS_KEY: &str = "ns.meta1_digits";
 
@@ -195,33 +198,42 @@ impl ServiceSettings {
     /// Fails if a running receiver names its files by other digits. It would serve most clients from
     /// other files than the one that it has received.
     pub(in crate::run) async fn check_digits<O: Send>(
-        self,
+        &mut self,
         handle: &Handle<O>,
         receivers: &Peers,
         namespace: Digits,
     ) -> Result<(), RunError> {
         let is_unknown = |answer: &Answer| is_inconclusive(answer) && !is_down(answer);
-        for (service, mut answer) in self.0 {
-            if !receivers.contains(&service) {
+        for (service, answer) in &mut self.0 {
+            if !receivers.contains(service) {
                 continue;
             }
-            if is_unknown(&answer) {
-                answer = ask(handle, 0, &settings_of(&service)).await;
+            if is_unknown(answer) {
+                *answer = ask(handle, 0, &settings_of(service)).await;
             }
-            if is_unknown(&answer) {
-                return Err(RunError::proxy(0, &settings_of(&service), &answer));
+            if is_unknown(answer) {
+                return Err(RunError::proxy(0, &settings_of(service), answer));
             }
             if let Some(digits) = answer.properties().and_then(|settings| settings.get(DIGITS_KEY))
                 && digits.parse() != Ok(namespace.get())
             {
                 return Err(RunError::ReceiverDigits {
-                    service,
+                    service: service.clone(),
                     digits: digits.clone(),
                     namespace,
                 });
             }
         }
         Ok(())
+    }
+
+    /// Fails if one of these meta1 services reports a setting with which a removal can crash it.
+    /// Unknown settings pass, so that bases can leave a failing service.
+    pub(in crate::run) fn check_caches(&self, services: Peers) -> Result<(), RunError> {
+        let cache_of = |service: &String| self.0.get(service)?.properties()?.get(CACHE_KEY);
+        let has_cache = |service: &String| cache_of(service).is_some_and(|value| value == "on");
+        let services: Vec<String> = services.into_iter().filter(has_cache).collect();
+        if services.is_empty() { Ok(()) } else { Err(RunError::ResolverCache { services }) }
     }
 }
 

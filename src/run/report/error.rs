@@ -155,6 +155,16 @@ pub enum RunError {
         /// The digits of the namespace.
         namespace: Digits,
     },
+    /// Services that give or receive bases have the setting `resolver.cache.enabled`. A bug of OpenIO
+    /// can then crash them.
+    #[error(
+        "the removal of a file can crash meta1 services with resolver.cache.enabled: {}",
+        first_few(.services.iter().map(|name| Shown(name)), 4)
+    )]
+    ResolverCache {
+        /// These services, ascending.
+        services: Vec<String>,
+    },
 }
 
 impl fmt::Debug for RunError {
@@ -189,6 +199,7 @@ impl fmt::Debug for RunError {
             Self::ReceiverDigits { service, digits, namespace } => {
                 debug_struct!(f, ReceiverDigits { service, digits, namespace })
             }
+            Self::ResolverCache { services } => debug_struct!(f, ResolverCache { services }),
         }
     }
 }

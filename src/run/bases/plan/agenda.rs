@@ -377,6 +377,17 @@ impl Agenda {
         receivers
     }
 
+    /// The services from which the run may remove a file. A finished change can have left its old
+    /// file, and a receiver loses its copy if a change is given up.
+    pub(super) fn services_with_removals(&self) -> Peers {
+        let plan = self.courses.plan();
+        let mut services = BTreeSet::new();
+        if plan.has_copies() {
+            services.extend(plan.changes().flat_map(|change| [change.from, change.to]).flatten());
+        }
+        services.into_iter().map(str::to_owned).collect()
+    }
+
     /// Computes [`Preview::closed_receivers`].
     fn closed_receivers(&self, state: &State) -> Vec<String> {
         let Some(topology) = &state.options.sites else { return Vec::new() };

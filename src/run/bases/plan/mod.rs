@@ -24,12 +24,14 @@ struct Prepared {
 
 /// The main task of a run with a plan.
 pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
-    let checks::CheckedPlan { preview: checked, settings } = checks::check(handle, &plan).await?;
+    let checks::CheckedPlan { preview: checked, mut settings } =
+        checks::check(handle, &plan).await?;
     running::check(handle)?;
     let Prepared { mut agenda, preview } =
         prepare(handle, &plan).map_err(|error| blame_stale(error, &checked.stale_meta0))?;
     let receivers = handle.with(|state| agenda.receivers(&state.own.mapping));
     settings.check_digits(handle, &receivers, plan.digits()).await?;
+    settings.check_caches(agenda.services_with_removals())?;
     note_abandoned(handle, &preview);
     confirm(handle, with_checks(preview, checked)).await;
 

@@ -1,4 +1,4 @@
-//! Receivers that should get no replicas.
+//! Services that should take no part in a move.
 
 use serde_json::json;
 
@@ -26,6 +26,43 @@ fn a_receiver_with_other_digits_is_refused_but_a_sender_is_not() {
     lab.assert_no_changing_request();
     misconfigure("a:1");
     lab.run("--dry-run").assert().code(0);
+}
+
+#[test]
+fn services_that_a_removal_can_crash_are_refused_by_name() {
+    let lab = Lab::growing();
+    let set_caches = |caching: &'static [&str]| {
+        lab.server.before_request(move |_, request| {
+            let is_on = match request.route() {
+                "config" => true,
+                "forward/config" => caching.contains(&&*request.parameter("id").unwrap()),
+                _ => return Fate::Served,
+            };
+            let cache = if is_on { "on" } else { "off" };
+            let settings = json!({"ns.meta1_digits": "1", "resolver.cache.enabled": cache});
+            Fate::Answered(Reply::new(200, settings.to_string()))
+        });
+    };
+    set_caches(&["a:1", "e:1"]);
+    for options in ["", "--back", "--settle", "--dry-run"] {
+        let error = complaint(&mut lab.run(options), 2);
+        assert!(error.contains("cache.enabled=off in the sds.conf of a:1, e:1\n"), "{error}");
+    }
+    lab.assert_no_changing_request();
+    set_caches(&[]);
+    lab.run("--dry-run").assert().code(0);
+}
+
+#[test]
+fn bases_can_leave_a_service_with_unknown_settings() {
+    let lab = Lab::growing();
+    lab.server.before_request(|_, request| {
+        if request.route() == "forward/config" && request.parameter("id").unwrap() == "a:1" {
+            return Fate::Answered(Reply::error(500, 500, "Internal error"));
+        }
+        Fate::Served
+    });
+    lab.run("").assert().code(0);
 }
 
 #[test]

@@ -22,7 +22,8 @@ use crate::report::{Report, Verdict};
 use crate::system::terminal::wrap;
 use crate::text::note::{LAST_COPIES, Note, to_text};
 use crate::text::words::{
-    agree, escaped, first_bases, first_names, grouped, if_any, plural, repeated_option, some_bases,
+    agree, escaped, first_bases, first_names, grouped, if_any, plural, quoted, repeated_option,
+    some_bases,
 };
 
 /// The requests that a dry run prints by default.
@@ -97,6 +98,9 @@ impl Reporter<'_> {
                 "set ns.meta1_digits={namespace} in the sds.conf of {service}, restart this service, \
                  and repeat the command"
             )),
+            RunError::ResolverCache { services } => {
+                nothing_changed(error).hints(self.cache_hints(services))
+            }
             _ if is_about_empty_list(error) => Failure::before_any_change(empty_list_note(error)),
             RunError::WaveOrder { wave } => {
                 let number = wave + 1;
@@ -105,6 +109,18 @@ impl Reporter<'_> {
             }
             _ => nothing_changed(error),
         }
+    }
+
+    /// How to turn the cache of some services off. A restart beside a dead host would cost quorums.
+    fn cache_hints(&self, services: &[String]) -> [String; 3] {
+        let proxy = &self.namespace.proxies[0];
+        let url = quoted(format!("{proxy}/v3.0/forward/config?id=SERVICE"));
+        let command = format!(r#"curl -d '{{"resolver.cache.enabled":"off"}}' {url}"#);
+        [
+            format!("set resolver.cache.enabled=off in the sds.conf of {}", services.join(", ")),
+            format!("apply this to each SERVICE without a restart: `{command}`"),
+            "if each answers true, repeat the command".to_owned(),
+        ]
     }
 
     /// The failure for the proxy at this place of the list.
