@@ -1,7 +1,10 @@
 //! Reads a list of services, as JSON or as [`rows`].
 
+use std::collections::BTreeSet;
+
 use meta0::parts::{ServiceList, ServiceListError};
 use meta0::{Location, MissingLocation, Service, Topology};
+use serde::Deserialize;
 
 use super::rows::{self, List, ListOptions, RowsError, Unit};
 use super::{FileKind, Input};
@@ -56,6 +59,19 @@ impl Input {
         let options = ListOptions { without_location: MissingLocation::UseHost, weight_from: None };
         let cluster = self.read_cluster(options)?;
         Ok((cluster.topology, cluster.notes))
+    }
+
+    /// The addresses in a list of the conscience, even if its locations are invalid.
+    pub(crate) fn read_addresses(&self) -> Result<BTreeSet<String>, Failure> {
+        #[derive(Deserialize)]
+        struct Entry {
+            addr: String,
+        }
+
+        let text = self.read(FileKind::SERVICES)?;
+        let entries: Vec<Entry> =
+            serde_json::from_str(&text).map_err(|error| self.failure(&error))?;
+        Ok(entries.into_iter().map(|entry| entry.addr).collect())
     }
 
     pub(crate) fn read_cluster(&self, options: ListOptions<'_>) -> Result<Cluster, Failure> {

@@ -1,6 +1,5 @@
 //! Gives a namespace its first mapping.
 
-use std::net::SocketAddr;
 use std::thread;
 use std::time::Duration;
 
@@ -12,7 +11,7 @@ use super::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
 use super::{Driver, Event, Namespace};
 use crate::failure::Failure;
 use crate::text::note::Note;
-use crate::text::words::escaped;
+use crate::text::words::{escaped, first_names};
 
 /// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;
@@ -20,17 +19,23 @@ const UPLOADS: usize = 3;
 /// How long an upload tries to update a meta0 service.
 const UPDATE_TIME: Duration = Duration::from_secs(10);
 
-/// meta0 accepts any name, but lists it as `0.0.0.0:0` unless it is an IP address with a port.
-fn reject_host_names(mapping: &PrefixMapping) -> Result<(), Failure> {
-    let Some(name) = mapping.names().find(|name| name.parse::<SocketAddr>().is_err()) else {
-        return Ok(());
-    };
-    let text = format!("meta0 can't store {}, which is no IP address with a port", escaped(name));
-    let hint = "list the services by addresses like 10.0.0.1:6111";
-    Err(Failure::before_any_change(Note::with_hint("address", text, hint)))
-}
-
 impl Namespace {
+    /// Fails unless the conscience lists each address of a mapping. meta0 accepts any name, and no
+    /// second upload can correct it.
+    fn reject_unlisted(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
+        let listed = self.services(false)?.read_addresses()?;
+        let unlisted: Vec<_> = mapping.names().filter(|name| !listed.contains(*name)).collect();
+        if unlisted.is_empty() {
+            return Ok(());
+        }
+        let text = format!("the conscience lists no meta1 service at {}", first_names(unlisted));
+        let hints = [
+            "use the addresses that `openio cluster list meta1` prints, not host names or IDs",
+            "if the addresses are right, start these services, and repeat the command",
+        ];
+        Err(Failure::before_any_change(Note::new("address", text).hints(hints)))
+    }
+
     /// Fails if the namespace lists a mapping.
     pub(crate) fn reject_mapping(&mut self) -> Result<(), Failure> {
         if self.mapping()?.is_none() {
@@ -45,7 +50,7 @@ impl Namespace {
     /// Gives the namespace its first mapping, and reads it back.
     pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
         self.check_empty_list().map_err(Failure::before_any_change)?;
-        reject_host_names(mapping)?;
+        self.reject_unlisted(mapping)?;
         // The search for files takes time, in which somebody else may have uploaded a mapping.
         self.reject_mapping()?;
         let link = Request::Link { rows: mapping.clone() };

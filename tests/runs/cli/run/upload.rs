@@ -87,12 +87,20 @@ fn an_upload_needs_half_of_the_meta1_services() {
 }
 
 #[test]
-fn host_names_are_not_uploaded() {
+fn only_listed_addresses_are_uploaded_even_if_they_are_down() {
     let lab = without_a_mapping();
-    lab.write("named.csv", "address,location\nnode1:6111,h1.d1\n");
-    let error = complaint(&mut lab.live("bootstrap --upload --services named.csv --replicas 1"), 2);
-    assert!(error.contains("node1:6111"), "{error}");
+    let upload = |address: &str| {
+        lab.write("sheet.csv", &format!("address,location\n10.0.1.1:1,h1.d\n{address},h2.d\n"));
+        lab.live("bootstrap --upload --services sheet.csv --replicas 1")
+    };
+    for unlisted in ["node1:6111", "10.0.1.2:2"] {
+        let error = complaint(&mut upload(unlisted), 2);
+        assert!(error.contains(unlisted) && !error.contains("10.0.1.1:1"), "{error}");
+    }
     lab.assert_no_changing_request();
+
+    lab.server.namespace().stop("10.0.1.2:1");
+    upload("10.0.1.2:1").assert().code(0);
 }
 
 #[test]
