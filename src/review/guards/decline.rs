@@ -127,7 +127,7 @@ impl Exposure {
     pub(crate) fn harmed(&self, level: Level, harm: Harm, name: Option<&str>) -> u32 {
         let domains = self.at(level).domains.iter();
         let named = domains.filter(|domain| name.is_none_or(|name| is_within(&domain.name, name)));
-        named.map(|domain| domain.all(harm)).max().unwrap_or(0)
+        named.map(|domain| domain.existing(harm)).max().unwrap_or(0)
     }
 }
 
@@ -271,8 +271,8 @@ impl<'a> Pair<'a> {
             level: self.level,
             harm,
             domain: domain.name.to_string(),
-            bases: domain.all(harm),
-            before: earlier.map_or(0, |earlier| earlier.all(harm)),
+            bases: domain.existing(harm),
+            before: earlier.map_or(0, |earlier| earlier.existing(harm)),
         }
     }
 }

@@ -46,6 +46,8 @@ pub(super) struct DomainExposure {
     pub(super) intact: Harmed,
     /// This includes the damaged bases that are harmed without the loss.
     pub(super) damaged: Harmed,
+    /// The number of damaged bases that have no replica at all.
+    missing: u32,
 }
 
 /// A number of bases for each kind of harm.
@@ -89,6 +91,11 @@ impl DomainExposure {
     /// The number of intact and of damaged bases that the loss harms.
     pub(super) const fn all(&self, harm: Harm) -> u32 {
         self.intact.by(harm) + self.damaged.by(harm)
+    }
+
+    /// The same without the missing bases, which have nothing to lose. Reports show this number.
+    pub(super) const fn existing(&self, harm: Harm) -> u32 {
+        self.all(harm) - self.missing
     }
 }
 
@@ -237,6 +244,8 @@ struct Tally {
     damaged: Vec<Harmed>,
     /// The damaged bases that are harmed without any loss.
     harmed_already: Harmed,
+    /// Those of them that have no replica at all.
+    missing: u32,
     /// The replicas of the current base, by domain. All are 0 between two bases.
     replicas: Vec<usize>,
     /// The numbers of `replicas` that are above 0.
@@ -252,6 +261,7 @@ impl Tally {
             intact: vec![Harmed::default(); domains],
             damaged: vec![Harmed::default(); domains],
             harmed_already: Harmed::default(),
+            missing: 0,
             replicas: vec![0; domains],
             sizes: Vec::new(),
         }
@@ -297,6 +307,7 @@ impl Tally {
         let listed = domains.len();
         let already = Harmed::base(replicas, listed);
         self.harmed_already.add(already);
+        self.missing += u32::from(replicas == 0);
         for domain in domains.clone() {
             self.replicas[domain] += 1;
         }
@@ -319,7 +330,7 @@ impl Tally {
             let mut damaged = self.damaged[domain];
             damaged.add(self.harmed_already);
             let name = topology.domains(level)[domain].shared_name();
-            DomainExposure { name, intact: self.intact[domain], damaged }
+            DomainExposure { name, intact: self.intact[domain], damaged, missing: self.missing }
         };
         let domains = used_domains.dedup().map(exposure).collect();
         LevelExposure {

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::notation::short_json;
+use crate::notation::{mapping, short_json};
 use crate::program::{answer, circle, cluster_files, folder_with, list, meta0};
 
 /// Checks a mapping of one digit that two services of four, or of five, hold.
@@ -93,4 +93,15 @@ fn a_lost_quorum_reaches_both_monitors_whatever_they_watch() {
     check("a!down b c d", "--fail-on dead --format nagios", 2);
     let gauges = check("a!down b c d", "--fail-on dead --format prometheus", 0);
     assert!(gauges.contains("\nmeta0_ok 0\n"), "{gauges}");
+}
+
+#[test]
+fn no_loss_harms_a_missing_base() {
+    let services = "a=r1.h1.d b=r1.h2.d c=r1.h3.d d=r2.h4.d e=r3.h5.d";
+    let mapping = mapping(1, "0: a b c | 1: a b c | 2: a b d | 3: a d e");
+    let (folder, files) = cluster_files(services, &mapping);
+    let report = answer(meta0(&format!("check {files} --all")).current_dir(&folder), 1);
+    for fact in ["12 bases are missing", "r1 would destroy 2 bases", "r1 would stop 3 bases"] {
+        assert!(report.contains(fact), "{report}");
+    }
 }
