@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use super::assumptions::Cluster;
-use crate::program::{answer, folder_with, meta0};
+use crate::program::{answer, complaint, folder_with, meta0};
 
 const SIZES: &str = "address,site,host,size
 a:1,big,a,3.84 TB
@@ -67,14 +67,24 @@ fn the_first_lines_rank_purchases() {
 }
 
 #[test]
-fn a_rules_file_takes_no_size_whose_unit_can_be_wrong() {
+fn a_rules_file_takes_a_size_unless_its_column_names_another_unit() {
     let store = |column: &str| meta0(&format!("rules --weight-from {column} --weight h=3840GB"));
     assert!(answer(&mut store("size_tb"), 0).contains("3.84"));
-    for (column, hint) in [("size", "in TB: write 3.84\n"), ("size_gb", "write 3840,")] {
-        let output = store(column).output().unwrap();
-        assert_eq!(output.status.code(), Some(2));
-        assert!(String::from_utf8(output.stderr).unwrap().contains(hint));
-    }
+    assert!(complaint(&mut store("size_gb"), 2).contains("write 3840,"));
+
+    let output = store("size").assert().code(0).get_output().clone();
+    assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap()["weight"]["h"], 3.84);
+    assert!(String::from_utf8(output.stderr).unwrap().contains("stored as 3.84, in TB"));
+}
+
+#[test]
+fn a_stored_size_beside_a_list_in_gb_gets_a_warning() {
+    let list = "address,host,size\na:1,a,960\nb:1,b,960\nc:1,c,960\nd:1,d,960\n";
+    let (folder, _) = folder_with("s", list);
+    let store = "rules --digits 2 --level cluster --weight-from size --weight a=4TB -o r";
+    meta0(store).current_dir(&folder).assert().code(0);
+    let report = answer(meta0("bootstrap --services s --rules r").current_dir(&folder), 0);
+    assert!(report.starts_with("OK, BUT the weight 4 leaves a:1"), "{report}");
 }
 
 #[test]

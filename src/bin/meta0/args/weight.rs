@@ -4,6 +4,7 @@ use meta0::files::DecimalWeight;
 
 use crate::failure::Failure;
 use crate::input::Unit;
+use crate::text::note::Note;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Weight {
@@ -21,19 +22,22 @@ impl From<DecimalWeight> for Weight {
 }
 
 impl Weight {
-    /// Fails if this is a size. A rules file has no units, and no list that would show the right one.
-    pub(crate) fn check_plain(self, name: &str, column: Option<&str>) -> Result<(), Failure> {
-        let Some(own) = self.unit else { return Ok(()) };
-        if let Some(unit) = column.and_then(Unit::in_name) {
-            return self.check_unit(name, Some(unit));
+    /// A note if this is a size: a rules file stores only its number. If the name of the `column` of
+    /// weights has a unit, the size has to be in that unit, and needs no note.
+    pub(crate) fn stored_note(
+        self,
+        name: &str,
+        column: Option<&str>,
+    ) -> Result<Option<Note>, Failure> {
+        let Some(unit) = self.unit.map(Unit::name) else { return Ok(None) };
+        if let Some(listed) = column.and_then(Unit::in_name) {
+            self.check_unit(name, Some(listed))?;
+            return Ok(None);
         }
-        Err(Failure::new(format!("--weight for {name:?}: a rules file can't store a unit"))
-            .hint("write a plain number, in the unit of the other weights")
-            .hint(format!(
-                "if each size in the list has a unit, they count in {}: write {}",
-                own.name(),
-                self.number
-            )))
+        let text = format!("the weight of {name} is stored as {}, in {unit}", self.number);
+        let hint =
+            format!("unless the other weights count in {unit}, write a plain number in their unit");
+        Ok(Some(Note::with_hint("weight", text, hint)))
     }
 
     /// Fails if this is a size, and the weights of the list have another `unit`, or none.

@@ -60,17 +60,19 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     // Reports invalid rules and bases now, not when the file is used.
     args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;
+    let mut notes = Vec::new();
     for (name, weight) in &args.rules.weight {
-        weight.check_plain(name, args.rules.weight_from.as_deref())?;
+        notes.extend(weight.stored_note(name, args.rules.weight_from.as_deref())?);
     }
+    notes.extend(args.unstored_note());
 
     // The note about dropped values reads the old file, so it comes before the new file.
-    let notes = [args.unstored_note(), args.dropped_note()];
+    notes.extend(args.dropped_note());
     let mut file = Staged::default();
     file.add("rules", Some(&args.output), |out| out.write_all(args.rules.to_text().as_bytes()))?;
     file.commit()?;
     if !is_quiet() {
-        print_text(&wrap(to_text(notes.iter().flatten()), true), true)?;
+        print_text(&wrap(to_text(&notes), true), true)?;
     }
     Ok(Verdict::DONE)
 }
