@@ -87,8 +87,7 @@ pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub(crate) page: PageArgs,
 
-    /// Exit with status 1 unless the first word is a plain OK: if problems are left, or the report
-    /// has a warning
+    /// Exit with status 1 if problems are left, or the report has a warning
     #[arg(long, help_heading = "Output")]
     pub(crate) strict: bool,
 

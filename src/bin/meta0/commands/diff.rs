@@ -16,7 +16,7 @@ Example: show what a rebalance changed, and write the mapping that undoes it:
   meta0 diff before.json after.json
   meta0 diff after.json before.json --output undo.json
 
-Example: write a plan that undoes it, with the requests to carry it out:
+Example: write a plan that undoes it, for `meta0 plan run`:
   meta0 diff after.json before.json --services services.json --plan undo.json";
 
 /// Show the changes from one mapping to another.

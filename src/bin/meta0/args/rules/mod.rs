@@ -109,8 +109,9 @@ pub(crate) struct RuleArgs {
     #[arg(long, value_name = "BASE", value_delimiter = ',', value_parser = name())]
     pub(crate) hold_base: Vec<String>,
 
-    /// Weight of a service, such as 2, 3.64, or 960GB beside such sizes. Within a domain of --level, twice
-    /// the weight gives twice the bases. Address, ID or location; can be repeated [default: 1]
+    /// Weight of a service, such as 2 or 3.64. If the sizes in the list have units, 960GB works too.
+    /// Within a domain of --level, twice the weight gives twice the bases. Address, ID or location;
+    /// can be repeated [default: 1]
     #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
     pub(crate) weight: Vec<(String, Weight)>,
 

@@ -10,7 +10,7 @@ use crate::planning::{PlanFiles, assumed_cluster};
 use crate::report::Verdict;
 
 const HELP: &str = "\
-Example: write the mapping after 2 waves, whole or only the changed bases:
+Example: write the mapping after the first wave, whole or only the changed bases:
   meta0 plan apply plan.json --mapping mapping.json --waves 1 -o after.json
   meta0 plan apply plan.json --mapping mapping.json --waves 1 -o part.json --partial";
 

@@ -39,7 +39,8 @@ Exit status:
   2    not started: nothing was changed
   130  interrupted; 129 and 143 for the other signals";
 
-const NAMESPACE: &str = "Namespace, NamespaceArgs, if the plan file doesn't name it. Without --proxy, the proxy comes from sds.conf";
+const NAMESPACE: &str =
+    "Namespace, if the plan file doesn't name it. Without --proxy, the proxy comes from sds.conf";
 
 /// Carry out a plan on a running namespace.
 ///
@@ -84,7 +85,7 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Parts")]
     settle: bool,
 
-    /// Also remove the old copies of bases that were restored, started empty or reduced to one replica
+    /// Also remove the kept copies of the plan's bases, which may have the only copy of some writes
     #[arg(long, help_heading = "Safety")]
     remove_kept: bool,
 
