@@ -48,7 +48,7 @@ impl PrefixMapping {
     ) -> CheckReport {
         let shares = Shares::of_mapping(self, topology, (options.rules, options.tolerance), hold);
         let findings = Inspection::new(self, topology, options).run(shares.as_ref().ok());
-        CheckReport::new(topology, shares, findings)
+        CheckReport::new(topology, self.num_bases() as u64, shares, findings)
     }
 
     /// Finds the crowded bases, and counts those that the loss of one domain would destroy.

@@ -92,6 +92,8 @@ use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct CheckReport {
+    /// The number of bases, with the missing ones.
+    pub(super) bases: u64,
     breaches: Breaches,
     tolerated: [Option<u32>; 4],
     // Plans and reviews keep copies of reports, which share these large parts.
@@ -105,7 +107,7 @@ pub struct CheckReport {
 impl fmt::Debug for CheckReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => CheckReport {
-            breaches, tolerated, loads: Brief(loads.iter()), outside_band,
+            bases, breaches, tolerated, loads: Brief(loads.iter()), outside_band,
             domain_loads: each_brief(domain_loads), domains_outside_band, unsatisfiable,
         }}
     }
@@ -114,6 +116,7 @@ impl fmt::Debug for CheckReport {
 impl CheckReport {
     pub(super) fn new(
         topology: &Topology,
+        bases: u64,
         shares: Result<Shares, Unsatisfiable>,
         findings: Findings,
     ) -> Self {
@@ -133,6 +136,7 @@ impl CheckReport {
         }
 
         Self {
+            bases,
             breaches,
             tolerated: tolerated.0,
             loads: Arc::new(service_loads),

@@ -1,18 +1,20 @@
-//! The usable space of a cluster: its one figure for capacity.
+//! The capacity of a cluster: its usable space, and its room for data.
 
 use std::fmt;
+use std::num::NonZeroU64;
 
 use serde::{Serialize, Serializer};
 
-use super::CheckReport;
+use super::{BreachKind, CheckReport};
 use crate::cluster::{Ratio, Service, ServiceIndex, Topology};
 use crate::util::{grouped, padded, serialize_object};
 
 /// The space that is in use when the first disk is full: the number of replicas divided by the
-/// highest load for a weight. It takes weights as sizes, and all bases as equally large.
+/// highest load for a weight. It takes weights as sizes, and all bases as equally large. It counts
+/// each replica, so compare different numbers of replicas by their [`room`](Self::room).
 ///
 /// Prints as `4 of 10 TB`, or as `40% of the space` without a [unit](Topology::with_weight_unit).
-/// Serializes as an object with the numbers `usable`, `total` and `percent`, and with `unit`.
+/// Serializes as an object with the numbers `usable`, `total`, `percent` and `room`, and with `unit`.
 ///
 /// # Examples
 ///
@@ -27,7 +29,9 @@ use crate::util::{grouped, padded, serialize_object};
 ///
 /// // Each disk has all bases, so the large one holds no more than the small one.
 /// let report = mapping.check(&cluster, &CheckOptions::new(rules));
-/// assert_eq!(report.usable_space(&cluster).ok_or("no load")?.to_string(), "4 of 10 TB");
+/// let space = report.usable_space(&cluster).ok_or("no load")?;
+/// assert_eq!(space.to_string(), "4 of 10 TB");
+/// assert_eq!(space.summary(None), "room for 2 TB of data; 4 of 10 TB usable");
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,6 +46,11 @@ pub struct UsableSpace {
     pub percent: Ratio,
     /// The unit of the weights, if it is known.
     pub unit: Option<&'static str>,
+    /// The room for data: the usable space divided by the mean number of replicas that the bases
+    /// have, whatever the rules want.
+    pub room: Ratio,
+    /// Whether the weights have a unit, or some weight isn't 1.
+    has_sizes: bool,
 }
 
 impl CheckReport {
@@ -51,14 +60,16 @@ impl CheckReport {
     pub fn usable_space(&self, topology: &Topology) -> Option<UsableSpace> {
         let open = self.loads().iter().filter(|load| load.load() > 0 || load.is_available());
         let known = open.filter_map(|load| Some((topology.find(load.name())?, load.load())));
-        UsableSpace::new(topology, known)
+        UsableSpace::new(topology, self.bases - self.count(BreachKind::Missing), known)
     }
 }
 
 impl UsableSpace {
-    /// The space of some services. The sum of their loads is below 2^48.
+    /// The space of some services, which hold this many bases. Both that number and the sum of the
+    /// loads are below 2^48.
     pub(crate) fn new(
         topology: &Topology,
+        bases: u64,
         loads: impl Iterator<Item = (ServiceIndex, u64)>,
     ) -> Option<Self> {
         let mut disks = Vec::new();
@@ -78,12 +89,46 @@ impl UsableSpace {
         let replicas: u128 = disks.clone().map(|(load, _)| load).sum();
         let total: u128 = disks.clone().map(|(_, size)| size).sum();
         let (load, size) = disks.max_by_key(|&(load, size)| Ratio::wide(load, size))?;
+        let unit = topology.services().iter().find_map(Service::weight_unit);
+        let has_size =
+            |service: &Service| service.unscaled_weight().whole() != Some(NonZeroU64::MIN);
         (load > 0).then(|| Self {
             usable: in_unit(replicas * size, load).reduced(),
             total: in_unit(total, 1).reduced(),
             percent: Ratio::wide(100 * replicas * size, load * total).reduced(),
-            unit: topology.services().iter().find_map(Service::weight_unit),
+            unit,
+            room: in_unit(u128::from(bases) * size, load).reduced(),
+            has_sizes: unit.is_some() || topology.services().iter().any(has_size),
         })
+    }
+
+    /// The line of a report, with the room of an earlier state if there is one:
+    /// `room for 8.62 TB of data (before: 3.36); 25.9 of 37 TB usable`.
+    #[must_use]
+    pub fn summary(&self, before: Option<&Self>) -> String {
+        let earlier = before.map(|before| format!(" (before: {})", figure(before.room)));
+        let earlier = earlier.unwrap_or_default();
+        format!("{}{earlier}; {self} usable{}", self.room_text(), self.assumption())
+    }
+
+    /// The words for this room beside another: `room for 8 TB of data instead of 12`.
+    pub(crate) fn room_instead_of(&self, other: &Self) -> String {
+        format!("{} instead of {}", self.room_text(), figure(other.room))
+    }
+
+    fn room_text(&self) -> String {
+        let room = figure(self.room);
+        if let Some(unit) = self.unit {
+            return format!("room for {room} {unit} of data");
+        }
+        let unit = if self.has_sizes { "weight unit" } else { "disk" };
+        let ending = if room == "1" { "" } else { "s" };
+        format!("room for {room} {unit}{ending} of data")
+    }
+
+    /// The end of a sentence about this space. Disks can differ although no weight says so.
+    pub(crate) const fn assumption(&self) -> &'static str {
+        if self.has_sizes { "" } else { " if all disks are equal" }
     }
 
     /// The words for this space beside an earlier one: `63 of 78 TB usable (before: 30 of 62)`.
@@ -135,6 +180,7 @@ impl Serialize for UsableSpace {
             total: self.total.to_f64(),
             percent: self.percent.to_f64(),
             unit: self.unit,
+            room: self.room.to_f64(),
         })
     }
 }

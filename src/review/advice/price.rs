@@ -65,8 +65,11 @@ fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<Stri
     (tops(old_check) != tops(new_check)).then(|| "the fair shares change".to_owned())
 }
 
-/// A sentence if advice lowers the usable space.
+/// A sentence if advice lowers the capacity.
 fn less_space(old: &Review, new: &Review) -> Option<String> {
+    if new.options.rules.replicas() != old.options.rules.replicas() {
+        return less_room(final_space(old)?, final_space(new)?);
+    }
     let [old_share, new_share] =
         [old, new].map(|review| highest(review, |load| Some(load.band()?.ceil)));
     // With equal shares, the loads of two plans differ only by chance.
@@ -76,9 +79,9 @@ fn less_space(old: &Review, new: &Review) -> Option<String> {
     fall(final_space(old)?, final_space(new)?)
 }
 
-/// A sentence if a plan lowers the usable space by more than rounding does.
+/// A sentence if a plan lowers the capacity by more than rounding does.
 pub(super) fn less_space_than_now(review: &Review) -> Option<String> {
-    let Review { wish, target, safety, .. } = review;
+    let Review { wish, plan, target, safety, .. } = review;
     if !wish.has_moves() || !target.has_weights() {
         return None;
     }
@@ -86,7 +89,10 @@ pub(super) fn less_space_than_now(review: &Review) -> Option<String> {
     if highest(review, |load| load.load().checked_sub(1)) <= now {
         return None;
     }
-    fall(safety.check_before.usable_space(target)?, safety.check_after.usable_space(target)?)
+    let before = safety.check_before.usable_space(target)?;
+    let after = safety.check_after.usable_space(target)?;
+    let keeps_replicas = plan.changes().all(|change| change.from.is_some() && change.to.is_some());
+    if keeps_replicas { fall(before, after) } else { less_room(before, after) }
 }
 
 /// The highest of some numbers of bases for a weight, among the services after a plan.
@@ -108,17 +114,25 @@ fn final_space(review: &Review) -> Option<UsableSpace> {
         let band = load.band().filter(|_| load.is_available())?;
         Some((load.service()?, load.load().clamp(band.floor, band.ceil)))
     };
-    UsableSpace::new(target, safety.check_after.loads().iter().filter_map(in_band))
+    let bases = plan.digits().count() as u64;
+    UsableSpace::new(target, bases, safety.check_after.loads().iter().filter_map(in_band))
+}
+
+/// The usable space counts each replica, so only the room compares different numbers of replicas.
+fn less_room(old: UsableSpace, new: UsableSpace) -> Option<String> {
+    let is_less = new.room < old.room;
+    is_less.then(|| format!("this leaves {}{}", new.room_instead_of(&old), new.assumption()))
 }
 
 fn fall(old: UsableSpace, new: UsableSpace) -> Option<String> {
     if new.usable >= old.usable || new.to_string() == old.to_string() {
         return None;
     }
+    let assumption = new.assumption();
     if new.total == old.total {
-        return Some(format!("this leaves {new} usable instead of {}", old.part()));
+        return Some(format!("this leaves {new} usable instead of {}{assumption}", old.part()));
     }
-    Some(format!("this leaves {}", new.since(&old)))
+    Some(format!("this leaves {}{assumption}", new.since(&old)))
 }
 
 /// A sentence if the loads of services, or else those of domains, end further from their bands.

@@ -45,7 +45,8 @@ impl Imbalance {
         let open = cluster.by_location().iter().filter(|&&at| cluster.at(at).is_available());
         let loads = open.map(|&service| (service, share(service).times(PARTS).floor()));
         let highest = HighestLoad::new(cluster, loads.clone(), 0)?;
-        let space = UsableSpace::new(cluster, loads.clone())?;
+        let bases = digits.count() as u64 * u64::from(PARTS);
+        let space = UsableSpace::new(cluster, bases, loads.clone())?;
         let is_intended = |service| {
             share(service) == Ratio::whole(cluster.at(service).limit(u64::MAX))
                 && highest.services.binary_search(&service).is_err()
@@ -77,7 +78,7 @@ impl Imbalance {
         (is_larger || uses_weights || becomes_even).then(|| match self.unintended.place {
             None if has_weights => "gives each service a load by its weight".to_owned(),
             None => "gives all services the same load".to_owned(),
-            _ if is_larger => format!("makes {space} usable"),
+            _ if is_larger => format!("makes {space} usable{}", space.assumption()),
             _ => "lets the weights take effect".to_owned(),
         })
     }
@@ -170,7 +171,7 @@ pub(super) fn unequal_loads(
     };
     let fullest = highest.place.as_ref().map(|place| {
         let fills = if highest.domains == 1 { "fills" } else { "fill" };
-        format!("{place} {fills} up first, with {usable}")
+        format!("{place} {fills} up first, with {usable}{}", current.space.assumption())
     });
     let ignored = current.ignores_weights.then_some("weights have no effect");
     let fact = ignored.into_iter().chain(fullest.as_deref()).join(", so ");

@@ -21,10 +21,9 @@ fn a_way_to_outlive_a_loss_has_its_loads_in_the_text_and_on_the_page() {
         ["o.html", "o.svg"].map(|it| fs::read_to_string(folder.path().join(it)).unwrap());
     // Each rack holds 16 replicas: r3 on one service. When it is full, 3 of 8 disks are in use.
     for report in [&text, &page] {
-        assert!(
-            report.contains("r3 goes from 6 to 16 bases, which leaves 37.5% of the"),
-            "{report}"
-        );
+        let price = "r3 goes from 6 to 16 bases, which leaves room for 1 disk of data \
+                     (before: 2.67); 37.5% of the";
+        assert!(report.contains(price), "{report}");
     }
     assert!(picture.contains("at most 1 replica of a base in a rack</title>"), "{picture}");
 }

@@ -108,8 +108,8 @@ fn the_json_of_a_plan_key_by_key() {
              \"after\":{after},\
              \"spread_before\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":1,\"host\":1,\"volume\":0}}}},\
              \"spread_after\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":0,\"host\":0,\"volume\":0}}}},\
-             \"space_before\":{{\"usable\":2.0,\"total\":3.0,\"percent\":66.66666666666667,\"unit\":null}},\
-             \"space_after\":{{\"usable\":2.0,\"total\":2.0,\"percent\":100.0,\"unit\":null}},\
+             \"space_before\":{{\"usable\":2.0,\"total\":3.0,\"percent\":66.66666666666667,\"unit\":null,\"room\":1.0}},\
+             \"space_after\":{{\"usable\":2.0,\"total\":2.0,\"percent\":100.0,\"unit\":null,\"room\":1.0}},\
              \"moves\":1,\"removals\":0,\"moved_bases\":1,\"multi_move_bases\":0,\
              \"lower_bound\":1,\"minimal\":true,\"waves\":1,\"drawbacks\":[{{\"concern\":\"drain\",\
              \"is_warning\":false,\"relevance\":\"normal\",\"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next rebalance fills b:1 again\",\

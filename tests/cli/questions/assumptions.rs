@@ -113,7 +113,7 @@ fn a_cluster_without_racks_gets_no_word_about_them() {
 
 #[test]
 fn a_plan_shows_the_usable_space_in_the_unit_of_a_header() {
-    let figures = "24 of 32 TB usable (before: 12 of 28)";
+    let figures = "room for 8 TB of data (before: 4); 24 of 32 TB usable";
     Cluster::with_three_sites().assert_says("rebalance --add z.r1.g.d --weight g=4", 0, figures);
 }
 

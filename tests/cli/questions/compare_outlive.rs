@@ -66,7 +66,8 @@ fn a_way_to_outlive_a_loss_takes_what_a_rebalance_by_it_does() {
     let worst = answer(&mut meta0(&format!("lose --any 2 --level rack --digits 3 {CLUSTER}")), 1);
     assert!(worst.contains(" 411 bases"), "{worst}");
     let hint = text.lines().find_map(|line| line.strip_prefix("  hint: ")).unwrap();
-    let (options, moves) = hint.strip_suffix(" moves").unwrap().split_once(", with ").unwrap();
+    let (change, _) = hint.split_once(" moves: room for ").unwrap();
+    let (options, moves) = change.split_once(", with ").unwrap();
     let plan = report_of(&format!("rebalance --rules @rules-1000.json {options}"));
     assert_eq!(plan["moves"].to_string(), moves.replace(',', ""));
     assert_eq!(plan["after"]["tolerated"]["rack"], 2);

@@ -33,27 +33,27 @@ fn the_site_that_fills_up_first_is_named_with_the_rule_and_in_the_picture() {
     // A purchase elsewhere gains nothing.
     let elsewhere = cluster.text("rebalance --add mid.all.e.d --weight e=960GB", 0);
     assert!(elsewhere.contains(" site small fills up first"), "{elsewhere}");
-    assert!(elsewhere.contains("2.88 of 13.4 TB usable (before: 2.88 of 12.5)"), "{elsewhere}");
+    assert!(elsewhere.contains("0.96 TB of data (before: 0.96); 2.88 of 13.4 TB"), "{elsewhere}");
 }
 
 #[test]
 fn the_figures_before_a_plan_depend_only_on_the_old_mapping() {
     let cluster = Cluster::new(SIZES, BY_SIZE).with_options("--at-most site=2");
     for change in ["", "--down small", "--add small.all.e.d", "--weight small=8TB"] {
-        cluster.assert_says(&format!("rebalance {change}"), 0, " (before: 2.88 of 12.5)\n");
+        cluster.assert_says(&format!("rebalance {change}"), 0, " of data (before: 0.96); ");
     }
 }
 
 #[test]
 fn the_first_lines_rank_purchases() {
     let cluster = Cluster::new(SIZES, BY_SIZE);
-    for (purchase, space) in [
-        ("--add big.all.e.d --weight e=2.88", "2.88 of 15.4"),
-        ("--add small.all.e.d --weight e=2.88", "11.5 of 15.4"),
-        ("--weight small=1.92", "5.76 of 13.4"),
+    for (purchase, room, space) in [
+        ("--add big.all.e.d --weight e=2.88", 0.96, "2.88 of 15.4"),
+        ("--add small.all.e.d --weight e=2.88", 3.84, "11.5 of 15.4"),
+        ("--weight small=1.92", 1.92, "5.76 of 13.4"),
     ] {
         let report = cluster.text(&format!("rebalance {purchase}"), 0);
-        let line = format!("{space} TB usable (before: 2.88 of 12.5)");
+        let line = format!("room for {room} TB of data (before: 0.96); {space} TB usable");
         assert!(report.lines().take(3).any(|text| text == line), "{report}");
     }
     let json = cluster.text("rebalance --weight small=1.92 --format json", 0);
@@ -64,6 +64,33 @@ fn the_first_lines_rank_purchases() {
             .text("rebalance", 0)
             .contains("usable")
     );
+}
+
+/// Five hosts with 6 TB each. With three replicas, the fullest has 10 of 16 bases.
+const EQUAL: &str = "address,host,tb\na:1,a,6\nb:1,b,6\nc:1,c,6\nd:1,d,6\ne:1,e,6\n";
+
+#[test]
+fn more_replicas_leave_less_room() {
+    for (column, unit) in [("tb", "TB"), ("size", "weight units")] {
+        let rules = format!("--level cluster --weight-from {column}");
+        let cluster = Cluster::new(&EQUAL.replace("tb", column), &rules);
+        let room = format!("room for 6 {unit} of data (before: 9.6); ");
+        let report = cluster.text("rebalance --replicas 5", 0);
+        assert!(report.lines().take(3).any(|line| line.starts_with(&room)), "{report}");
+        cluster.assert_says("outlive 2 hosts", 0, &room);
+
+        let json = cluster.text("rebalance --replicas 5 --format json", 0);
+        let json: Value = serde_json::from_str(&json).unwrap();
+        assert_eq!([&json["space_before"]["room"], &json["space_after"]["room"]], [9.6, 6.0]);
+    }
+}
+
+#[test]
+fn a_figure_without_weights_names_its_assumption() {
+    let cluster = Cluster::new(SIZES, "--at-most site=1");
+    for command in ["check --all", "check --svg -"] {
+        cluster.assert_says(command, 0, "75% of the space usable if all disks are equal");
+    }
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn the_json_of_a_small_check() {
     let (counts, findings) = json.split_once(r#""drawbacks":"#).unwrap();
     let notes = concat!(
         r#"{"severity":"note","about":"unequal","text":"rack r2 fills up first, with 66.7% of the "#,
-        r#"space usable at fair shares: min_dist 2 gives 50% of the replicas to 33% of the services"}]}"#,
+        r#"space usable at fair shares if all disks are equal: min_dist 2 gives 50% of the replicas to 33% of the services"}]}"#,
         "\n"
     );
     assert!(findings.ends_with(notes), "{findings}");
@@ -66,7 +66,7 @@ fn the_json_of_a_small_check() {
             r#"{"name":"r1.h1.d2","load":1,"unavailable":0,"floor":8,"ceil":8},"#,
             r#"{"name":"r2.h1.d1","load":1,"unavailable":0,"floor":16,"ceil":16}]}},"after":null,"#,
             r#""spread_before":{"crowded":1,"confined":{"site":2,"rack":1,"host":1,"volume":0}},"#,
-            r#""space_before":{"usable":2.0,"total":3.0,"percent":66.66666666666667,"unit":null},"#,
+            r#""space_before":{"usable":2.0,"total":3.0,"percent":66.66666666666667,"unit":null,"room":1.0},"#,
         )
     );
 }

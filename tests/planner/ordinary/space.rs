@@ -43,8 +43,12 @@ fn the_usable_space_is_in_use_when_the_first_disk_is_full() {
         let total: f64 = sizes.iter().sum();
 
         let space = review.safety.check_after.usable_space(&review.topology).unwrap();
-        let figures =
-            [(space.usable, usable), (space.total, total), (space.percent, 100.0 * usable / total)];
+        let figures = [
+            (space.usable, usable),
+            (space.room, usable / 3.0),
+            (space.total, total),
+            (space.percent, 100.0 * usable / total),
+        ];
         for (figure, recounted) in figures {
             assert!((figure.to_f64() / recounted - 1.0).abs() < 1e-9, "seed {seed}: {space}");
         }
@@ -54,6 +58,21 @@ fn the_usable_space_is_in_use_when_the_first_disk_is_full() {
             "{note:?}"
         );
     }
+}
+
+#[test]
+fn advice_that_keeps_more_replicas_names_the_smaller_room() {
+    let services = list("weight", &[6; 6], 1);
+    let rules = rules(json!({}));
+    let mut mapping = rules.bootstrap(&services).unwrap().after;
+    mapping
+        .assign_services(mapping.digits().base(0).unwrap(), ["0", "1", "2", "3", "4", "5"])
+        .unwrap();
+    let setup = rules.apply(&services, &mapping.to_json()).unwrap();
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    let advice = review.advice_against(review.find(Concern::Removals).unwrap()).unwrap();
+    let room = "this leaves room for 6 weight units of data instead of 12";
+    assert_eq!(advice.side_effect.as_deref(), Some(room));
 }
 
 #[test]

@@ -58,12 +58,12 @@ impl<'a> Snapshot<'a> {
     fn picture(self, check: &CheckReport, effects: &LossEffects) -> Picture {
         let fullest = self.fullest();
         let place = fullest.as_ref().and_then(|load| load.place.as_ref());
-        let caption = match (self.space(), place) {
+        let caption = match (self.space().map(|space| space.summary(None)), place) {
             (Some(space), Some(place)) => {
-                format!("{}: {space} usable, limited by {place}", self.caption)
+                format!("{}: {space}, limited by {place}", self.caption)
             }
             (Some(space), None) if self.sized_space().is_some() => {
-                format!("{}: {space} usable", self.caption)
+                format!("{}: {space}", self.caption)
             }
             _ => self.caption.to_owned(),
         };

@@ -85,7 +85,8 @@ impl Facts<'_> {
         let unavailable = if_any(states.len(), |_| format!(" ({})", states.join(", ")));
         let digits = self.rule_args.digits();
         let bases = plural(digits.count(), "base");
-        let space = self.space.map(|space| format!(", {space} usable")).unwrap_or_default();
+        let space =
+            self.space.map(|space| format!(", {}", space.summary(None))).unwrap_or_default();
         format!("{services}{unavailable}, {bases} ({}){space}", plural(digits.get(), "digit"))
     }
 

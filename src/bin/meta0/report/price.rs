@@ -5,8 +5,7 @@ use meta0::{CheckReport, Location, Topology};
 
 use crate::text::words::grouped;
 
-/// Says how the highest load changes between two checks, and what this leaves of the space.
-/// `topology` is that of the check `after`.
+/// Says how the highest load changes between two checks. `topology` is that of the check `after`.
 pub(crate) fn load_change(
     before: &CheckReport,
     after: &CheckReport,
@@ -17,11 +16,18 @@ pub(crate) fn load_change(
     let address = topology.service(figures.service)?.address();
     let highest = after.loads().iter().find(|load| load.name() == address)?;
 
-    let change = Group::around(highest, &available, before).change();
-    if figures.place.is_none() {
-        return Some(change);
-    }
-    Some(format!("{change}, which leaves {} usable", after.usable_space(topology)?))
+    Some(Group::around(highest, &available, before).change())
+}
+
+/// Says how the room for data changes between two checks, if it does.
+pub(crate) fn room_change(
+    before: &CheckReport,
+    after: &CheckReport,
+    topology: &Topology,
+) -> Option<String> {
+    let before = before.usable_space(topology)?;
+    let after = after.usable_space(topology)?;
+    (after != before).then(|| after.summary(Some(&before)))
 }
 
 /// The services of a domain that all have the same band.

@@ -12,7 +12,7 @@ use crate::args::{InputArgs, PageArgs, ReportArgs, level, order, require_level, 
 use crate::failure::Failure;
 use crate::failure::advice::risk_lines;
 use crate::output::reject_overwrites;
-use crate::report::{Medium, Report, Risk, Snapshot, Verdict, load_change};
+use crate::report::{Medium, Report, Risk, Snapshot, Verdict, load_change, room_change};
 use crate::text::hardware::{purchase, trial};
 use crate::text::note::{Hint, Note};
 use crate::text::selection::Detail;
@@ -170,11 +170,22 @@ impl Outlived<'_> {
         let options = changed_options(way, rules, self.cluster);
         let changes =
             with_additions(way, self.cluster, (!options.is_empty()).then(|| options.clone()));
+        let mut text = format!("{changes}, with {}{removals}", plural(plan.moves(), "move"));
         let mut prices = risk_lines(outlook.warnings());
         let planned = way.additions().iter().flat_map(Addition::planned);
         let grown = Topology::new(self.cluster.services().iter().chain(planned.clone()).cloned());
-        prices.extend(grown.ok().and_then(|grown| load_change(current, outlook.report(), &grown)));
-        let text = format!("{changes}, with {}{removals}", plural(plan.moves(), "move"));
+        if let Ok(grown) = grown {
+            let mut loads = load_change(current, outlook.report(), &grown);
+            if let Some(room) = room_change(current, outlook.report(), &grown) {
+                if outlook.rules().replicas() == rules.replicas() {
+                    loads = loads.map(|change| format!("{change}, which leaves {room}"));
+                } else {
+                    // This is the main cost of replicas, and a short report has only one price.
+                    text = format!("{text}: {room}");
+                }
+            }
+            prices.extend(loads);
+        }
         let remark = trial(planned, self.cluster, &options);
         Hint { remark, ..Hint::from(text).with_prices(prices) }
     }

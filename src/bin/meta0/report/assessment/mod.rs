@@ -150,12 +150,13 @@ impl<'a> Assessment<'a> {
         report.notes(findings).warnings(self.warnings).detail(Detail::by_option(all))
     }
 
-    /// The usable space after and before a plan, if it changes and the sizes are known.
+    /// The room for data, if the sizes are known, and a bootstrap or a plan changes it.
     fn space_change(&self) -> Option<String> {
         let after = self.subject.sized_space()?;
-        let before = self.before?.space()?;
+        let before = self.before.and_then(Snapshot::space);
         let adds_disks = self.review.topology.services().iter().any(Service::is_imagined);
-        (after != before || adds_disks).then(|| after.since(&before))
+        let is_news = !self.is_check() && (before != Some(after) || adds_disks);
+        is_news.then(|| after.summary(before.as_ref()))
     }
 
     /// The keys of the JSON.

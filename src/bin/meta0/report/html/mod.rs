@@ -243,7 +243,9 @@ impl<'a> SvgFile<'a> {
         file.add_legend();
         for Picture { caption, panels } in pictures() {
             file.height += GAP;
-            file.add_line("name", caption);
+            for line in textwrap::wrap(caption, columns * CHARACTERS_PER_PANEL) {
+                file.add_line("name", &line);
+            }
             for row in panels.chunks(columns) {
                 file.add_panels(row);
             }
