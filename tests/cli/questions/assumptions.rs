@@ -18,7 +18,7 @@ f:1,z,r2,f.example.org,3
 const WITHOUT_RACKS: &str = "address,site,host\na:1,x,a\nb:1,x,b\nc:1,x,c\nd:1,y,d\ne:1,y,e\n";
 
 pub(super) struct Cluster {
-    folder: TempDir,
+    pub(super) folder: TempDir,
     input: String,
 }
 

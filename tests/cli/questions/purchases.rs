@@ -66,6 +66,23 @@ fn the_first_lines_rank_purchases() {
     );
 }
 
+#[test]
+fn a_growth_and_a_comparison_have_the_room_of_a_rebalance() {
+    let cluster = Cluster::new(SIZES, BY_SIZE);
+    fs::write(cluster.folder.path().join("unweighted"), "{}").unwrap();
+    let compare = "compare --from-rules unweighted --weight small=3.84";
+    let grow = "grow small.all.e.d small.all.f.d --weight e=0.96 --weight f=1.92";
+    for command in [compare, grow] {
+        let report = cluster.text(command, 0);
+        let room = "room for 3.84 TB of data (before: 0.96); 11.5 of 15.4 TB usable";
+        assert!(report.lines().take(3).any(|line| line == room), "{report}");
+    }
+    let json = cluster.text(&format!("{grow} --format json"), 0);
+    let json: Value = serde_json::from_str(&json).unwrap();
+    let rooms = [0, 1, 2].map(|round| &json["rounds"][round]["space_after"]["room"]);
+    assert_eq!(rooms, [0.96, 1.92, 3.84]);
+}
+
 /// Five hosts with 6 TB each. With three replicas, the fullest has 10 of 16 bases.
 const EQUAL: &str = "address,host,tb\na:1,a,6\nb:1,b,6\nc:1,c,6\nd:1,d,6\ne:1,e,6\n";
 

@@ -5,6 +5,7 @@ use std::num::NonZeroU64;
 
 use meta0::reports::{BreachKind, HighestLoad, UsableSpace};
 use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Service, Topology};
+use serde::Serialize;
 
 use crate::input::Placement;
 use crate::report::html::{Flow, LossEffects, Moved, Picture, Waves};
@@ -40,7 +41,7 @@ impl<'a> Snapshot<'a> {
     }
 
     /// The usable space, if the sizes of the disks are known.
-    pub(super) fn sized_space(self) -> Option<UsableSpace> {
+    pub(crate) fn sized_space(self) -> Option<UsableSpace> {
         let has_size =
             |service: &Service| service.unscaled_weight().whole() != Some(NonZeroU64::MIN);
         self.space()
@@ -73,6 +74,24 @@ impl<'a> Snapshot<'a> {
     pub(super) fn checks_since(self, before: Option<Self>) -> Checks<'a> {
         let (_, topology) = before.unwrap_or(self).placement;
         Checks { topology, before: before.map(|before| before.check), state: self.check }
+    }
+}
+
+/// The space before and after a what-if. Serializes with the keys of a plan's report.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(crate) struct SpaceChange {
+    space_before: UsableSpace,
+    space_after: UsableSpace,
+}
+
+impl SpaceChange {
+    /// `None` unless the sizes of the disks are known.
+    pub(crate) fn new(before: Snapshot<'_>, after: Snapshot<'_>) -> Option<Self> {
+        Some(Self { space_before: before.space()?, space_after: after.sized_space()? })
+    }
+
+    pub(crate) fn line(self) -> String {
+        self.space_after.summary(Some(&self.space_before)) + "\n"
     }
 }
 

@@ -27,7 +27,7 @@ use meta0::{CheckReport, Level, Plan, Topology};
 use serde::Serialize;
 
 pub(crate) use self::assessment::Assessment;
-pub(crate) use self::cluster::{ClusterView, Snapshot, Tables};
+pub(crate) use self::cluster::{ClusterView, Snapshot, SpaceChange, Tables};
 pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};

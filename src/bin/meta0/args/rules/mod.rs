@@ -309,7 +309,7 @@ impl RuleArgs {
         cluster: &Cluster,
         mapping: Option<&PrefixMapping>,
     ) -> Result<Topology, Failure> {
-        let unit = cluster.unit.or_else(|| Unit::in_name(self.weight_from.as_ref()?));
+        let unit = self.unit(cluster);
         for (name, weight) in &self.weight {
             weight.check_unit(name, unit)?;
         }
@@ -325,6 +325,19 @@ impl RuleArgs {
             };
             error
         })?;
-        Ok(unit.map(|unit| weighed.with_weight_unit(unit.name())).unwrap_or(weighed))
+        Ok(self.with_unit(cluster, weighed))
+    }
+
+    /// The unit of the weights of a list: that of its cells, or else that in the name of its column.
+    fn unit(&self, listed: &Cluster) -> Option<Unit> {
+        listed.unit.or_else(|| Unit::in_name(self.weight_from.as_ref()?))
+    }
+
+    /// Gives the unit of a list to a topology that has its weights.
+    pub(crate) fn with_unit(&self, listed: &Cluster, weighed: Topology) -> Topology {
+        match self.unit(listed) {
+            Some(unit) => weighed.with_weight_unit(unit.name()),
+            None => weighed,
+        }
     }
 }

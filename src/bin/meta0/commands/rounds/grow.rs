@@ -1,6 +1,7 @@
 //! `meta0 grow`: the moves of several extensions.
 
 use clap::Args;
+use meta0::CheckOptions;
 use meta0::parts::Naming;
 use meta0::questions::{RoundFile, RoundRebalance};
 
@@ -8,7 +9,7 @@ use crate::args::{InputArgs, Locations, PageArgs, ReportArgs, order};
 use crate::commands::rounds::{Source, play, prepare};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
-use crate::report::Verdict;
+use crate::report::{Snapshot, Verdict};
 
 const HELP: &str = "\
 Example: add a rack, then a second one:
@@ -53,12 +54,18 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     let round_files = round_files(&args.steps);
     let (mut scenario, rounds) =
         prepare(&rules_file, &round_files, &listed, Some(mapping), confirm.dead)?;
-    let played = play(&mut scenario, rounds)?;
+    let mut played = play(&mut scenario, rounds)?;
+
+    let grown = rules.with_unit(&listed, scenario.topology().clone());
+    let end = (scenario.mapping(), &grown);
+    let sizes = cluster.unresized.as_ref().unwrap_or(&cluster.topology);
+    let check = setup.mapping.check(sizes, &CheckOptions::new(setup.options.get_rules()));
+    played.add_space(Snapshot::new("before", &check, (&setup.mapping, sizes)), end);
     played.report(
         Source::Steps(&args.steps),
         &warnings,
         cluster.notes,
-        &scenario,
+        end,
         &args.page,
         args.report,
     )

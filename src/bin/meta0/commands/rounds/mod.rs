@@ -9,6 +9,7 @@ use meta0::files::RulesFile;
 use meta0::parts::InputError;
 use meta0::plans::Shortfall;
 use meta0::questions::{ExpectedOutcome, Outcome, Round, RoundFile, Scenario};
+use meta0::reports::UsableSpace;
 use meta0::review::Drawback;
 use meta0::{Level, PrefixMapping};
 use serde::Serialize;
@@ -17,9 +18,11 @@ use crate::args::{Dead, Locations, PageArgs, ReportArgs};
 use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
-use crate::input::Cluster;
+use crate::input::{Cluster, Placement};
 use crate::notes::plan::{first_line_text, plain_note};
-use crate::report::{Cell, Fact, Miniature, Report, Section, Snapshot, Table, Verdict};
+use crate::report::{
+    Cell, Fact, Miniature, Report, Section, Snapshot, SpaceChange, Table, Verdict,
+};
 use crate::text::note::{KEEP_OPTIONS, Note};
 use crate::text::selection::Detail;
 use crate::text::words::{escaped, fitting, plural, repeated_option};
@@ -76,6 +79,11 @@ struct Warning<'a> {
     drawback: &'a Drawback,
 }
 
+/// The room for data in a table, with about three digits.
+fn room_figure(space: UsableSpace) -> String {
+    space.room.to_decimal(if space.room.floor() < 10 { 2 } else { 1 })
+}
+
 /// A scenario with its rounds, as [`Scenario::of_files`] makes them.
 pub(crate) fn prepare(
     rules: &RulesFile,
@@ -112,9 +120,9 @@ pub(crate) fn play(
             missed.push(format!("the rules can't be satisfied: {error}"));
         }
         missed.extend(expected.differences(&outcome));
-        played.push(PlayedRound { name, outcome, missed });
+        played.push(PlayedRound { name, outcome, missed, space: None });
     }
-    Ok(PlayedRounds { levels, rounds: played })
+    Ok(PlayedRounds { levels, rounds: played, space: None })
 }
 
 #[derive(Debug, Serialize)]
@@ -123,6 +131,8 @@ pub(crate) struct PlayedRounds {
     #[serde(skip)]
     levels: Vec<Level>,
     pub(crate) rounds: Vec<PlayedRound>,
+    #[serde(flatten)]
+    space: Option<SpaceChange>,
 }
 
 #[derive(Debug, Serialize)]
@@ -132,6 +142,8 @@ pub(crate) struct PlayedRound {
     pub(crate) outcome: Outcome,
     /// The differences from the expected result.
     missed: Vec<String>,
+    #[serde(rename = "space_after", skip_serializing_if = "Option::is_none")]
+    space: Option<UsableSpace>,
 }
 
 impl PlayedRound {
@@ -158,6 +170,7 @@ impl PlayedRound {
             Cell::new(name),
             Cell::new(outcome.moves()),
             Cell::optional(outcome.lower_bound()),
+            Cell::optional(self.space.map(room_figure)),
             Cell::positive(report.dead()).bad(),
             Cell::positive(report.without_quorum()).bad(),
         ];
@@ -173,6 +186,15 @@ impl PlayedRound {
 }
 
 impl PlayedRounds {
+    /// Adds the space after each round, if the sizes are known. `end` has all services that join.
+    pub(crate) fn add_space(&mut self, before: Snapshot<'_>, end: Placement<'_>) {
+        for round in &mut self.rounds {
+            let after = Snapshot::new("", round.outcome.report(), end);
+            round.space = after.sized_space();
+            self.space = SpaceChange::new(before, after);
+        }
+    }
+
     /// `NOT OK` unless all rounds ended as expected.
     fn verdict(&self) -> Verdict {
         let has_warning = self.rounds.iter().any(|round| !round.outcome.drawbacks().is_empty());
@@ -186,21 +208,22 @@ impl PlayedRounds {
         }
     }
 
-    /// Prints the report, and writes its page. `end` is the scenario after the last round.
+    /// Prints the report, and writes its page. `end` is the cluster after the last round.
     pub(crate) fn report(
         &self,
         source: Source<'_>,
         mistakes: &[Note],
         list_notes: Vec<Note>,
-        end: &Scenario,
+        end: Placement<'_>,
         page: &PageArgs,
         args: ReportArgs,
     ) -> Result<Verdict, Failure> {
+        let (mapping, topology) = end;
         let warnings = self.warnings();
         let before_end = warnings.first().filter(|worst| worst.place + 1 < self.rounds.len());
-        let at_end =
-            before_end.and_then(|worst| worst.drawback.recounted(end.mapping(), end.topology()));
-        let head = self.head(source, warnings.first(), at_end.as_ref());
+        let at_end = before_end.and_then(|worst| worst.drawback.recounted(mapping, topology));
+        let mut head = self.head(source, warnings.first(), at_end.as_ref());
+        head.extend(self.space.map(SpaceChange::line));
         let mut report = Report::new(source.command(), self.verdict().as_expectation(), head)
             .notes(self.notes(source, &warnings))
             .warnings(mistakes)
@@ -210,12 +233,12 @@ impl PlayedRounds {
             report.outcome.push(self.end_line());
         }
         let last_check = self.rounds.last().map(|last| last.outcome.report());
-        report.facts.extend(Fact::list("added", added_text(end.topology(), last_check)));
+        report.facts.extend(Fact::list("added", added_text(topology, last_check)));
         report.sections.push(self.section());
-        report.cluster = self.rounds.last().map(|last| {
-            let placement = (end.mapping(), end.topology());
-            Snapshot::new("after the last round", last.outcome.report(), placement).into()
-        });
+        report.cluster = self
+            .rounds
+            .last()
+            .map(|last| Snapshot::new("after the last round", last.outcome.report(), end).into());
         report.publish(self, args.format, page)
     }
 
@@ -310,7 +333,7 @@ impl PlayedRounds {
     /// A row for each round.
     fn table(&self) -> Table {
         let levels: Vec<_> = self.levels.iter().map(|level| format!(">{level}s")).collect();
-        let mut titles = vec!["round", ">moves", ">minimum", ">dead", ">no quorum"];
+        let mut titles = vec!["round", ">moves", ">minimum", ">room", ">dead", ">no quorum"];
         titles.extend(levels.iter().map(String::as_str));
         // The column of the verdict has no title.
         titles.push("");

@@ -91,7 +91,14 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     if let Some(dir) = &args.plans {
         write_folder("--plans", dir, &plan_files(&played))?;
     }
-    played.report(Source::File, &warnings, list_notes, &scenario, &args.page, args.report)
+    played.report(
+        Source::File,
+        &warnings,
+        list_notes,
+        (scenario.mapping(), scenario.topology()),
+        &args.page,
+        args.report,
+    )
 }
 
 impl ScenarioArgs {

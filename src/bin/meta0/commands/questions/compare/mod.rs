@@ -17,8 +17,8 @@ use crate::input::{Input, Placement};
 use crate::notes::plan::first_line_text;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Assessment, Fact, Medium, Report, Risk, Snapshot, Verdict, max_load_text, rules_lines,
-    weights_text,
+    Assessment, Fact, Medium, Report, Risk, Snapshot, SpaceChange, Verdict, max_load_text,
+    rules_lines, weights_text,
 };
 use crate::text::note::Note;
 use crate::text::selection::Detail;
@@ -117,7 +117,15 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
 
     let comparison = &old.compare(review).map_err(|error| Failure::because("no answer", &error))?;
     let planned = (&review.after, &new.topology);
+    let check = comparison.to().report();
+    let after = Snapshot::new("with the new rules", check, planned);
+    let mut before = Snapshot::new("now", comparison.now(), (&mapping, &old.topology));
+    // Sizes that the old rules lack, or take from another column, describe the same disks.
+    if before.sized_space().is_none() || from.weight_from != to.weight_from {
+        before.sizes = cluster.unresized.as_ref().unwrap_or(&new.topology);
+    }
     let compared = Compared {
+        space: SpaceChange::new(before, after),
         comparison,
         review,
         findings: Assessment::of_plan("compare", review, &mapping, to).findings(),
@@ -127,9 +135,8 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
         to: Side { rule_args: to, rules: new_rules, cluster: &new.topology },
     };
     let mut report = compared.report(from_file).warnings(&warnings).notes(cluster.notes.clone());
-    let check = comparison.to().report();
     report.facts.extend(Fact::list("added", added_text(&new.topology, Some(check))));
-    report.cluster = Some(Snapshot::new("with the new rules", check, planned).into());
+    report.cluster = Some(after.into());
     report.detail(Detail::by_option(args.report.all)).publish(
         &compared,
         args.report.format,
@@ -217,6 +224,8 @@ struct Compared<'a> {
     comparison: &'a Comparison,
     risk: Risks,
     destroyed: Vec<Destroyed>,
+    #[serde(flatten)]
+    space: Option<SpaceChange>,
     /// Those of a rebalance with the new rules.
     #[serde(skip)]
     findings: Vec<Note>,
@@ -272,7 +281,8 @@ impl Compared<'_> {
             if plan.is_empty() { "no move".to_owned() } else { plural(plan.moves(), "move") };
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
-        format!("{first}\nthe change costs {moves}{removals}\n")
+        let space = self.space.map(SpaceChange::line).unwrap_or_default();
+        format!("{first}\nthe change costs {moves}{removals}\n{space}")
     }
 
     /// A note about the old rules that fall back to their defaults, since the new ones omit them.
