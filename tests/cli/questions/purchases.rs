@@ -176,6 +176,18 @@ fn a_bootstrap_names_the_option_for_an_ignored_column_of_sizes() {
 }
 
 #[test]
+fn a_check_offers_only_the_column_of_the_disks() {
+    let list = "address,host,SSD GB,RAM GB,Memory,NIC1 Gb,Fabric Gb/s
+a:1,a,480,32,32 GB,10,10
+b:1,b,480,64,64 GB,25,25
+c:1,c,960,64,64 GB,25,25
+";
+    let report = Cluster::new(list, "").text("check", 0);
+    assert!(report.starts_with("OK: ") && report.contains("--weight-from ssd_gb "), "{report}");
+    assert_eq!(report.matches("--weight-from").count(), 1, "{report}");
+}
+
+#[test]
 fn a_blank_weight_is_a_warning() {
     let check = |list: &str, options: &str| {
         let command = format!("bootstrap --services - --digits 1 --replicas 1 {options}");

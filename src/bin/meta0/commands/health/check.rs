@@ -19,6 +19,7 @@ use crate::cluster::topology::named_levels;
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
 use crate::input::Placement;
+use crate::input::weights::size_column_note;
 use crate::live::running::{proxy_notes, run_note};
 use crate::live::stale::unseen_meta0_note;
 use crate::live::unix_time;
@@ -304,6 +305,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
 
     let mut notes = service_notes(&cluster, rule_args.at_most.as_ref(), rules);
     notes.extend(args.unknown_note(review, &warnings));
+    notes.extend(size_column_note(&cluster, rules));
     notes.extend(ignored);
     notes.extend(added_and_drained(topology, review.options.get_drain()));
     notes.extend(unseen_meta0_note(&meta0));

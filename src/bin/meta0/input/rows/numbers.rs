@@ -71,6 +71,17 @@ impl Evidence {
     }
 }
 
+/// The beginnings of words for memory and network, whose columns have units like those of disks.
+const NO_DISK: &str = "ram dram vram mem mém arbeitsspeicher dimm ddr swap cache nic net réseau eth \
+                       lan wan link uplink bond band bw speed throughput";
+
+/// Whether a column with this normalized name can have the sizes of disks.
+fn may_be_disk(key: &str) -> bool {
+    let mut words = key.split(|letter: char| !letter.is_alphabetic());
+    let is_rate = key.contains("b/s");
+    !is_rate && !words.any(|word| NO_DISK.split(' ').any(|start| word.starts_with(start)))
+}
+
 /// The numbers of a list, by the keys of their columns.
 pub(super) struct Numbers {
     columns: BTreeMap<String, Evidence>,
@@ -109,7 +120,7 @@ impl Numbers {
     pub(super) fn size_columns(&self) -> Vec<String> {
         let has_sizes = |(key, column): &(&String, &Evidence)| {
             let has_unit = self.unit_of(key).or_else(|| Unit::in_name(key)).is_some();
-            column.samples.len() > 1 && has_unit && normalized(key) == **key
+            column.samples.len() > 1 && has_unit && normalized(key) == **key && may_be_disk(key)
         };
         self.columns.iter().filter(has_sizes).map(|(key, _)| key.clone()).collect()
     }
