@@ -6,7 +6,7 @@
 //!
 //! Clusters are laid out by counting, their mappings are cut from them by
 //! counting: nothing here calls the library, so that no planner judges its own
-//! work. The mappings are in need of work, each in another way.
+//! work. Except for one, the mappings are in need of work, each in another way.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -55,6 +55,20 @@ impl Shape {
 /// Scores as a cluster under some load shows them, 55 to 99.
 fn score(index: usize) -> u32 {
     55 + u32::try_from(index * 31 % 45).unwrap()
+}
+
+/// Five racks of two hosts. Each host has a name of its own.
+fn ten() -> Vec<Server> {
+    let server = |host: usize| {
+        let rack = host.div_ceil(2);
+        Server {
+            address: format!("10.0.{rack}.{host}:6111"),
+            id: None,
+            location: format!("dc.r{rack}.h{host}.d1"),
+            score: score(host),
+        }
+    };
+    (1..=10).map(server).collect()
 }
 
 fn twelve() -> Vec<Server> {
@@ -128,6 +142,15 @@ fn as_inventory(servers: &[Server]) -> String {
     text
 }
 
+/// Services with equal disks, as somebody types them.
+fn as_short_inventory(servers: &[Server]) -> String {
+    let mut text = String::from("address,location,size_tb\n");
+    for Server { address, location, .. } in servers {
+        writeln!(text, "{address},{location},4").unwrap();
+    }
+    text
+}
+
 /// Services as `openio cluster list meta1 -f json` prints them.
 fn as_cluster_list(servers: &[Server]) -> String {
     let entries = servers.iter().map(|Server { address, id, location, score }| {
@@ -155,6 +178,24 @@ fn in_slices(servers: &[Server], digits: u32, replicas: usize) -> Entries {
     let mut next = servers.iter().map(|server| &server.address).cycle();
     let mut slice = || next.by_ref().take(replicas).cloned().collect();
     prefixes(digits).map(|prefix| (prefix, slice())).collect()
+}
+
+/// The bases take the ten triples of five racks in turn. The two hosts of a rack take turns too, but
+/// without a period, so that each has many partners.
+fn on_different_racks(servers: &[Server]) -> Entries {
+    let mut turns = [0_u32, 6, 22, 42, 90];
+    let mut entries = Entries::new();
+    for (base, prefix) in prefixes(2).enumerate() {
+        let offsets = if base % 10 < 5 { [0, 1, 2] } else { [0, 1, 3] };
+        let mut row = Vec::new();
+        for rack in offsets.map(|offset| (base + offset) % 5) {
+            let host = 2 * rack + turns[rack].count_ones() as usize % 2;
+            turns[rack] += 1;
+            row.push(servers[host].address.clone());
+        }
+        entries.push((prefix, row));
+    }
+    entries
 }
 
 /// Replicas far apart, but for every 16th base, whose second one is on the host
@@ -210,7 +251,7 @@ fn entry(prefix: u16, row: &[String]) -> String {
 }
 
 /// Every file and what is in it.
-fn files() -> [(&'static str, String); 12] {
+fn files() -> [(&'static str, String); 15] {
     [
         ("services-12.conscience.json", as_conscience(&twelve())),
         ("services-12-one-down.conscience.json", as_conscience(&twelve_one_down())),
@@ -224,11 +265,22 @@ fn files() -> [(&'static str, String); 12] {
         ("mapping-96-slices-proxy-order.digits4.json", as_proxy(&in_slices(&ninety_six(), 4, 3))),
         ("mapping-1000-too-close.digits3.json", ascending(&too_close(&thousand(), 3))),
         ("rules-1000.json", RULES.to_owned()),
+        ("healthy/services.csv", as_short_inventory(&ten())),
+        ("healthy/mapping.json", ascending(&on_different_racks(&ten()))),
+        ("healthy/rules.json", RECOMMENDED_RULES.to_owned()),
     ]
 }
 
 /// As `meta0 rules` prints them.
 const RULES: &str = "{\n  \"digits\": 3,\n  \"min_dist\": 4,\n  \"replicas\": 3\n}\n";
+
+const RECOMMENDED_RULES: &str = r#"{
+  "digits": 2,
+  "level": "cluster",
+  "min_dist": 3,
+  "weight_from": "size_tb"
+}
+"#;
 
 fn folder() -> PathBuf {
     [env!("CARGO_MANIFEST_DIR"), "fixtures"].iter().collect()
@@ -237,7 +289,7 @@ fn folder() -> PathBuf {
 #[test]
 #[ignore = "writes the files that the next test compares"]
 fn make_fixtures() {
-    fs::create_dir_all(folder()).unwrap();
+    fs::create_dir_all(folder().join("healthy")).unwrap();
     for (name, text) in files() {
         fs::write(folder().join(name), text).unwrap();
     }

@@ -46,7 +46,10 @@ fn the_package_has_what_its_examples_read() {
     let chapters = chapters.map(|chapter| fs::read_to_string(chapter.unwrap().path()).unwrap());
     let pages = ["README.md", "src/lib.rs", "src/questions/scenario/file/mod.rs"];
     let texts = pages.map(read).into_iter().chain(chapters).join("\n");
-    let files = texts.split("fixtures/").skip(1).map(|rest| rest.split(['"', ' ']).next().unwrap());
+    let files = texts
+        .split("fixtures/")
+        .skip(1)
+        .map(|rest| rest.split(['"', ' ', ')', '\n']).next().unwrap());
     let files: Vec<_> = files.sorted().dedup().collect();
     assert!(files.len() > 2, "{files:?}");
     let manifest = read("Cargo.toml");
@@ -70,11 +73,11 @@ fn the_readme_shows_what_its_commands_print() {
 #[test]
 fn the_picture_of_the_readme_is_what_the_program_draws() {
     let folder = crate::program::folder_with_fixtures();
-    let input = "--services fixtures/services-12.conscience.json --digits 2 --min-dist 3";
-    let growth = "--mapping first.json --add par1.r04.h{01,02}.d{1,2} --svg growth.svg";
-    print_of(folder.path(), &format!("bootstrap {input} -o first.json"));
-    print_of(folder.path(), &format!("rebalance {input} {growth}"));
-    let drawn = fs::read_to_string(folder.path().join("growth.svg")).unwrap();
+    let healthy = folder.path().join("fixtures/healthy");
+    let script = blocks(&read("README.md"), "bash")[0].replace('"', "");
+    let growth = script.lines().find_map(|line| line.strip_prefix("meta0 ")).unwrap();
+    print_of(&healthy, &format!("{growth} --svg growth.svg"));
+    let drawn = fs::read_to_string(healthy.join("growth.svg")).unwrap();
     if std::env::var_os("UPDATE_REPORTS").is_some() {
         fs::write(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/growth.svg"), &drawn).unwrap();
     }

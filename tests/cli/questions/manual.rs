@@ -6,7 +6,7 @@ use std::path::Path;
 use itertools::{Itertools, iproduct};
 use serde_json::Value;
 
-use crate::program::{answer, folder_with, meta0};
+use crate::program::{answer, copy_folder, fixture, folder_with, meta0};
 
 const CLUSTER: &str = "--services @services-1000-some-ids.conscience.json \
     --mapping @mapping-1000-too-close.digits3.json --rules @rules-1000.json";
@@ -68,10 +68,18 @@ fn follow(page: &str, folder: &Path) -> Vec<String> {
 
 #[test]
 fn the_first_steps_show_what_the_commands_of_the_readme_print() {
-    let (folder, _) = folder_with("services.json", &blocks("README.md", "json")[0]);
+    let folder = tempfile::tempdir().unwrap();
+    copy_folder(&fixture("healthy"), folder.path());
+    let run = |line: &str| answer(meta0(&line.replacen("meta0 ", "", 1)).current_dir(&folder), 0);
+    assert!(read("fixtures/healthy/services.csv").starts_with(&blocks("README.md", "csv")[0]));
+
     let commands = follow("docs/first-steps.md", folder.path());
-    for line in blocks("README.md", "bash")[0].lines() {
-        assert!(commands.iter().any(|command| command == line), "{line}");
+    let [rules, what_ifs @ .., warned] = &commands[..] else { panic!("{commands:?}") };
+    assert_eq!(run(rules), read("fixtures/healthy/rules.json"));
+    assert_eq!(what_ifs, blocks("README.md", "bash")[0].lines().skip(2).collect_vec());
+    let check = "check --services services.csv --mapping mapping.json --rules rules.json";
+    for line in what_ifs.iter().chain([&format!("{warned} --at-most rack=1"), &check.to_owned()]) {
+        assert!(run(line).starts_with("OK: "), "{line}");
     }
 }
 
