@@ -40,15 +40,17 @@ impl PrefixMapping {
     ///
     /// ```
     /// # use meta0::*;
-    /// # let host = |n| Service::new(format!("s{n}"), format!("host{n}.disk").parse().unwrap());
-    /// # let four_hosts = Topology::new((1..=4).map(host))?;
-    /// # let rules = Rules::new(3)?;
-    /// # let before = Topology::new((1..=4).map(host))?;
-    /// # let mapping = PrefixMapping::bootstrap(&before, 2.try_into()?, &BootstrapOptions::new(rules))?;
-    /// // Each of four hosts has 192 replicas. The first host, with the service s1, leaves.
-    /// let plan = mapping.decommission(&four_hosts, ["host1"], &DecommissionOptions::new(rules))?;
-    /// assert_eq!(plan.moves(), 192);
-    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s1").count(), 0);
+    /// // Four racks have two hosts each, from `rack1.host1.disk` to `rack4.host8.disk`.
+    /// # let location = |n: u8| format!("rack{}.host{n}.disk", n.div_ceil(2)).parse().unwrap();
+    /// # let cluster = Topology::new((1..=8).map(|n| Service::new(format!("s{n}"), location(n))))?;
+    /// let rules = Rules::new(3)?.min_dist(MinDist::RACK).cluster_level();
+    /// # let mapping = PrefixMapping::bootstrap(&cluster, 2.try_into()?, &BootstrapOptions::new(rules))?;
+    /// let options = DecommissionOptions::new(rules);
+    /// let plan = mapping.decommission(&cluster, ["rack1.host1"], &options)?;
+    /// assert_eq!(plan.moves(), 96);
+    ///
+    /// // A location needs its whole start. `parts::Naming` completes a bare host name.
+    /// assert!(mapping.decommission(&cluster, ["host1"], &options).is_err());
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "evacuate")]

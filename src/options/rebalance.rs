@@ -107,6 +107,23 @@ impl RebalanceOptions {
     /// Services are named by address, by ID, or by location (`paris.rack1`). Names that only the
     /// mapping has need not be listed: they are drained too, unless they are held. Can be called
     /// several times: the services accumulate. Defaults to none.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use meta0::*;
+    /// // Four racks have two hosts each, from `rack1.host1.disk` to `rack4.host8.disk`.
+    /// # let location = |n: u8| format!("rack{}.host{n}.disk", n.div_ceil(2)).parse().unwrap();
+    /// # let cluster = Topology::new((1..=8).map(|n| Service::new(format!("s{n}"), location(n))))?;
+    /// let rules = Rules::new(3)?.min_dist(MinDist::RACK).cluster_level();
+    /// # let mapping = PrefixMapping::bootstrap(&cluster, 2.try_into()?, &BootstrapOptions::new(rules))?;
+    /// let drain = |name| mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain([name]));
+    /// assert_eq!(drain("rack1.host1")?.moves(), 96);
+    ///
+    /// // A location needs its whole start. `parts::Naming` completes a bare host name.
+    /// assert!(drain("host1").is_err());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[doc(alias = "evacuate")]
     #[must_use]
     pub fn drain(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
