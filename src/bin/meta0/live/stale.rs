@@ -64,8 +64,8 @@ pub(crate) fn empty_list_note(error: &RunError) -> Note {
     let hints = match error {
         RunError::DamagedMeta0 { service } => vec![
             format!(
-                "if the log of {service} has SQLITE_CORRUPT, stop this service, and repeat the \
-                 command. Otherwise search the logs of the other meta0 services"
+                "if the log of {service} has SQLITE_CORRUPT or SQLITE_NOTADB, stop this service, \
+                 and repeat the command. Otherwise search the logs of the other meta0 services"
             ),
             format!("then repair it as in {EMPTY_META0}"),
         ],

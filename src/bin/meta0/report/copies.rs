@@ -83,7 +83,9 @@ impl fmt::Display for Copies {
             let total = agree(self.total, "copy", "copies");
             let verb = if self.crossing == 1 { "crosses" } else { "cross" };
             let crossing = grouped(self.crossing);
-            parts.push(format!("{crossing} of {total} {verb} {level}s; each takes 2 transfers, often more from any {level}"));
+            parts.push(format!(
+                "{crossing} of {total} {verb} {level}s; a copy takes at least 2 transfers"
+            ));
         }
         if self.checks > 0 {
             let removals = agree(self.checks, "removal takes", "removals each take");
