@@ -215,6 +215,8 @@ pub(crate) struct GatheredRows {
     /// The span of each row, which is `0..0` until the row is added. The list is empty while the
     /// cells are a table.
     spans: Vec<Range<u32>>,
+    /// The bits that are set in the index of any span.
+    index_bits: usize,
     /// The length of the longest row.
     width: usize,
     /// The first cell of the open row.
@@ -226,7 +228,7 @@ impl GatheredRows {
         const USUAL_REPLICAS: usize = 3;
 
         let cells = Vec::with_capacity(USUAL_REPLICAS * num_rows);
-        Self { cells, num_rows, spans: Vec::new(), width: 0, open_start: 0 }
+        Self { cells, num_rows, spans: Vec::new(), index_bits: 0, width: 0, open_start: 0 }
     }
 
     /// Adds a name to the open row.
@@ -259,6 +261,7 @@ impl GatheredRows {
                 return None;
             }
             *span = self.open_start..end;
+            self.index_bits |= index;
         }
 
         self.open_start = end;
@@ -278,8 +281,9 @@ impl GatheredRows {
         self.spans = vec![0..0; self.num_rows];
         let width = u32::try_from(self.width).expect("at most all cells");
         let starts = (0..self.open_start).step_by(self.width.max(1));
-        for (span, start) in self.spans.iter_mut().zip(starts) {
-            *span = start..start + width;
+        for (index, start) in starts.enumerate() {
+            self.spans[index] = start..start + width;
+            self.index_bits |= index;
         }
     }
 
@@ -308,6 +312,15 @@ impl GatheredRows {
         }
         // The cells are a table, which may end before this row.
         self.cells.get(index * self.width..(index + 1) * self.width).unwrap_or_default()
+    }
+
+    /// Whether the index of each row is a multiple of `step`, which is a power of two.
+    pub(crate) const fn has_only_multiples_of(&self, step: usize) -> bool {
+        if self.is_table() {
+            step == 1 || self.cells.len() <= self.width
+        } else {
+            self.index_bits.is_multiple_of(step)
+        }
     }
 
     /// The length of the longest row.
@@ -372,6 +385,11 @@ mod tests {
                 if is_new {
                     wanted[index] = row;
                 }
+            }
+
+            for step in [1, 2, 4] {
+                let is_right = |index: usize| wanted[index].is_empty() || index.is_multiple_of(step);
+                prop_assert_eq!(rows.has_only_multiples_of(step), (0..6).all(is_right));
             }
 
             let width = wanted.iter().map(Vec::len).max().unwrap();

@@ -307,8 +307,11 @@ fn table_of_bases(
     digits: Digits,
 ) -> Result<Vec<MappingIndex>, JsonError> {
     let mut table = vec![MappingIndex::NONE; digits.count() * width];
+    // A short document lists only the first prefix of each base, and has nothing to compare.
+    let is_short = rows.has_only_multiples_of(digits.siblings());
     for (base, row) in digits.bases().zip(table.chunks_exact_mut(width.max(1))) {
-        let names = common_row(rows, base)?;
+        let first = base.first_prefix().get().into();
+        let names = if is_short { rows.row(first) } else { common_row(rows, base)? };
         for (cell, &name) in row.iter_mut().zip(names) {
             *cell = name;
         }

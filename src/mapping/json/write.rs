@@ -50,10 +50,18 @@ impl<'a> Writer<'a> {
             if row.is_empty() {
                 continue;
             }
-            for prefix in base.prefixes() {
+            let mut prefixes = base.prefixes();
+            let Some(first) = prefixes.next() else { continue };
+            out.extend_from_slice(&entry_start(separator, first));
+            let start = out.len();
+            self.push_row(row, out);
+            separator = b',';
+
+            // The other prefixes of the base have the same services.
+            let end = out.len();
+            for prefix in prefixes {
                 out.extend_from_slice(&entry_start(separator, prefix));
-                self.push_row(row, out);
-                separator = b',';
+                out.extend_from_within(start..end);
             }
             flush(out)?;
         }
