@@ -58,8 +58,8 @@ fn one_base(old: &str, new: &str) -> (Plan, PrefixMapping) {
 
 /// The changes of one base while some services are down.
 fn from_to(old: &str, new: &str, down: &str) -> String {
-    let (plan, old) = one_base(old, new);
-    changes(&plan, &old, &cluster(down))
+    let [old, new] = [old, new].map(|row| mapping(2, &format!("AF: {row}")));
+    changes(&old.diff(&new).unwrap(), &old, &cluster(down))
 }
 
 #[test]

@@ -133,6 +133,23 @@ pub(crate) fn folder_with_fixtures() -> TempDir {
     folder
 }
 
+/// Keeps only the first prefix of each base in a mapping that the program has written. Reading all
+/// 65,536 prefixes takes longer than the rest of most commands.
+pub(crate) fn shorten(folder: impl AsRef<Path>, name: &str, digits: u8) {
+    let path = folder.as_ref().join(name);
+    let text = fs::read_to_string(&path).unwrap();
+    let siblings = Digits::new(digits).unwrap().siblings();
+    let mut entries = Vec::new();
+    let mut rest = &text[1..];
+    while let Some(end) = rest.find("\"]") {
+        let entry = &rest[..end + 2];
+        entries.push(entry);
+        // The entries of a base are equally long, and a comma or the final brace follows each.
+        rest = &rest[(entry.len() + 1) * siblings..];
+    }
+    fs::write(path, format!("{{{}}}", entries.join(","))).unwrap();
+}
+
 /// Copies all that a folder contains into another one.
 pub(crate) fn copy_folder(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();

@@ -160,7 +160,7 @@ fn two_mappings() -> TempDir {
     let new = circle(1, "a b c d e", 3);
     write("new.json", &new.to_json());
     let truncated = PrefixMapping::from_rows(new.digits(), new.iter().take(9)).unwrap();
-    write("truncated.json", &truncated.to_json());
+    write("truncated.json", &short_json(&truncated));
     write("s.json", &list("a!down b!down c!down d e"));
     folder
 }

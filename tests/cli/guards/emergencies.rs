@@ -5,7 +5,7 @@ use std::fs;
 use meta0::{BootstrapOptions, MinDist, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
-use crate::notation::{digits, filled, topology};
+use crate::notation::{digits, filled, short_json, topology};
 use crate::program::{THREE, answer, cluster_files, complaint, folder_with, meta0, services};
 #[cfg(unix)]
 use crate::program::{fixture, names_in, program};
@@ -94,7 +94,7 @@ fn a_dump_forges_a_verdict() {
         &*format!("check {cluster}"),
         &format!("rebalance {cluster} --unknown evacuate --drain b:1 --plan p.json"),
         &format!("decommission {cluster} --unknown evacuate --min-dist 3 r2"),
-        "bootstrap --services s.json --min-dist 3",
+        "bootstrap --services s.json --digits 0 --min-dist 3",
         "diff m.json m.json --digits 1 --services n.json",
         "check --services s.json --mapping n.json",
         "plan show p.json",
@@ -253,7 +253,8 @@ fn the_bases_that_stop_are_those_of_one_loss() {
     let report = run(&format!("outlive 1 site {cluster} --tolerance 100%"));
     assert!(report.starts_with("AT RISK: the loss of 1 site can stop 8 bases now, "), "{report}");
 
-    fs::write(folder.path().join("old.json"), filled(1, &["a", "c", "e"], "").to_json()).unwrap();
+    fs::write(folder.path().join("old.json"), short_json(&filled(1, &["a", "c", "e"], "")))
+        .unwrap();
     run("diff old.json m.json --digits 1 --plan plan.json");
     let verified = run("plan verify plan.json --services s.json --mapping old.json");
     assert!(verified.contains("\nwarning: the loss of one rack would stop 8 bases "), "{verified}");

@@ -10,12 +10,20 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::depth;
+use crate::notation::short_json;
 use crate::program::{circle, complaint, folder_with, list, meta0, names_in};
 
 /// A folder with a cluster whose services are on a host each, and its dump.
 fn cluster(services: &str, dump: &PrefixMapping) -> TempDir {
-    let (folder, _) = folder_with("m.json", &dump.to_json());
+    let (folder, _) = folder_with("m.json", &short_json(dump));
     fs::write(folder.path().join("s.json"), list(services)).unwrap();
+    folder
+}
+
+/// The same with all 65,536 prefixes in the dump, which can then be read with any digits.
+fn cluster_with_all_prefixes(services: &str, dump: &PrefixMapping) -> TempDir {
+    let folder = cluster(services, dump);
+    fs::write(folder.path().join("m.json"), dump.to_json()).unwrap();
     folder
 }
 
@@ -73,7 +81,8 @@ fn the_dump_has_one_prefix_a_base() {
 /// Nobody wants to be asked one thing after another at night.
 #[test]
 fn everything_is_forgotten_at_once() {
-    let folder = cluster("a!down b!down c d e", &circle(1, "a b c d e f g h i", 2));
+    let folder =
+        cluster_with_all_prefixes("a!down b!down c d e", &circle(1, "a b c d e f g h i", 2));
     let run = |answers: &str| {
         let arguments = format!("rebalance --services s.json --mapping m.json {answers}");
         complaint(meta0(&arguments).current_dir(&folder), 2)
@@ -92,7 +101,7 @@ fn everything_is_forgotten_at_once() {
 
 #[test]
 fn the_digits_are_forgotten_or_too_many() {
-    let folder = cluster("a b c d", &circle(1, "a b c d", 3));
+    let folder = cluster_with_all_prefixes("a b c d", &circle(1, "a b c d", 3));
     for command in ["rebalance", "rebalance --digits 4", "decommission a:1", "rebalance --digits 2"]
     {
         let digits = if command.ends_with('2') { 2 } else { 4 };
@@ -104,7 +113,7 @@ fn the_digits_are_forgotten_or_too_many() {
 
 #[test]
 fn the_digits_are_forgotten_where_three_services_hold_all() {
-    let folder = cluster("a b c d", &circle(0, "a b c", 3));
+    let folder = cluster_with_all_prefixes("a b c d", &circle(0, "a b c", 3));
     refused(&folder, "rebalance", "the digits ", "--digits N");
     _ = planned(&folder, "rebalance --digits 4", 4);
     _ = planned(&folder, "rebalance --digits 0", 0);
@@ -199,7 +208,7 @@ fn locations_are_names_of_volumes() {
     let services = r#"[{"Addr": "a:1", "Location": "node1", "Score": 80},
         {"Addr": "b:1", "Location": "node2", "Score": 80}]"#;
     let text = complaint(
-        meta0("bootstrap --services - --replicas 2 --min-dist 2").write_stdin(services),
+        meta0("bootstrap --services - --digits 1 --replicas 2 --min-dist 2").write_stdin(services),
         1,
     );
     assert!(text.contains("site.rack.host.volume"), "{text}");
@@ -232,7 +241,7 @@ fn a_refusal_names_the_likely_cause() {
                    "Up": true})
         };
         let list = json!([1, 2, 3].map(service)).to_string();
-        complaint(meta0("bootstrap --services -").write_stdin(list), 1)
+        complaint(meta0("bootstrap --services - --digits 1").write_stdin(list), 1)
     };
     let cloned = refusal(&|_| "ubuntu.0".to_owned(), 9);
     assert!(cloned.contains("\n    3 machines ") && cloned.contains(" ubuntu.0:"), "{cloned}");

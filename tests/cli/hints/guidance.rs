@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::depth;
-use crate::program::{answer, complaint, meta0};
+use crate::program::{answer, complaint, meta0, shorten};
 
 const INPUT: &str = "--services s.json --mapping m.json --digits 1";
 
@@ -25,6 +25,7 @@ fn cluster(location: &str) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("s.json"), list(1..=5, location)).unwrap();
     run(&folder, "bootstrap --services s.json --digits 1 -o m.json");
+    shorten(&folder, "m.json", 1);
     folder
 }
 
@@ -42,7 +43,7 @@ fn reports_name_no_domain_that_the_locations_lack() {
         let folder = cluster(location);
         let commands = ["check", "check --degradation 1", "rebalance", "explain 10.0.0.1:6001"];
         let commands = commands.map(|command| format!("{command} {INPUT}"));
-        let bootstrap = "bootstrap --services s.json --digits 1 -o n.json".to_owned();
+        let bootstrap = "bootstrap --services s.json --digits 1".to_owned();
         for command in commands.into_iter().chain([bootstrap]) {
             let report = run(&folder, &format!("{command} --level {level}"));
             for wrong in ["@ -", "whose loss", "1 @ can stop", "for 1 @"] {

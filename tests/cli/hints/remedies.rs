@@ -51,7 +51,7 @@ fn the_option_for_host_names_is_suggested_only_where_it_works() {
     const OPTION: &str = "--location-from-address";
     for (services, works) in [(NAMES, true), (VOLUMES, false)] {
         let hint = notes("location", services, "")[0]["hint"].to_string();
-        let mut command = meta0("bootstrap --services - --min-dist 2");
+        let mut command = meta0("bootstrap --services - --digits 1 --min-dist 2");
         let error = complaint(command.write_stdin(list(services)), 1);
         assert_eq!([hint, error].map(|text| text.contains(OPTION)), [works; 2]);
         assert_eq!(notes("location", services, OPTION).is_empty(), works);
@@ -61,8 +61,10 @@ fn the_option_for_host_names_is_suggested_only_where_it_works() {
 
 #[test]
 fn a_rule_for_a_missing_level_names_a_looser_one_that_works() {
-    let error =
-        complaint(meta0("bootstrap --services - --min-dist 3 --all").write_stdin(list(HOSTS)), 1);
+    let error = complaint(
+        meta0("bootstrap --services - --digits 1 --min-dist 3 --all").write_stdin(list(HOSTS)),
+        1,
+    );
     let mut hints = error.lines().filter_map(|line| line.strip_prefix("  hint: "));
     let option = hints.find_map(|hint| hint.strip_suffix(" gives a plan")).expect(&error);
     assert_eq!(notes("location", HOSTS, option), Vec::<Value>::new());

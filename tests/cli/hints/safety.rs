@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::notation::filled;
-use crate::program::{cluster_files, meta0};
+use crate::program::{cluster_files, meta0, shorten};
 
 /// Two hosts in each of three sites. Those of site `a` have two volumes.
 const LARGER_SITE: &str = "a1=a.r.h1.v a2=a.r.h1.w a3=a.r.h2.v a4=a.r.h2.w b1=b.r.h3.v b2=b.r.h4.v \
@@ -25,6 +25,7 @@ impl Cluster {
         let (folder, _) = cluster_files(services, &filled(1, &["a"], ""));
         let cluster = Self { folder, rules: format!("--services s.json --digits 2 {rules}") };
         cluster.run("bootstrap -o m.json");
+        shorten(&cluster.folder, "m.json", 2);
         cluster
     }
 

@@ -7,7 +7,7 @@ use meta0::questions::ScenarioFile;
 use meta0::{MissingLocation, read_services};
 use serde_json::{Value, json};
 
-use crate::program::{THREE, answer, complaint, folder_with, meta0};
+use crate::program::{THREE, answer, complaint, folder_with, meta0, shorten};
 
 fn rules() -> Value {
     json!({
@@ -82,6 +82,7 @@ fn errors_in_plans_name_the_key() {
     let (folder, path) = folder_with("s.json", THREE);
     let input = "--services s.json --digits 1 --replicas 2";
     answer(meta0(&format!("bootstrap {input} -o m.json")).current_dir(&folder), 0);
+    shorten(&folder, "m.json", 1);
     let rules = "--weight c:1=2 --max-load 16 --at-most host=2,r1=1 --max-moves 9";
     let rebalance = format!("rebalance {input} --mapping m.json {rules} --plan p.json");
     answer(meta0(&rebalance).current_dir(&folder), 0);

@@ -8,7 +8,8 @@ use serde_json::Value;
 use super::edited_rows::skipped_lines;
 use super::rows::{assert_rejected, mapping_of};
 use crate::depth;
-use crate::program::{answer, complaint, folder_with, meta0, services};
+use crate::notation::short_json;
+use crate::program::{answer, circle, complaint, folder_with, meta0, services};
 
 #[track_caller]
 fn report_of(list: &str, options: &str) -> Value {
@@ -197,8 +198,9 @@ fn every_command_shows_the_findings_of_its_list() {
     let scenario = r#"{"services": "s", "rules": "r", "rounds": [{"rebalance": true}]}"#;
     fs::write(folder.path().join("story"), scenario).unwrap();
     fs::write(folder.path().join("r"), r#"{"digits": 1}"#).unwrap();
+    fs::write(folder.path().join("m"), short_json(&circle(1, "a b c d", 3))).unwrap();
     for command in [
-        "bootstrap -o m --services s --rules r",
+        "bootstrap --services s --rules r",
         "diff m m --services s --rules r",
         "scenario story",
         "check %",

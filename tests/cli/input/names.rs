@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::depth;
-use crate::program::{answer, complaint, folder_with, meta0, services};
+use crate::program::{answer, complaint, folder_with, meta0, services, shorten};
 
 /// A service in each of four sites; two have a service id.
 const SITES: &str = r#"[
@@ -85,6 +85,7 @@ fn services_are_named_as_an_alarm_names_them() {
     let (folder, _) = folder_with("s.json", &machines());
     let cluster = "--services s.json --digits 1 --min-dist 2";
     answer(meta0(&format!("bootstrap {cluster} -o m.json")).current_dir(&folder), 0);
+    shorten(&folder, "m.json", 1);
     let run = |command: &str, name: &str| {
         let command = command.replace('@', name);
         let mut command = meta0(&format!("{command} {cluster} --mapping m.json --format json"));

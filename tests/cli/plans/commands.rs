@@ -10,7 +10,7 @@ use tempfile::TempDir;
 
 use crate::depth;
 use crate::notation::digits;
-use crate::program::{THREE, answer, complaint, folder_with, meta0, names_in};
+use crate::program::{THREE, answer, complaint, folder_with, meta0, names_in, shorten};
 
 /// A diff of three bases, which goes in two waves.
 const OLD: &str = r#"{"0000": ["a:1", "b:1"], "1000": ["a:1", "b:1"], "2000": ["d:1"]}"#;
@@ -43,6 +43,7 @@ fn folder_with_rebalance() -> TempDir {
     write(&folder, "services.json", &THREE.replace("\n]", &format!(", {d}\n]")));
     let bootstrap = "bootstrap --services three.json --digits 1 --replicas 2 -o mapping.json";
     answer(meta0(bootstrap).current_dir(&folder), 0);
+    shorten(&folder, "mapping.json", 1);
     let rebalance = "rebalance --services services.json --mapping mapping.json --digits 1 \
         --replicas 2 --max-per-service 4 --plan plan.json";
     answer(meta0(rebalance).current_dir(&folder), 0);
@@ -159,7 +160,7 @@ fn steps_in_a_plan_file_are_verified_with_it() {
     let folder = folder_with_rebalance();
     let rebalance = "rebalance --services services.json --mapping mapping.json --digits 1 \
         --replicas 2 --plan plan.json --steps --namespace A/B";
-    let limit = depth::pick("--max-moves 2", "");
+    let limit = depth::pick("--max-moves 1", "");
     answer(meta0(&format!("{rebalance} {limit}")).current_dir(&folder), 0);
     let verify = "verify plan.json --services services.json --mapping mapping.json";
     let text = answer(&mut plan(&folder, verify), 0);
@@ -272,6 +273,7 @@ fn a_plan_is_applied_in_full_or_in_part() {
 fn what_is_left_of_a_plan_is_a_plan() {
     let folder = folder_with_rebalance();
     answer(&mut plan(&folder, "apply plan.json --mapping mapping.json -o after.json"), 0);
+    shorten(&folder, "after.json", 1);
     let whole = Plan::from_json(read(&folder, "plan.json")).unwrap();
     let first = whole.changes().next().unwrap().base.first_prefix().to_string();
     let mut now: Value = serde_json::from_str(&read(&folder, "mapping.json")).unwrap();
@@ -291,6 +293,7 @@ fn what_is_left_of_a_plan_is_a_plan() {
          next: `meta0 plan run rest.json --namespace NS --proxy http://PROXY:6006`, with a --proxy \
          for each proxy\n"
     );
+    shorten(&folder, "end.json", 1);
     assert_eq!(read(&folder, "end.json"), read(&folder, "after.json"));
     let verify = "verify rest.json --services services.json --mapping now.json";
     let text = answer(&mut plan(&folder, verify), 0);
@@ -299,6 +302,7 @@ fn what_is_left_of_a_plan_is_a_plan() {
     let undo = "undo plan.json --mapping now.json --plan undo.json -o start.json";
     let text = answer(&mut plan(&folder, undo), 0);
     assert!(text.starts_with("rollback: 1 move of 1 base in 1 wave\n"), "{text}");
+    shorten(&folder, "start.json", 1);
     assert_eq!(read(&folder, "start.json"), read(&folder, "mapping.json"));
     let text = answer(&mut plan(&folder, "status undo.json --mapping mapping.json"), 0);
     assert_eq!(text, "DONE: 1 of 1 change done\n");

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::depth;
-use crate::program::{answer, folder_with, meta0};
+use crate::program::{answer, folder_with, meta0, shorten};
 
 /// Four hosts, of which two have an id.
 const SERVICES: &str = r#"[
@@ -46,10 +46,13 @@ fn a_plan_fits_the_file_that_it_was_made_from() {
         let status = run(&folder, "plan status p.json --mapping m.json", 1);
         assert!(status.starts_with("OPEN: 0 of "), "{command}: {status}");
         run(&folder, "plan apply p.json --mapping m.json -o after.json", 0);
+        shorten(&folder, "after.json", 0);
         assert_eq!(read(&folder, "after.json")["0000"][0], "b:1", "{command}");
         run(&folder, "plan rest p.json --mapping m.json -o end.json", 0);
+        shorten(&folder, "end.json", 0);
         assert_eq!(read(&folder, "end.json"), read(&folder, "after.json"));
         run(&folder, "plan undo p.json --mapping after.json -o start.json", 0);
+        shorten(&folder, "start.json", 0);
         assert_eq!(read(&folder, "start.json")["0000"], json!(["a:1", "b:1"]));
         run(&folder, "plan waves p.json --mapping m.json --dir waves", 0);
         run(&folder, "plan verify p.json --services s.json --mapping m.json", 0);

@@ -4,7 +4,7 @@ use std::fs;
 
 use tempfile::TempDir;
 
-use crate::program::{answer, folder_with, meta0};
+use crate::program::{answer, folder_with, meta0, shorten};
 
 const THREE_SITES: &str = "address,site,rack,host,tb
 a:1,x,r1,a.example.org,8
@@ -27,6 +27,7 @@ impl Cluster {
         let (folder, _) = folder_with("s", list);
         let input = format!("--services s --digits 1 {rules}");
         answer(meta0(&format!("bootstrap {input} -o m")).current_dir(&folder), 0);
+        shorten(&folder, "m", 1);
         Self { folder, input: input + " --mapping m" }
     }
 

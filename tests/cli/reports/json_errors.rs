@@ -44,7 +44,13 @@ fn each_error_has_a_kind_a_message_and_a_hint() {
         ("bootstrap --services s.json --digits 1 -o no/m.json", 2, "output", "no/m.json", None),
         (&format!("rebalance {INPUT}"), 2, "mistake", "15", Some("--missing place")),
         (&format!("lose 0000 {INPUT}"), 2, "rejected", "0000", Some("meta0 explain")),
-        ("bootstrap --services s.json --min-dist 3", 1, "impossible", "rules", Some("--min-dist")),
+        (
+            "bootstrap --services s.json --digits 1 --min-dist 3",
+            1,
+            "impossible",
+            "rules",
+            Some("--min-dist"),
+        ),
     ] {
         let error = error(&folder, arguments, status);
         assert_eq!(error["kind"], kind, "{arguments}: {error}");

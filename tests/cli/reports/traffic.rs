@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::notation::filled;
+use crate::notation::{filled, short_json};
 use crate::program::{answer, cluster_files, meta0};
 
 #[test]
@@ -35,7 +35,7 @@ fn a_reduction_transfers_a_base_for_each_removal_that_leaves_several_replicas() 
     let services = "a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v d=x.r.h4.v";
     let (folder, _) = cluster_files(services, &filled(1, &["a", "b", "c", "d"], ""));
     for (row, removals) in [(&["a", "b", "c"][..], 16), (&["a", "b"], 32), (&["a"], 32)] {
-        std::fs::write(folder.path().join("n.json"), filled(1, row, "").to_json()).unwrap();
+        std::fs::write(folder.path().join("n.json"), short_json(&filled(1, row, ""))).unwrap();
         let mut diff = meta0("diff m.json n.json --digits 1 --services s.json");
         let text = answer(diff.current_dir(&folder), 0);
         assert!(text.contains(&format!("{removals} removals each take")), "{text}");

@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::program::{THREE, answer, complaint, fixture, folder_with, meta0};
+use crate::program::{THREE, answer, complaint, fixture, folder_with, meta0, shorten};
 
 const SAID: &str = "--digits 1 --replicas 2 --min-dist 3 --level rack --degradation auto \
     --at-most site=2 --tolerance 5% --drain b:1 --hold c:1 --hold-base 3,F";
@@ -36,6 +36,7 @@ fn every_command_goes_by_the_file_but_for_what_is_said() {
         answer(meta0(&arguments).current_dir(&folder), 0)
     };
     run("bootstrap -o m.json");
+    shorten(&folder, "m.json", 1);
     for command in ["check", "rebalance", "decommission b:1"] {
         let command = format!("{command} --mapping m.json");
         let text = run(&command);

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::depth;
 use crate::notation::{digits, short_json, topology};
-use crate::program::{circle, folder_with, list, meta0};
+use crate::program::{circle, folder_with, list, meta0, shorten};
 
 /// Two sites, on which every rule makes a difference.
 const CLUSTER: &str = "p=s1.r1.h1.v q=s1.r1.h1.w r=s1.r1.h2.v s=s1.r2.h3.v t=s2.r3.h4.v \
@@ -115,6 +115,8 @@ fn every_rule_is_in_its_file_and_in_reports() {
         String::from_utf8(output.stdout).unwrap()
     };
     run("bootstrap --services s.json --output m.json", "");
+    // One option asks for two digits.
+    shorten(&folder, "m.json", 2);
     let facts = |options: &str| {
         let rebalance = "rebalance --services s.json --mapping m.json --coarser split";
         let report = run(rebalance, options);

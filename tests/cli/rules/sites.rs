@@ -6,7 +6,7 @@ use itertools::Itertools;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::program::{answer, complaint, meta0};
+use crate::program::{answer, complaint, meta0, shorten};
 
 /// A folder for the files of a cluster whose services are named by their hosts, such as `main0`.
 struct Cluster(TempDir);
@@ -17,6 +17,7 @@ impl Cluster {
         let cluster = Self(tempfile::tempdir().unwrap());
         cluster.list(sites);
         answer(&mut cluster.meta0(&format!("bootstrap {rules} -o old.json")), 0);
+        shorten(&cluster.0, "old.json", 2);
         cluster
     }
 
@@ -44,11 +45,13 @@ impl Cluster {
 
     /// For each base of `new.json`, the number of its services whose names begin so.
     fn counts(&self, start: &str) -> Vec<usize> {
-        let text = fs::read(self.0.path().join("new.json")).unwrap();
+        fs::copy(self.0.path().join("new.json"), self.0.path().join("short.json")).unwrap();
+        shorten(&self.0, "short.json", 2);
+        let text = fs::read(self.0.path().join("short.json")).unwrap();
         let mapping: Value = serde_json::from_slice(&text).unwrap();
-        let rows = mapping.as_object().unwrap().iter().filter(|(prefix, _)| prefix.ends_with("00"));
+        let rows = mapping.as_object().unwrap().values();
         let is_counted = |name: &&Value| name.as_str().unwrap().starts_with(start);
-        rows.map(|(_, row)| row.as_array().unwrap().iter().filter(is_counted).count()).collect()
+        rows.map(|row| row.as_array().unwrap().iter().filter(is_counted).count()).collect()
     }
 
     fn load(&self, start: &str) -> usize {

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::notation::{digits, filled};
-use crate::program::{answer, cluster_files, complaint, meta0, services};
+use crate::program::{answer, cluster_files, complaint, meta0, services, shorten};
 
 /// Four hosts of one rack; two have a capacity, in bytes.
 const FOUR: &str = r#"[
@@ -76,6 +76,7 @@ fn rules_for_a_location_apply_to_its_new_services_too() {
     };
     let bootstrap = format!("bootstrap {GIVEN} -o m.json");
     answer(meta0(&bootstrap).current_dir(&folder), 0);
+    shorten(&folder, "m.json", 2);
     let mut found = Vec::new();
     for options in ["", "--weight r1.h5=2", "--weight r1=3", "--drain r1.h5", "--hold r1.h5"] {
         let grown = moves(&format!("grow r1.h5.d {options}"));
@@ -150,6 +151,7 @@ fn a_plan_is_verified_by_its_own_weights() {
     let folder = folder();
     let run = |command: &str| answer(meta0(command).current_dir(&folder), 0);
     run(&format!("bootstrap {GIVEN} --replicas 1 -o m.json"));
+    shorten(&folder, "m.json", 2);
     let weighted = format!("{GIVEN} --replicas 1 --mapping m.json --weight a:1=5");
     run(&format!("rebalance {weighted} --plan p.json -o n.json"));
     let verify = "plan verify p.json --mapping m.json --services";
@@ -177,6 +179,7 @@ fn new_services_weigh_as_those_that_they_are_like() {
         meta0(&format!("bootstrap {GIVEN} --replicas 1 {weights} -o m.json")).current_dir(&folder),
         0,
     );
+    shorten(&folder, "m.json", 2);
     let weight = |report: &Value, name: &str| services(&report["after"])[name]["weight"].clone();
     let grown = run(&format!("rebalance --add r2.h5.d {weights}"));
     assert_eq!(weight(&grown, "imagined:r2.h5.d"), 2);
@@ -189,7 +192,7 @@ fn new_services_weigh_as_those_that_they_are_like() {
 #[test]
 fn weights_without_effect_are_noted() {
     let folder = folder();
-    let command = "bootstrap --services s.json --weight a:1=5";
+    let command = "bootstrap --services s.json --digits 2 --weight a:1=5";
     let text = answer(meta0(command).current_dir(&folder), 0);
     assert!(
         text.contains("weights have no effect, so ") && text.contains("equal loads on all volumes"),
@@ -238,6 +241,7 @@ fn a_plan_is_verified_with_the_weights_that_it_was_made_with() {
         }
     };
     run("bootstrap --output m.json", 0);
+    shorten(&folder, "m.json", 1);
     run("rebalance --mapping m.json --weight a:1=3 --plan p.json", 0);
     run("plan verify p.json --mapping m.json --weight a:1=3", 0);
     run("plan verify p.json --mapping m.json --rules r.json", 0);

@@ -50,7 +50,7 @@ fn a_seed_makes_the_mapping_and_nothing_else() {
 fn a_run_that_fails_leaves_the_file() {
     let (folder, path) = folder_with("mapping.json", "old");
     for (arguments, status) in [
-        ("bootstrap --services - --min-dist 4 -o mapping.json", 1),
+        ("bootstrap --services - --digits 1 --min-dist 4 -o mapping.json", 1),
         ("bootstrap --services nowhere.json -o mapping.json", 2),
         ("bootstrap --services - --digits 7 -o mapping.json", 2),
     ] {

@@ -37,7 +37,10 @@ fn a_bootstrapped_mapping_checks_clean() {
     for (services, rules) in [
         ("@services-12.conscience.json", "--min-dist 3"),
         ("@services-18-uneven.openio.json", "--digits 3 --min-dist 4 --degradation auto"),
-        ("@services-96-with-ids.openio.json", "--replicas 5 --level rack --degradation 2"),
+        (
+            "@services-96-with-ids.openio.json",
+            "--digits 2 --replicas 5 --level rack --degradation 2",
+        ),
         ("@services-1000-some-ids.conscience.json", "--digits 2 --balanced-level site"),
     ] {
         let common = format!("--services {services} {rules}");
@@ -79,13 +82,14 @@ fn a_tolerated_load_is_no_fault() {
 
 #[test]
 fn rules_that_cant_be_met_are_status_1() {
-    let text = complaint(meta0("bootstrap --services - --min-dist 3").write_stdin(THREE), 1);
+    let text =
+        complaint(meta0("bootstrap --services - --digits 1 --min-dist 3").write_stdin(THREE), 1);
     assert!(
         text.contains("add 1 rack with 1 host of 2 volumes\n")
             && text.contains("--min-dist 1 gives a plan\n    less safe"),
         "{text}"
     );
-    let bootstrap = "bootstrap --services - --degradation 1 --level rack";
+    let bootstrap = "bootstrap --services - --digits 1 --degradation 1 --level rack";
     let text = complaint(meta0(bootstrap).write_stdin(THREE), 1);
     assert!(
         text.contains("add 1 rack with 1 host of 2 volumes\n")
@@ -93,7 +97,7 @@ fn rules_that_cant_be_met_are_status_1() {
         "{text}"
     );
     let down = r#"[{"addr": "a:1", "score": 9, "tags": {"tag.loc": "h1.d1", "tag.up": false}}]"#;
-    complaint(meta0("bootstrap --services -").write_stdin(down), 1);
+    complaint(meta0("bootstrap --services - --digits 1").write_stdin(down), 1);
 }
 
 #[test]

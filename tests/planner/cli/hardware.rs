@@ -13,6 +13,7 @@ use tempfile::TempDir;
 use super::follow::{first_line, split_hints};
 use super::run::{notes, report};
 use crate::instance::first_seed;
+use crate::program::shorten;
 use crate::{depth, figures};
 
 /// A bootstrapped cluster in the files of a folder.
@@ -39,7 +40,11 @@ impl Cluster {
         fs::write(folder.path().join("s.json"), json!(services.collect_vec()).to_string()).unwrap();
         let input = format!("--services s.json --digits 2 {rules}");
         let bootstrap = report(folder.path(), &format!("bootstrap {input} -o m.json"));
-        bootstrap["error"].is_null().then(|| Self { folder, input: input + " --mapping m.json" })
+        if !bootstrap["error"].is_null() {
+            return None;
+        }
+        shorten(&folder, "m.json", 2);
+        Some(Self { folder, input: input + " --mapping m.json" })
     }
 
     /// Follows each hint with hardware. The plan for a hint of `outlive` is that of a rebalance.

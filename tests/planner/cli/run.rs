@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-use meta0::{Digits, PrefixMapping};
 use serde_json::{Value, json};
 
 use crate::instance::Instance;
@@ -32,13 +31,6 @@ pub(super) fn write_cluster(folder: &Path, instance: &Instance) {
     let services = json!(instance.topology.services());
     fs::write(folder.join("s.json"), services.to_string()).unwrap();
     fs::write(folder.join("m.json"), short_json(&instance.mapping)).unwrap();
-}
-
-/// Leaves one prefix of each base in `m.json`, which the program then reads much faster.
-pub(super) fn shorten_mapping(folder: &Path, digits: Digits) {
-    let path = folder.join("m.json");
-    let mapping = PrefixMapping::from_json(fs::read(&path).unwrap(), digits).unwrap();
-    fs::write(path, short_json(&mapping)).unwrap();
 }
 
 /// The content of a rules file with the rules of an instance, and the caps of its named domains.

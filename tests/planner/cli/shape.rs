@@ -10,9 +10,9 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::run::{deserves_ok, notes, report, shorten_mapping, text};
+use super::run::{deserves_ok, notes, report, text};
 use crate::instance::first_seed;
-use crate::notation::digits;
+use crate::program::shorten;
 use crate::{depth, figures};
 
 /// The aim for the characters in the first line of a report.
@@ -53,7 +53,7 @@ impl Cluster {
         if !bootstrap["error"].is_null() {
             return None;
         }
-        shorten_mapping(folder, digits(2));
+        shorten(folder, "m.json", 2);
         Some(Self { hosts, input: format!("{input} --mapping m.json") })
     }
 

@@ -10,10 +10,10 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use super::follow::{first_line, split_hints};
-use super::run::{notes, report, shorten_mapping, text};
+use super::run::{notes, report, text};
 use super::shape::finding_lines;
 use crate::instance::first_seed;
-use crate::notation::digits;
+use crate::program::shorten;
 use crate::{depth, figures};
 
 const FILES: &str = "--services s.json --digits 2";
@@ -61,7 +61,7 @@ impl Cluster {
         if !bootstrap["error"].is_null() {
             return None;
         }
-        shorten_mapping(folder, digits(2));
+        shorten(folder, "m.json", 2);
         Some(Self { hosts, rules })
     }
 

@@ -7,6 +7,8 @@ use rand::{RngExt, SeedableRng};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::notation::short_json;
+
 /// A list of hosts with one disk each. The sites take turns.
 fn list(key: &str, sizes: &[impl Serialize], num_sites: usize) -> String {
     let service = |(n, size)| json!({"address": format!("{n}"), "location": format!("s{}.r.h{n}.d", n % num_sites), key: size});
@@ -21,7 +23,7 @@ fn rules(mut keys: Value) -> RulesFile {
 
 /// The rebalance of a first mapping, after the list has changed.
 fn rebalance(rules: &RulesFile, old_list: &str, new_list: &str) -> Review {
-    let mapping = rules.bootstrap(old_list).unwrap().after.to_json();
+    let mapping = short_json(&rules.bootstrap(old_list).unwrap().after);
     rules.apply(new_list, &mapping).unwrap().review(&Wish::rebalance()).unwrap()
 }
 
@@ -36,7 +38,7 @@ fn the_usable_space_is_in_use_when_the_first_disk_is_full() {
             (0..count).map(|_| unit * f64::from(random.random_range(1..18))).collect();
         let review = rules.bootstrap(&list("size", &sizes, 4)).unwrap();
 
-        let text = review.after.to_json();
+        let text = short_json(&review.after);
         let load = |n: usize| text.matches(&format!("\"{n}\"")).map(|_| 1.0).sum::<f64>();
         let base_size = (0..count).map(|n| sizes[n] / load(n)).fold(f64::MAX, f64::min);
         let usable: f64 = (0..count).map(|n| base_size * load(n)).sum();
@@ -68,7 +70,7 @@ fn advice_that_keeps_more_replicas_names_the_smaller_room() {
     mapping
         .assign_services(mapping.digits().base(0).unwrap(), ["0", "1", "2", "3", "4", "5"])
         .unwrap();
-    let setup = rules.apply(&services, &mapping.to_json()).unwrap();
+    let setup = rules.apply(&services, &short_json(&mapping)).unwrap();
     let review = setup.review(&Wish::rebalance()).unwrap();
     let advice = review.advice_against(review.find(Concern::Removals).unwrap()).unwrap();
     let room = "this leaves room for 6 weight units of data instead of 12";
@@ -124,7 +126,7 @@ fn advice_is_less_safe_only_if_its_loss_is_larger_than_the_present_one() {
     let by_weight = rules(json!({}));
     let by_host: RulesFile = serde_json::from_value(json!({"digits": 2})).unwrap();
     for (present, is_less_safe) in [(&by_host, true), (&by_weight, false)] {
-        let mapping = present.bootstrap(&services).unwrap().after.to_json();
+        let mapping = short_json(&present.bootstrap(&services).unwrap().after);
         let review =
             by_host.apply(&services, &mapping).unwrap().review(&Wish::rebalance()).unwrap();
         let advice = review.advice_against(review.find(Concern::Weight).unwrap()).unwrap();

@@ -10,7 +10,7 @@ use tempfile::TempDir;
 use crate::depth;
 use crate::namespace::{Namespace, Server, Settings};
 use crate::notation::filled;
-use crate::program::{COMMANDS, answer, complaint, copy_folder, fixture, meta0};
+use crate::program::{COMMANDS, answer, complaint, copy_folder, fixture, meta0, shorten};
 
 /// The cluster that the examples speak of.
 fn folder() -> TempDir {
@@ -19,11 +19,14 @@ fn folder() -> TempDir {
     fs::write(file("small.json"), r#"{"digits": 2}"#).unwrap();
     fs::copy(fixture("services-1000-some-ids.conscience.json"), file("services.json")).unwrap();
     run(folder.path(), "bootstrap --services services.json --min-dist 2 -o mapping.json");
+    let digits = depth::pick(2, 4);
+    shorten(&folder, "mapping.json", digits);
     run(
         folder.path(),
         "rebalance --services services.json --mapping mapping.json --min-dist 2 \
          --drain gra1.r03 --max-per-service 20 -o after.json --plan plan.json",
     );
+    shorten(&folder, "after.json", digits);
     fs::create_dir_all(file("fixtures/scenarios")).unwrap();
     for name in ["services-96-with-ids.openio.json", "scenarios/the-night-a-rack-died.json"] {
         fs::copy(fixture(name), file("fixtures").join(name)).unwrap();

@@ -3,6 +3,7 @@
 use meta0::PrefixMapping;
 
 use super::{LINK_TIME, Lab};
+use crate::depth;
 use crate::namespace::{Fate, Namespace, Reply, Request, Server, Settings};
 use crate::notation::{base, digits, filled};
 use crate::program::complaint;
@@ -12,12 +13,15 @@ const SERVICES: [&str; 4] = ["10.0.1.1:1", "10.0.1.2:1", "10.0.1.3:1", "10.0.1.4
 fn without_a_mapping() -> Lab {
     let empty = PrefixMapping::new(digits(1));
     let namespace = Namespace::new(SERVICES, &empty, Settings::default());
-    Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() }
+    let server = Server::start(namespace, LINK_TIME);
+    server.namespace().settings.lists_all_prefixes = depth::is_deep();
+    Lab { server, folder: tempfile::tempdir().unwrap() }
 }
 
 #[test]
 fn a_first_mapping_is_uploaded_once() {
     let lab = without_a_mapping();
+    lab.server.namespace().settings.lists_all_prefixes = true;
     assert!(complaint(&mut lab.live("check"), 2).contains("has no mapping yet"));
     assert!(lab.stdout("bootstrap", 0).contains("nothing changed"));
     lab.assert_no_changing_request();
