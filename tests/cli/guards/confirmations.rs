@@ -138,7 +138,9 @@ fn what_is_confirmed_is_in_no_report() {
     for (mistake, answer) in mistakes().iter().zip(answers) {
         let folder = folder_of(mistake);
         let given = format!("--services s.json --mapping m.json {} {answer}", mistake.options);
-        for command in ["check", "lose c:1", "outlive 1 host"] {
+        // Without --digits, each command plans 65,536 bases.
+        let commands = if mistake.about == "digits" { depth::pick(1, 3) } else { 3 };
+        for command in &["check", "lose c:1", "outlive 1 host"][..commands] {
             let mut command = meta0(&format!("{command} {given} --format json"));
             let output = command.current_dir(&folder).output().unwrap();
             let report: Value = serde_json::from_slice(&output.stdout).unwrap();

@@ -158,7 +158,7 @@ const RULES: [&str; 11] = [
 fn advised_hosts_are_like_the_old_hosts() {
     let mut followed = 0;
     let mut overloaded = 0;
-    for seed in (first_seed()..).take(depth::pick(4, 200)) {
+    for seed in (first_seed()..).take(depth::pick(2, 200)) {
         let mut rng = StdRng::seed_from_u64(seed);
         let hosts = draw_hosts(&mut rng);
         let volumes = rng.random_range(1..=3);

@@ -71,7 +71,7 @@ fn a_base_may_gain_a_thousand_replicas() {
 #[test]
 fn one_move_at_a_time_takes_under_twice_as_many_waves_as_the_busiest_service_has_moves() {
     let topology = hosts(500);
-    let mapping = filled(4, &["s1", "s2", "s3"], "");
+    let mapping = filled(depth::pick(3, 4), &["s1", "s2", "s3"], "");
     let rules = Rules::new(3).unwrap();
     let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
     let moves = plan.moves();

@@ -29,7 +29,7 @@ fn is_clean(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> bool 
 
 #[test]
 fn a_mapping_that_ignores_uneven_sites_gets_one_replica_in_each_site() {
-    for (step, moves) in [(1, 109_228), (3, 109_226)] {
+    for (step, moves) in [(1, 109_228), (3, 109_226)].into_iter().take(depth::pick(1, 2)) {
         let topology = cluster::uneven_sites();
         let mapping = cluster::slices(&topology, 3, step);
         let rules = rules(3, 4);

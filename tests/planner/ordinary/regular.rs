@@ -48,11 +48,8 @@ fn review(cluster: &Cluster, mapping: &PrefixMapping, wish: &Wish) -> Review {
 
 #[test]
 fn each_step_accepts_the_result_of_the_step_before() {
-    let clusters = if depth::is_deep() {
-        all_clusters()
-    } else {
-        vec![regular(&[1], 4, 1, Policy::Default), regular(&[4], 1, 1, Policy::Recommended)]
-    };
+    let clusters =
+        if depth::is_deep() { all_clusters() } else { vec![regular(&[1], 4, 1, Policy::Default)] };
     figures::coverage("clusters", clusters.len());
     for mut cluster in clusters {
         let first = review(&cluster, &PrefixMapping::new(Digits::MAX), &Wish::bootstrap(0)).after;
@@ -72,7 +69,9 @@ fn each_step_accepts_the_result_of_the_step_before() {
 /// A plan that took the bases in their order would change whole groups of 16.
 #[test]
 fn no_plan_for_equal_bases_looks_like_fewer_digits() {
-    for (new_hosts, policy) in iproduct!([1, 2, 4], [Policy::Default, Policy::Hosts]) {
+    for (new_hosts, policy) in
+        iproduct!([1, 2, 4], [Policy::Default, Policy::Hosts]).step_by(depth::pick(3, 1))
+    {
         let mut cluster = regular(&[1], 3, 1, policy);
         let mapping = cluster.bootstrap(digits(2), 0);
         (0..new_hosts).for_each(|_| cluster.add_host(0));

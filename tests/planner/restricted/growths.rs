@@ -176,7 +176,7 @@ fn a_limited_repair_replaces_the_dead_replicas_of_a_base_together() {
         let first: BTreeSet<_> = mapping.managed_bases("h0").collect();
         mapping.managed_bases("h1").filter(|base| first.contains(base)).count()
     };
-    for max_moves in [2, 3, 10, 61, 70, 200] {
+    for max_moves in depth::pick(vec![3, 61], vec![2, 3, 10, 61, 70, 200]) {
         let options = RebalanceOptions::new(rules).max_moves(max_moves);
         let plan = mapping.rebalance(&damaged, &options).unwrap();
         assert_eq!(plan.moves(), max_moves);

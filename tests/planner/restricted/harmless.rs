@@ -9,6 +9,7 @@ use meta0::{
 
 use super::{is_any_further, kept, moves_by_base, rebalanced, unrestricted};
 use crate::bands::{Bands, Kept};
+use crate::depth;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps};
@@ -165,10 +166,11 @@ fn a_series_with_a_held_service_ends_without_harmless_moves() {
     );
     let rules = rules(3, 3).cluster_level();
     let bootstrap = BootstrapOptions::new(rules);
-    let mut mapping = PrefixMapping::bootstrap(&cluster, digits(3), &bootstrap).unwrap();
+    let mut mapping =
+        PrefixMapping::bootstrap(&cluster, digits(depth::pick(2, 3)), &bootstrap).unwrap();
 
     let cluster = cluster.drained_named(["e"]).unwrap();
-    let options = RebalanceOptions::new(rules).hold(["g"]).max_moves(500);
+    let options = RebalanceOptions::new(rules).hold(["g"]).max_moves(depth::pick(32, 500));
     for _ in 0..6 {
         mapping = rebalanced(&mapping, &cluster, &options);
     }

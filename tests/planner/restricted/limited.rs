@@ -142,7 +142,7 @@ fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
     let json = read_fixture("mapping-12-slices.digits2.json");
     let mapping = PrefixMapping::from_json(json, digits(2)).unwrap();
     let options = RebalanceOptions::new(rules(3, 3)).drain(["10.0.2.1:6111"]);
-    for max_moves in [120, 240, 349] {
+    for max_moves in depth::pick(vec![240], vec![120, 240, 349]) {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         let budget = reported_budget(&plan);
         let repaired = 256 - budget.to_mend();

@@ -12,6 +12,7 @@ use super::{
     rebalanced, reported_budget, services_to_drain, unrestricted,
 };
 use crate::bands::{Bands, Kept};
+use crate::depth;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, count_invalid, count_invalid_by};
 use crate::notation::{digits, rules, topology};
@@ -278,7 +279,7 @@ fn a_large_growth_uses_nearly_all_of_the_limit_per_base() {
 #[test]
 fn a_large_growth_makes_all_allowed_moves() {
     let instance = grown_tenfold();
-    for max_moves in [1, 1_000, 4_000, 8_000] {
+    for max_moves in depth::pick(vec![4_000], vec![1, 1_000, 4_000, 8_000]) {
         let options = RebalanceOptions::new(instance.rules).max_moves(max_moves);
         let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
         assert_eq!(plan.moves(), max_moves);

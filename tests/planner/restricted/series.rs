@@ -249,7 +249,7 @@ fn each_series_ends_and_a_night_that_makes_a_level_fatal_warns() {
     for change in Change::ALL {
         let mut less_safe = 0;
         let mut extra_moves = 0;
-        for seed in (first_seed()..).take(depth::pick(4, 400)) {
+        for seed in (first_seed()..).take(depth::pick(2, 400)) {
             let series = Case::draw(change, seed).play();
             less_safe += usize::from(!series.is_as_safe);
             extra_moves += series.extra_moves;

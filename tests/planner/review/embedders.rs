@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::recount::load;
 use super::sample::{advice_of, for_all_outcomes};
 use super::scene::{Operation, Outcome};
+use crate::depth;
 use crate::figures;
 use crate::notation::{self, digits, filled, topology};
 
@@ -59,8 +60,8 @@ fn inverted(cluster: &Topology) -> Topology {
 fn an_edited_setup_has_the_review_of_a_fresh_one() {
     let mut with_dead_bases = 0;
     for_all_outcomes(|scene, _| {
-        // Only every fourth scene is tested, since each one takes three more reviews.
-        if scene.operation == Operation::Bootstrap || scene.seed % 4 > 0 {
+        // Only some scenes are tested, since each one takes three more reviews.
+        if scene.operation == Operation::Bootstrap || scene.seed % depth::pick(8, 4) > 0 {
             return;
         }
         let cluster = scene.setup().topology;

@@ -20,7 +20,7 @@ struct Entry {
 
 static SAMPLE: LazyLock<Vec<Entry>> = LazyLock::new(|| {
     let first = first_seed();
-    let seeds = first..first + depth::pick(200, 6000);
+    let seeds = first..first + depth::pick(120, 6000);
     seeds.map(|seed| Entry { scene: draw::scene(seed), outcome: OnceLock::new() }).collect()
 });
 

@@ -105,7 +105,7 @@ fn growth_drain_and_removal_of_replicas_go_forward_and_back() {
 fn bases_of_four_digits_move_on_each_supported_release() {
     let before = mapping(4, "");
     let plan = before.diff(&mapping(4, "12AB: b c d | AB12: a b e")).unwrap();
-    for release in Release::SUPPORTED {
+    for release in Release::SUPPORTED.into_iter().take(depth::pick(1, usize::MAX)) {
         let mut player = player(&before, plan.clone(), Settings { release, ..Settings::default() });
         assert_eq!(complete(&mut player, options(), false).done, 2);
     }
@@ -128,7 +128,7 @@ fn a_namespace_without_replication_is_refused() {
 fn an_error_page_passes_no_check() {
     let old = Settings { release: Release::V5_2_2, ..Settings::default() };
     for settings in [Settings { has_replication: false, ..Settings::default() }, old] {
-        for (first, pages) in (0..20).cartesian_product(1..5).step_by(depth::pick(7, 1)) {
+        for (first, pages) in (0..20).cartesian_product(1..5).step_by(depth::pick(13, 1)) {
             let gaps = std::iter::once(first).chain([1; 4]).take(pages);
             let incidents = gaps.map(|gap| (gap, Incident::PageInstead(502))).collect_vec();
             let outcome = moving("12: b c d", settings).play(&options(), &incidents);

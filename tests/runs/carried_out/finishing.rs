@@ -13,6 +13,7 @@ use super::operator::CALM;
 use super::player::{Player, Procedure};
 use super::schedule::Incident;
 use super::stage::Stage;
+use crate::depth;
 use crate::namespace::{
     Damage, Faults, Namespace, PROXIES, Release, Request, Set, Settings, Writes,
 };
@@ -29,7 +30,7 @@ fn draining(release: Release) -> Player {
 
 #[test]
 fn a_service_that_hangs_is_drained_almost_as_fast_as_a_live_one() {
-    for release in Release::SUPPORTED {
+    for release in depth::pick(vec![Release::V6, Release::Master], Release::SUPPORTED.to_vec()) {
         let [live, frozen] = [false, true].map(|is_frozen| {
             let mut player = draining(release);
             if is_frozen {

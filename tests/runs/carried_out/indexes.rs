@@ -149,7 +149,7 @@ fn a_dead_service_is_emptied_from_a_list_without_its_index_or_the_conscience() {
 #[test]
 fn a_move_that_follows_a_killed_one_leaves_each_peer_indexed() {
     let mut moved = 0;
-    for requests in (0..100).step_by(depth::pick(2, 1)) {
+    for requests in (0..100).step_by(depth::pick(4, 1)) {
         let mut player = player(1);
         let mut first = Runs::of([moving("a:1", Some("d:1"))]);
         player.drive(&mut first, &[(requests, Incident::Kill)]).unwrap();

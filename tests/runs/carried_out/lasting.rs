@@ -358,7 +358,7 @@ fn a_peer_that_returns_to_a_restored_base_gets_its_peers_by_a_repeat() {
 /// undone.
 #[test]
 fn a_full_volume_is_named_by_the_repeat_of_an_unfinished_move() {
-    let moments = (52..72).cartesian_product(66..90).step_by(depth::pick(60, 1));
+    let moments = (52..72).cartesian_product(66..90).step_by(depth::pick(240, 1));
     for (seed, (start, gap)) in (0..).zip(moments) {
         let defects = [(start, Defect::FullVolume(1)), (gap, Defect::ReadOnlyVolume(1))];
         let faults = Faults { races: 20, ..Faults::default() };
@@ -382,7 +382,7 @@ fn a_base_takes_writes_after_a_repeat_although_one_peer_cannot_catch_up() {
     let last_link = calm.routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
     let removal = calm.routes.iter().position(|route| route == "admin/remove").unwrap();
 
-    for request in last_link + 1..removal {
+    for request in (last_link + 1..removal).step_by(depth::pick(3, 1)) {
         let mut player = new_player();
         let base = player.stage.subjects[0].base;
         player.play(&options(), &[(request, Incident::Kill)]).unwrap();

@@ -219,7 +219,7 @@ impl Story {
 }
 
 fn for_all_stories(cases: u32, test: impl Fn(&Story)) {
-    let cases = super::number_in("META0_SCHEDULES").unwrap_or_else(|| depth::cases(cases));
+    let cases = super::number_in("META0_SCHEDULES").unwrap_or_else(|| depth::pick(4, cases));
     let result = super::runner(cases, 0).run(&stories(), |story| {
         test(&story);
         Ok(())

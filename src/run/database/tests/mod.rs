@@ -114,12 +114,12 @@ fn check_permits(step: usize) {
 
 #[test]
 fn decisions_meet_the_conditions() {
-    check_decisions(depth::pick(10_007, 101));
+    check_decisions(depth::pick(20_011, 101));
 }
 
 #[test]
 fn permits_meet_the_conditions() {
-    check_permits(depth::pick(20_011, DEEP_STEP));
+    check_permits(depth::pick(60_013, DEEP_STEP));
 }
 
 #[test]

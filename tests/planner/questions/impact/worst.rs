@@ -123,7 +123,9 @@ fn assert_lists_best_and_worst(answer: &WorstLosses, mut all_losses: Vec<Loss>) 
 /// that could guide the search.
 #[test]
 fn the_worst_losses_of_a_new_mapping_are_those_of_the_recount() {
-    for (host_count, replicas) in [(7, 3), (8, 3), (9, 4), (8, 5)] {
+    for (host_count, replicas) in
+        [(7, 3), (8, 3), (9, 4), (8, 5)].into_iter().step_by(depth::pick(3, 1))
+    {
         let topology = hosts(host_count, "d");
         let options = BootstrapOptions::new(Rules::new(replicas).unwrap());
         let mapping = PrefixMapping::bootstrap(&topology, digits(2), &options).unwrap();

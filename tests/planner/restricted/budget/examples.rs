@@ -6,6 +6,7 @@ use itertools::Itertools;
 use meta0::reports::BreachKind;
 use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules};
 
+use crate::depth;
 use crate::notation::{digits, filled, rules, topology};
 use crate::restricted::{lettered, read_fixture, read_topology, rebalanced, reported_budget};
 
@@ -116,7 +117,7 @@ fn every_move_repairs_a_base_while_some_are_invalid() {
     let topology = read_topology("services-1000-some-ids.conscience.json");
     let json = read_fixture("mapping-1000-too-close.digits3.json");
     let mapping = PrefixMapping::from_json(&json, digits(3)).unwrap();
-    for max_moves in [10, 50, 100, 200] {
+    for max_moves in depth::pick(vec![100], vec![10, 50, 100, 200]) {
         let limited = RebalanceOptions::new(rules(3, 4)).max_moves(max_moves);
         for options in [
             limited.clone(),
