@@ -7,8 +7,8 @@ use meta0::review::{Concern, Verdict, Wish};
 use meta0::{
     DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy, Topology,
 };
-use rand::RngExt;
 use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
 
 use super::cases;
 use crate::instance::{Cluster, Policy};
@@ -93,6 +93,27 @@ impl Departure {
         per_weight.max().unwrap()
     }
 
+    /// Whether a flow finds a decommission whose fullest service has over 2 % and one replica less.
+    fn could_be_less_full(&self, loads: &[u64]) -> bool {
+        let Self { rules, mapping, .. } = self;
+        let remaining = self.remaining();
+        let caps = &Caps::new(&remaining, mapping.digits(), rules.spread(true));
+        let open = domains::available(remaining.services());
+        let freedom = Freedom { mapping, caps, fixed: open.clone(), open, max_moves: u64::MAX };
+        freedom.can_be_lower(loads, 2)
+    }
+
+    fn decommission_and_repair(&self) -> [Plan; 2] {
+        let repair = self.mapping.rebalance(&self.damaged(), &RebalanceOptions::new(self.rules));
+        [self.decommission(self.rules, Strategy::Optimal), repair.unwrap()]
+    }
+
+    /// Whether a service gets over 5 % and one replica fuller in a repair than any after these plans.
+    fn has_peak_above(&self, plans: [&Plan; 2]) -> bool {
+        let [first, second] = plans.map(|plan| self.highest(&self.loads_after(plan), 0));
+        100 * self.highest(&self.peaks_of_repair(), 1) > 105 * first.max(second)
+    }
+
     /// The topology in which the host is drained.
     fn remaining(&self) -> Topology {
         domains::drained(&self.topology, self.leaving.iter().map(String::as_str))
@@ -175,15 +196,36 @@ fn a_decommission_ends_no_fuller_than_the_greedy_strategy() {
         let greedy = departure.decommission(rules.spread(true), Strategy::FewestBases);
         let of_greedy = departure.highest(&departure.loads_after(&greedy), 0);
         assert!(departure.highest(&loads, 1) <= of_greedy, "seed {seed}");
-
-        let remaining = departure.remaining();
-        let caps = &Caps::new(&remaining, mapping.digits(), rules.spread(true));
-        let open = domains::available(remaining.services());
-        let freedom = Freedom { mapping, caps, fixed: open.clone(), open, max_moves: u64::MAX };
-        too_full += u32::from(freedom.can_be_lower(&loads, 2));
+        too_full += u32::from(departure.could_be_less_full(&loads));
     }
     figures::coverage("compared", compared);
     figures::quality("more than 2 % and one replica above the optimum", too_full);
+}
+
+/// Clusters on which each run asserts what the random comparisons only record.
+fn fixed_departures() -> [Departure; 3] {
+    let three_sites = Cluster::regular(&[2, 1, 1], 2, 2);
+    [
+        Departure::to_another_rack(),
+        Departure::in_one_of_two_sites(),
+        Departure::of_first_host(three_sites, Policy::Recommended),
+    ]
+}
+
+#[test]
+fn a_decommission_of_fixed_clusters_ends_near_the_optimum() {
+    for departure in fixed_departures() {
+        let plan = departure.decommission(departure.rules, Strategy::Optimal);
+        assert!(!departure.could_be_less_full(&departure.loads_after(&plan)), "{departure:?}");
+    }
+}
+
+#[test]
+fn a_repair_of_fixed_clusters_has_no_needless_peak() {
+    for departure in fixed_departures() {
+        let plans = departure.decommission_and_repair();
+        assert!(!departure.has_peak_above(plans.each_ref()), "{departure:?}");
+    }
 }
 
 #[test]
@@ -207,13 +249,8 @@ fn the_peak_of_a_repair_is_compared_with_a_decommission_and_a_rebalance() {
     for (seed, mut rng) in cases(400) {
         let departure = Departure::draw(seed, &mut rng);
         let Departure { rules, mapping, .. } = &departure;
-        let urgent = departure.decommission(*rules, Strategy::Optimal);
-        let complete = mapping.rebalance(&departure.damaged(), &RebalanceOptions::new(*rules));
-        let highest = |plan| departure.highest(&departure.loads_after(plan), 0);
-        let complete = complete.unwrap();
-        let needed = highest(&urgent).max(highest(&complete));
-        let peak = departure.highest(&departure.peaks_of_repair(), 1);
-        if 100 * peak > 105 * needed {
+        let [urgent, complete] = departure.decommission_and_repair();
+        if departure.has_peak_above([&urgent, &complete]) {
             too_full += 1;
             let middle = mapping.apply(&urgent).unwrap();
             let rest = middle.rebalance(&departure.damaged(), &RebalanceOptions::new(*rules));
@@ -257,27 +294,39 @@ fn a_limit_relieves_the_fuller_site_first() {
     assert_eq!(judge::loads(&after, &topology).into_iter().max(), Some(64));
 }
 
+/// Whether a flow with as many moves leaves the fullest service over 2 % and one replica less.
+fn is_limited_growth_too_full(seed: u64, mut rng: StdRng) -> bool {
+    let racks = [rng.random_range(2..=4), rng.random_range(1..=3)];
+    let mut cluster = Cluster::regular(&racks, 2, 1);
+    cluster.policy = Policy::Recommended;
+    let mapping = &cluster.bootstrap(digits(2), seed);
+    (0..rng.random_range(2..=8)).for_each(|_| cluster.add_any_host(&mut rng));
+    let topology = cluster.topology();
+
+    let options = RebalanceOptions::new(cluster.rules());
+    let needed = mapping.rebalance(&topology, &options).unwrap().moves();
+    let max_moves = rng.random_range(1..needed);
+    let plan = mapping.rebalance(&topology, &options.max_moves(max_moves)).unwrap();
+    let loads = judge::loads(&mapping.apply(&plan).unwrap(), &topology);
+
+    let caps = &Caps::new(&topology, mapping.digits(), cluster.rules());
+    let open = topology.services().iter().collect_vec();
+    let freedom = Freedom { mapping, caps, open, fixed: vec![], max_moves: max_moves as u64 };
+    freedom.can_be_lower(&loads, 2)
+}
+
+#[test]
+fn a_limited_growth_of_fixed_clusters_ends_near_the_optimum() {
+    for seed in 0..4 {
+        assert!(!is_limited_growth_too_full(seed, StdRng::seed_from_u64(seed)), "seed {seed}");
+    }
+}
+
 #[test]
 fn a_limited_growth_of_two_sites_is_compared_with_a_flow() {
     let mut too_full = 0;
-    for (seed, mut rng) in cases(200) {
-        let racks = [rng.random_range(2..=4), rng.random_range(1..=3)];
-        let mut cluster = Cluster::regular(&racks, 2, 1);
-        cluster.policy = Policy::Recommended;
-        let mapping = &cluster.bootstrap(digits(2), seed);
-        (0..rng.random_range(2..=8)).for_each(|_| cluster.add_any_host(&mut rng));
-        let topology = cluster.topology();
-
-        let options = RebalanceOptions::new(cluster.rules());
-        let needed = mapping.rebalance(&topology, &options).unwrap().moves();
-        let max_moves = rng.random_range(1..needed);
-        let plan = mapping.rebalance(&topology, &options.max_moves(max_moves)).unwrap();
-        let loads = judge::loads(&mapping.apply(&plan).unwrap(), &topology);
-
-        let caps = &Caps::new(&topology, mapping.digits(), cluster.rules());
-        let open = topology.services().iter().collect_vec();
-        let freedom = Freedom { mapping, caps, open, fixed: vec![], max_moves: max_moves as u64 };
-        too_full += u32::from(freedom.can_be_lower(&loads, 2));
+    for (seed, rng) in cases(200) {
+        too_full += u32::from(is_limited_growth_too_full(seed, rng));
     }
     figures::quality("more than 2 % and one replica above the optimum", too_full);
 }
