@@ -6,7 +6,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 
-one=$(cargo bench --bench one --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))/\1/p')
+one=$(cargo bench --profile count --bench one --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))/\1/p')
 : "${one:?cargo bench --bench one does not build}"
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
