@@ -9,7 +9,7 @@ mod stream;
 use std::error::Error as _;
 
 use itertools::Itertools;
-use meta0::{Digits, PrefixMapping, Service, Topology};
+use meta0::{Digits, JsonError, PrefixMapping, Service, Topology};
 
 use crate::notation::{base, digits};
 
@@ -215,4 +215,15 @@ fn writing_to_a_stream_gives_the_same_text() {
     let mut written = Vec::new();
     mapping.write_json_of(some_bases(), &mut written).unwrap();
     assert_eq!(String::from_utf8(written).unwrap(), mapping.to_json_of(some_bases()));
+}
+
+#[test]
+fn each_prefix_has_to_agree_with_the_first_of_its_base() {
+    for first in [0x0000, 0x0010] {
+        for second in first + 1..first + 16 {
+            let text = format!(r#"{{"{first:04X}": ["a"], "{second:04X}": ["b"], "0020": ["a"]}}"#);
+            let read = PrefixMapping::from_json(&text, digits(3));
+            assert!(matches!(read, Err(JsonError::Siblings { .. })), "{text}");
+        }
+    }
 }

@@ -103,8 +103,9 @@ fn growth_drain_and_removal_of_replicas_go_forward_and_back() {
 
 #[test]
 fn bases_of_four_digits_move_on_each_supported_release() {
-    let before = mapping(4, "");
-    let plan = before.diff(&mapping(4, "12AB: b c d | AB12: a b e")).unwrap();
+    // With `2211`, the base `1122` shows whether the keys are swapped.
+    let before = mapping(4, "1122: d e f");
+    let plan = before.diff(&mapping(4, "1122: d e f | 12AB: b c d | AB12: a b e")).unwrap();
     for release in Release::SUPPORTED.into_iter().take(depth::pick(1, usize::MAX)) {
         let mut player = player(&before, plan.clone(), Settings { release, ..Settings::default() });
         assert_eq!(complete(&mut player, options(), false).done, 2);
