@@ -54,7 +54,7 @@ jobs:
       - run: cargo semver-checks --default-features --release-type minor --baseline-rev "$BASE"
         env:
           # The commit of the last release.
-          BASE: a92a28d4acc4ac2a7a61f5d9863817507efe600d
+          BASE: cf1a7a4a1a0a5fe5d7f6129eb274be33a8402017
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -93,7 +93,7 @@ mod reports {
     use meta0::reports::{
         Addition, Band, Breach, BreachKind, BrokenRule, CheckSummary, Confined, DomainLoad,
         FullDomain, HighestLoad, OverCap, Remedy, ServiceLoad, Shares, Spread, ToleranceDrop,
-        Unsatisfiable, WorstLoss,
+        Unsatisfiable, UsableSpace, WorstLoss,
     };
 }
 

@@ -1,6 +1,6 @@
 //! The files of released versions open, whole. Version 0.5.1 has written the rules and the plan in
-//! `tests/released/`, 0.8.0 the limited plan, and 0.9.0 the plan for three sites.
-//! With the services and the mapping, the rules are also a dump.
+//! `tests/released/`, 0.8.0 the limited plan, 0.9.0 `held.json`, and 0.10.0 `capped.json` and the
+//! decommission. With the services and the mapping, the rules are also a dump.
 
 use std::fs;
 use std::path::Path;
@@ -60,6 +60,20 @@ fn a_plan_that_counts_held_loads_is_still_proven() {
     let report = json_of(&format!("plan verify held.json {cluster}"));
     assert_eq!([&report["moves"], &report["lower_bound"]], [18, 18]);
     assert_eq!(json_of(&format!("rebalance {cluster} --digits 1 --hold h11"))["moves"], 16);
+}
+
+#[test]
+fn a_plan_with_capped_shares_is_still_proven() {
+    let cluster = "--services sites.csv --mapping sites-mapping.json --format json";
+    let report = json_of(&format!("plan verify capped.json {cluster}"));
+    assert_eq!([&report["moves"], &report["lower_bound"]], [16, 16]);
+}
+
+#[test]
+fn a_decommission_without_domain_bands_is_still_proven() {
+    let cluster = "--services racks.csv --mapping racks-mapping.json --format json";
+    let report = json_of(&format!("plan verify decommission.json {cluster}"));
+    assert_eq!([&report["moves"], &report["lower_bound"]], [8, 8]);
 }
 
 #[test]
