@@ -9,7 +9,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::follow::{first_line, split_hints};
+use super::follow::split_hints;
 use super::run::{notes, report, text};
 use super::shape::finding_lines;
 use crate::instance::first_seed;
@@ -123,11 +123,14 @@ fn a_short_report_marks_each_hint_that_is_less_safe() {
             lengths.push(finding_lines(&printed).len());
             let hints = all_hints(&report(folder, &command));
             for hint in hints.iter().filter(|hint| hint.contains("; less safe: ")) {
-                let hint_line = format!("  hint: {}\n", first_line(hint));
+                let begins_hint = |text| hint.starts_with(&format!("{text}; "));
+                let mut lines = printed.lines();
                 // A short report may leave the whole hint out.
-                let Some((_, below)) = printed.split_once(&hint_line) else { continue };
-                assert!(below.starts_with("    less safe: "), "{command}\n{printed}");
-                seen += 1;
+                if lines.any(|line| line.strip_prefix("  hint: ").is_some_and(begins_hint)) {
+                    let below = lines.next().unwrap_or_default();
+                    assert!(below.starts_with("    less safe: "), "{command}\n{printed}");
+                    seen += 1;
+                }
             }
         }
     });
