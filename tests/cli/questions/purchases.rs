@@ -188,6 +188,17 @@ c:1,c,960,64,64 GB,25,25
 }
 
 #[test]
+fn a_net_size_is_not_taken_for_a_network() {
+    for (column, is_disk) in
+        [("Net TB", true), ("NetApp GB", true), ("Net Gb", false), ("Network Gb", false)]
+    {
+        let list = format!("address,host,{column}\na:1,a,10\nb:1,b,10\nc:1,c,25\n");
+        let report = Cluster::new(&list, "").text("check", 0);
+        assert_eq!(report.contains("--weight-from"), is_disk, "{column}: {report}");
+    }
+}
+
+#[test]
 fn a_blank_weight_is_a_warning() {
     let check = |list: &str, options: &str| {
         let command = format!("bootstrap --services - --digits 1 --replicas 1 {options}");

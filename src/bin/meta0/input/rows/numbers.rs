@@ -72,13 +72,14 @@ impl Evidence {
 }
 
 /// The beginnings of words for memory and network, whose columns have units like those of disks.
-const NO_DISK: &str = "ram dram vram mem mém arbeitsspeicher dimm ddr swap cache nic net réseau eth \
-                       lan wan link uplink bond band bw speed throughput";
+const NO_DISK: &str = "ram dram vram mem mém arbeitsspeicher dimm ddr swap cache nic netw netz \
+                       réseau eth lan wan link uplink bond band bw speed throughput";
 
 /// Whether a column with this normalized name can have the sizes of disks.
 fn may_be_disk(key: &str) -> bool {
     let mut words = key.split(|letter: char| !letter.is_alphabetic());
-    let is_rate = key.contains("b/s");
+    // `Net Gb` is the speed of a network, but `Net TB` is a net size.
+    let is_rate = key.contains("b/s") || key.starts_with("net_gb");
     !is_rate && !words.any(|word| NO_DISK.split(' ').any(|start| word.starts_with(start)))
 }
 
