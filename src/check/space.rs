@@ -49,8 +49,8 @@ pub struct UsableSpace {
     /// The room for data: the usable space divided by the mean number of replicas that the bases
     /// have, whatever the rules want.
     pub room: Ratio,
-    /// Whether the weights have a unit, or some weight isn't 1.
-    has_sizes: bool,
+    /// Whether the weights have a unit, or some weight isn't 1. Otherwise the figures count equal disks.
+    pub has_sizes: bool,
 }
 
 impl CheckReport {

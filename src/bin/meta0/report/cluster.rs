@@ -1,10 +1,9 @@
 //! The part of a report that shows the cluster: its pictures, moves, waves, problems and loads.
 
 use std::cmp::Reverse;
-use std::num::NonZeroU64;
 
 use meta0::reports::{BreachKind, HighestLoad, UsableSpace};
-use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Service, Topology};
+use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Topology};
 use serde::Serialize;
 
 use crate::input::Placement;
@@ -42,10 +41,7 @@ impl<'a> Snapshot<'a> {
 
     /// The usable space, if the sizes of the disks are known.
     pub(crate) fn sized_space(self) -> Option<UsableSpace> {
-        let has_size =
-            |service: &Service| service.unscaled_weight().whole() != Some(NonZeroU64::MIN);
-        self.space()
-            .filter(|space| space.unit.is_some() || self.sizes.services().iter().any(has_size))
+        self.space().filter(|space| space.has_sizes)
     }
 
     /// The services that fill up first, if the others are far from full then.
