@@ -111,9 +111,11 @@ impl UsableSpace {
         format!("{}{earlier}; {self} usable{}", self.room_text(), self.assumption())
     }
 
-    /// The words for this room beside another: `room for 8 TB of data instead of 12`.
-    pub(crate) fn room_instead_of(&self, other: &Self) -> String {
-        format!("{} instead of {}", self.room_text(), figure(other.room))
+    /// The words for this room beside a larger one: `room for 8 TB of data instead of 12`. `None`
+    /// unless the rounded figures show a loss.
+    pub(crate) fn room_instead_of(&self, other: &Self) -> Option<String> {
+        let is_less = self.room < other.room && figure(self.room) != figure(other.room);
+        is_less.then(|| format!("{} instead of {}", self.room_text(), figure(other.room)))
     }
 
     fn room_text(&self) -> String {
@@ -182,5 +184,22 @@ impl Serialize for UsableSpace {
             unit: self.unit,
             room: self.room.to_f64(),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_loss_of_room_has_words_only_if_the_figures_show_it() {
+        let cluster = Topology::new([Service::new("a", "h.d".parse().unwrap())]).unwrap();
+        let service = cluster.find("a").unwrap();
+        let space =
+            |load| UsableSpace::new(&cluster, 8_000, [(service, load)].into_iter()).unwrap();
+        let words = |load| space(load).room_instead_of(&space(2_000));
+        assert_eq!(words(4_000).unwrap(), "room for 2 disks of data instead of 4");
+        assert_eq!(words(2_001), None);
+        assert_eq!(words(1_000), None);
     }
 }

@@ -120,8 +120,7 @@ fn final_space(review: &Review) -> Option<UsableSpace> {
 
 /// The usable space counts each replica, so only the room compares different numbers of replicas.
 fn less_room(old: UsableSpace, new: UsableSpace) -> Option<String> {
-    let is_less = new.room < old.room;
-    is_less.then(|| format!("this leaves {}{}", new.room_instead_of(&old), new.assumption()))
+    Some(format!("this leaves {}{}", new.room_instead_of(&old)?, new.assumption()))
 }
 
 fn fall(old: UsableSpace, new: UsableSpace) -> Option<String> {
