@@ -10,6 +10,10 @@ mod readme;
 mod released;
 
 #[cfg(feature = "cli")]
+#[path = "../../src/util/depth.rs"]
+#[expect(dead_code, reason = "there are no random cases here")]
+mod depth;
+#[cfg(feature = "cli")]
 #[path = "../support/notation.rs"]
 #[expect(dead_code, reason = "other test programs use the rest")]
 mod notation;

@@ -6,6 +6,7 @@ use meta0::proxy::{Step, StepKind};
 use meta0::{Plan, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 use serde_json::{Value, json};
 
+use crate::depth;
 use crate::notation::{filled, mapping, topology};
 
 /// A cluster of `a` to `f`, which are up but for those that are named.
@@ -58,7 +59,8 @@ fn one_base(old: &str, new: &str) -> (Plan, PrefixMapping) {
 
 /// The changes of one base while some services are down.
 fn from_to(old: &str, new: &str, down: &str) -> String {
-    let [old, new] = [old, new].map(|row| mapping(2, &format!("AF: {row}")));
+    let (digits, base) = depth::pick((2, "AF"), (4, "00AF"));
+    let [old, new] = [old, new].map(|row| mapping(digits, &format!("{base}: {row}")));
     changes(&old.diff(&new).unwrap(), &old, &cluster(down))
 }
 

@@ -10,6 +10,7 @@ use meta0::{Base, Digits, PrefixMapping};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::depth;
 use crate::notation::{short_json, topology};
 
 /// All commands. The empty name stands for the program itself.
@@ -134,7 +135,7 @@ pub(crate) fn folder_with_fixtures() -> TempDir {
 }
 
 /// Keeps only the first prefix of each base in a mapping that the program has written. Reading all
-/// 65,536 prefixes takes longer than the rest of most commands.
+/// 65,536 prefixes takes longer than the rest of most commands. A deep run checks the dropped ones.
 pub(crate) fn shorten(folder: impl AsRef<Path>, name: &str, digits: u8) {
     let path = folder.as_ref().join(name);
     let text = fs::read_to_string(&path).unwrap();
@@ -145,7 +146,17 @@ pub(crate) fn shorten(folder: impl AsRef<Path>, name: &str, digits: u8) {
         let entry = &rest[..end + 2];
         entries.push(entry);
         // The entries of a base are equally long, and a comma or the final brace follows each.
-        rest = &rest[(entry.len() + 1) * siblings..];
+        let step = entry.len() + 1;
+        if depth::is_deep() {
+            let services = &entry[r#""0000""#.len()..];
+            for sibling in 1..siblings {
+                assert!(
+                    rest[sibling * step..][..entry.len()].ends_with(services),
+                    "{name}: {entry}"
+                );
+            }
+        }
+        rest = &rest[step * siblings..];
     }
     fs::write(path, format!("{{{}}}", entries.join(","))).unwrap();
 }

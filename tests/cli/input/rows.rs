@@ -204,8 +204,7 @@ fn the_id_of_an_old_list_is_its_address() {
 
 #[test]
 fn the_inventory_of_the_fixtures_is_the_cluster_of_their_json() {
-    let bootstrap =
-        |list| answer(&mut meta0(&format!("bootstrap --services {list} --digits 2 -q -o -")), 0);
+    let bootstrap = |list| answer(&mut meta0(&format!("bootstrap --services {list} -q -o -")), 0);
     assert_eq!(bootstrap("@services-12.csv"), bootstrap("@services-12.conscience.json"));
 }
 

@@ -1,6 +1,5 @@
 //! The command line: what goes where, and with which exit status.
 
-use crate::depth;
 use crate::program::{THREE, answer, complaint, folder_with, meta0, not_found};
 
 #[test]
@@ -38,10 +37,7 @@ fn a_bootstrapped_mapping_checks_clean() {
     for (services, rules) in [
         ("@services-12.conscience.json", "--min-dist 3"),
         ("@services-18-uneven.openio.json", "--digits 3 --min-dist 4 --degradation auto"),
-        (
-            "@services-96-with-ids.openio.json",
-            "--digits 2 --replicas 5 --level rack --degradation 2",
-        ),
+        ("@services-96-with-ids.openio.json", "--replicas 5 --level rack --degradation 2"),
         ("@services-1000-some-ids.conscience.json", "--digits 2 --balanced-level site"),
     ] {
         let common = format!("--services {services} {rules}");
@@ -54,7 +50,6 @@ fn a_bootstrapped_mapping_checks_clean() {
 
 #[test]
 fn a_mapping_at_fault_is_status_1() {
-    // A quick run leaves out the mapping with 65,536 bases.
     for arguments in [
         "--services @services-12.conscience.json \
          --mapping @mapping-12-slices.digits2.json --digits 2 --min-dist 2",
@@ -63,10 +58,7 @@ fn a_mapping_at_fault_is_status_1() {
         // The rules are kept: only the loads are unfair.
         "--services @services-18-uneven.openio.json \
          --mapping @mapping-18-uneven-slices.digits2.json --digits 2 --level site",
-    ]
-    .into_iter()
-    .step_by(depth::pick(2, 1))
-    {
+    ] {
         let report = answer(&mut meta0(&format!("check {arguments}")), 1);
         assert!(report.starts_with("NOT OK: "), "{report}");
     }

@@ -103,12 +103,17 @@ fn growth_drain_and_removal_of_replicas_go_forward_and_back() {
 
 #[test]
 fn bases_of_four_digits_move_on_each_supported_release() {
-    // With `2211`, the base `1122` shows whether the keys are swapped.
-    let before = mapping(4, "1122: d e f");
-    let plan = before.diff(&mapping(4, "1122: d e f | 12AB: b c d | AB12: a b e")).unwrap();
-    for release in Release::SUPPORTED.into_iter().take(depth::pick(1, usize::MAX)) {
-        let mut player = player(&before, plan.clone(), Settings { release, ..Settings::default() });
-        assert_eq!(complete(&mut player, options(), false).done, 2);
+    // With `2211`, the base `1122` shows whether the keys are swapped. Equal rows don't show it.
+    let telling = "1122: d e f |";
+    for others in depth::pick(vec![telling], vec![telling, ""]) {
+        let before = mapping(4, others);
+        let plan =
+            before.diff(&mapping(4, &format!("{others} 12AB: b c d | AB12: a b e"))).unwrap();
+        for release in depth::pick(vec![Release::Master], Release::SUPPORTED.to_vec()) {
+            let mut player =
+                player(&before, plan.clone(), Settings { release, ..Settings::default() });
+            assert_eq!(complete(&mut player, options(), false).done, 2);
+        }
     }
 }
 
