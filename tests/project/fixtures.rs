@@ -183,6 +183,7 @@ fn in_slices(servers: &[Server], digits: u32, replicas: usize) -> Entries {
 /// The bases take the ten triples of five racks in turn. The two hosts of a rack take turns too, but
 /// without a period, so that each has many partners.
 fn on_different_racks(servers: &[Server]) -> Entries {
+    // The parity of the set bits in a counter picks the host. Different starts keep the racks out of step.
     let mut turns = [0_u32, 6, 22, 42, 90];
     let mut entries = Entries::new();
     for (base, prefix) in prefixes(2).enumerate() {
