@@ -32,12 +32,13 @@ const HELP: &str = "\
 Without --repair, nothing is changed. An audit compares no versions: a copy that has missed writes
 catches up at the next write or election of its base.
 
---repair also reads the peers that each copy stores, which a killed run can leave wrong. Up to OpenIO 7,
-this starts the election of each base that is in use.
+--repair also reads the peers that each copy stores, which a killed run can leave wrong. Up to
+OpenIO 7, this starts the election of each base that is in use.
 
---repair reads each stray file, and keeps it if a data table has a higher version than on the master.
-Later writes to the base can hide this. OpenIO up to 7.x doesn't show a stray file, so there it is
-removed unread. If a base has lost files while a service was away, save the files of this service.
+--repair reads each stray file, and keeps it if a data table has a higher version than on the
+master. Later writes to the base can hide this. OpenIO up to 7.x doesn't show a stray file, so there
+it is removed unread. If a base has lost files while a service was away, save the files of this
+service.
 
 Exit status:
   0  all files are where the mapping says, or were repaired
