@@ -189,9 +189,14 @@ c:1,c,960,64,64 GB,25,25
 
 #[test]
 fn a_net_size_is_not_taken_for_a_network() {
-    for (column, is_disk) in
-        [("Net TB", true), ("NetApp GB", true), ("Net Gb", false), ("Network Gb", false)]
-    {
+    for (column, is_disk) in [
+        ("Net TB", true),
+        ("NetApp GB", true),
+        ("Net Gb", false),
+        ("Net (Gb)", false),
+        ("Network Gb", false),
+        ("Interface Gb", false),
+    ] {
         let list = format!("address,host,{column}\na:1,a,10\nb:1,b,10\nc:1,c,25\n");
         let report = Cluster::new(&list, "").text("check", 0);
         assert_eq!(report.contains("--weight-from"), is_disk, "{column}: {report}");

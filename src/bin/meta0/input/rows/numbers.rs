@@ -72,15 +72,17 @@ impl Evidence {
 }
 
 /// The beginnings of words for memory and network, whose columns have units like those of disks.
-const NO_DISK: &str = "ram dram vram mem mém arbeitsspeicher dimm ddr swap cache nic netw netz \
-                       réseau eth lan wan link uplink bond band bw speed throughput";
+const NO_DISK: &str = "ram dram vram gpu mem mém arbeitsspeicher dimm ddr swap cache nic netw netz \
+                       réseau eth lan wan port interface fabric infiniband link uplink bond band bw \
+                       speed throughput traffic";
 
 /// Whether a column with this normalized name can have the sizes of disks.
 fn may_be_disk(key: &str) -> bool {
-    let mut words = key.split(|letter: char| !letter.is_alphabetic());
+    let parts = key.split(|letter: char| !letter.is_alphabetic());
+    let words: Vec<_> = parts.filter(|part| !part.is_empty()).collect();
     // `Net Gb` is the speed of a network, but `Net TB` is a net size.
-    let is_rate = key.contains("b/s") || key.starts_with("net_gb");
-    !is_rate && !words.any(|word| NO_DISK.split(' ').any(|start| word.starts_with(start)))
+    let is_rate = key.contains("b/s") || words == ["net", "gb"];
+    !is_rate && !words.iter().any(|word| NO_DISK.split(' ').any(|start| word.starts_with(start)))
 }
 
 /// The numbers of a list, by the keys of their columns.
