@@ -125,3 +125,20 @@ fn a_new_vital_site_comes_before_a_worse_one_that_the_plan_does_not_change() {
     assert!(new.bases < old.bases);
     assert_eq!((new.relevance, old.relevance), (Relevance::Main, Relevance::Minor));
 }
+
+#[test]
+fn advice_has_a_risk_if_it_restores_more_bases_than_the_plan() {
+    let cluster = "a=h1.v!down b=h2.v!down c=h3.v!down d=h4.v e=h5.v f=h6.v";
+    let scene = Scene {
+        mapping: filled(1, &["d", "e", "f"], "0: a b d | 1: b c e"),
+        operation: Operation::Decommission,
+        wish: Wish::decommission(["a"]),
+        ..bootstrap(cluster, r#"{"digits": 1}"#)
+    };
+    let review = scene.review().unwrap();
+    assert_eq!(review.find(Concern::LastCopies).unwrap().bases, 1);
+
+    let advice = review.advice.iter().find(|advice| advice.concern == Concern::Unfinished).unwrap();
+    let risk = advice.risks.iter().find(|risk| risk.concern == Concern::LastCopies);
+    assert_eq!(risk.map(|risk| risk.bases), Some(2));
+}
