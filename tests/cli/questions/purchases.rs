@@ -188,18 +188,21 @@ c:1,c,960,64,64 GB,25,25
 }
 
 #[test]
-fn a_net_size_is_not_taken_for_a_network() {
-    for (column, is_disk) in [
-        ("Net TB", true),
-        ("NetApp GB", true),
-        ("Net Gb", false),
-        ("Net (Gb)", false),
-        ("Network Gb", false),
-        ("Interface Gb", false),
-    ] {
+fn the_name_of_a_column_tells_disks_from_memory_and_networks() {
+    let is_offered = |column: &str| {
         let list = format!("address,host,{column}\na:1,a,10\nb:1,b,10\nc:1,c,25\n");
-        let report = Cluster::new(&list, "").text("check", 0);
-        assert_eq!(report.contains("--weight-from"), is_disk, "{column}: {report}");
+        Cluster::new(&list, "").text("check", 0).contains("--weight-from")
+    };
+    for disk in ["Net TB", "NetApp GB", "IBM SSD GB", "Portable TB", "Plattenspeicher GB"] {
+        assert!(is_offered(disk), "{disk}");
+    }
+    for memory in ["TotalRAM GB", "NVRAM (GiB)", "PhysicalMemory GB", "Hauptspeicher GB"] {
+        assert!(!is_offered(memory), "{memory}");
+    }
+    for network in
+        ["Net Gb", "Net (Gb)", "Network Gb", "Interface Gb", "MgmtNetwork Gb", "NICs Gb", "IB Gb"]
+    {
+        assert!(!is_offered(network), "{network}");
     }
 }
 

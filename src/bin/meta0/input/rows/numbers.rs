@@ -71,18 +71,23 @@ impl Evidence {
     }
 }
 
-/// The beginnings of words for memory and network, whose columns have units like those of disks.
-const NO_DISK: &str = "ram dram vram gpu mem mém arbeitsspeicher dimm ddr swap cache nic netw netz \
-                       réseau eth lan wan port interface fabric infiniband link uplink bond band bw \
-                       speed throughput traffic";
+/// Terms for memory and network, whose columns have units like those of disks. They count anywhere
+/// in a name, as in `TotalRAM`.
+const NO_DISK_TERMS: &str = "ram mem mém arbeitsspeicher hauptspeicher dimm ddr hbm gpu swap cache \
+                             netw netz réseau ethernet infiniband sfp interface fabric link bandw \
+                             bandbr passante speed throughput traffic b/s";
+
+/// Further terms for a network. They count only as whole words, since other words contain them.
+const NO_DISK_WORDS: &str = "nic nics eth lan vlan wan ib fc port ports bond bonding bw";
 
 /// Whether a column with this normalized name can have the sizes of disks.
 fn may_be_disk(key: &str) -> bool {
     let parts = key.split(|letter: char| !letter.is_alphabetic());
     let words: Vec<_> = parts.filter(|part| !part.is_empty()).collect();
+    let has_term = NO_DISK_TERMS.split(' ').any(|term| key.contains(term));
+    let has_word = NO_DISK_WORDS.split(' ').any(|word| words.contains(&word));
     // `Net Gb` is the speed of a network, but `Net TB` is a net size.
-    let is_rate = key.contains("b/s") || words == ["net", "gb"];
-    !is_rate && !words.iter().any(|word| NO_DISK.split(' ').any(|start| word.starts_with(start)))
+    !has_term && !has_word && words != ["net", "gb"]
 }
 
 /// The numbers of a list, by the keys of their columns.
