@@ -1,6 +1,7 @@
 //! `meta0 check` as a cron job runs it.
 
-use serde_json::Value;
+use itertools::Itertools;
+use serde_json::{Value, json};
 
 use crate::notation::{mapping, short_json};
 use crate::program::{answer, circle, cluster_files, folder_with, list, meta0};
@@ -68,8 +69,30 @@ fn the_hint_for_a_stored_hold_drops_no_other_rule() {
     for (file, rule) in [("weight.json", "--weight d:1=2"), ("load.json", "--max-load d:1=5")] {
         run(&format!("rules --replicas 2 --hold d:1 {rule} -o {file}"), 0);
         let report = run(&format!("check {files} --rules {file}"), 1);
-        assert!(report.contains(r#"the key "held""#) && !report.contains("--remove"), "{report}");
+        assert!(report.contains("delete d:1 from the") && !report.contains("--remove"), "{report}");
     }
+}
+
+#[test]
+fn the_hint_for_a_hold_keeps_a_stored_hold_that_does_no_harm() {
+    // In their own rack, e:1 and f:1 have their shares.
+    let services = "a:1=r.a.d d:1=r.d.d e:1=s.e.d f:1=s.f.d";
+    let rows = (0..16).map(|base| format!("{base:X}: a:1 {}", ["e:1", "f:1"][base % 2])).join("|");
+    let (folder, files) = cluster_files(services, &mapping(1, &rows));
+    let run = |arguments: &str, status| answer(meta0(arguments).current_dir(&folder), status);
+    let check = format!("check {files} --rules rules.json");
+
+    run("rules --digits 1 --replicas 2 --hold e:1 -o rules.json", 0);
+    let report = run(&format!("{check} --hold d:1"), 1);
+    assert!(report.contains("leave out --hold") && !report.contains("--remove"), "{report}");
+
+    run("rules --rules rules.json --hold d:1 -o rules.json", 0);
+    let report = run(&check, 1);
+    let command = report.split('`').nth(1).unwrap();
+    run(command.strip_prefix("meta0 ").unwrap(), 0);
+    let rules: Value = serde_json::from_str(&run("rules --rules rules.json", 0)).unwrap();
+    assert_eq!(rules["held"], json!(["e:1"]));
+    run(&format!("rebalance {files} --rules rules.json --strict"), 0);
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 use std::path::Path;
 
+use itertools::Itertools;
 use meta0::files::Setup;
 use meta0::parts::Naming;
 use meta0::review::{Advice, Concern, Drawback, Review};
@@ -12,7 +13,7 @@ use meta0::{Level, Service, Topology};
 use crate::args::RulesSource;
 use crate::failure::advice::{Wording, prices, unlock_command};
 use crate::text::note::{Hint, Note};
-use crate::text::words::{first_n, fitting, quoted_option, quoted_path, repeated_option};
+use crate::text::words::{first_n, fitting, quoted, quoted_option, quoted_path, repeated_option};
 
 /// A drawback without a hint.
 pub(crate) fn plain_note(drawback: &Drawback) -> Note {
@@ -111,12 +112,12 @@ pub(crate) fn end_holds_hint(
     let file = quoted_path(rules.path()?);
     // `--remove` would also drop the weight and the limits of a name.
     let text = if rules.has_rules_for_held {
-        format!("delete the key \"held\" from {file}")
+        format!("delete {} from the held services in {file}", names.iter().map(quoted).join(", "))
     } else {
         let remove = repeated_option("--remove", names);
         format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold")
     };
-    let Some(advice) = advice else { return Some(text.into()) };
+    let Some(advice) = advice else { return Some(format!("{text}; then rebalance").into()) };
     let text = format!("{text}; then `meta0 rebalance` {}", advice.proposal.effect);
     Some(Hint::from(text).with_prices(prices(advice)))
 }

@@ -252,10 +252,8 @@ impl<'a> Assessment<'a> {
     fn note_for(&self, drawback: &Drawback) -> Note {
         let file = self.rule_args.loaded.as_ref().and_then(RulesSource::path);
         let advice = self.review.advice_against(drawback);
-        if let Some(rules) = &self.rule_args.loaded
-            && drawback.concern == Concern::Hold
-            && !self.stored_holds.is_empty()
-            && let Some(hint) = end_holds_hint(self.stored_holds, rules, advice)
+        if drawback.concern == Concern::Hold
+            && let Some(hint) = self.stored_hold_hint(drawback)
         {
             return plain_note(drawback).hint(hint);
         }
@@ -267,6 +265,21 @@ impl<'a> Assessment<'a> {
             }
             _ => drawback_note(drawback, advice, self.wording()).hints(self.outlive_hint(drawback)),
         }
+    }
+
+    /// How to end those holds of the rules file that a drawback names.
+    fn stored_hold_hint(&self, drawback: &Drawback) -> Option<Hint> {
+        let naming = Naming { cluster: self.checks().topology, mapping: None };
+        let is_named = |exact: &String| drawback.names.contains(exact);
+        let mut ended = self.stored_holds.to_vec();
+        ended.retain(|name| naming.find(name).is_ok_and(|exact| exact.iter().any(is_named)));
+        if ended.is_empty() {
+            return None;
+        }
+        // The advice has ended all holds, so its promise may be false beside one that stays.
+        let ends_all = ended.len() == self.stored_holds.len();
+        let advice = self.review.advice_against(drawback).filter(|_| ends_all);
+        end_holds_hint(&ended, self.rule_args.loaded.as_ref()?, advice)
     }
 
     /// The hint for the main loss, if no cap prevents it. Only new services or replicas can then.
