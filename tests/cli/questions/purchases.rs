@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use super::assumptions::Cluster;
-use crate::program::{answer, complaint, folder_with, meta0};
+use crate::program::{answer, complaint, folder_with, meta0, shorten};
 
 const SIZES: &str = "address,site,host,size
 a:1,big,a,3.84 TB
@@ -81,6 +81,19 @@ fn a_growth_and_a_comparison_have_the_room_of_a_rebalance() {
     let json: Value = serde_json::from_str(&json).unwrap();
     let rooms = [0, 1, 2].map(|round| &json["rounds"][round]["space_after"]["room"]);
     assert_eq!(rooms, [0.96, 1.92, 3.84]);
+}
+
+#[test]
+fn a_comparison_has_the_room_if_only_the_old_rules_have_sizes() {
+    let (folder, _) = folder_with("s", "address,host,tb\na:1,a,6\nb:1,b,6\nc:1,c,2\nd:1,d,2\n");
+    let run = |arguments: &str| answer(meta0(arguments).current_dir(&folder), 0);
+    let rules = "--digits 1 --replicas 1 --level cluster";
+    run(&format!("rules {rules} --weight-from tb -o sized"));
+    run("bootstrap --services s --rules sized -o m");
+    shorten(&folder, "m", 1);
+    let report = run(&format!("compare --from-rules sized --services s --mapping m {rules}"));
+    let room = "room for 8 TB of data (before: 16); ";
+    assert!(report.lines().take(3).any(|line| line.starts_with(room)), "{report}");
 }
 
 /// Five hosts with 6 TB each. With three replicas, the fullest has 10 of 16 bases.

@@ -118,10 +118,13 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let comparison = &old.compare(review).map_err(|error| Failure::because("no answer", &error))?;
     let planned = (&review.after, &new.topology);
     let check = comparison.to().report();
-    let after = Snapshot::new("with the new rules", check, planned);
+    let mut after = Snapshot::new("with the new rules", check, planned);
     let mut before = Snapshot::new("now", comparison.now(), (&mapping, &old.topology));
-    // Sizes that the old rules lack, or take from another column, describe the same disks.
-    if before.sized_space().is_none() || from.weight_from != to.weight_from {
+    // Sizes that one set of rules lacks, or takes from another column, describe the same disks.
+    let had_sizes = before.sized_space().is_some();
+    if had_sizes && after.sized_space().is_none() {
+        after.sizes = &old.topology;
+    } else if !had_sizes || from.weight_from != to.weight_from {
         before.sizes = cluster.unresized.as_ref().unwrap_or(&new.topology);
     }
     let compared = Compared {
