@@ -189,6 +189,19 @@ fn a_bootstrap_names_the_option_for_an_ignored_column_of_sizes() {
 }
 
 #[test]
+fn a_weight_for_some_services_does_not_hide_an_ignored_column_of_sizes() {
+    let list = "address,host,tb,slots\na:1,a,8,2\nb:1,b,4,1\nc:1,c,4,1\nd:1,d,2,1\n";
+    let is_offered = |list: &str, options: &str| {
+        let cluster = Cluster::new(list, &format!("--level cluster {options}"));
+        cluster.text("check --all", 0).contains("--weight-from tb ")
+    };
+    assert!(is_offered(list, "--weight a=2"));
+    assert!(!is_offered(list, "--weight a=8 --weight b=4 --weight c=4 --weight d=2"));
+    assert!(!is_offered(list, "--weight-from slots"));
+    assert!(!is_offered(&list.replace("slots", "weight"), ""));
+}
+
+#[test]
 fn a_check_offers_only_the_column_of_the_disks() {
     let list = "address,host,SSD GB,RAM GB,Memory,NIC1 Gb,Fabric Gb/s
 a:1,a,480,32,32 GB,10,10

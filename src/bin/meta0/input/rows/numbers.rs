@@ -125,7 +125,13 @@ impl Numbers {
     }
 
     /// The normalized names of the columns that have different sizes, with units in their cells or name.
+    /// Empty if the weights of the list differ, since they stand for the sizes.
     pub(super) fn size_columns(&self) -> Vec<String> {
+        let source = self.weight_from.as_deref().unwrap_or("weight");
+        let mut weights = self.columns.iter().filter(|(key, _)| normalized(key) == source);
+        if weights.any(|(_, column)| column.samples.len() > 1) {
+            return Vec::new();
+        }
         let has_sizes = |(key, column): &(&String, &Evidence)| {
             let has_unit = self.unit_of(key).or_else(|| Unit::in_name(key)).is_some();
             column.samples.len() > 1 && has_unit && normalized(key) == **key && may_be_disk(key)
