@@ -21,8 +21,9 @@ pub enum Concern {
     Evacuation,
     /// A loss stops bases after the plan, and none before.
     QuorumLoss,
-    /// A loss stops more bases after the plan than before. This is only a note if the
-    /// loss stopped bases already, and stops a single one more.
+    /// A loss stops more bases after the plan than before. If it stopped bases already, this is
+    /// only a note in two cases: it stops a single base more, or services are down and it stops no
+    /// more bases than now.
     LargerLoss,
     /// A run can't change some bases until a peer is up again.
     Waiting,

@@ -114,7 +114,7 @@ impl Case<'_> {
             Loss::Destroys(loss) => self.against_data_loss(loss, &review.safety.confined),
             Loss::Stops(loss) => self.against_quorum_loss(loss),
             Loss::Grown(loss) => {
-                drawback.is_warning = !is_rounding(loss);
+                drawback.is_warning = !is_rounding(loss) && !is_no_worse_than_now(loss, baseline);
                 // Read alone, the count of a milder domain would pass for the worst one.
                 if loss.bases < review.exposure.harmed(loss.level, loss.harm, None) {
                     let fact = format!("more bases depend on a single {}", loss.level);
@@ -244,6 +244,13 @@ impl Case<'_> {
 /// can cause that in any plan, so it is only a note.
 fn is_rounding(loss: &WorstLoss) -> bool {
     loss.harm == Harm::WithoutQuorum && loss.before > 0 && loss.bases == loss.before + 1
+}
+
+/// Whether services are down, and a loss that stopped bases before this outage stops no more bases
+/// than it does now. A warning would hold up the repair, while bases lack replicas.
+fn is_no_worse_than_now(loss: &WorstLoss, baseline: Baseline) -> bool {
+    let Baseline::BeforeOutage { now: Some(now) } = baseline else { return false };
+    loss.harm == Harm::WithoutQuorum && loss.before > 0 && loss.bases <= now
 }
 
 /// The message for a tolerance that no cap can keep.

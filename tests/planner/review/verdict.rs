@@ -4,9 +4,9 @@ use meta0::questions::Harm;
 use meta0::review::{Concern, Drawback, Review, Verdict};
 
 use super::claim::Claim;
-use super::recount::{Loss, Replicas, Restores};
+use super::recount::{Loss, Replicas, Restores, stopped_now};
 use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews, reviews_of};
-use super::scene::Operation;
+use super::scene::{Operation, Scene};
 
 /// Whether a loss that stopped some bases before the plan stops exactly one more after it. Released
 /// versions call such a plan `Ok`, so the loss only has to be named.
@@ -15,12 +15,24 @@ fn is_rounding(loss: Loss, before: &Replicas, after: &Replicas) -> bool {
     loss.harm == Harm::WithoutQuorum && stopped > 0 && after.worst(loss) == stopped + 1
 }
 
-/// Each worst loss that a plan makes larger grows only by rounding, and a drawback names it.
-fn assert_losses_grow_only_by_rounding(before: &Replicas, review: &Review) {
+/// Whether a loss that stopped some bases before an outage stops no more after the plan than now.
+fn is_no_worse_than_now(loss: Loss, scene: &Scene, before: &Replicas, after: &Replicas) -> bool {
+    loss.harm == Harm::WithoutQuorum
+        && before.worst(loss) > 0
+        && after.worst(loss) <= stopped_now(loss.level, &scene.mapping, &scene.topology)
+}
+
+/// Whether a larger loss needs no warning.
+fn is_only_a_note(loss: Loss, scene: &Scene, before: &Replicas, after: &Replicas) -> bool {
+    is_rounding(loss, before, after) || is_no_worse_than_now(loss, scene, before, after)
+}
+
+/// Each worst loss that a plan makes larger needs no warning, and a drawback names it.
+fn assert_larger_losses_are_notes(scene: &Scene, before: &Replicas, review: &Review) {
     let after = Replicas::after(review);
     let claims = Claim::read_all(&review.drawbacks);
     for loss in after.grown_since(before) {
-        assert!(is_rounding(loss, before, &after), "{loss:?}");
+        assert!(is_only_a_note(loss, scene, before, &after), "{loss:?}");
         assert!(claims.iter().any(|claim| claim.covers(loss, &after)), "{loss:?}");
     }
 }
@@ -40,7 +52,7 @@ fn an_ok_plan_restores_no_base_and_makes_no_loss_larger() {
             assert!(restores.from_minority.is_empty(), "{restores:?}");
             assert!(review.drawbacks.iter().all(|drawback| !drawback.is_warning));
             if scene.operation != Operation::Bootstrap {
-                assert_losses_grow_only_by_rounding(&before, review);
+                assert_larger_losses_are_notes(scene, &before, review);
             }
         }
     });
@@ -134,7 +146,10 @@ fn each_worst_loss_that_has_grown_is_named() {
         let claims = Claim::read_all(&review.drawbacks);
         for loss in after.grown_since(&before) {
             let is_warned = claims.iter().any(|claim| claim.drawback.is_warning);
-            assert!(is_warned || is_rounding(loss, &before, &after), "{loss:?} has grown");
+            assert!(
+                is_warned || is_only_a_note(loss, scene, &before, &after),
+                "{loss:?} has grown"
+            );
             assert!(
                 claims.iter().any(|claim| claim.covers(loss, &after)),
                 "{loss:?} grows from {} to {}: {:?}",
