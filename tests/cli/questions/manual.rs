@@ -110,10 +110,17 @@ fn each_example_of_a_rule_is_stored_under_its_key() {
 #[test]
 fn the_recommended_rules_survive_their_loss() {
     let sites = ["main", "backup", "third"];
-    let losses = ["--any 1 --level rack", "backup", "--any 1 --level site"];
-    for (last_site, (row, loss)) in table("| sites | rules").iter().zip_eq(losses).enumerate() {
-        // Without rules, the first rack would get a quorum of some bases.
-        let hosts = iproduct!(&sites[..=last_site], [1, 1, 1, 2, 3]).enumerate();
+    // The number of sites, the rack of each host of a site, and the loss. Without rules, the first
+    // rack would get a quorum of some bases.
+    let clusters = [
+        (1, [1, 1, 1, 1, 1], "--any 1"),
+        (1, [1, 1, 1, 2, 2], "--any 1 --level rack --harm dead"),
+        (1, [1, 1, 1, 2, 3], "--any 1 --level rack"),
+        (2, [1, 1, 1, 2, 3], "backup"),
+        (3, [1, 1, 1, 2, 3], "--any 1 --level site"),
+    ];
+    for (row, (num_sites, racks, loss)) in table("| cluster | rules").iter().zip_eq(clusters) {
+        let hosts = iproduct!(&sites[..num_sites], racks).enumerate();
         let rows = hosts.map(|(host, (site, rack))| {
             let weight = if *site == "backup" { 3 } else { 1 };
             format!("10.0.0.{host}:1,{site}.r{rack}.h{host}.d,{weight}\n")

@@ -126,6 +126,9 @@ impl Cluster {
             Policy::Recommended if self.sites == 1 && self.racks.len() > 2 => {
                 rules(3, 3).cluster_level()
             }
+            Policy::Recommended if self.sites == 1 && self.racks.len() == 2 => {
+                rules(3, 2).level(Level::Rack).at_most(Level::Rack, 2).unwrap()
+            }
             Policy::Recommended | Policy::Hosts => on_hosts,
             Policy::Spread => on_hosts.spread(true),
             Policy::Degradation => {

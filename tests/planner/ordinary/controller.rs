@@ -32,16 +32,42 @@ fn advance(setup: &mut Setup, case: &str) {
     setup.mapping = setup.mapping.apply(plan).unwrap();
 }
 
+/// The rules of each row of the manual's table, and the racks by site of clusters that it is for.
+const RECOMMENDED: [(&str, &[&[usize]]); 5] = [
+    ("--level cluster --min-dist 2", &[&[1]]),
+    ("--level rack --min-dist 2 --at-most rack=2", &[&[2]]),
+    ("--level cluster --min-dist 3", &[&[3], &[4], &[5]]),
+    ("--level cluster --min-dist 2 --at-most main=2,backup=1", &[&[1, 1], &[2, 1], &[4, 2]]),
+    ("--level cluster --min-dist 2 --at-most site=1", &[&[1, 1, 1], &[2, 2, 2]]),
+];
+
+#[test]
+fn the_manual_recommends_the_rules_that_are_tested() {
+    let manual = include_str!("../../../docs/usage.md");
+    let (_, section) = manual.split_once("### Recommended rules").unwrap();
+    let table = section.split("\n\n").find(|paragraph| paragraph.starts_with('|')).unwrap();
+    let rules: Vec<_> = table.lines().filter_map(|row| row.split('`').nth(1)).collect();
+    assert_eq!(rules, RECOMMENDED.map(|(rules, _)| rules));
+}
+
 #[test]
 fn a_controller_gets_through_a_growth_and_a_dead_host() {
-    for (seed, mut rng) in cases(1_000) {
-        let shapes: [&[usize]; 7] = [&[3], &[4], &[5], &[2, 1], &[4, 2], &[1, 1, 1], &[2, 2, 2]];
+    for ((seed, mut rng), (_, shapes)) in cases(1_400).zip(RECOMMENDED.iter().cycle()) {
         let racks = shapes.choose(&mut rng).unwrap();
-        let hosts_per_rack = rng.random_range(2..=4);
+        // A rack has to hold its replicas on different hosts, without the closed and the dead one.
+        let least_hosts = match racks {
+            [1] => 4,
+            [2] | [1, 1] => 3,
+            _ => 2,
+        };
+        let hosts_per_rack = rng.random_range(least_hosts..=least_hosts + 2);
         let mut cluster = Cluster::regular(racks, hosts_per_rack, rng.random_range(1..=3));
         cluster.policy = Policy::Recommended;
+        let mut rules = cluster.rules();
         // The manual recommends this cap for two sites too, if their racks suffice.
-        let rules = cluster.rules().at_most(Level::Rack, 1).unwrap();
+        if matches!(racks, [(2..), _]) {
+            rules = rules.at_most(Level::Rack, 1).unwrap();
+        }
         let first = BootstrapOptions::new(rules).seed(seed);
         let mapping = PrefixMapping::bootstrap(&cluster.topology(), digits(2), &first).unwrap();
         let old_hosts = index::sample(&mut rng, racks.iter().sum::<usize>() * hosts_per_rack, 2);
@@ -64,5 +90,32 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
             let left = dead.iter().flat_map(|service| setup.mapping.managed_bases(service));
             assert_eq!(left.count(), 0, "{case}");
         }
+    }
+}
+
+/// The review of a rebalance without the first host of two equal racks, which have no cap.
+fn two_racks_without_a_host(hosts_per_rack: usize, is_dead: bool) -> Review {
+    let mut cluster = Cluster::regular(&[2], hosts_per_rack, 1);
+    cluster.policy = Policy::Hosts;
+    let options = RebalanceOptions::new(cluster.rules());
+    let mut setup = Setup::new(cluster.topology(), cluster.bootstrap(digits(2), 0), options);
+    if is_dead {
+        setup.topology = setup.topology.with_down_named(cluster.host(0)).unwrap();
+    } else {
+        setup.options = setup.options.drain(cluster.host(0));
+    }
+    setup.review(&Wish::rebalance()).unwrap()
+}
+
+#[test]
+fn a_repair_that_improves_on_the_present_is_approved() {
+    for hosts_per_rack in [3, 4, 10] {
+        let repair = two_racks_without_a_host(hosts_per_rack, true);
+        assert!(next_step(&repair).is_ok(), "{repair:?}");
+        assert!(repair.find(Concern::LargerLoss).unwrap().bases > 128);
+
+        // Without an outage, the same result is worse than the present.
+        let drain = two_racks_without_a_host(hosts_per_rack, false);
+        assert!(drain.find(Concern::LargerLoss).unwrap().is_warning);
     }
 }
