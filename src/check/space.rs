@@ -1,7 +1,6 @@
 //! The capacity of a cluster: its usable space, and its room for data.
 
 use std::fmt;
-use std::num::NonZeroU64;
 
 use serde::{Serialize, Serializer};
 
@@ -10,7 +9,8 @@ use crate::cluster::{Ratio, Service, ServiceIndex, Topology};
 use crate::util::{grouped, padded, serialize_object};
 
 /// The space that is in use when the first disk is full: the number of replicas divided by the
-/// highest load for a weight. It takes weights as sizes, and all bases as equally large. It counts
+/// highest load for a weight. It takes weights as the sizes of the meta1 volumes, and all bases as
+/// equally large. It counts
 /// each replica, so compare different numbers of replicas by their [`room`](Self::room).
 ///
 /// Prints as `4 of 10 TB`, or as `40% of the space` without a [unit](Topology::with_weight_unit).
@@ -89,16 +89,13 @@ impl UsableSpace {
         let replicas: u128 = disks.clone().map(|(load, _)| load).sum();
         let total: u128 = disks.clone().map(|(_, size)| size).sum();
         let (load, size) = disks.max_by_key(|&(load, size)| Ratio::wide(load, size))?;
-        let unit = topology.services().iter().find_map(Service::weight_unit);
-        let has_size =
-            |service: &Service| service.unscaled_weight().whole() != Some(NonZeroU64::MIN);
         (load > 0).then(|| Self {
             usable: in_unit(replicas * size, load).reduced(),
             total: in_unit(total, 1).reduced(),
             percent: Ratio::wide(100 * replicas * size, load * total).reduced(),
-            unit,
+            unit: topology.services().iter().find_map(Service::weight_unit),
             room: in_unit(u128::from(bases) * size, load).reduced(),
-            has_sizes: unit.is_some() || topology.services().iter().any(has_size),
+            has_sizes: topology.has_sizes(),
         })
     }
 
@@ -111,11 +108,19 @@ impl UsableSpace {
         format!("{}{earlier}; {self} usable{}", self.room_text(), self.assumption())
     }
 
-    /// The words for this room beside a larger one: `room for 8 TB of data instead of 12`. `None`
-    /// unless the rounded figures show a loss.
+    /// The words for this room beside another: `room for 8 TB of data instead of 12`. `None` if the
+    /// rounded figures are the same.
     pub(crate) fn room_instead_of(&self, other: &Self) -> Option<String> {
-        let is_less = self.room < other.room && figure(self.room) != figure(other.room);
-        is_less.then(|| format!("{} instead of {}", self.room_text(), figure(other.room)))
+        let other_room = figure(other.room);
+        (figure(self.room) != other_room)
+            .then(|| format!("{} instead of {other_room}", self.room_text()))
+    }
+
+    /// The words for this space beside another: `12 of 20 TB usable instead of 19.9`. `None` if the
+    /// disks differ, or if the rounded figures are the same.
+    pub(crate) fn usable_instead_of(&self, other: &Self) -> Option<String> {
+        let shows_change = self.total == other.total && self.part() != other.part();
+        shows_change.then(|| format!("{self} usable instead of {}", other.part()))
     }
 
     fn room_text(&self) -> String {
@@ -149,7 +154,7 @@ impl UsableSpace {
     }
 
     /// The usable part alone: `30`, or `48%`.
-    pub(crate) fn part(&self) -> String {
+    fn part(&self) -> String {
         if self.unit.is_some() { figure(self.usable) } else { figure(self.percent) + "%" }
     }
 }
@@ -192,7 +197,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_loss_of_room_has_words_only_if_the_figures_show_it() {
+    fn a_change_of_room_has_words_only_if_the_figures_show_it() {
         let cluster = Topology::new([Service::new("a", "h.d".parse().unwrap())]).unwrap();
         let service = cluster.find("a").unwrap();
         let space =
@@ -200,6 +205,6 @@ mod tests {
         let words = |load| space(load).room_instead_of(&space(2_000));
         assert_eq!(words(4_000).unwrap(), "room for 2 disks of data instead of 4");
         assert_eq!(words(2_001), None);
-        assert_eq!(words(1_000), None);
+        assert_eq!(words(1_000).unwrap(), "room for 8 disks of data instead of 4");
     }
 }

@@ -1,7 +1,7 @@
 //! Edits of a topology, and the weights of its services. Each edit returns a new topology.
 
 use std::collections::BTreeMap;
-use std::num::NonZeroU16;
+use std::num::{NonZeroU16, NonZeroU64};
 use std::sync::Arc;
 
 use super::{Topology, TopologyError};
@@ -222,6 +222,15 @@ impl Topology {
     #[must_use]
     pub fn has_weights(&self) -> bool {
         self.services.windows(2).any(|pair| pair[0].weight() != pair[1].weight())
+    }
+
+    /// Whether the weights tell the sizes of the disks, even equal ones: they have a unit, or some
+    /// weight isn't 1.
+    pub(crate) fn has_sizes(&self) -> bool {
+        self.services.iter().any(|service| {
+            service.weight_unit().is_some()
+                || service.unscaled_weight().whole() != Some(NonZeroU64::MIN)
+        })
     }
 
     /// Names the unit of the weights, such as `TB`. Only the words for the

@@ -30,9 +30,11 @@ pub struct Advice {
     pub concern: Concern,
     /// This drawback. `None` in a refusal.
     pub drawback: Option<Drawback>,
-    /// The settings. Their effect ends with its price: `…, with 9 moves instead of 8`.
+    /// The settings. Their effect ends with its price: `…, with 9 moves instead of 8`. If the sizes
+    /// of the disks are known, it also names a gain of room for data.
     pub proposal: Proposal,
-    /// What the settings do to the loads, as a sentence, if the promise doesn't say it.
+    /// What the settings do to the loads, as a sentence, if the promise doesn't say it. A loss of
+    /// room for data comes before all else.
     pub side_effect: Option<String>,
     /// The ways in which the result is less safe than without the advice, the worst first. A loss
     /// that is no larger than the present one is a [minor](super::Relevance::Minor) note.

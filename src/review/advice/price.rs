@@ -1,22 +1,26 @@
-//! What advice costs in moves and in loads.
+//! What advice costs in moves, in loads and in room for data.
 
 use super::Advice;
 use crate::check::{CheckReport, ServiceLoad, UsableSpace};
-use crate::cluster::Ratio;
 use crate::plan::Plan;
-use crate::review::{Concern, Review};
+use crate::review::{Concern, Review, Setting};
 use crate::util::{grouped, plural};
 
 /// The advice with its moves at the end of its effect, and with its side effect on the loads. `old`
 /// is the result without it.
 pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
+    let is_about_safety = advice.concern < Concern::Load;
+    // Without sizes, a figure has to assume equal disks. It is worth a line only if a cap gives the
+    // load of large domains to small ones.
+    if old.target.has_sizes() || (is_about_safety && raises_shares(old, &advice.review)) {
+        // Without its repair, a mapping stays as it is.
+        let is_repair = old.wish.is_check() && advice.concern == Concern::Unfinished;
+        advice.add_room(if is_repair { present_space(old) } else { final_space(old) });
+    }
+
     let new = &advice.review;
     let old_check = &old.safety.check_after;
     let new_check = &new.safety.check_after;
-    // A cap gives the load of large domains to small ones, whatever it does to the moves.
-    if advice.concern < Concern::Load {
-        advice.side_effect = less_space(old, new);
-    }
     // A first mapping and a check copy nothing.
     if !new.wish.has_moves() {
         return advice;
@@ -40,7 +44,7 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let mut side_effect = if is_complete { uneven_loads(old_check, new_check) } else { None };
     // A cap without further moves looks free, and the reader wonders why the plan lacks it.
     let looks_free = side_effect.is_none() && new_moves == old_moves;
-    if looks_free && advice.concern < Concern::Load {
+    if looks_free && is_about_safety {
         side_effect = other_shares(old_check, new_check);
     }
     advice.proposal.effect += &price;
@@ -65,42 +69,43 @@ fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<Stri
     (tops(old_check) != tops(new_check)).then(|| "the fair shares change".to_owned())
 }
 
-/// A sentence if advice lowers the capacity.
-fn less_space(old: &Review, new: &Review) -> Option<String> {
-    if new.options.rules.replicas() != old.options.rules.replicas() {
-        return less_room(final_space(old)?, final_space(new)?);
+impl Advice {
+    /// Says how the room for data differs from that of `old_space`, if it does. A gain is a part of
+    /// the promise, and a loss is a side effect.
+    pub(super) fn add_room(&mut self, old_space: Option<UsableSpace>) {
+        let (Some(old), Some(new)) = (old_space, final_space(&self.review)) else { return };
+        let Some(room) = new.room_instead_of(&old) else { return };
+        if new.room < old.room {
+            let usable = new.usable_instead_of(&old).filter(|_| self.keeps_replicas());
+            let space = usable.unwrap_or(room);
+            self.side_effect = Some(format!("this leaves {space}{}", new.assumption()));
+        } else if new.has_sizes {
+            self.proposal.effect = format!("{}, and gives {room}", self.proposal.effect);
+        }
     }
-    let [old_share, new_share] =
-        [old, new].map(|review| highest(review, |load| Some(load.band()?.ceil)));
-    // With equal shares, the loads of two plans differ only by chance.
-    if new_share <= old_share {
-        return None;
+
+    /// Whether bases have as many replicas as without the advice. The usable space counts each
+    /// replica, so only the room can be compared otherwise. A repair can add replicas too.
+    fn keeps_replicas(&self) -> bool {
+        let sets_replicas = |setting: &Setting| matches!(setting, Setting::Replicas(_));
+        self.concern != Concern::Unfinished && !self.proposal.settings.iter().any(sets_replicas)
     }
-    fall(final_space(old)?, final_space(new)?)
 }
 
-/// A sentence if a plan lowers the capacity by more than rounding does.
-pub(super) fn less_space_than_now(review: &Review) -> Option<String> {
-    let Review { wish, plan, target, safety, .. } = review;
-    if !wish.has_moves() || !target.has_weights() {
-        return None;
-    }
-    let now = highest(review, |load| Some(safety.check_before.load_of(load.name())?.load()));
-    if highest(review, |load| load.load().checked_sub(1)) <= now {
-        return None;
-    }
-    let before = safety.check_before.usable_space(target)?;
-    let after = safety.check_after.usable_space(target)?;
-    let keeps_replicas = plan.changes().all(|change| change.from.is_some() && change.to.is_some());
-    if keeps_replicas { fall(before, after) } else { less_room(before, after) }
+/// Whether the `new` rules have more replicas, or a higher share. Otherwise the loads
+/// of two plans differ only by chance.
+fn raises_shares(old: &Review, new: &Review) -> bool {
+    new.options.rules.replicas() > old.options.rules.replicas()
+        || highest_share(new) > highest_share(old)
 }
 
-/// The highest of some numbers of bases for a weight, among the services after a plan.
-fn highest(review: &Review, bases: impl Fn(&ServiceLoad) -> Option<u64>) -> Option<Ratio> {
-    let by_weight = |load: &ServiceLoad| {
-        Some(Ratio::new(bases(load)?, review.target.at(load.service()?).weight().get().into()))
-    };
-    review.safety.check_after.loads().iter().filter_map(by_weight).max()
+fn highest_share(review: &Review) -> Option<u64> {
+    review.safety.check_after.loads().iter().filter_map(|load| Some(load.band()?.ceil)).max()
+}
+
+/// The usable space before a plan.
+pub(super) fn present_space(review: &Review) -> Option<UsableSpace> {
+    review.safety.check_before.usable_space(&review.topology)
 }
 
 /// The usable space after a plan. A check and a limited plan reach their loads later, so each of
@@ -116,22 +121,6 @@ fn final_space(review: &Review) -> Option<UsableSpace> {
     };
     let bases = plan.digits().count() as u64;
     UsableSpace::new(target, bases, safety.check_after.loads().iter().filter_map(in_band))
-}
-
-/// The usable space counts each replica, so only the room compares different numbers of replicas.
-fn less_room(old: UsableSpace, new: UsableSpace) -> Option<String> {
-    Some(format!("this leaves {}{}", new.room_instead_of(&old)?, new.assumption()))
-}
-
-fn fall(old: UsableSpace, new: UsableSpace) -> Option<String> {
-    if new.usable >= old.usable || new.to_string() == old.to_string() {
-        return None;
-    }
-    let assumption = new.assumption();
-    if new.total == old.total {
-        return Some(format!("this leaves {new} usable instead of {}{assumption}", old.part()));
-    }
-    Some(format!("this leaves {}{assumption}", new.since(&old)))
 }
 
 /// A sentence if the loads of services, or else those of domains, end further from their bands.

@@ -211,8 +211,8 @@ impl<'a> Case<'a> {
 
         let mut refusal = Refusal::new(error);
         for mut advice in remedies {
-            if Kind::of(&advice.proposal.settings) == Kind::NewServices {
-                advice.side_effect = price::less_space_than_now(&advice.review);
+            if self.topology.has_sizes() {
+                advice.add_room(price::present_space(&advice.review));
             }
             if changes_cluster(&advice.proposal.settings) {
                 refusal.cluster_changes.push(advice);

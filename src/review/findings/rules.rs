@@ -102,11 +102,16 @@ impl Case<'_> {
         notes
     }
 
-    /// Whether unequal shares are news: the mapping has no problem, and any plan has caused them or
-    /// tries a purchase.
+    /// Whether unequal shares are news. With sizes, each report has the room for data, so it also says
+    /// where to buy, unless a check has problems. Without sizes, the mapping has no problem, and any
+    /// plan has caused these shares or tries a purchase.
     fn is_about_shares(&self, review: &Review) -> bool {
+        if !self.wish.has_moves() {
+            return review.is_clean();
+        }
         let is_purchase = self.topology.services().iter().any(Service::is_imagined);
-        review.is_clean() && (!self.wish.has_moves() || is_purchase || makes_loads_unequal(review))
+        self.topology.has_sizes()
+            || (review.is_clean() && (is_purchase || makes_loads_unequal(review)))
     }
 
     /// The note about a vital host, with the name and the harm of the worst one.

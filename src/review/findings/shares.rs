@@ -4,7 +4,7 @@ use std::num::NonZeroU16;
 
 use itertools::Itertools;
 
-use crate::check::{CheckReport, HighestLoad, UsableSpace};
+use crate::check::{CheckReport, HighestLoad, ServiceLoad, UsableSpace};
 use crate::cluster::{Digits, Level, Ratio, Rules, Service, ServiceIndex, Topology};
 use crate::placement::Shares;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
@@ -13,8 +13,8 @@ use crate::util::Shown;
 /// The minimum ratio of two loads that is a drawback.
 const NOTABLE: Ratio = Ratio::whole(2);
 
-/// The same if services have weights. Whoever gives weights expects the loads to follow them.
-const NOTABLE_WITH_WEIGHTS: Ratio = Ratio::new(5, 4);
+/// The same if the sizes of the disks are known. Whoever gives sizes expects the loads to follow them.
+const NOTABLE_WITH_SIZES: Ratio = Ratio::new(5, 4);
 
 /// Other rules are worth a hint if they gain more than this many percent of usable space.
 const MIN_GAIN: u16 = 5;
@@ -78,9 +78,22 @@ impl Imbalance {
         (is_larger || uses_weights || becomes_even).then(|| match self.unintended.place {
             None if has_weights => "gives each service a load by its weight".to_owned(),
             None => "gives all services the same load".to_owned(),
+            // With sizes, all advice ends with its room.
+            _ if is_larger && space.has_sizes => "makes more space usable".to_owned(),
             _ if is_larger => format!("makes {space} usable{}", space.assumption()),
             _ => "lets the weights take effect".to_owned(),
         })
+    }
+
+    /// Whether a mapping has these shares as its loads, and fills up where they do. Holds, put locks
+    /// and a tolerance give it other loads, and rounding can make a small disk the fullest.
+    fn is_reached_by(&self, check: &CheckReport, cluster: &Topology) -> bool {
+        let has_share = |load: &ServiceLoad| {
+            load.service().is_some_and(|at| self.shares.service_band(at).distance(load.load()) == 0)
+        };
+        let fullest = check.highest_load(cluster).map(|highest| highest.service);
+        check.loads().iter().all(has_share)
+            && fullest.is_some_and(|service| self.highest.services.contains(&service))
     }
 
     /// The parts of the fullest services: `33% of the replicas to 6% of the space`.
@@ -98,7 +111,7 @@ impl Imbalance {
             let decimals = if part < Ratio::new(1, 100) { 2 } else { 0 };
             part.times(100).to_decimal(decimals)
         });
-        let whole = if cluster.has_weights() { "space" } else { "services" };
+        let whole = if cluster.has_sizes() { "space" } else { "services" };
         format!("{replicas}% of the replicas to {space}% of the {whole}")
     }
 }
@@ -107,7 +120,7 @@ impl HighestLoad {
     /// Whether a review would mention such a difference between the loads of this cluster.
     #[must_use]
     pub fn is_notable(&self, topology: &Topology) -> bool {
-        let notable = if topology.has_weights() { NOTABLE_WITH_WEIGHTS } else { NOTABLE };
+        let notable = if topology.has_sizes() { NOTABLE_WITH_SIZES } else { NOTABLE };
         self.place.is_some() && percent(self.ratio) >= percent(notable)
     }
 }
@@ -166,7 +179,7 @@ pub(super) fn unequal_loads(
 
     // Loads are whole numbers, so their figure differs a little from that of the shares.
     let usable = match check.usable_space(cluster) {
-        Some(space) if check.outside_band() == Some(0) => format!("{space} usable"),
+        Some(space) if current.is_reached_by(check, cluster) => format!("{space} usable"),
         _ => format!("{} usable at fair shares", current.space),
     };
     let fullest = highest.place.as_ref().map(|place| {

@@ -6,4 +6,5 @@ mod explain;
 mod lose;
 mod manual;
 mod purchases;
+mod room;
 mod scenario;

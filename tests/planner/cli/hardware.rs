@@ -261,10 +261,10 @@ fn a_successor_has_the_largest_hosts_of_the_cluster() {
 
 /// The new hosts make room in the other sites. In `a`, the host without the low maximum takes the rest.
 #[test]
-fn a_purchase_that_lowers_the_usable_space_says_so() {
+fn a_purchase_that_lowers_the_room_says_so() {
     let cluster = three_sites("--level cluster --weight b=2 --max-load a.r1.h1=200");
     let Followed { hint, old, new } = cluster.follow("rebalance --max-load 15").remove(0);
-    let sum = |key| old.iter().chain(&new).filter_map(|it| it[key].as_u64()).sum::<u64>();
-    let percent = 100 * sum("load") / (highest_load(&old) >> 32) / sum("weight");
-    assert!(hint.contains(&format!("but this leaves {percent}.")), "{hint}");
+    let replicas: u64 = old.iter().chain(&new).filter_map(|service| service["load"].as_u64()).sum();
+    let room = replicas / 3 / (highest_load(&old) >> 32);
+    assert!(hint.contains(&format!("but this leaves room for {room}.")), "{hint}");
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
 use meta0::parts::{Naming, ServiceIndex};
-use meta0::review::{Advice, Concern, Drawback, Relevance, Setting};
+use meta0::review::{Advice, Concern, Drawback, Relevance, Review, Setting};
 use meta0::{RebalanceOptions, Service, Topology};
 
 use crate::text::hardware::{purchase, trial};
@@ -86,7 +86,7 @@ impl Wording<'_> {
         if instructions.has_command() {
             text += KEEP_OPTIONS;
         }
-        Hint { is_minor: !advice.is_advised(), ..Hint::from(text).with_prices(prices(advice)) }
+        Hint { is_minor: !advice.is_advised(), ..priced_hint(text, advice) }
     }
 
     /// Advice as one of several ways to a plan.
@@ -103,7 +103,7 @@ impl Wording<'_> {
         let services = advice.review.topology.services().iter();
         let added = services.filter(|service| self.cluster.find(service.address()).is_none());
         let remark = trial(added, self.cluster, &instructions.options);
-        Hint { remark, ..Hint::from(text).with_prices(prices(advice)) }
+        Hint { remark, ..priced_hint(text, advice) }
     }
 
     fn instructions(self, advice: &Advice) -> Instructions {
@@ -216,13 +216,12 @@ pub(crate) fn unlock_command(names: &[String]) -> String {
     format!("`openio cluster unlock meta1 {}`", names.join(" "))
 }
 
-/// The lines below a hint: each risk of the advice, and its effect on the loads.
-pub(crate) fn prices(advice: &Advice) -> Vec<String> {
-    let mut prices = risk_lines(&advice.risks);
-    if let Some(effect) = &advice.side_effect {
-        prices.push(format!("but {effect}"));
-    }
-    prices
+/// A hint with the lines below it: each risk of the advice, and its effect on the loads.
+pub(crate) fn priced_hint(text: String, advice: &Advice) -> Hint {
+    let Review { safety, topology, .. } = &advice.review;
+    let has_sizes = safety.check_after.usable_space(topology).is_some_and(|space| space.has_sizes);
+    let side_effect = advice.side_effect.as_ref().map(|effect| format!("but {effect}"));
+    Hint::from(text).with_prices(risk_lines(&advice.risks)).with_loads(side_effect, has_sizes)
 }
 
 /// A line below a hint for each risk. Those that make it less safe come first, since a short report

@@ -11,7 +11,7 @@ use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service, Topology};
 
 use crate::args::RulesSource;
-use crate::failure::advice::{Wording, prices, unlock_command};
+use crate::failure::advice::{Wording, priced_hint, unlock_command};
 use crate::text::note::{Hint, Note};
 use crate::text::words::{first_n, fitting, quoted, quoted_option, quoted_path, repeated_option};
 
@@ -78,7 +78,10 @@ fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: Wording<'_>)
             let unlock = unlock_command(&drawback.names);
             let text =
                 format!("unlock them with {unlock}, or name them with --drain to empty them");
-            Some(Hint::from(text).with_prices(remedy.map(prices).unwrap_or_default()))
+            Some(match remedy {
+                Some(advice) => priced_hint(text, advice),
+                None => text.into(),
+            })
         }
         (_, Some(remedy)) => Some(wording.hint(remedy)),
         (Concern::Lock, None) => {
@@ -119,7 +122,7 @@ pub(crate) fn end_holds_hint(
     };
     let Some(advice) = advice else { return Some(format!("{text}; then rebalance").into()) };
     let text = format!("{text}; then `meta0 rebalance` {}", advice.proposal.effect);
-    Some(Hint::from(text).with_prices(prices(advice)))
+    Some(priced_hint(text, advice))
 }
 
 /// What helps against a kind of drawback, whatever the options are.

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use meta0::reports::{BreachKind, HighestLoad, UsableSpace};
-use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Topology};
+use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Service, Topology};
 use serde::Serialize;
 
 use crate::input::Placement;
@@ -42,6 +42,15 @@ impl<'a> Snapshot<'a> {
     /// The usable space, if the sizes of the disks are known.
     pub(crate) fn sized_space(self) -> Option<UsableSpace> {
         self.space().filter(|space| space.has_sizes)
+    }
+
+    /// The line with the room for data, if the sizes are known, and the room is new, has changed, or
+    /// was to be changed by a purchase.
+    pub(crate) fn room_since(self, before: Option<Self>) -> Option<String> {
+        let after = self.sized_space()?;
+        let before = before.and_then(Self::space);
+        let adds_disks = self.sizes.services().iter().any(Service::is_imagined);
+        (before != Some(after) || adds_disks).then(|| after.summary(before.as_ref()) + "\n")
     }
 
     /// The services that fill up first, if the others are far from full then.

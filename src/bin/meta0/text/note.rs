@@ -74,6 +74,8 @@ pub(crate) struct Hint {
     pub(crate) text: String,
     /// What else happens then, such as `less safe: …`. The worst comes first.
     pub(crate) prices: Vec<String>,
+    /// The effect on the loads and the room, if the sizes are known. A short report always has it.
+    pub(crate) loads: Option<String>,
     /// A line that helps to follow the hint.
     pub(crate) remark: Option<String>,
     /// A short report leaves out minor hints.
@@ -82,7 +84,7 @@ pub(crate) struct Hint {
 
 impl<T: Into<String>> From<T> for Hint {
     fn from(text: T) -> Self {
-        Self { text: text.into(), prices: Vec::new(), remark: None, is_minor: false }
+        Self { text: text.into(), prices: Vec::new(), loads: None, remark: None, is_minor: false }
     }
 }
 
@@ -91,13 +93,23 @@ impl Hint {
         Self { prices, ..self }
     }
 
+    /// Adds the effect on the loads. Without sizes, it is only the mildest of the prices.
+    pub(crate) fn with_loads(mut self, line: Option<String>, has_sizes: bool) -> Self {
+        if has_sizes {
+            self.loads = line;
+        } else {
+            self.prices.extend(line);
+        }
+        self
+    }
+
     pub(crate) fn with_remark(self, remark: impl Into<String>) -> Self {
         Self { remark: Some(remark.into()), ..self }
     }
 
     /// The lines below the hint.
     pub(crate) fn caveats(&self) -> impl Iterator<Item = &String> {
-        self.prices.iter().chain(&self.remark)
+        self.prices.iter().chain(&self.loads).chain(&self.remark)
     }
 }
 

@@ -66,7 +66,7 @@ fn is_shown(note: &Note, all: &[Note]) -> bool {
     note.relevance != Relevance::Minor && !is_implied
 }
 
-/// A note without its minor hints, and with only the worst price of each other hint.
+/// A note without its minor hints, and with only the worst of the `prices` of each other hint.
 fn shortened(note: &Note) -> Note {
     let mut short = note.clone();
     short.hints.retain(|hint| !hint.is_minor);

@@ -171,23 +171,23 @@ impl Outlived<'_> {
         let changes =
             with_additions(way, self.cluster, (!options.is_empty()).then(|| options.clone()));
         let mut text = format!("{changes}, with {}{removals}", plural(plan.moves(), "move"));
-        let mut prices = risk_lines(outlook.warnings());
         let planned = way.additions().iter().flat_map(Addition::planned);
         let grown = Topology::new(self.cluster.services().iter().chain(planned.clone()).cloned());
+        let mut loads = None;
         if let Ok(grown) = grown {
-            let mut loads = load_change(current, outlook.report(), &grown);
+            loads = load_change(current, outlook.report(), &grown);
             if let Some(room) = room_change(current, outlook.report(), &grown) {
                 if outlook.rules().replicas() == rules.replicas() {
                     loads = loads.map(|change| format!("{change}, which leaves {room}"));
                 } else {
-                    // This is the main cost of replicas, and a short report has only one price.
+                    // This is the main cost of replicas, whether the sizes are known or not.
                     text = format!("{text}: {room}");
                 }
             }
-            prices.extend(loads);
         }
-        let remark = trial(planned, self.cluster, &options);
-        Hint { remark, ..Hint::from(text).with_prices(prices) }
+        let has_sizes = current.usable_space(self.cluster).is_some_and(|space| space.has_sizes);
+        let hint = Hint::from(text).with_prices(risk_lines(outlook.warnings()));
+        Hint { remark: trial(planned, self.cluster, &options), ..hint.with_loads(loads, has_sizes) }
     }
 
     /// The report. `rules` are the current ones, and `current` is the check with them.

@@ -122,7 +122,7 @@ pub(crate) fn play(
         missed.extend(expected.differences(&outcome));
         played.push(PlayedRound { name, outcome, missed, space: None });
     }
-    Ok(PlayedRounds { levels, rounds: played, space: None })
+    Ok(PlayedRounds { levels, rounds: played, space: None, room_line: None })
 }
 
 #[derive(Debug, Serialize)]
@@ -133,6 +133,8 @@ pub(crate) struct PlayedRounds {
     pub(crate) rounds: Vec<PlayedRound>,
     #[serde(flatten)]
     space: Option<SpaceChange>,
+    #[serde(skip)]
+    room_line: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -186,6 +188,12 @@ impl PlayedRound {
 }
 
 impl PlayedRounds {
+    /// Adds the room after the last round to the first lines. `end` is the cluster after it.
+    pub(crate) fn add_room_line(&mut self, before: Snapshot<'_>, end: Placement<'_>) {
+        let Some(last) = self.rounds.last() else { return };
+        self.room_line = Snapshot::new("", last.outcome.report(), end).room_since(Some(before));
+    }
+
     /// Adds the space after each round, if the sizes are known. `end` has all services that join.
     pub(crate) fn add_space(&mut self, before: Snapshot<'_>, end: Placement<'_>) {
         for round in &mut self.rounds {
@@ -193,6 +201,7 @@ impl PlayedRounds {
             round.space = after.sized_space();
             self.space = SpaceChange::new(before, after);
         }
+        self.add_room_line(before, end);
     }
 
     /// `NOT OK` unless all rounds ended as expected.
@@ -223,7 +232,7 @@ impl PlayedRounds {
         let before_end = warnings.first().filter(|worst| worst.place + 1 < self.rounds.len());
         let at_end = before_end.and_then(|worst| worst.drawback.recounted(mapping, topology));
         let mut head = self.head(source, warnings.first(), at_end.as_ref());
-        head.extend(self.space.map(SpaceChange::line));
+        head.extend(self.room_line.clone());
         let mut report = Report::new(source.command(), self.verdict().as_expectation(), head)
             .notes(self.notes(source, &warnings))
             .warnings(mistakes)

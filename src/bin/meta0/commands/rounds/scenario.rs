@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
+use meta0::CheckOptions;
 use meta0::files::RulesFile;
 use meta0::parts::Naming;
 use meta0::questions::{FilePart, Scenario, ScenarioFile};
@@ -13,9 +14,9 @@ use crate::args::{
 use crate::cluster::locations::two_spellings;
 use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
 use crate::failure::Failure;
-use crate::input::{FileKind, Input};
+use crate::input::{Cluster, FileKind, Input};
 use crate::output::{reject_overwrites, write_folder};
-use crate::report::Verdict;
+use crate::report::{Snapshot, Verdict};
 use crate::text::note::Note;
 
 const HELP: &str = "\
@@ -73,13 +74,20 @@ pub(crate) struct ScenarioArgs {
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
-    let Story { mut scenario, rounds, rules, mut warnings, list_notes, added } = read(args)?;
+    let Story { mut scenario, rounds, rules, mut warnings, listed, added } = read(args)?;
     if args.plans.is_some() {
         reject(&warnings)?;
     }
     warnings.extend(args.unused_options_note());
 
-    let played = play(&mut scenario, rounds)?;
+    let first_mapping = scenario.mapping().clone();
+    let first_sizes = rules.with_unit(&listed, scenario.topology().clone());
+    let first_check = first_mapping.check(&first_sizes, &CheckOptions::new(scenario.rules()));
+    let mut played = play(&mut scenario, rounds)?;
+    let last_sizes = rules.with_unit(&listed, scenario.topology().clone());
+    let end = (scenario.mapping(), &last_sizes);
+    played.add_room_line(Snapshot::new("", &first_check, (&first_mapping, &first_sizes)), end);
+
     // The warnings about added locations come first.
     let location_warnings =
         added.iter().filter_map(|locations| locations.warning(scenario.topology(), &rules));
@@ -91,14 +99,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     if let Some(dir) = &args.plans {
         write_folder("--plans", dir, &plan_files(&played))?;
     }
-    played.report(
-        Source::File,
-        &warnings,
-        list_notes,
-        (scenario.mapping(), scenario.topology()),
-        &args.page,
-        args.report,
-    )
+    played.report(Source::File, &warnings, listed.notes, end, &args.page, args.report)
 }
 
 impl ScenarioArgs {
@@ -140,7 +141,8 @@ struct Story {
     rules: RuleArgs,
     /// What looks like a mistake in the mapping.
     warnings: Vec<Note>,
-    list_notes: Vec<Note>,
+    /// The list of services, without the rules.
+    listed: Cluster,
     /// The locations that the rounds add.
     added: Vec<Locations>,
 }
@@ -195,5 +197,5 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     // `prepare` has rejected invalid patterns.
     let patterns = file.rounds.iter().flat_map(|round| &round.add);
     let added = patterns.filter_map(|pattern| pattern.parse().ok()).collect();
-    Ok(Story { scenario, rounds, rules, warnings, list_notes: cluster.notes, added })
+    Ok(Story { scenario, rounds, rules, warnings, listed: cluster, added })
 }

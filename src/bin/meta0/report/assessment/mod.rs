@@ -10,7 +10,7 @@ use meta0::parts::Naming;
 use meta0::plans::Shortfall;
 use meta0::reports::{Spread, UsableSpace};
 use meta0::review::{Concern, Drawback, Relevance, Review};
-use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Service, Tolerance};
+use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Tolerance};
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
@@ -127,9 +127,8 @@ impl<'a> Assessment<'a> {
         let findings = self.findings();
         let has_but = self.caveat(&findings).is_some();
         let verdict = if has_but { self.verdict.with_but() } else { self.verdict };
-        let space_change = self.space_change();
-        let mut head = self.head(&findings).into_text();
-        head.extend(space_change.iter().map(|line| format!("{line}\n")));
+        let room_line = self.room_line();
+        let head = self.head(&findings).into_text() + room_line.as_deref().unwrap_or_default();
         let mut report = Report::new(self.command, verdict, head);
         let facts = Facts {
             review: self.review,
@@ -138,7 +137,7 @@ impl<'a> Assessment<'a> {
             drained: &self.drains().matched,
             held_bases: self.held_bases(),
             copies: self.copies,
-            space: self.subject.sized_space().filter(|_| space_change.is_none()),
+            space: self.subject.sized_space().filter(|_| room_line.is_none()),
         };
         report.facts = facts.all();
         let tables = if all { Tables::All } else { Tables::Short };
@@ -150,13 +149,9 @@ impl<'a> Assessment<'a> {
         report.notes(findings).warnings(self.warnings).detail(Detail::by_option(all))
     }
 
-    /// The room for data, if the sizes are known, and a bootstrap or a plan changes it.
-    fn space_change(&self) -> Option<String> {
-        let after = self.subject.sized_space()?;
-        let before = self.before.and_then(Snapshot::space);
-        let adds_disks = self.review.topology.services().iter().any(Service::is_imagined);
-        let is_news = !self.is_check() && (before != Some(after) || adds_disks);
-        is_news.then(|| after.summary(before.as_ref()))
+    /// The room for data, if it belongs in the first lines. A check changes nothing.
+    pub(crate) fn room_line(&self) -> Option<String> {
+        if self.is_check() { None } else { self.subject.room_since(self.before) }
     }
 
     /// The keys of the JSON.

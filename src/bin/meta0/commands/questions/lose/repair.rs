@@ -65,6 +65,7 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: Str
     if let Some(line) = repair.plan_line() {
         report.head = format!("{}repair: {line}\n", report.head);
     }
+    report.head.extend(repair.room_line().map(|line| format!("after the repair: {line}")));
 
     let mut repair_report = repair.report(all);
     let mut command = Some(command);

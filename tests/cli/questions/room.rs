@@ -1,0 +1,131 @@
+//! If the sizes are known, whatever changes the room for data says so, and says where to buy.
+
+use std::fs;
+
+use itertools::Itertools;
+use serde_json::json;
+
+use super::assumptions::Cluster;
+use crate::program::{answer, meta0};
+
+/// Hosts with one disk of 2 TB each, by their numbers in the domains `x`, `y` and so on of a column.
+fn hosts(column: &str, counts: &[usize]) -> String {
+    let domains = counts.iter().zip(["x", "y", "z", "w"]);
+    let rows = domains.flat_map(|(&count, domain)| {
+        (1..=count).map(move |host| format!("{domain}{host}:1,{domain},{domain}{host},2\n"))
+    });
+    format!("address,{column},host,tb\n{}", rows.format(""))
+}
+
+const ON_RACKS: &str = "--level cluster --min-dist 3 --weight-from tb";
+
+/// The lines below the first hint that contains `words`.
+#[track_caller]
+fn below_hint(report: &str, words: &str) -> Vec<String> {
+    let is_hint = |line: &&str| line.contains("hint: ") && line.contains(words);
+    let mut lines = report.lines().skip_while(|line| !is_hint(line));
+    assert!(lines.next().is_some(), "{report}");
+    lines.map_while(|line| line.strip_prefix("    ")).map(str::to_owned).collect()
+}
+
+#[test]
+fn the_repair_of_a_loss_has_the_room_of_its_rebalance() {
+    let list = hosts("rack", &[1, 1, 1, 1]);
+    let room = "room for 2 TB of data (before: 2.67); 6 of 6 TB usable\n";
+    let sized = Cluster::new(&list, ON_RACKS);
+    sized.assert_says("lose x", 0, room);
+    sized.assert_says("rebalance --down x", 0, room);
+    assert!(!Cluster::new(&list, "--min-dist 3").text("lose x", 0).contains("room"));
+}
+
+#[test]
+fn the_hint_for_a_dead_host_has_the_room_after_the_repair() {
+    let list = hosts("rack", &[2, 2, 2]);
+    let report = Cluster::new(&list, ON_RACKS).text("check --down x1", 1);
+    let room = "but this leaves room for 2 TB of data instead of 4";
+    assert_eq!(below_hint(&report, "plans the repair"), [room]);
+
+    let without_sizes = Cluster::new(&list, "--min-dist 3").text("check --down x1", 1);
+    assert!(below_hint(&without_sizes, "plans the repair").is_empty());
+}
+
+#[test]
+fn a_hint_has_its_price_in_space_beside_its_risk() {
+    let list = hosts("site", &[4, 4, 2]);
+    let fewer_replicas = |sizes: &str| {
+        let rules = format!("--replicas 5 --level cluster --at-most site=2 {sizes}");
+        let report = Cluster::new(&list, &rules).with_options("--replicas 3").text("rebalance", 0);
+        below_hint(&report, "--at-most site=1")
+    };
+    let [risk, price] = &fewer_replicas("--weight-from tb")[..] else { panic!("not two lines") };
+    assert!(price.starts_with("but this leaves 12 of 20 TB usable instead of "), "{price}");
+    assert_eq!(fewer_replicas(""), [risk.as_str()]);
+}
+
+#[test]
+fn a_remedy_has_the_room_of_its_plan() {
+    let cluster = Cluster::new(&hosts("rack", &[2, 2, 2]), ON_RACKS);
+    let lines = below_hint(&cluster.text("rebalance --drain x", 1), "--min-dist 2");
+    let room = "but this leaves room for 2.67 TB of data instead of 4";
+    assert_eq!(lines.last().unwrap(), room);
+    cluster.with_options("--min-dist 2").assert_says("rebalance --drain x", 0, "room for 2.67 TB");
+}
+
+#[test]
+fn a_hint_that_gains_room_says_so() {
+    let list = hosts("rack", &[5]).replace("x1,2", "x1,4");
+    let cluster = Cluster::new(&list, "--min-dist 2 --weight-from tb");
+    cluster.assert_says("check", 0, ", and gives room for 4 TB of data instead of 3.2, with ");
+}
+
+#[test]
+fn a_scenario_has_the_room_after_its_last_round() {
+    let folder = Cluster::new(&hosts("rack", &[2, 2, 2]), ON_RACKS).folder;
+    let rules = json!({"digits": 1, "level": "cluster", "min_dist": 3, "weight_from": "tb"});
+    let rounds = json!([{"lose": ["x1"], "rebalance": true}]);
+    let scenario = json!({"services": "s", "rules": rules, "rounds": rounds});
+    fs::write(folder.path().join("story"), scenario.to_string()).unwrap();
+    let report = answer(meta0("scenario story").current_dir(&folder), 0);
+    assert!(
+        report.contains("\nroom for 2 TB of data (before: 4); 6 of 10 TB usable\n"),
+        "{report}"
+    );
+}
+
+#[test]
+fn equal_disks_get_the_note_where_to_buy() {
+    let note = "note: rack z fills up first, with 12 of 16 TB usable";
+    Cluster::new(&hosts("rack", &[3, 3, 2]), ON_RACKS).assert_says("check", 0, note);
+    let list = hosts("rack", &[3, 3, 3]);
+    Cluster::new(&list, ON_RACKS).assert_says("decommission z1", 0, note);
+    assert!(!Cluster::new(&list, "--min-dist 3").text("decommission z1", 0).contains("fills up"));
+}
+
+#[test]
+fn a_larger_disk_that_gains_nothing_gets_the_note_where_to_buy() {
+    let cluster = Cluster::new(&hosts("rack", &[2, 2, 1]), ON_RACKS);
+    cluster.assert_says(
+        "rebalance --weight x1=6",
+        0,
+        "note: rack z fills up first, with 6 of 14 TB",
+    );
+}
+
+#[test]
+fn the_place_that_fills_up_first_has_the_figure_of_the_same_loads() {
+    let list = |lock: bool, growth: &str| {
+        format!(
+            "address,site,host,tb,put_locked\na:1,x,a,8,false\nb:1,y,b,4,false\n\
+             c:1,z,c,1,{lock}\nd:1,z,d,1,false\n{growth}"
+        )
+    };
+    let cluster =
+        Cluster::new(&list(false, ""), "--level cluster --at-most site=1 --weight-from tb");
+    fs::write(cluster.folder.path().join("s"), list(true, "e:1,z,e,4,false\n")).unwrap();
+
+    // The locked disk is full at 6 TB, and site y only at 12 TB.
+    let report = cluster.text("rebalance", 0);
+    assert!(report.contains("; 6 of 18 TB usable\n"), "{report}");
+    let note = "site y fills up first, with 12 of 18 TB usable at fair shares";
+    assert!(report.contains(note), "{report}");
+}
