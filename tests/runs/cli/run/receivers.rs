@@ -46,7 +46,10 @@ fn services_that_a_removal_can_crash_are_refused_by_name() {
     set_caches(&["a:1", "e:1"]);
     for options in ["", "--back", "--settle", "--dry-run"] {
         let error = complaint(&mut lab.run(options), 2);
-        assert!(error.contains("cache.enabled=off in the sds.conf of a:1, e:1\n"), "{error}");
+        assert!(error.contains("every meta1 service") && error.contains(" a:1, e:1\n"), "{error}");
+        // A cache that is still on would fill again after its flush.
+        let (_, after_setting) = error.split_once("/forward/config?id=SERVICE").unwrap();
+        assert!(after_setting.contains("/forward/flush?id=SERVICE"), "{error}");
     }
     lab.assert_no_changing_request();
     set_caches(&[]);

@@ -112,14 +112,22 @@ impl Reporter<'_> {
     }
 
     /// How to turn the cache of some services off. A restart beside a dead host would cost quorums.
-    fn cache_hints(&self, services: &[String]) -> [String; 3] {
+    ///
+    /// The setting only stops new entries, and the old ones never expire. So a flush has to follow.
+    fn cache_hints(&self, services: &[String]) -> [String; 4] {
         let proxy = &self.namespace.proxies[0];
-        let url = quoted(format!("{proxy}/v3.0/forward/config?id=SERVICE"));
-        let command = format!(r#"curl -d '{{"resolver.cache.enabled":"off"}}' {url}"#);
+        let url = |route| quoted(format!("{proxy}/v3.0/forward/{route}?id=SERVICE"));
+        let turn_off = format!(r#"curl -d '{{"resolver.cache.enabled":"off"}}' {}"#, url("config"));
+        let flush = format!("curl -d '' {}", url("flush"));
         [
-            format!("set resolver.cache.enabled=off in the sds.conf of {}", services.join(", ")),
-            format!("apply this to each SERVICE without a restart: `{command}`"),
-            "if each answers true, repeat the command".to_owned(),
+            format!(
+                "set resolver.cache.enabled=off in the sds.conf of every meta1 service, also of one \
+                 that is down. The setting is on for {}",
+                services.join(", ")
+            ),
+            format!("apply this to each running SERVICE without a restart: `{turn_off}`"),
+            format!("then empty its cache, which still has the old mapping: `{flush}`"),
+            "repeat the command".to_owned(),
         ]
     }
 
