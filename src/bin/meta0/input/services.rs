@@ -1,10 +1,11 @@
 //! Reads a list of services, as JSON or as [`rows`].
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use meta0::parts::{ServiceList, ServiceListError};
 use meta0::{Location, MissingLocation, Service, Topology};
 use serde::Deserialize;
+use serde_json::Value;
 
 use super::rows::{self, List, ListOptions, RowsError, Unit};
 use super::{FileKind, Input};
@@ -61,17 +62,20 @@ impl Input {
         Ok((cluster.topology, cluster.notes))
     }
 
-    /// The addresses in a list of the conscience, even if its locations are invalid.
-    pub(crate) fn read_addresses(&self) -> Result<BTreeSet<String>, Failure> {
+    /// The addresses in a list of the conscience, each with whether the list calls it up. The
+    /// locations can be invalid.
+    pub(crate) fn read_states(&self) -> Result<BTreeMap<String, bool>, Failure> {
         #[derive(Deserialize)]
         struct Entry {
             addr: String,
+            #[serde(default)]
+            tags: Value,
         }
 
         let text = self.read(FileKind::SERVICES)?;
         let entries: Vec<Entry> =
             serde_json::from_str(&text).map_err(|error| self.failure(&error))?;
-        Ok(entries.into_iter().map(|entry| entry.addr).collect())
+        Ok(entries.into_iter().map(|entry| (entry.addr, entry.tags["tag.up"] != false)).collect())
     }
 
     pub(crate) fn read_cluster(&self, options: ListOptions<'_>) -> Result<Cluster, Failure> {

@@ -148,12 +148,7 @@ impl NamespaceArgs {
         let Some(namespace) = self.contacted() else { return Ok(Vec::new()) };
 
         let up = cluster.services().iter().filter(|service| service.is_up());
-        let options = namespace.options().jobs(PROBES.into());
-        let run = Run::find_down(up.map(Service::address), &options);
-        match Driver::new(run, namespace, PROBES).until_event(|_| {}) {
-            Event::Preview(preview) => Ok(preview.down),
-            Event::End(result) => result.map(|_| Vec::new()),
-        }
+        namespace.find_down(up.map(Service::address))
     }
 
     /// The state of the meta0 services, if the mapping is theirs.
@@ -203,6 +198,18 @@ impl Namespace {
         Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name))).hint(
             "only if it has never had one: `meta0 bootstrap --upload` gives it a first mapping",
         )
+    }
+
+    /// Those of the services that don't answer.
+    fn find_down<'a>(
+        &self,
+        services: impl Iterator<Item = &'a str>,
+    ) -> Result<Vec<String>, RunError> {
+        let run = Run::find_down(services, &self.options().jobs(PROBES.into()));
+        match Driver::new(run, self, PROBES).until_event(|_| {}) {
+            Event::Preview(preview) => Ok(preview.down),
+            Event::End(result) => result.map(|_| Vec::new()),
+        }
     }
 
     /// Fails unless meta0 lists no base because the namespace is new.

@@ -1,5 +1,6 @@
 //! Gives a namespace its first mapping.
 
+use std::collections::BTreeSet;
 use std::thread;
 use std::time::Duration;
 
@@ -7,11 +8,11 @@ use meta0::PrefixMapping;
 use meta0::proxy::{Answer, Request};
 use meta0::run::{LINK_TIME, Run};
 
-use super::stale::{down_meta0_note, stale_meta0_note, unseen_meta0_note};
+use super::stale::{down_meta0_note, empty_list_note, stale_meta0_note, unseen_meta0_note};
 use super::{Driver, Event, Namespace};
 use crate::failure::Failure;
 use crate::text::note::Note;
-use crate::text::words::{escaped, first_names};
+use crate::text::words::{agree, escaped, first_names, plural};
 
 /// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;
@@ -20,20 +21,27 @@ const UPLOADS: usize = 3;
 const UPDATE_TIME: Duration = Duration::from_secs(10);
 
 impl Namespace {
-    /// Fails unless the conscience lists each address of a mapping. meta0 accepts any name, and no
-    /// second upload can correct it.
-    fn reject_unlisted(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
-        let listed = self.services(false)?.read_addresses()?;
-        let unlisted: Vec<_> = mapping.names().filter(|name| !listed.contains(*name)).collect();
-        if unlisted.is_empty() {
-            return Ok(());
+    /// The services of a mapping that are down. Fails unless the conscience lists each address: meta0
+    /// accepts any name, and no second upload can correct it.
+    fn down_services(&mut self, mapping: &PrefixMapping) -> Result<BTreeSet<String>, Failure> {
+        let is_up = self.services(false)?.read_states()?;
+        let unlisted: Vec<_> = mapping.names().filter(|name| !is_up.contains_key(*name)).collect();
+        if !unlisted.is_empty() {
+            let text =
+                format!("the conscience lists no meta1 service at {}", first_names(unlisted));
+            let hints = [
+                "use the addresses that `openio cluster list meta1` prints, not host names or IDs",
+                "if the addresses are right, start these services, and repeat the command",
+            ];
+            return Err(Failure::before_any_change(Note::new("address", text).hints(hints)));
         }
-        let text = format!("the conscience lists no meta1 service at {}", first_names(unlisted));
-        let hints = [
-            "use the addresses that `openio cluster list meta1` prints, not host names or IDs",
-            "if the addresses are right, start these services, and repeat the command",
-        ];
-        Err(Failure::before_any_change(Note::new("address", text).hints(hints)))
+
+        // The conscience lists a stopped service as up for minutes.
+        let (up, down): (Vec<_>, Vec<_>) = mapping.names().partition(|name| is_up[*name]);
+        let silent = self
+            .find_down(up.into_iter())
+            .map_err(|error| Failure::before_any_change(empty_list_note(&error)))?;
+        Ok(down.into_iter().map(str::to_owned).chain(silent).collect())
     }
 
     /// Fails if the namespace lists a mapping.
@@ -47,12 +55,27 @@ impl Namespace {
         Err(Failure::new(text).hint(hint))
     }
 
-    /// Gives the namespace its first mapping, and reads it back.
-    pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
+    /// Gives the namespace its first mapping. Returns the warnings about services that are down or
+    /// out of date.
+    pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<Vec<Note>, Failure> {
         self.check_empty_list().map_err(Failure::before_any_change)?;
-        self.reject_unlisted(mapping)?;
+        let down = self.down_services(mapping)?;
+        reject_dead_bases(mapping, &down)?;
         // The search for files takes time, in which somebody else may have uploaded a mapping.
         self.reject_mapping()?;
+        self.link(mapping)?;
+
+        let mut warnings = self.meta0_warnings();
+        if !down.is_empty() {
+            let hint =
+                "start each such service, or plan a repair with `meta0 rebalance --plan FILE`";
+            warnings.push(Note::with_hint("down", down_text(&down), hint));
+        }
+        Ok(warnings)
+    }
+
+    /// Sends the first mapping, and reads it back.
+    fn link(&mut self, mapping: &PrefixMapping) -> Result<(), Failure> {
         let link = Request::Link { rows: mapping.clone() };
         let mut reason = String::new();
         // A read can set proxies aside, so the attempts go through a copy of the list.
@@ -89,7 +112,7 @@ impl Namespace {
     }
 
     /// The warnings about meta0 services that may lack the uploaded mapping.
-    pub(crate) fn upload_warnings(&self) -> Vec<Note> {
+    fn meta0_warnings(&self) -> Vec<Note> {
         let meta0 = self.compare_meta0();
         let stale = stale_meta0_note(&meta0.stale_meta0).or_else(|| unseen_meta0_note(&meta0));
         let repair = "after its start, `meta0 audit --repair` gives it the mapping, and also \
@@ -115,7 +138,7 @@ impl Namespace {
     }
 
     /// Tries to update the meta0 services that have missed the upload, since they make clients fail.
-    /// [`Self::upload_warnings`] names those that stay out of date.
+    /// [`Self::meta0_warnings`] names those that stay out of date.
     fn update_meta0(&self, mapping: &PrefixMapping) {
         if self.compare_meta0().stale_meta0.is_empty() {
             return;
@@ -134,4 +157,24 @@ impl Namespace {
             let _ = proxy.ask(&Request::Flush, &self.name, self.timeout);
         }
     }
+}
+
+/// Fails if all services of a base are `down`. The usual cause is a list with old addresses.
+fn reject_dead_bases(mapping: &PrefixMapping, down: &BTreeSet<String>) -> Result<(), Failure> {
+    let dead = mapping.iter().filter(|(_, row)| row.clone().all(|name| down.contains(name)));
+    let bases = match dead.count() {
+        0 => return Ok(()),
+        count => plural(count, "base"),
+    };
+    let text = format!("{bases} would have no service that is up");
+    let hints = [
+        "use the addresses that `openio cluster list meta1` prints as up",
+        "if the addresses are right, start these services, and repeat the command",
+    ];
+    Err(Failure::before_any_change(Note::new("down", text).because(down_text(down)).hints(hints)))
+}
+
+fn down_text(down: &BTreeSet<String>) -> String {
+    let subject = agree(down.len(), "meta1 service is", "meta1 services are");
+    format!("{subject} down: {}", first_names(down))
 }

@@ -1,6 +1,7 @@
 //! The first mapping of a namespace, and meta0 services that miss it.
 
 use meta0::PrefixMapping;
+use serde_json::json;
 
 use super::{LINK_TIME, Lab};
 use crate::depth;
@@ -87,11 +88,12 @@ fn an_upload_needs_half_of_the_meta1_services() {
     lab.assert_no_changing_request();
 
     lab.server.namespace().start(SERVICES[1]);
-    lab.live("bootstrap --upload --replicas 1").assert().code(0);
+    lab.write("sheet.csv", "address,location\n10.0.1.1:1,h1.d\n10.0.1.2:1,h2.d\n");
+    lab.live("bootstrap --upload --services sheet.csv --replicas 1").assert().code(0);
 }
 
 #[test]
-fn only_listed_addresses_are_uploaded_even_if_they_are_down() {
+fn only_listed_addresses_are_uploaded() {
     let lab = without_a_mapping();
     let upload = |address: &str| {
         lab.write("sheet.csv", &format!("address,location\n10.0.1.1:1,h1.d\n{address},h2.d\n"));
@@ -102,9 +104,45 @@ fn only_listed_addresses_are_uploaded_even_if_they_are_down() {
         assert!(error.contains(unlisted) && !error.contains("10.0.1.1:1"), "{error}");
     }
     lab.assert_no_changing_request();
-
-    lab.server.namespace().stop("10.0.1.2:1");
     upload("10.0.1.2:1").assert().code(0);
+}
+
+/// Asserts that the service `10.0.1.2:1` may be in a first mapping only beside another one.
+fn assert_upload_needs_a_peer(lab: &Lab) {
+    lab.write("sheet.csv", "address,location\n10.0.1.1:1,h1.d\n10.0.1.2:1,h2.d\n");
+    let upload = "bootstrap --upload --services sheet.csv";
+    let down = "1 meta1 service is down: 10.0.1.2:1";
+    let error = complaint(&mut lab.live(&format!("{upload} --replicas 1")), 2);
+    assert!(error.contains("8 bases would have no service") && error.contains(down), "{error}");
+    lab.assert_no_changing_request();
+
+    let report = lab.stdout(&format!("{upload} --replicas 2"), 0);
+    assert!(report.contains(&format!("warning: {down}")), "{report}");
+    assert_eq!(lab.server.namespace().mapping(), filled(1, &SERVICES[..2], ""));
+}
+
+#[test]
+fn an_upload_needs_a_service_that_is_listed_as_up_for_each_base() {
+    let lab = without_a_mapping();
+    lab.server.before_request(|_, request| {
+        if request.route() != "conscience/list" || !request.path.contains("meta1") {
+            return Fate::Served;
+        }
+        let entry =
+            |addr| json!({"addr": addr, "score": 9, "tags": {"tag.up": addr != SERVICES[1]}});
+        Fate::Answered(Reply::new(200, json!(SERVICES.map(entry)).to_string()))
+    });
+    assert_upload_needs_a_peer(&lab);
+}
+
+#[test]
+fn an_upload_needs_a_service_that_answers_for_each_base() {
+    let lab = without_a_mapping();
+    lab.server.before_request(|_, request| match request.parameter("id").as_deref() {
+        Some("10.0.1.2:1") => Fate::Answered(Reply::error(503, 2, "Connection refused")),
+        _ => Fate::Served,
+    });
+    assert_upload_needs_a_peer(&lab);
 }
 
 #[test]

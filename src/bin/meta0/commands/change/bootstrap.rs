@@ -100,8 +100,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
 
     // All files are staged first, so that a file that can't be written prevents the upload.
     if let Some(namespace) = &mut namespace {
-        namespace.upload(mapping)?;
-        report = report.warnings(&namespace.upload_warnings());
+        report = report.warnings(&namespace.upload(mapping)?);
     }
     report.outcome = args.outcome(namespace.as_ref(), &files);
     report.print_and_commit(&assessment.json(), args.report.format, files)
