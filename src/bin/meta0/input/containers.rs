@@ -28,7 +28,9 @@ pub(crate) const ALL_CONTAINERS: &str = "\
     xargs -a accounts.txt -d '\\n' -I{} openio container list --full --region REGION -c CID \
     --oio-account={} > listed.txt && test -s listed.txt && mv listed.txt all.txt` \
     lists the containers that the account service knows\n\
-    up to OpenIO 7, begin with `openio account list -f value`, and leave --region out\n\
+    up to OpenIO 7, which lacks some of these options, use `openio account list -f value > \
+    accounts.txt && xargs -a accounts.txt -d '\\n' -I{} openio container list --full -c CID \
+    --oio-account={} > listed.txt && test -s listed.txt && mv listed.txt all.txt`\n\
     OpenIO 4 has no CID: write lines of ACCOUNT/NAME\n\
     after the loss of a host, also list the volumes, as in \"A host is dead\" of docs/daily.md";
 
