@@ -36,10 +36,14 @@ impl Case<'_> {
         let services = plural(names.len() as u64, "overloaded service");
         let examples = first_few(names.iter().map(|name| Shown(service_label(name))), 2);
         let fact = format!("put locks prevent {moves} off {services}");
+        // Unlocking ends no hold.
+        let held = self.addresses(&self.options.hold);
+        let is_any_held = names.iter().any(|name| held.contains(name));
+        let effect = if is_any_held { "relieves those that aren't held" } else { "relieves them" };
         let note = Drawback::note(Concern::Lock, fact)
             .because(format!("no replica can leave {examples}"))
             .with_names(names)
-            .with_proposals([Proposal::new(self.in_rebalance(Setting::Unlock), "relieves them")]);
+            .with_proposals([Proposal::new(self.in_rebalance(Setting::Unlock), effect)]);
         // A plan neither causes nor worsens the overload, so it must not wait for a person. And a
         // decommission wouldn't relieve these services without the locks either.
         let is_warning = review.plan.is_empty() && !self.wish.moves_nothing_else();

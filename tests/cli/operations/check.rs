@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use serde_json::{Value, json};
 
-use crate::notation::{mapping, short_json};
+use crate::notation::{filled, mapping, short_json};
 use crate::program::{answer, circle, cluster_files, folder_with, list, meta0};
 
 /// Checks a mapping of one digit that two services of four, or of five, hold.
@@ -96,6 +96,27 @@ fn the_hint_for_a_hold_keeps_a_stored_hold_that_does_no_harm() {
     let rules: Value = serde_json::from_str(&run("rules --rules rules.json", 0)).unwrap();
     assert_eq!(rules["held"], json!(["e:1"]));
     run(&format!("rebalance {files} --rules rules.json --strict"), 0);
+}
+
+#[test]
+fn the_hints_for_put_locks_end_a_hold_on_the_same_service() {
+    let locked = "a:1=r.a.d!locked b:1=r.b.d!locked c:1=r.c.d d:1=r.d.d";
+    for services in [locked, &locked.replace("b.d!locked", "b.d")] {
+        let (folder, files) = cluster_files(services, &filled(1, &["a:1", "b:1"], ""));
+        let run = |arguments: &str| answer(meta0(arguments).current_dir(&folder), 0);
+        run("rules --replicas 2 --hold a --hold d:1 -o rules.json");
+        let rebalance = format!("rebalance {files} --all --replicas 2");
+        let typed = run(&format!("{rebalance} --hold a"));
+        assert!(typed.contains("of a:1: leave out this --hold; then run `openio"), "{typed}");
+
+        let report = run(&format!("{rebalance} --rules rules.json"));
+        assert!(!report.contains("relieves them"), "{report}");
+        let hint = report.lines().find(|line| line.contains("a hold also keeps")).unwrap();
+        let commands: Vec<_> = hint.split('`').skip(1).step_by(2).collect();
+        let remove = "meta0 rules --rules rules.json --remove a -o rules.json";
+        assert_eq!(commands, [remove, "openio cluster unlock meta1 a:1"]);
+        assert_eq!(report.contains("unlock meta1 b:1`"), services == locked, "{report}");
+    }
 }
 
 #[test]

@@ -1,4 +1,5 @@
 //! The notes that reports have about the services and about a plan.
 
+pub(crate) mod holds;
 pub(crate) mod plan;
 pub(crate) mod services;

@@ -4,16 +4,14 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 use std::path::Path;
 
-use itertools::Itertools;
 use meta0::files::Setup;
 use meta0::parts::Naming;
 use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service, Topology};
 
-use crate::args::RulesSource;
 use crate::failure::advice::{Wording, priced_hint, unlock_command};
 use crate::text::note::{Hint, Note};
-use crate::text::words::{first_n, fitting, quoted, quoted_option, quoted_path, repeated_option};
+use crate::text::words::{first_n, fitting, quoted_option, quoted_path, repeated_option};
 
 /// A drawback without a hint.
 pub(crate) fn plain_note(drawback: &Drawback) -> Note {
@@ -84,10 +82,6 @@ fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: Wording<'_>)
             })
         }
         (_, Some(remedy)) => Some(wording.hint(remedy)),
-        (Concern::Lock, None) => {
-            let unlock = unlock_command(&drawback.names);
-            Some(format!("unlock them with {unlock}, and then rebalance").into())
-        }
         (concern, None) => general_hint(concern).map(Hint::from),
     }
 }
@@ -104,25 +98,6 @@ pub(crate) fn store_drain_hint(names: &[String], file: Option<&Path>) -> String 
              to each command"
         ),
     }
-}
-
-/// How to end the holds of a rules file, and the result of the next rebalance.
-pub(crate) fn end_holds_hint(
-    names: &[String],
-    rules: &RulesSource,
-    advice: Option<&Advice>,
-) -> Option<Hint> {
-    let file = quoted_path(rules.path()?);
-    // `--remove` would also drop the weight and the limits of a name.
-    let text = if rules.has_rules_for_held {
-        format!("delete {} from the held services in {file}", names.iter().map(quoted).join(", "))
-    } else {
-        let remove = repeated_option("--remove", names);
-        format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold")
-    };
-    let Some(advice) = advice else { return Some(format!("{text}; then rebalance").into()) };
-    let text = format!("{text}; then `meta0 rebalance` {}", advice.proposal.effect);
-    Some(priced_hint(text, advice))
 }
 
 /// What helps against a kind of drawback, whatever the options are.

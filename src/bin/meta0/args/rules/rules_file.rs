@@ -35,6 +35,9 @@ pub(crate) struct RulesSource {
     /// The file without the services and locations that the command line names too.
     #[serde(skip)]
     pub(crate) untyped: RulesFile,
+    /// The holds of the file that --hold doesn't repeat.
+    #[serde(skip)]
+    pub(crate) held: Vec<String>,
     /// Whether the file has further rules for a held name, such as a weight.
     #[serde(skip)]
     pub(crate) has_rules_for_held: bool,
@@ -97,6 +100,7 @@ impl RuleArgs {
         let mut untyped = loaded.clone();
         untyped.remove_names(&self.service_names());
         let origins = self.origins(file, &loaded);
+        let held = loaded.held.iter().filter(|name| !self.hold.contains(name)).cloned().collect();
         let has_rules_for_held = has_rules_for_held(&loaded);
 
         let mut merge = Merge::default();
@@ -116,6 +120,7 @@ impl RuleArgs {
             overridden: merge.overridden,
             origins,
             untyped,
+            held,
             has_rules_for_held,
             has_proxies,
         });

@@ -276,13 +276,10 @@ pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
 fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     // This comes before the rules file is read: its holds are meant for other commands.
     let ignored = args.ignored_note();
-    let typed_holds = args.input.rules.hold.clone();
     args.input.open()?;
     let meta0 = args.input.rules.live.compare_meta0();
     let proxies = args.input.rules.live.contacted().map(proxy_notes).unwrap_or_default();
     let with_holds = args.remove_holds();
-    let mut stored_holds = with_holds.hold.clone();
-    stored_holds.retain(|name| !typed_holds.contains(name));
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
 
     let rule_args = &args.input.rules;
@@ -312,7 +309,6 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {
         verdict: args.verdict(review, &found),
-        stored_holds: &stored_holds,
         warnings: &warnings,
         notes,
         stale_meta0: &meta0.stale_meta0,

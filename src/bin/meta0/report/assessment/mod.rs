@@ -16,7 +16,8 @@ use serde::Serialize;
 use crate::args::{RuleArgs, RulesSource};
 use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
-use crate::notes::plan::{drawback_note, end_holds_hint, plain_note, store_drain_hint};
+use crate::notes::holds::{lock_hints, stored_hold_hint};
+use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
@@ -42,8 +43,6 @@ pub(crate) struct Assessment<'a> {
     pub(crate) subject: Snapshot<'a>,
     /// The rules as the user gave them. With --keep-tolerance, those of the review are stricter.
     pub(crate) rule_args: &'a RuleArgs,
-    /// For a check, whose rules have no holds: those of the rules file.
-    pub(crate) stored_holds: &'a [String],
     /// The proven minimum of moves.
     pub(crate) bound: Option<usize>,
     pub(crate) copies: Option<Copies>,
@@ -73,7 +72,6 @@ impl<'a> Assessment<'a> {
             before: None,
             subject,
             rule_args,
-            stored_holds: &[],
             bound: None,
             copies: None,
             warnings: &[],
@@ -245,36 +243,24 @@ impl<'a> Assessment<'a> {
     }
 
     fn note_for(&self, drawback: &Drawback) -> Note {
-        let file = self.rule_args.loaded.as_ref().and_then(RulesSource::path);
-        let advice = self.review.advice_against(drawback);
-        if drawback.concern == Concern::Hold
-            && let Some(hint) = self.stored_hold_hint(drawback)
-        {
-            return plain_note(drawback).hint(hint);
-        }
-        match &self.run {
-            // The note about a run names the command that finishes it.
-            Some(run) if drawback.concern == Concern::Running => run.clone().warning(),
-            _ if drawback.concern == Concern::Refill => {
-                plain_note(drawback).hint(store_drain_hint(&drawback.names, file))
+        let Self { review, rule_args, .. } = *self;
+        let rules = rule_args.loaded.as_ref();
+        let note = drawback_note(drawback, review.advice_against(drawback), self.wording());
+        match drawback.concern {
+            Concern::Hold => {
+                match rules.and_then(|rules| stored_hold_hint(drawback, review, rules)) {
+                    Some(hint) => plain_note(drawback).hint(hint),
+                    None => note,
+                }
             }
-            _ => drawback_note(drawback, advice, self.wording()).hints(self.outlive_hint(drawback)),
+            Concern::Lock => note.hints(lock_hints(drawback, review, rules)),
+            // The note about a run names the command that finishes it.
+            Concern::Running => self.run.clone().map_or(note, Note::warning),
+            Concern::Refill => {
+                note.hint(store_drain_hint(&drawback.names, rules.and_then(RulesSource::path)))
+            }
+            _ => note.hints(self.outlive_hint(drawback)),
         }
-    }
-
-    /// How to end those holds of the rules file that a drawback names.
-    fn stored_hold_hint(&self, drawback: &Drawback) -> Option<Hint> {
-        let naming = Naming { cluster: self.checks().topology, mapping: None };
-        let is_named = |exact: &String| drawback.names.contains(exact);
-        let mut ended = self.stored_holds.to_vec();
-        ended.retain(|name| naming.find(name).is_ok_and(|exact| exact.iter().any(is_named)));
-        if ended.is_empty() {
-            return None;
-        }
-        // The advice has ended all holds, so its promise may be false beside one that stays.
-        let ends_all = ended.len() == self.stored_holds.len();
-        let advice = self.review.advice_against(drawback).filter(|_| ends_all);
-        end_holds_hint(&ended, self.rule_args.loaded.as_ref()?, advice)
     }
 
     /// The hint for the main loss, if no cap prevents it. Only new services or replicas can then.

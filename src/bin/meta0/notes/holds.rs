@@ -1,0 +1,93 @@
+//! How to end the holds and put locks that keep loads uneven.
+
+use itertools::Itertools;
+use meta0::Topology;
+use meta0::parts::Naming;
+use meta0::review::{Drawback, Review};
+
+use crate::args::RulesSource;
+use crate::failure::advice::{priced_hint, unlock_command};
+use crate::text::note::Hint;
+use crate::text::words::{first_names, quoted, quoted_path, repeated_option};
+
+/// How to end those holds of the rules file that a drawback names, and the result of the next
+/// rebalance.
+pub(crate) fn stored_hold_hint(
+    drawback: &Drawback,
+    review: &Review,
+    rules: &RulesSource,
+) -> Option<Hint> {
+    let ended = stored_holds(rules, &review.topology, |hold| drawback.names.contains(hold));
+    let step = ending_step(&ended, rules)?;
+    // The advice has ended all holds, so its promise may be false beside one that stays.
+    match review.advice_against(drawback) {
+        Some(advice) if ended.len() == rules.held.len() => {
+            let effect = &advice.proposal.effect;
+            Some(priced_hint(format!("{step}; then `meta0 rebalance` {effect}"), advice))
+        }
+        _ => Some(format!("{step}; then rebalance").into()),
+    }
+}
+
+/// The hints for the put-locked services of a drawback that no advice relieves. Advice only
+/// unlocks, so it relieves no held service.
+pub(crate) fn lock_hints(
+    drawback: &Drawback,
+    review: &Review,
+    rules: Option<&RulesSource>,
+) -> Vec<String> {
+    let cluster = &review.topology;
+    let holds = review.options.get_hold();
+    let is_held = |service: &String| holds.iter().any(|hold| covers(cluster, hold, service));
+    let (held, free): (Vec<_>, Vec<_>) = drawback.names.iter().cloned().partition(is_held);
+
+    let mut hints = Vec::new();
+    if !free.is_empty() && review.advice_against(drawback).is_none() {
+        let names = if held.is_empty() { "them".to_owned() } else { first_names(&free) };
+        hints.push(format!("unlock {names} with {}, and then rebalance", unlock_command(&free)));
+    }
+    if !held.is_empty() {
+        let is_cause = |hold: &String| held.iter().any(|service| covers(cluster, hold, service));
+        let step = rules
+            .and_then(|rules| ending_step(&stored_holds(rules, cluster, is_cause), rules))
+            .unwrap_or_else(|| "leave out this --hold".to_owned());
+        hints.push(format!(
+            "a hold also keeps the replicas of {}: {step}; then run {}, and rebalance",
+            first_names(&held),
+            unlock_command(&held)
+        ));
+    }
+    hints
+}
+
+/// Whether the exact name of a hold stands for a service.
+fn covers(cluster: &Topology, hold: &str, service: &str) -> bool {
+    cluster.find(service).is_some_and(|index| cluster.select(hold).contains(&index))
+}
+
+/// The holds of a rules file, as it spells them, for which `is_meant` accepts an exact name.
+fn stored_holds(
+    rules: &RulesSource,
+    cluster: &Topology,
+    is_meant: impl Fn(&String) -> bool,
+) -> Vec<String> {
+    let naming = Naming { cluster, mapping: None };
+    let mut names = rules.held.clone();
+    names.retain(|name| naming.find(name).is_ok_and(|exact| exact.iter().any(&is_meant)));
+    names
+}
+
+/// The step that ends some holds of a rules file. `None` without any, or if the rules have no path.
+fn ending_step(names: &[String], rules: &RulesSource) -> Option<String> {
+    if names.is_empty() {
+        return None;
+    }
+    let file = quoted_path(rules.path()?);
+    // `--remove` would also drop the weight and the limits of a name.
+    if rules.has_rules_for_held {
+        let names = names.iter().map(quoted).join(", ");
+        return Some(format!("delete {names} from the held services in {file}"));
+    }
+    let remove = repeated_option("--remove", names);
+    Some(format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold"))
+}
