@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::notation::{filled, short_json, topology};
-use crate::program::{answer, complaint, folder_with, meta0};
+use crate::program::{answer, complaint, folder_with, meta0, shorten};
 
 const INPUT: &str = "--services s.json --mapping m.json --rules r.json";
 
@@ -110,4 +110,34 @@ fn a_name_is_removed_from_all_keys_before_options_are_added() {
     complaint(&mut rules("--rules r.json --remove b --remove a -o r.json"), 2);
     complaint(&mut rules("--remove b -o r.json"), 2);
     assert_eq!(read(), before);
+}
+
+#[test]
+fn a_name_is_removed_as_it_was_given_to_a_decommission() {
+    let list = "address,rack,host\n10.0.0.1:1,r1,a.example.org\n10.0.0.1:2,r1,a.example.org\n\
+                10.0.0.2:1,r2,h2\n10.0.0.3:1,r2,h3\n10.0.0.4:1,r3,h4\n";
+    let (folder, _) = folder_with("s", list);
+    let run = |arguments: &str| answer(meta0(arguments).current_dir(&folder), 0);
+    let rules = run("rules --digits 1 --replicas 1");
+    fs::write(folder.path().join("r"), &rules).unwrap();
+    run("bootstrap --services s --rules r -o m");
+    shorten(&folder, "m", 1);
+    for name in ["h2", "h{2,3}", "10.0.0.1", "a.example.org", "*.2"] {
+        let report = run(&format!("decommission {name} --services s --rules r --mapping m"));
+        let hint = report.lines().find(|line| line.contains("stores the drain")).unwrap();
+        run(hint.split('`').nth(1).unwrap().strip_prefix("meta0 ").unwrap());
+        assert_ne!(run("rules --rules r"), rules);
+        run(&format!("rules --rules r --remove {name} -o r"));
+        assert_eq!(run("rules --rules r"), rules, "{name}");
+    }
+}
+
+#[test]
+fn a_name_with_several_meanings_or_none_is_not_removed() {
+    let folder = cluster(json!({"drained": ["r1.h1", "r2.h1", "10.0.0.11:1"]}));
+    for name in ["h1", "1", "11:1", "10.0.0.1"] {
+        let mut remove = meta0(&format!("rules --rules r.json --remove {name}"));
+        let error = complaint(remove.current_dir(&folder), 2);
+        assert!(error.contains("r1.h1") && error.contains("r2.h1"), "{error}");
+    }
 }

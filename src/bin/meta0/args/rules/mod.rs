@@ -3,6 +3,7 @@
 //! A rules file and a running namespace can add to the options.
 
 mod namespace;
+mod removal;
 mod rules_file;
 
 use std::num::NonZeroU32;

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::slice;
 use std::{env, fmt};
 
 use meta0::Topology;
@@ -11,6 +10,7 @@ use meta0::parts::Naming;
 use serde::Serialize;
 
 use super::RuleArgs;
+use super::removal::{has_any_name, without};
 use crate::args::Weight;
 use crate::args::gone::gone_note;
 use crate::args::{Caps, LoadLevel};
@@ -94,7 +94,7 @@ impl RuleArgs {
     /// Adds the rules of a file. An option overrides the same key of the file. Services and bases
     /// are added to those of the file, except the `removed` ones.
     fn add_file(&mut self, file: &Input, removed: &[String]) -> Result<(), Failure> {
-        let loaded = read_without(file, removed)?;
+        let loaded = without(file.read_object(FileKind::RULES)?, file, removed)?;
 
         // After the merge, typed names can't be told from those of the file.
         let mut untyped = loaded.clone();
@@ -329,29 +329,10 @@ impl Merge {
     }
 }
 
-/// Reads a rules file, and removes services and bases from it. Fails if it lacks one of them.
-fn read_without(file: &Input, removed: &[String]) -> Result<RulesFile, Failure> {
-    let mut rules: RulesFile = file.read_object(FileKind::RULES)?;
-    if let Some(name) = removed.iter().find(|name| !has_any_name(&rules, slice::from_ref(name))) {
-        let text = format!("--remove: {file} doesn't name {name:?}");
-        return Err(Failure::new(text).hint("spell the name as in the file"));
-    }
-    rules.remove_names(removed);
-    rules.held_bases.retain(|base| !removed.contains(base));
-    Ok(rules)
-}
-
 fn has_rules_for_held(rules: &RulesFile) -> bool {
     let mut others = rules.clone();
     others.held.clear();
     has_any_name(&others, &rules.held)
-}
-
-/// Whether a file has one of these names of services, locations or bases.
-fn has_any_name(rules: &RulesFile, names: &[String]) -> bool {
-    let mut without = rules.clone();
-    without.remove_names(names);
-    without != *rules || rules.held_bases.iter().any(|base| names.contains(base))
 }
 
 /// Gives a file the last weight of each name. The file keeps whole weights apart from the others.
