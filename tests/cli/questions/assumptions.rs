@@ -156,7 +156,9 @@ fn a_picture_has_plain_colours_and_the_bands_of_the_plan() {
     cluster.text("rebalance --drain e:1 --svg p", 0);
     let picture = fs::read_to_string(cluster.folder.path().join("p")).unwrap();
     assert!(!picture.contains("var("));
-    assert!(picture.contains(">4 +4, weight 1<") && picture.contains(">12 -4, "), "{picture}");
+    for label in [">4 (4 too many)<", ">12 (4 too few)<", ">16, weight 3<"] {
+        assert!(picture.contains(label), "{label}: {picture}");
+    }
 }
 
 #[test]

@@ -22,6 +22,21 @@ fn a_mapping_at_fault_has_a_page_and_a_picture() {
 }
 
 #[test]
+fn a_picture_explains_the_colours_that_it_has_and_no_others() {
+    let (folder, files) = cluster_files("a=a.d b=b.d c=c.d!down", &filled(1, &["a"], ""));
+    for option in ["--html", "--svg"] {
+        let mut command = meta0(&format!("check {files} --replicas 1 {option} -"));
+        let drawn =
+            String::from_utf8(command.current_dir(&folder).output().unwrap().stdout).unwrap();
+        let used = ["33% too many", "33% too few", "down or unknown", "its loss stops bases"];
+        for words in used.into_iter().chain([">16 (8 too many)<", ">0 (8 too few)<"]) {
+            assert!(drawn.contains(words), "{words}: {drawn}");
+        }
+        assert!(!drawn.contains("slightly") && !drawn.contains(">in its band"), "{drawn}");
+    }
+}
+
+#[test]
 fn a_page_takes_the_place_of_no_input() {
     let (folder, path) = folder_with("m.json", r#"{"0000":["a:1","c:1"]}"#);
     for option in ["--html", "--svg"] {

@@ -20,7 +20,7 @@ use askama::filters::{Escaper, Html};
 
 pub(crate) use self::charts::{Chart, Flow, Miniature, Moved, Waves};
 use self::layout::PANEL;
-use self::picture::{LEGEND, Shape};
+use self::picture::Shape;
 pub(crate) use self::picture::{LossEffects, Picture};
 use crate::args::PageArgs;
 use crate::report::table::{AlignedCell, Table};
@@ -240,7 +240,7 @@ impl<'a> SvgFile<'a> {
         for line in textwrap::wrap(&title, columns * CHARACTERS_PER_PANEL) {
             file.add_line("", &line);
         }
-        file.add_legend();
+        file.add_legend(pictures());
         for Picture { caption, panels } in pictures() {
             file.height += GAP;
             for line in textwrap::wrap(caption, columns * CHARACTERS_PER_PANEL) {
@@ -270,10 +270,10 @@ impl<'a> SvgFile<'a> {
         self.lines.push(Line { class, y: self.height - 4, text: text.to_owned() });
     }
 
-    fn add_legend(&mut self) {
+    fn add_legend(&mut self, pictures: impl Iterator<Item = &'a Picture>) {
         let mut x = GAP;
         let mut y = self.height + 8;
-        for (class, words) in LEGEND {
+        for (class, words) in picture::legend(pictures) {
             // Most characters are at most 7 pixels wide.
             let width = 32 + 7 * u32::try_from(words.len()).unwrap_or_default();
             if x + width > self.width {

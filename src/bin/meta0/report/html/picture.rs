@@ -1,7 +1,7 @@
 //! The picture of a cluster: blocks for sites, racks, hosts and services, which are coloured by
 //! their loads.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
 use meta0::parts::ServiceIndex;
@@ -15,7 +15,7 @@ use crate::report::html::layout::{Block, Cells, Content, Position, Scale, blocks
 use crate::text::words::{agree, plural, service_label};
 
 /// The classes of the colours, and their meanings.
-pub(crate) const LEGEND: [(&str, &str); 12] = [
+const LEGEND: [(&str, &str); 12] = [
     ("less3", "over 33% too few"),
     ("less2", "over 10% too few"),
     ("less1", "slightly too few"),
@@ -29,6 +29,22 @@ pub(crate) const LEGEND: [(&str, &str); 12] = [
     ("down", "down or unknown"),
     ("fair stops", "its loss stops bases"),
 ];
+
+/// The classes and the meanings of the colours that some pictures have.
+pub(super) fn legend<'a>(
+    pictures: impl IntoIterator<Item = &'a Picture>,
+) -> Vec<(&'static str, &'static str)> {
+    let mut shapes: Vec<_> = pictures.into_iter().flat_map(|picture| &picture.panels).collect();
+    let mut used = BTreeSet::new();
+    while let Some(shape) = shapes.pop() {
+        used.extend(shape.class.split(' '));
+        shapes.extend(&shape.parts);
+    }
+    // The sample of a mark needs a colour too, so the last class is the one that is explained.
+    let is_used =
+        |classes: &str| classes.rsplit(' ').next().is_some_and(|last| used.contains(last));
+    LEGEND.into_iter().filter(|(classes, _)| is_used(classes)).collect()
+}
 
 /// A picture of the cluster at one time.
 #[derive(Debug)]
@@ -146,8 +162,8 @@ fn lines(block: &Block<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line>
     let mut lines = vec![Line { class, x: MARGIN, y, text: name }];
 
     if let Content::Domain(domain) = block.content {
-        let text = load_label(running_load(block), domain.band());
-        if Font::Plain.width(&text) <= room {
+        let labels = load_labels(running_load(block), domain.band());
+        if let Some(text) = labels.into_iter().find(|text| Font::Plain.width(text) <= room) {
             lines.push(Line { class: "soft end", x: width - MARGIN, y, text });
         }
     }
@@ -165,16 +181,16 @@ fn running_load(block: &Block<'_>) -> u64 {
 fn service_lines(load: &ServiceLoad, cells: Cells, width: u32) -> Vec<Line> {
     match cells {
         Cells::Names => {
+            let fits = |text: &String| Font::Plain.width(text) + 2 * MARGIN <= width;
             let state = if load.location().is_none() {
                 format!("unknown, {}", load.load())
             } else if load.is_up() {
-                load_label(load.load(), load.band())
+                load_labels(load.load(), load.band()).into_iter().find(fits).unwrap_or_default()
             } else {
                 format!("down, {}", load.load())
             };
             let with_weight =
                 load.unscaled_weight().map(|weight| format!("{state}, weight {weight}"));
-            let fits = |text: &String| Font::Plain.width(text) + 2 * MARGIN <= width;
             let state = with_weight.filter(fits).unwrap_or(state);
             vec![
                 Line { class: "", x: MARGIN, y: 14, text: service_name(load.name(), width) },
@@ -203,13 +219,15 @@ fn service_name(address: &str, width: u32) -> String {
     Font::Plain.fitted(&format!("+{label}"), width)
 }
 
-/// A load with its distance from the band: `12 +2`.
-fn load_label(load: u64, band: Option<Band>) -> String {
-    match band {
-        Some(band) if load < band.floor => format!("{load} -{}", band.floor - load),
-        Some(band) if load > band.ceil => format!("{load} +{}", load - band.ceil),
+/// A load with its distance from the band, and then the load alone for a narrow block. The distance
+/// is in words, `12 (2 too many)`, since a sign would read as the change that a plan makes.
+fn load_labels(load: u64, band: Option<Band>) -> [String; 2] {
+    let with_distance = match band {
+        Some(band) if load < band.floor => format!("{load} ({} too few)", band.floor - load),
+        Some(band) if load > band.ceil => format!("{load} ({} too many)", load - band.ceil),
         _ => load.to_string(),
-    }
+    };
+    [with_distance, load.to_string()]
 }
 
 /// The class of the colour of a service.
