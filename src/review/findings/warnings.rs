@@ -218,7 +218,9 @@ impl Case<'_> {
             Exposure::new(&between, &self.topology)
                 .weaker_level([self.exposure(), &review.exposure])
         })?;
-        let text = format!("between two waves, the cluster survives the loss of fewer {level}s");
+        let text = format!(
+            "between two waves, the cluster tolerates fewer {level} failures than before and after the plan"
+        );
         Some(Drawback::warning(Concern::Waves, text))
     }
 }

@@ -116,7 +116,7 @@ fn what_a_plan_leaves_behind_is_noted() {
     };
     let five = report(&cluster, "rebalance --replicas 5 --at-most site=2");
     assert!(
-        five.contains("between two waves, the cluster survives the loss of fewer sites"),
+        five.contains("between two waves, the cluster tolerates fewer site failures"),
         "{five}"
     );
     let same = report(&cluster, "rebalance --drain 0:1 --min-dist 4");

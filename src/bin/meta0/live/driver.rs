@@ -143,8 +143,8 @@ impl Driver<Maintenance> {
 }
 
 /// The help of `--yes`.
-pub(crate) const YES: &str = "Don't ask before the first change. Without a terminal, as under \
-    cron or with a pipe as input, the command never asks";
+pub(crate) const YES: &str = "Don't ask before the first change. The command never asks if its input or \
+    its errors are redirected, as under cron or with 2>&1 | tee";
 
 /// Shows what a run will do. On a terminal, then asks the user, unless `yes` is set. `show` is told
 /// whether this question follows.

@@ -263,7 +263,7 @@ fn are_moving(report: &CheckReport, mapping: &PrefixMapping, replicas: u16) -> b
     })
 }
 
-const OK: Gauge = Gauge::new("ok", "1 if the check passes.");
+const OK: Gauge = Gauge::new("ok", "1 if --format nagios says OK, and 0 otherwise.");
 
 pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
     args.format.prepare(args.cron);
