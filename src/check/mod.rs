@@ -79,11 +79,38 @@ pub struct CheckOptions {
 
 impl CheckOptions {
     /// Options for these rules, without tolerance and with five examples.
+    ///
+    /// # Examples
+    ///
+    /// A mapping doesn't know its rules. For rules with 2 replicas, all 16 bases have too many:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// assert_eq!(mapping.check(&cluster, &CheckOptions::new(rules)).breaches(), 0);
+    /// assert_eq!(mapping.check(&cluster, &CheckOptions::new(Rules::new(2)?)).breaches(), 16);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub const fn new(rules: Rules) -> Self {
         Self { rules, tolerance: Tolerance::ZERO, examples: 5 }
     }
 
     /// Sets how far a load can be outside its share, as a part of the share. The default is 0.
+    ///
+    /// # Examples
+    ///
+    /// With a weight of 4 beside 3, `s1` has 12 replicas for a share of 14.8. That is within 20 %:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let cluster = cluster.with_weight_named(["s2", "s3", "s4"], 3.try_into()?)?;
+    /// let cluster = cluster.with_weight("s1", 4.try_into()?)?;
+    /// let options = CheckOptions::new(rules.cluster_level());
+    /// assert!(!mapping.check(&cluster, &options).is_clean());
+    /// assert!(mapping.check(&cluster, &options.tolerance("20%".parse()?)).is_clean());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
         self.tolerance = tolerance;
         self
@@ -92,24 +119,39 @@ impl CheckOptions {
     /// Sets the number of examples of each kind of breach. The default is 5.
     ///
     /// The report has the first examples by base, and counts all breaches.
+    ///
+    /// # Examples
+    ///
+    /// A service with 12 replicas is down. The report names 5 of them, or all:
+    ///
+    /// ```
+    /// use meta0::reports::BreachKind::Unavailable;
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let cluster = cluster.with_down_named(["s4"])?;
+    /// let options = CheckOptions::new(rules);
+    /// assert_eq!(mapping.check(&cluster, &options).examples(Unavailable).len(), 5);
+    /// assert_eq!(mapping.check(&cluster, &options.examples(100)).examples(Unavailable).len(), 12);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub const fn examples(mut self, examples: usize) -> Self {
         self.examples = examples;
         self
     }
 
-    /// The rules.
+    /// The rules of [`new`](Self::new).
     #[must_use]
     pub const fn get_rules(&self) -> Rules {
         self.rules
     }
 
-    /// The tolerance.
+    /// The [tolerance](Self::tolerance).
     #[must_use]
     pub const fn get_tolerance(&self) -> Tolerance {
         self.tolerance
     }
 
-    /// The number of examples of each kind of breach.
+    /// The number of [examples](Self::examples) of each kind of breach.
     #[must_use]
     pub const fn get_examples(&self) -> usize {
         self.examples

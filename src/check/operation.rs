@@ -19,18 +19,15 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// A service is down, so its 12 replicas break a rule, and no further host may fail:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// # let host = |n| Service::new(format!("s{n}"), format!("host{n}.disk").parse().unwrap());
-    /// # let four_hosts = Topology::new((1..=4).map(host))?;
-    /// # let rules = Rules::new(3)?;
-    /// # let before = Topology::new((1..=3).map(host))?;
-    /// # let mapping = PrefixMapping::bootstrap(&before, 2.try_into()?, &BootstrapOptions::new(rules))?;
-    /// // A fourth host has joined, and is still empty.
-    /// let report = mapping.check(&four_hosts, &CheckOptions::new(rules));
-    /// assert!(report.is_valid()); // No base breaks a rule,
-    /// assert!(!report.is_clean()); // but the loads are uneven.
-    /// assert_eq!(report.tolerated(Level::Host), Some(1));
+    /// use meta0::reports::BreachKind;
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let report = mapping.check(&cluster.with_down_named(["s4"])?, &CheckOptions::new(rules));
+    /// assert_eq!(report.count(BreachKind::Unavailable), 12);
+    /// assert_eq!(report.tolerated(Level::Host), Some(0));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "check_replicas")]
@@ -52,6 +49,20 @@ impl PrefixMapping {
     }
 
     /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
+    ///
+    /// # Examples
+    ///
+    /// A base has both replicas in `rack1`, although three racks have room for them:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, Digits::try_from(0)?)?;
+    /// let spread = mapping.spread(&cluster, Rules::new(2)?);
+    /// assert_eq!(spread.crowded().len(), 1);
+    /// assert_eq!(spread.confined(Level::Rack), 1);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
         self.spread_with_holds(topology, rules, &[])
@@ -73,6 +84,21 @@ impl PrefixMapping {
     /// plan crowds.
     ///
     /// If the other mapping has other digits, all its bases count as missing.
+    ///
+    /// # Examples
+    ///
+    /// A move from `s3` to `s2` crowds a base in `rack1`. The way back crowds nothing:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let digits = Digits::try_from(0)?;
+    /// let apart = PrefixMapping::from_json(r#"{"0000": ["s1", "s3"]}"#, digits)?;
+    /// let close = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, digits)?;
+    /// assert_eq!(close.bases_more_crowded_than(&apart, &cluster, Rules::new(2)?).len(), 1);
+    /// assert_eq!(apart.bases_more_crowded_than(&close, &cluster, Rules::new(2)?).len(), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn bases_more_crowded_than(
         &self,

@@ -151,6 +151,19 @@ impl CheckReport {
     /// service and domain is in its band.
     ///
     /// This is false if the rules [can't be satisfied](Self::unsatisfiable).
+    ///
+    /// # Examples
+    ///
+    /// A new, empty host makes the loads uneven:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = CheckOptions::new(rules);
+    /// assert!(mapping.check(&cluster, &options).is_clean());
+    /// assert!(!mapping.check(&cluster.with(host(5))?, &options).is_clean());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.is_valid() && self.outside_band == Some(0) && self.domains_outside_band == Some(0)
@@ -159,6 +172,19 @@ impl CheckReport {
     /// The proof that no mapping on this topology can satisfy the rules, if there is one.
     ///
     /// For example, a site is gone, or all scores are 0. There are no bands then.
+    ///
+    /// # Examples
+    ///
+    /// Two hosts are left for three replicas:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let report = mapping.check(&cluster.with_down_named(["s3", "s4"])?, &CheckOptions::new(rules));
+    /// let proof = report.unsatisfiable().ok_or("the rules can be satisfied")?;
+    /// assert_eq!((proof.wanted, proof.capacity), (3, 2));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn unsatisfiable(&self) -> Option<&Unsatisfiable> {
         self.unsatisfiable.as_ref()
@@ -166,18 +192,55 @@ impl CheckReport {
 
     /// The number of [dead](BreachKind::Dead) bases: they have replicas, but none on a service that
     /// is up.
+    ///
+    /// # Examples
+    ///
+    /// If only `s4` is up, the 4 bases that it lacks are dead:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let only_s4 = cluster.with_down_named(["s1", "s2", "s3"])?;
+    /// assert_eq!(mapping.check(&only_s4, &CheckOptions::new(rules)).dead(), 4);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn dead(&self) -> u64 {
         self.count(BreachKind::Dead)
     }
 
     /// The number of bases [without a quorum](BreachKind::WithoutQuorum), including dead bases.
+    ///
+    /// # Examples
+    ///
+    /// Two hosts are down, which have 8 bases in common:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let report = mapping.check(&cluster.with_down_named(["s3", "s4"])?, &CheckOptions::new(rules));
+    /// assert_eq!(report.without_quorum(), 8);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn without_quorum(&self) -> u64 {
         self.count(BreachKind::WithoutQuorum)
     }
 
     /// Whether no base breaks a rule.
+    ///
+    /// # Examples
+    ///
+    /// An empty host breaks no rule, but a replica on a host that is down does:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = CheckOptions::new(rules);
+    /// assert!(mapping.check(&cluster.with(host(5))?, &options).is_valid());
+    /// assert!(!mapping.check(&cluster.with_down_named(["s4"])?, &options).is_valid());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn is_valid(&self) -> bool {
         self.breaches.is_empty()
@@ -185,6 +248,20 @@ impl CheckReport {
 
     /// The number of bases with this kind of breach. For some kinds, it is
     /// [the number of replicas](BreachKind::is_per_replica).
+    ///
+    /// # Examples
+    ///
+    /// The list of services lacks `s4`, so its 12 replicas are unknown:
+    ///
+    /// ```
+    /// use meta0::reports::BreachKind;
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let report = mapping.check(&cluster.without_named(["s4"])?, &CheckOptions::new(rules));
+    /// assert_eq!(report.count(BreachKind::Unknown), 12);
+    /// assert_eq!(report.count(BreachKind::Short), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn count(&self, kind: BreachKind) -> u64 {
         self.breaches.count(kind)
@@ -218,6 +295,21 @@ impl CheckReport {
     /// The first breaches of a kind, ascending by base.
     ///
     /// [`CheckOptions::examples`](crate::CheckOptions::examples) sets their maximum number.
+    ///
+    /// # Examples
+    ///
+    /// A breach names its base, and prints as a sentence:
+    ///
+    /// ```
+    /// use meta0::reports::BreachKind;
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, Digits::try_from(0)?)?;
+    /// let report = mapping.check(&cluster, &CheckOptions::new(Rules::new(3)?));
+    /// let breach = &report.examples(BreachKind::Short)[0];
+    /// assert_eq!(breach.to_string(), "base 0000 has 2 of 3 replicas, on s1 and s2");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn examples(&self, kind: BreachKind) -> &[Breach] {
         self.breaches.examples(kind)
@@ -227,6 +319,18 @@ impl CheckReport {
     ///
     /// Replicas on other services count as breaches instead. `None` if the rules
     /// [can't be satisfied](Self::unsatisfiable), since there are no bands then.
+    ///
+    /// # Examples
+    ///
+    /// Six hosts have a share of 8. The four old ones are 4 above it, and the two new ones 8 below:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let report = mapping.check(&Topology::new((1..=6).map(host))?, &CheckOptions::new(rules));
+    /// assert_eq!(report.outside_band(), Some(4 * 4 + 2 * 8));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn outside_band(&self) -> Option<u64> {
         self.outside_band
@@ -246,6 +350,21 @@ impl CheckReport {
     /// A base with `n` services in the mapping needs `n / 2 + 1` of them up, whatever number of
     /// replicas the rules want. `None` if a base is missing, or already
     /// [without a quorum](Self::without_quorum).
+    ///
+    /// # Examples
+    ///
+    /// A base with two of its three replicas in `rack1` survives the loss of any host, but not of
+    /// any rack:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
+    /// let report = mapping.check(&cluster, &CheckOptions::new(Rules::new(3)?));
+    /// assert_eq!(report.tolerated(Level::Host), Some(1));
+    /// assert_eq!(report.tolerated(Level::Rack), Some(0));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn tolerated(&self, level: Level) -> Option<u32> {
         self.tolerated[level.index()]
@@ -253,6 +372,21 @@ impl CheckReport {
 
     /// The load of every service of the topology, and of every name that only the mapping has,
     /// ascending by name.
+    ///
+    /// # Examples
+    ///
+    /// A fifth host is empty, and its share of 9.6 gives it a band from 9 to 10:
+    ///
+    /// ```
+    /// use meta0::reports::Band;
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let report = mapping.check(&cluster.with(host(5))?, &CheckOptions::new(rules));
+    /// let last = &report.loads()[4];
+    /// assert_eq!((last.name(), last.load()), ("s5", 0));
+    /// assert_eq!(last.band(), Some(Band { floor: 9, ceil: 10 }));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn loads(&self) -> &[ServiceLoad] {
         &self.loads
@@ -264,6 +398,21 @@ impl CheckReport {
     }
 
     /// The load of every domain of a level, in the order of [`Topology::domains`].
+    ///
+    /// # Examples
+    ///
+    /// A base has two replicas in the first rack, and one in the second:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
+    /// let report = mapping.check(&cluster, &CheckOptions::new(Rules::new(3)?));
+    /// let racks = report.domain_loads(Level::Rack).iter();
+    /// let loads: Vec<_> = racks.map(|rack| (rack.name(), rack.load())).collect();
+    /// assert_eq!(loads, [("rack1", 2), ("rack2", 1), ("rack3", 0)]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn domain_loads(&self, level: Level) -> &[DomainLoad] {
         &self.domain_loads[level.index()]

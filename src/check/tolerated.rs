@@ -11,7 +11,19 @@ impl PrefixMapping {
     /// so are missing bases. With `losses` 0, there are no others. If `losses` is at most
     /// [`CheckReport::tolerated`](crate::CheckReport::tolerated), there is no such base.
     ///
-    /// The guide has an [example](crate::guide::recipes#find-bases-at-risk).
+    /// # Examples
+    ///
+    /// A base with two of its three replicas in `rack1` survives the loss of a host, but not of a
+    /// rack:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
+    /// assert_eq!(mapping.bases_at_risk(&cluster, Level::Host, 1).count(), 0);
+    /// assert_eq!(mapping.bases_at_risk(&cluster, Level::Rack, 1).count(), 1);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn bases_at_risk<'a>(
         &'a self,
         topology: &'a Topology,

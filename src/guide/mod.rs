@@ -1,6 +1,5 @@
 //! A guide for programs that use this library. Its examples are tests.
 //!
-//! - [`recipes`]: read, query, compare and change a mapping, in a few lines each.
 //! - [`in_memory`]: build a mapping and a topology from your own tables.
 //! - [`guards`]: write a planning service that has the answers of the command line.
 //! - [`questions`]: answer the questions of an operator before a change, with one call each.
@@ -17,9 +16,6 @@
 //!
 //! This module has only text. It is compiled for the documentation and its tests, and not for
 //! programs that use the library.
-
-#[doc = include_str!("recipes.md")]
-pub mod recipes {}
 
 #[doc = include_str!("in_memory.md")]
 pub mod in_memory {}

@@ -27,7 +27,19 @@ impl PrefixMapping {
     /// `None` for more than three domains, and if the bases have so many replicas that counting
     /// would take more than seconds.
     ///
-    /// The guide has an [example](crate::guide::recipes#count-harmful-losses).
+    /// # Examples
+    ///
+    /// Four hosts make six pairs. The three pairs without `s4` have a quorum of the only base:
+    ///
+    /// ```
+    /// use meta0::questions::WorstOptions;
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
+    /// let two_hosts = WorstOptions::new(Level::Host, 2);
+    /// assert_eq!(mapping.count_harmful_losses(&cluster, &two_hosts), Some(3));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn count_harmful_losses(&self, topology: &Topology, options: &WorstOptions) -> Option<u64> {
         let count = options.get_count();

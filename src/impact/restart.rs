@@ -102,6 +102,22 @@ impl PrefixMapping {
     /// gives a lower bound. Bases that have no quorum already are ignored.
     ///
     /// Indices of another topology are ignored if they are out of range here.
+    ///
+    /// # Examples
+    ///
+    /// With one replica in each rack, the six hosts can restart in three rounds:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let options = BootstrapOptions::new(Rules::new(3)?.min_dist(MinDist::RACK));
+    /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &options)?;
+    /// let restart = mapping.rolling_restart(&cluster, cluster.by_location(), Level::Host);
+    /// let rounds: Vec<Vec<_>> = restart.rounds().map(Iterator::collect).collect();
+    /// assert_eq!(rounds.len(), 3);
+    /// assert!(rounds.contains(&vec!["rack1.host1", "rack1.host2"]));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn rolling_restart(
         &self,

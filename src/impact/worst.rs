@@ -250,6 +250,19 @@ impl PrefixMapping {
     /// how much worse others can be. Whether any loss hurts a base is always exact.
     ///
     /// A replica counts if its service is up, as in a [check](PrefixMapping::check).
+    ///
+    /// # Examples
+    ///
+    /// Each host lacks 4 bases, so two hosts have 8 in common. Their loss stops these bases:
+    ///
+    /// ```
+    /// use meta0::questions::WorstOptions;
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let losses = mapping.worst_losses(&cluster, &WorstOptions::new(Level::Host, 2));
+    /// assert_eq!(losses.worst()[0].hurt(), 8);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn worst_losses(&self, topology: &Topology, options: &WorstOptions) -> WorstLosses {
         let WorstOptions { level, count, harm, examples, .. } = *options;

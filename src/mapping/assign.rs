@@ -32,12 +32,14 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// The new services take the place of all old ones:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// let mut mapping = PrefixMapping::new(Digits::MAX);
-    /// let base = Digits::MAX.base(0xAF).ok_or("no such base")?;
-    /// mapping.assign_services(base, ["b", "a"])?;
-    /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b"]}"#);
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
+    /// let mut mapping = PrefixMapping::from_json(r#"{"00AF": ["a", "b"]}"#, Digits::MAX)?;
+    /// mapping.assign_services(Base::parse("00AF", Digits::MAX)?, ["d", "c"])?;
+    /// assert_eq!(mapping.to_json(), r#"{"00AF":["c","d"]}"#);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn assign_services(
@@ -57,12 +59,16 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// Only the first of two assignments succeeds:
+    ///
     /// ```
-    /// # use meta0::*;
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
     /// let mut mapping = PrefixMapping::new(Digits::MAX);
-    /// let base = Digits::MAX.base(0xAF).ok_or("no such base")?;
+    /// let base = Base::parse("00AF", Digits::MAX)?;
     /// mapping.assign_missing(base, ["a", "b"])?;
     /// assert!(mapping.assign_missing(base, ["c", "d"]).is_err());
+    /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b"]}"#);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn assign_missing(
@@ -83,6 +89,19 @@ impl PrefixMapping {
     ///
     /// [`AssignError::Repeated`] if the service already holds the base, and the errors of
     /// `assign_services`. The mapping is then unchanged.
+    ///
+    /// # Examples
+    ///
+    /// A base gets a third replica:
+    ///
+    /// ```
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
+    /// let mut mapping = PrefixMapping::from_json(r#"{"00AF": ["a", "c"]}"#, Digits::MAX)?;
+    /// mapping.add_service(Base::parse("00AF", Digits::MAX)?, "b")?;
+    /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b","c"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn add_service(&mut self, base: Base, name: impl AsRef<str>) -> Result<(), AssignError> {
         let mut services: Vec<_> = self.services_of(base).map(str::to_owned).collect();
         services.push(name.as_ref().to_owned());

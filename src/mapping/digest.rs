@@ -17,7 +17,21 @@ impl PrefixMapping {
     /// Equal mappings have the same digest on every machine, whatever the order in which they were
     /// read. The probability that a changed mapping has the same digest is 2^-64.
     ///
-    /// The guide has an [example](crate::guide::recipes#compare-digests).
+    /// # Examples
+    ///
+    /// The order of the services doesn't count, but each service does:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let digits = Digits::try_from(0)?;
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"]}"#, digits)?;
+    /// let reordered = PrefixMapping::from_json(r#"{"0000": ["b", "a"]}"#, digits)?;
+    /// let changed = PrefixMapping::from_json(r#"{"0000": ["a", "c"]}"#, digits)?;
+    /// assert_eq!(mapping.digest(), reordered.digest());
+    /// assert_ne!(mapping.digest(), changed.digest());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn digest(&self) -> u64 {
         *self.digest.get_or_init(|| {

@@ -17,11 +17,15 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// One digit names 16 bases, and none has a service yet:
+    ///
     /// ```
-    /// # use meta0::*;
+    /// use meta0::{Digits, PrefixMapping};
+    ///
     /// let mapping = PrefixMapping::new(Digits::try_from(1)?);
     /// assert_eq!(mapping.missing_bases().count(), 16);
-    /// # Ok::<(), AnyError>(())
+    /// assert_eq!(mapping.to_json(), "{}");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub const fn new(digits: Digits) -> Self {
         Self {
@@ -46,6 +50,22 @@ impl PrefixMapping {
     /// [`AssignError`] for the first invalid row: its base has another number of digits or is
     /// repeated with other services, a name is empty or repeated within the row, or there are too
     /// many names or replicas.
+    ///
+    /// # Examples
+    ///
+    /// Two rows of your own table become a mapping:
+    ///
+    /// ```
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
+    /// let rows = [
+    ///     (Base::parse("00AF", Digits::MAX)?, ["c", "a"]),
+    ///     (Base::parse("0001", Digits::MAX)?, ["a", "b"]),
+    /// ];
+    /// let mapping = PrefixMapping::from_rows(Digits::MAX, rows)?;
+    /// assert_eq!(mapping.to_json(), r#"{"0001":["a","b"],"00AF":["a","c"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn from_rows<N>(
         digits: Digits,
         rows: impl IntoIterator<Item = (Base, N)>,
@@ -68,12 +88,20 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// To merge a part of a mapping, as `load_json` of OpenIO does, skip its missing bases:
+    ///
     /// ```
-    /// # use meta0::*;
+    /// use meta0::{Digits, PrefixMapping};
+    ///
     /// let mut mapping = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": ["b"]}"#, Digits::MAX)?;
-    /// mapping.try_extend(Digits::MAX.bases().zip([["c"]]))?;
-    /// assert_eq!(mapping.to_json(), r#"{"0000":["c"],"0001":["b"]}"#);
-    /// # Ok::<(), AnyError>(())
+    /// let part = PrefixMapping::from_json(r#"{"0001": ["c"]}"#, Digits::MAX)?;
+    /// mapping.try_extend(part.iter().filter(|(_, services)| services.len() > 0))?;
+    /// assert_eq!(mapping.to_json(), r#"{"0000":["a"],"0001":["c"]}"#);
+    ///
+    /// // Without the filter, all other bases lose their services.
+    /// mapping.try_extend(part.iter())?;
+    /// assert_eq!(mapping.to_json(), r#"{"0001":["c"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn try_extend<N>(
         &mut self,

@@ -9,10 +9,20 @@ use crate::cluster::{Base, Digits};
 use crate::util::MappingIndex;
 
 /// # Look up bases and services
-///
-/// The guide has an [example](crate::guide::recipes#assign-and-look-up-services).
 impl PrefixMapping {
     /// The number of digits that name a base.
+    ///
+    /// # Examples
+    ///
+    /// The digits tell which base has a prefix:
+    ///
+    /// ```
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
+    /// let mapping = PrefixMapping::new(Digits::try_from(2)?);
+    /// assert_eq!(Base::of("AF3C".parse()?, mapping.digits()).to_string(), "AF");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn digits(&self) -> Digits {
         self.digits
@@ -22,10 +32,14 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// Each digit multiplies the bases by 16:
+    ///
     /// ```
-    /// # use meta0::*;
+    /// use meta0::{Digits, PrefixMapping};
+    ///
     /// assert_eq!(PrefixMapping::new(Digits::try_from(2)?).num_bases(), 256);
-    /// # Ok::<(), AnyError>(())
+    /// assert_eq!(PrefixMapping::new(Digits::MAX).num_bases(), 65_536);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]
     pub const fn num_bases(&self) -> usize {
@@ -35,6 +49,19 @@ impl PrefixMapping {
     /// All names in the mapping, ascending.
     ///
     /// After changes, this can include names that no base has.
+    ///
+    /// # Examples
+    ///
+    /// Each name comes once, whatever number of bases it has:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let text = r#"{"0000": ["c", "a"], "1000": ["a", "b"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
+    /// assert_eq!(mapping.names().collect::<Vec<_>>(), ["a", "b", "c"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn names(&self) -> impl DoubleEndedIterator<Item = &str> + ExactSizeIterator + Clone {
         self.names.iter().map(AsRef::as_ref)
     }
@@ -46,11 +73,15 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// The container whose ID begins with `1F3C` is in the base `1`:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
-    /// let base = Digits::MAX.base(1).ok_or("no such base")?;
-    /// assert!(mapping.services_of(base).eq(["a", "c"]));
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
+    /// let text = r#"{"0000": ["a", "b"], "1000": ["a", "c"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
+    /// let base = Base::of("1F3C".parse()?, mapping.digits());
+    /// assert_eq!(mapping.services_of(base).collect::<Vec<_>>(), ["a", "c"]);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]
@@ -67,11 +98,16 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// The service `a` holds two of three bases:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
-    /// assert!(mapping.managed_bases("c").map(Base::index).eq([1]));
-    /// # Ok::<(), AnyError>(())
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let text = r#"{"0000": ["a", "b"], "1000": ["b", "c"], "F000": ["a", "c"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
+    /// let bases: Vec<_> = mapping.managed_bases("a").map(|base| base.to_string()).collect();
+    /// assert_eq!(bases, ["0", "F"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
@@ -85,11 +121,16 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// The service `a` holds both bases:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
-    /// assert!(mapping.count_bases_by_service().eq([("a", 2), ("b", 1), ("c", 1)]));
-    /// # Ok::<(), AnyError>(())
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let text = r#"{"0000": ["a", "b"], "1000": ["a", "c"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
+    /// let loads: Vec<_> = mapping.count_bases_by_service().collect();
+    /// assert_eq!(loads, [("a", 2), ("b", 1), ("c", 1)]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "count_pfx_by_svc")]
     pub fn count_bases_by_service(
@@ -101,6 +142,20 @@ impl PrefixMapping {
     }
 
     /// The bases without any service, ascending.
+    ///
+    /// # Examples
+    ///
+    /// A text has services for only the first two of 16 bases:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let text = r#"{"0000": ["a"], "1000": ["b"], "2000": []}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
+    /// let missing: String = mapping.missing_bases().map(|base| base.to_string()).collect();
+    /// assert_eq!(missing, "23456789ABCDEF");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn missing_bases(&self) -> impl DoubleEndedIterator<Item = Base> + Clone {
         // Empty cells come last, so the first cell decides. A table of width 0 has no first cell.
         let first_cell = |base: &Base| self.table.get(base.index() * self.width);
@@ -110,6 +165,20 @@ impl PrefixMapping {
     /// All bases, ascending, each with its services, ascending by name.
     ///
     /// A missing base has no services.
+    ///
+    /// # Examples
+    ///
+    /// All 16 bases have a row, although only the base `1` has services:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"1000": ["b", "a"]}"#, Digits::try_from(1)?)?;
+    /// let rows: Vec<Vec<_>> = mapping.iter().map(|(_base, services)| services.collect()).collect();
+    /// assert_eq!(rows.len(), 16);
+    /// assert_eq!(rows[..3], [vec![], vec!["a", "b"], vec![]]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn iter(&self) -> Rows<'_> {
         Rows { mapping: self, bases: 0..self.num_bases() }
@@ -124,7 +193,18 @@ impl PrefixMapping {
     ///
     /// Reading a mapping can't detect this mistake.
     ///
-    /// The guide has an [example](crate::guide::recipes#detect-wrong-digits).
+    /// # Examples
+    ///
+    /// A mapping was made for 1 digit, and is read with 2:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let misread = PrefixMapping::from_json(mapping.to_json(), Digits::try_from(2)?)?;
+    /// assert_eq!(misread.coarser_digits(), Some(digits));
+    /// assert_eq!(mapping.coarser_digits(), None);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn coarser_digits(&self) -> Option<Digits> {
         let digits = u32::from(self.digits.get());

@@ -58,7 +58,7 @@ pub(crate) const TABLE_LIMIT: usize = 1 << 28;
 /// | plan to empty services, and move nothing else | [`decommission`](Self::decommission), then [`apply`](Self::apply) |
 /// | find broken rules and uneven loads | [`check`](Self::check) |
 /// | read and write the format of meta0 | [`from_json`](Self::from_json), [`to_json`](Self::to_json) |
-/// | read it with serde, which needs the digits | [`with_digits`](crate::files::with_digits), or [a map and `from_rows`](crate::guide::recipes#use-serde) |
+/// | read it with serde, which needs the digits | [`with_digits`](crate::files::with_digits), or [a map and `from_rows`](#impl-Serialize-for-PrefixMapping) |
 ///
 /// These operations plan for any valid input, even if the plan makes the cluster less safe. Before
 /// you carry a plan out, get it from a [review](crate::review), which warns of this.

@@ -83,7 +83,17 @@ impl PrefixMapping {
     /// as [not up](crate::Service::is_up). Its score does not matter. Bases without replicas are
     /// [missing](PrefixMapping::missing_bases), not dead.
     ///
-    /// The guide has an [example](crate::guide::recipes#find-bases-without-a-quorum).
+    /// # Examples
+    ///
+    /// If only `s4` is up, the 4 bases that it lacks are dead:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let only_s4 = cluster.with_down_named(["s1", "s2", "s3"])?;
+    /// assert_eq!(mapping.dead_bases(&only_s4).len(), 4);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn dead_bases(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, |replicas, up| replicas > 0 && up == 0)
@@ -92,6 +102,18 @@ impl PrefixMapping {
     /// The bases without a quorum, ascending: they have replicas, but too few of them are up.
     ///
     /// A base with `n` services needs `n / 2 + 1` that are up. This includes dead bases.
+    ///
+    /// # Examples
+    ///
+    /// One host can be down. Two hosts have 8 bases in common, which lose their quorum:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// assert_eq!(mapping.bases_without_quorum(&cluster.with_down_named(["s1"])?).len(), 0);
+    /// assert_eq!(mapping.bases_without_quorum(&cluster.with_down_named(["s1", "s2"])?).len(), 8);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn bases_without_quorum(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, |replicas, up| replicas > 0 && up <= replicas / 2)
@@ -102,6 +124,19 @@ impl PrefixMapping {
     /// The other replicas can be copied from this replica, so restore these bases first. If this
     /// replica was down itself, it may lack the latest writes: if the others can return soon, hold
     /// the base. For bases with no replica up, see [`PrefixMapping::dead_bases`].
+    ///
+    /// # Examples
+    ///
+    /// If only `s4` is up, no base has a quorum, and its 12 bases can be restored:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let only_s4 = cluster.with_down_named(["s1", "s2", "s3"])?;
+    /// let to_revive = mapping.bases_to_revive(&only_s4);
+    /// assert_eq!(to_revive, mapping.managed_bases("s4").collect::<Vec<_>>());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn bases_to_revive(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, can_restore_quorum)
@@ -113,6 +148,21 @@ impl PrefixMapping {
     /// This can only be the case with 4 or more replicas. Such a base works again when one of its
     /// services is back. Until then, [hold](crate::RebalanceOptions::hold_bases) it: otherwise a
     /// plan has changes for it that [can't be carried out](crate::Plan::bases_without_steps).
+    ///
+    /// # Examples
+    ///
+    /// A base with 4 replicas needs 3 for a quorum. One new replica helps if two are up, but not if
+    /// one is:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let text = r#"{"0000": ["s1", "s2", "s3", "s4"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::try_from(0)?)?;
+    /// assert_eq!(mapping.stuck_bases(&cluster.with_down_named(["s1", "s2"])?).len(), 0);
+    /// assert_eq!(mapping.stuck_bases(&cluster.with_down_named(["s1", "s2", "s3"])?).len(), 1);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn stuck_bases(&self, topology: &Topology) -> Vec<Base> {
         self.bases_where(topology, |replicas, up| up > 0 && up < replicas / 2)

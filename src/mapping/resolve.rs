@@ -22,6 +22,20 @@ impl PrefixMapping {
     ///
     /// Mappings for meta0 must name addresses. If a base named one service both by address and by
     /// ID, it has the service twice afterwards. The check counts it as a duplicate.
+    ///
+    /// # Examples
+    ///
+    /// A service ID becomes an address, and an unknown name stays:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let service = Service::new("10.0.0.1:6110", "host1.disk".parse()?).with_id("meta1-a");
+    /// let cluster = Topology::new([service])?;
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["meta1-a", "other"]}"#, Digits::MAX)?;
+    /// assert_eq!(mapping.resolve(&cluster).to_json(), r#"{"0000":["10.0.0.1:6110","other"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn resolve(&self, topology: &Topology) -> Self {
         self.resolved(topology).into_owned()
     }
@@ -31,7 +45,20 @@ impl PrefixMapping {
     /// The names are ascending. A plan for this mapping also fits a mapping that still has these
     /// names.
     ///
-    /// The guide has an [example](crate::guide::recipes#plan-with-service-ids).
+    /// # Examples
+    ///
+    /// A resolved mapping remembers the service ID:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let service = Service::new("10.0.0.1:6110", "host1.disk".parse()?).with_id("meta1-a");
+    /// let cluster = Topology::new([service])?;
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["meta1-a"]}"#, Digits::try_from(0)?)?;
+    /// let resolved = mapping.resolve(&cluster);
+    /// assert_eq!(resolved.replaced_names().collect::<Vec<_>>(), [("meta1-a", "10.0.0.1:6110")]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn replaced_names(&self) -> impl ExactSizeIterator<Item = (&str, &str)> + Clone {
         self.replaced.iter().map(|(name, address)| (&**name, &**address))
     }

@@ -38,19 +38,14 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
-    /// ```
-    /// # use meta0::*;
-    /// // Four racks have two hosts each, from `rack1.host1.disk` to `rack4.host8.disk`.
-    /// # let location = |n: u8| format!("rack{}.host{n}.disk", n.div_ceil(2)).parse().unwrap();
-    /// # let cluster = Topology::new((1..=8).map(|n| Service::new(format!("s{n}"), location(n))))?;
-    /// let rules = Rules::new(3)?.min_dist(MinDist::RACK).cluster_level();
-    /// # let mapping = PrefixMapping::bootstrap(&cluster, 2.try_into()?, &BootstrapOptions::new(rules))?;
-    /// let options = DecommissionOptions::new(rules);
-    /// let plan = mapping.decommission(&cluster, ["rack1.host1"], &options)?;
-    /// assert_eq!(plan.moves(), 96);
+    /// The 12 replicas of a host move, and its service is empty afterwards:
     ///
-    /// // A location needs its whole start. `parts::Naming` completes a bare host name.
-    /// assert!(mapping.decommission(&cluster, ["host1"], &options).is_err());
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.decommission(&cluster, ["host4"], &DecommissionOptions::new(rules))?;
+    /// assert_eq!(plan.moves(), 12);
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s4").count(), 0);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "evacuate")]
@@ -80,6 +75,21 @@ impl PrefixMapping {
     ///
     /// Those of `decommission`, and [`DecommissionError::Declined`] if `choose` returns `None` or
     /// an index beyond the candidates.
+    ///
+    /// # Examples
+    ///
+    /// Of two new hosts, the closure always chooses the last one:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let six_hosts = Topology::new((1..=6).map(host))?;
+    /// let options = DecommissionOptions::new(rules);
+    /// let plan = mapping
+    ///     .decommission_with(&six_hosts, ["s4"], &options, |freed| Some(freed.candidates().len() - 1))?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s6").count(), 12);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn decommission_with(
         &self,
         topology: &Topology,

@@ -13,12 +13,25 @@ impl PrefixMapping {
     ///
     /// The services already have their data, so the [steps](Plan::steps) of the plan copy nothing.
     ///
-    /// The guide has an [example](crate::guide::recipes#change-an-address).
-    ///
     /// # Errors
     ///
     /// [`ReaddressError`] if the mapping doesn't have an old address, if a new address is empty, or
     /// if a changed base would have an address twice.
+    ///
+    /// # Examples
+    ///
+    /// A service has moved to another network with its disk:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let text = r#"{"0000": ["10.0.0.1:6110", "10.0.0.2:6110"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::MAX)?;
+    /// let plan = mapping.readdress([("10.0.0.2:6110", "10.9.0.2:6110")])?;
+    /// assert_eq!(mapping.apply(&plan)?.to_json(), r#"{"0000":["10.0.0.1:6110","10.9.0.2:6110"]}"#);
+    /// assert!(!plan.has_copies());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn readdress<O: Into<String>, N: Into<String>>(
         &self,
         pairs: impl IntoIterator<Item = (O, N)>,

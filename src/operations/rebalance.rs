@@ -44,18 +44,15 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// Two hosts join. Each gets a sixth of the 48 replicas, and nothing else moves:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// # let host = |n| Service::new(format!("s{n}"), format!("host{n}.disk").parse().unwrap());
-    /// # let four_hosts = Topology::new((1..=4).map(host))?;
-    /// # let rules = Rules::new(3)?;
-    /// # let before = Topology::new((1..=3).map(host))?;
-    /// # let mapping = PrefixMapping::bootstrap(&before, 2.try_into()?, &BootstrapOptions::new(rules))?;
-    /// // 256 bases have 3 replicas on three hosts. A fourth host joins, and gets a quarter.
-    /// let plan = mapping.rebalance(&four_hosts, &RebalanceOptions::new(rules))?;
-    /// assert_eq!(plan.moves(), 192);
-    /// assert!(plan.verify(&mapping, &four_hosts)?.is_minimal());
-    /// let mapping = mapping.apply(&plan)?;
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let six_hosts = Topology::new((1..=6).map(host))?;
+    /// let plan = mapping.rebalance(&six_hosts, &RebalanceOptions::new(rules))?;
+    /// assert_eq!(plan.moves(), 16);
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s6").count(), 8);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn rebalance(

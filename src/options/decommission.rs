@@ -109,6 +109,19 @@ impl fmt::Debug for DecommissionOptions {
 impl DecommissionOptions {
     /// Creates options with these rules, for all bases of the services, with no tolerance and the
     /// optimal strategy.
+    ///
+    /// # Examples
+    ///
+    /// The rules say what becomes of the freed replicas. If 2 replicas are enough, none is copied:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let decommission = |rules| mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules));
+    /// assert_eq!(decommission(rules)?.moves(), 12);
+    /// assert_eq!(decommission(Rules::new(2)?)?.moves(), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn new(rules: Rules) -> Self {
         Self {
@@ -122,6 +135,23 @@ impl DecommissionOptions {
     }
 
     /// Sets the tolerance, which widens the bands. Defaults to 0.
+    ///
+    /// # Examples
+    ///
+    /// Two new hosts get 6 replicas each, for a share of 9.6. The result is balanced only with a
+    /// tolerance:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let six_hosts = Topology::new((1..=6).map(host))?;
+    /// let options = DecommissionOptions::new(rules);
+    /// let exact = mapping.decommission(&six_hosts, ["s4"], &options)?;
+    /// let lax = mapping.decommission(&six_hosts, ["s4"], &options.tolerance("50%".parse()?))?;
+    /// assert!(!exact.verify(&mapping, &six_hosts)?.report().unwrap().is_clean());
+    /// assert!(lax.verify(&mapping, &six_hosts)?.report().unwrap().is_clean());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
         self.tolerance = tolerance;
@@ -132,6 +162,20 @@ impl DecommissionOptions {
     ///
     /// Can be called several times: the bases accumulate. An empty list means no bases. Defaults to
     /// all bases of the services.
+    ///
+    /// # Examples
+    ///
+    /// A service loses only 2 of its 12 bases:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = DecommissionOptions::new(rules);
+    /// assert_eq!(mapping.decommission(&cluster, ["s4"], &options)?.moves(), 12);
+    /// let options = options.bases(mapping.managed_bases("s4").take(2));
+    /// assert_eq!(mapping.decommission(&cluster, ["s4"], &options)?.moves(), 2);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
         self.bases.get_or_insert_default().extend(bases);
@@ -143,6 +187,22 @@ impl DecommissionOptions {
     ///
     /// Services are named by address, by ID, or by location. Can be called several times: the
     /// services accumulate. Defaults to none.
+    ///
+    /// # Examples
+    ///
+    /// The empty host `s5` would get the 12 freed replicas, unless it is drained:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let five_hosts = cluster.with(host(5))?;
+    /// let decommission = |options| mapping.decommission(&five_hosts, ["s4"], &options);
+    /// let plan = decommission(DecommissionOptions::new(rules))?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 12);
+    /// let plan = decommission(DecommissionOptions::new(rules).drain(["s5"]))?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn drain(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
         self.drain.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
@@ -154,6 +214,22 @@ impl DecommissionOptions {
     /// They are named as in [`drain`](Self::drain). A service that is also drained or
     /// decommissioned isn't held. Can be called several times: the services accumulate. Defaults to
     /// none.
+    ///
+    /// # Examples
+    ///
+    /// Two new hosts share the 12 freed replicas. If one is held, the other gets all:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let six_hosts = Topology::new((1..=6).map(host))?;
+    /// let decommission = |options| mapping.decommission(&six_hosts, ["s4"], &options);
+    /// let plan = decommission(DecommissionOptions::new(rules))?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 6);
+    /// let plan = decommission(DecommissionOptions::new(rules).hold(["s6"]))?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 12);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
         self.hold.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
@@ -161,43 +237,60 @@ impl DecommissionOptions {
     }
 
     /// Sets how the new service of each freed replica is chosen. Defaults to [`Strategy::Optimal`].
+    ///
+    /// # Examples
+    ///
+    /// A small new disk has a fair share of 3. The service with the fewest bases gets all 12
+    /// instead:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let cluster = cluster.with(host(5))?.with_weight_named(["s1", "s2", "s3"], 5.try_into()?)?;
+    /// let options = DecommissionOptions::new(rules.cluster_level());
+    /// let plan = mapping.decommission(&cluster, ["s4"], &options)?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 3);
+    /// let plan = mapping.decommission(&cluster, ["s4"], &options.strategy(Strategy::FewestBases))?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 12);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn strategy(mut self, strategy: Strategy) -> Self {
         self.strategy = strategy;
         self
     }
 
-    /// The rules.
+    /// The rules of [`new`](Self::new).
     #[must_use]
     pub const fn get_rules(&self) -> Rules {
         self.rules
     }
 
-    /// The tolerance, which widens the bands.
+    /// The [tolerance](Self::tolerance), which widens the bands.
     #[must_use]
     pub const fn get_tolerance(&self) -> Tolerance {
         self.tolerance
     }
 
-    /// The bases that the services lose; `None` for all.
+    /// The [bases](Self::bases) that the services lose; `None` for all.
     #[must_use]
     pub fn get_bases(&self) -> Option<&[Base]> {
         self.bases.as_deref()
     }
 
-    /// The services that stay drained, as the caller named them.
+    /// The services that stay [drained](Self::drain), as the caller named them.
     #[must_use]
     pub fn get_drain(&self) -> &[String] {
         &self.drain
     }
 
-    /// The held services, as the caller named them.
+    /// The [held](Self::hold) services, as the caller named them.
     #[must_use]
     pub fn get_hold(&self) -> &[String] {
         &self.hold
     }
 
-    /// How the new service of each freed replica is chosen.
+    /// The [strategy](Self::strategy) that chooses the new service of each freed replica.
     #[must_use]
     pub const fn get_strategy(&self) -> Strategy {
         self.strategy

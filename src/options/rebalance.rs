@@ -82,12 +82,37 @@ impl fmt::Debug for RebalanceOptions {
 
 impl RebalanceOptions {
     /// Creates options with these rules, no tolerance and no restrictions.
+    ///
+    /// # Examples
+    ///
+    /// The rules are the goal of the plan. A fourth replica takes a move for each base:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// assert_eq!(mapping.rebalance(&cluster, &RebalanceOptions::new(rules))?.moves(), 0);
+    /// assert_eq!(mapping.rebalance(&cluster, &RebalanceOptions::new(Rules::new(4)?))?.moves(), 16);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn new(rules: Rules) -> Self {
         Self { rules, ..Self::default() }
     }
 
     /// Replaces the rules.
+    ///
+    /// # Examples
+    ///
+    /// The limit stays, while the new rules ask for a fourth replica of all 16 bases:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = RebalanceOptions::new(rules).max_moves(5);
+    /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 0);
+    /// assert_eq!(mapping.rebalance(&cluster, &options.rules(Rules::new(4)?))?.moves(), 5);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn rules(mut self, rules: Rules) -> Self {
         self.rules = rules;
@@ -96,6 +121,20 @@ impl RebalanceOptions {
 
     /// Sets the tolerance, which widens the bands. A higher tolerance means fewer moves and less
     /// equal loads. The number of moves is still the exact minimum. Defaults to 0.
+    ///
+    /// # Examples
+    ///
+    /// Two new hosts need 8 replicas each. With a tolerance of 50 %, 4 are enough:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let six_hosts = Topology::new((1..=6).map(host))?;
+    /// let options = RebalanceOptions::new(rules);
+    /// assert_eq!(mapping.rebalance(&six_hosts, &options)?.moves(), 16);
+    /// assert_eq!(mapping.rebalance(&six_hosts, &options.tolerance("50%".parse()?))?.moves(), 8);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
         self.tolerance = tolerance;
@@ -110,18 +149,14 @@ impl RebalanceOptions {
     ///
     /// # Examples
     ///
-    /// ```
-    /// # use meta0::*;
-    /// // Four racks have two hosts each, from `rack1.host1.disk` to `rack4.host8.disk`.
-    /// # let location = |n: u8| format!("rack{}.host{n}.disk", n.div_ceil(2)).parse().unwrap();
-    /// # let cluster = Topology::new((1..=8).map(|n| Service::new(format!("s{n}"), location(n))))?;
-    /// let rules = Rules::new(3)?.min_dist(MinDist::RACK).cluster_level();
-    /// # let mapping = PrefixMapping::bootstrap(&cluster, 2.try_into()?, &BootstrapOptions::new(rules))?;
-    /// let drain = |name| mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain([name]));
-    /// assert_eq!(drain("rack1.host1")?.moves(), 96);
+    /// A balanced mapping needs no move, unless a host has to give away its 12 replicas:
     ///
-    /// // A location needs its whole start. `parts::Naming` completes a bare host name.
-    /// assert!(drain("host1").is_err());
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = RebalanceOptions::new(rules);
+    /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 0);
+    /// assert_eq!(mapping.rebalance(&cluster, &options.drain(["host4"]))?.moves(), 12);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "evacuate")]
@@ -145,6 +180,20 @@ impl RebalanceOptions {
     /// - no domain gets more replicas of the base than its cap or than it had;
     /// - within these limits, the base breaks the fewest rules, and the loads are balanced around
     ///   it.
+    ///
+    /// # Examples
+    ///
+    /// A rebalance empties a host that is down, unless the host is held:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let cluster = cluster.with_down_named(["host4"])?;
+    /// let options = RebalanceOptions::new(rules);
+    /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 12);
+    /// assert_eq!(mapping.rebalance(&cluster, &options.hold(["host4"]))?.moves(), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
         self.hold.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
@@ -155,6 +204,20 @@ impl RebalanceOptions {
     ///
     /// Loads may then have to miss their bands, by as little as possible. Can be called several
     /// times: the bases accumulate. Defaults to none.
+    ///
+    /// # Examples
+    ///
+    /// Two held bases stay on a drained host:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = RebalanceOptions::new(rules).drain(["s4"]);
+    /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 12);
+    /// let options = options.hold_bases(mapping.managed_bases("s4").take(2));
+    /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 10);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn hold_bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
         // An immovable base is listed already. It now stays held when it can move again.
@@ -182,6 +245,20 @@ impl RebalanceOptions {
     /// A limited plan is usually a part of the unlimited plan. Otherwise, several limited plans, one
     /// after another, may have more moves in total. A very low limit may never complete changes
     /// that need several moves together.
+    ///
+    /// # Examples
+    ///
+    /// A drain takes 12 moves. A plan with 5 of them leaves 7 for later:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = RebalanceOptions::new(rules).drain(["s4"]);
+    /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 12);
+    /// let plan = mapping.rebalance(&cluster, &options.max_moves(5))?;
+    /// assert_eq!((plan.moves(), plan.shortfall().map(|left| left.moves())), (5, Some(7)));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn max_moves(mut self, most: usize) -> Self {
         self.max_moves = Some(most);
@@ -192,49 +269,63 @@ impl RebalanceOptions {
     ///
     /// The plan makes its moves in the same order as with [`max_moves`](Self::max_moves), and keeps
     /// the same promises.
+    ///
+    /// # Examples
+    ///
+    /// Each of the 16 bases needs two more replicas, and gets only one:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let five_hosts = cluster.with(host(5))?;
+    /// let options = RebalanceOptions::new(Rules::new(5)?);
+    /// assert_eq!(mapping.rebalance(&five_hosts, &options)?.moves(), 32);
+    /// assert_eq!(mapping.rebalance(&five_hosts, &options.max_moves_per_base(1))?.moves(), 16);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn max_moves_per_base(mut self, most: usize) -> Self {
         self.max_moves_per_base = Some(most);
         self
     }
 
-    /// The rules.
+    /// The [rules](Self::rules).
     #[must_use]
     pub const fn get_rules(&self) -> Rules {
         self.rules
     }
 
-    /// The tolerance, which widens the bands.
+    /// The [tolerance](Self::tolerance), which widens the bands.
     #[must_use]
     pub const fn get_tolerance(&self) -> Tolerance {
         self.tolerance
     }
 
-    /// The services to drain, as the caller named them.
+    /// The services to [drain](Self::drain), as the caller named them.
     #[must_use]
     pub fn get_drain(&self) -> &[String] {
         &self.drain
     }
 
-    /// The services to hold, as the caller named them.
+    /// The services to [hold](Self::hold), as the caller named them.
     #[must_use]
     pub fn get_hold(&self) -> &[String] {
         &self.hold
     }
 
-    /// The bases to hold.
+    /// The bases to [hold](Self::hold_bases).
     #[must_use]
     pub fn get_hold_bases(&self) -> &[Base] {
         &self.hold_bases
     }
 
-    /// The maximum number of moves; `None` if there is no limit.
+    /// The [maximum number of moves](Self::max_moves); `None` if there is no limit.
     #[must_use]
     pub const fn get_max_moves(&self) -> Option<usize> {
         self.max_moves
     }
 
-    /// The maximum number of moves of each base; `None` if there is no limit.
+    /// The [maximum number of moves of each base](Self::max_moves_per_base); `None` if there is no limit.
     #[must_use]
     pub const fn get_max_moves_per_base(&self) -> Option<usize> {
         self.max_moves_per_base

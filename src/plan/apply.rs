@@ -19,22 +19,32 @@ use crate::util::{PlanIndex, distinct_sorted, renumbered};
 impl PrefixMapping {
     /// Returns the mapping after a plan.
     ///
-    /// The guide has an [example](crate::guide::recipes#apply-and-undo-a-plan).
-    ///
     /// # Errors
     ///
     /// [`ApplyError`] when the plan was made for another mapping, or its changes were edited.
     ///
     /// # Examples
     ///
+    /// The result is a new mapping, which the plan doesn't fit:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// let old = PrefixMapping::from_json(r#"{"0000": ["a", "b"]}"#, Digits::MAX)?;
-    /// let new = PrefixMapping::from_json(r#"{"0000": ["a", "c"]}"#, Digits::MAX)?;
-    /// let plan = old.diff(&new)?;
-    /// assert_eq!(old.apply(&plan)?, new);
-    /// assert!(new.apply(&plan).is_err());
-    /// # Ok::<(), AnyError>(())
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules))?;
+    /// let after = mapping.apply(&plan)?;
+    /// assert_eq!(mapping.managed_bases("s4").count(), 12);
+    /// assert_eq!(after.managed_bases("s4").count(), 0);
+    /// assert!(after.apply(&plan).is_err());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// So the compiler warns if you drop the result:
+    ///
+    /// ```compile_fail
+    /// #![deny(unused_must_use)]
+    /// let mapping = meta0::PrefixMapping::new(meta0::Digits::MAX);
+    /// mapping.apply(&mapping.diff(&mapping)?)?;
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn apply(&self, plan: &Plan) -> Result<Self, ApplyError> {
         self.apply_waves(plan, plan.ends.len())
@@ -46,6 +56,21 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// [`ApplyError`] when the plan was made for another mapping, or its changes were edited.
+    ///
+    /// # Examples
+    ///
+    /// Two moves of one base take two waves. This is the mapping between them:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let old = PrefixMapping::from_json(r#"{"0000": ["a", "b"]}"#, Digits::MAX)?;
+    /// let new = PrefixMapping::from_json(r#"{"0000": ["c", "d"]}"#, Digits::MAX)?;
+    /// let plan = old.diff(&new)?;
+    /// assert_eq!(old.apply_waves(&plan, 1)?.to_json(), r#"{"0000":["b","c"]}"#);
+    /// assert_eq!(old.apply_waves(&plan, 2)?, new);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn apply_waves(&self, plan: &Plan, waves: usize) -> Result<Self, ApplyError> {
         let mapping = plan.accept(self)?;
         let changes = &plan.changes[..plan.end_of(waves)];
@@ -97,6 +122,19 @@ impl Plan {
     ///
     /// The inverse has no [goal](Plan::goal) and no proof. Takes `O(changes + names)`. Besides the
     /// new plan, allocates at most 8 bytes per change, 64 per service, and 4 KiB.
+    ///
+    /// # Examples
+    ///
+    /// The inverse leads back to the first mapping:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules))?;
+    /// let after = mapping.apply(&plan)?;
+    /// assert_eq!(after.apply(&plan.inverse())?, mapping);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn inverse(&self) -> Self {
         let reversed = |change: &RawChange<PlanIndex>| RawChange {
             base: change.base,

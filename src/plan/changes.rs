@@ -8,6 +8,20 @@ use crate::util::{PlanIndex, distinct_sorted};
 /// # Changes and waves
 impl Plan {
     /// All changes, wave by wave. Within a wave they ascend by base.
+    ///
+    /// # Examples
+    ///
+    /// A change has its base, the service that loses it, and the service that gets it:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
+    /// let plan = mapping.decommission(&cluster, ["s2"], &DecommissionOptions::new(Rules::new(3)?))?;
+    /// let changes: Vec<_> = plan.changes().map(|change| (change.from, change.to)).collect();
+    /// assert_eq!(changes, [(Some("s2"), Some("s4"))]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn changes(
         &self,
@@ -16,18 +30,55 @@ impl Plan {
     }
 
     /// Whether the plan changes nothing. An empty plan has no waves.
+    ///
+    /// # Examples
+    ///
+    /// A balanced mapping needs no change until a host joins:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = RebalanceOptions::new(rules);
+    /// assert!(mapping.rebalance(&cluster, &options)?.is_empty());
+    /// assert!(!mapping.rebalance(&cluster.with(host(5))?, &options)?.is_empty());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.changes.is_empty()
     }
 
     /// The number of moves: changes in which a service receives a replica. `O(changes)`.
+    ///
+    /// # Examples
+    ///
+    /// A fourth replica of each base is a move, although no service loses anything:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(Rules::new(4)?))?;
+    /// assert_eq!(plan.moves(), 16);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn moves(&self) -> usize {
         self.changes.iter().filter(|change| change.to.is_some()).count()
     }
 
     /// The number of removals: changes that only remove an extra replica. `O(changes)`.
+    ///
+    /// # Examples
+    ///
+    /// From 3 replicas to 2, each base loses one, and nothing is copied:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(Rules::new(2)?))?;
+    /// assert_eq!((plan.removals(), plan.moves()), (16, 0));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn removals(&self) -> usize {
         self.changes.len() - self.moves()
@@ -56,6 +107,18 @@ impl Plan {
     }
 
     /// The bases that the plan changes; ascending. `O(changes * log(changes))`.
+    ///
+    /// # Examples
+    ///
+    /// A decommission changes exactly the bases of its service:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules))?;
+    /// assert!(plan.changed_bases().eq(mapping.managed_bases("s4")));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn changed_bases(
         &self,
@@ -71,16 +134,16 @@ impl Plan {
     ///
     /// # Examples
     ///
+    /// Each name begins with its rack. Two replicas move from `r1` to `r2`, and a third is new:
+    ///
     /// ```
-    /// # use meta0::{Digits, PrefixMapping};
-    /// # let mut old = PrefixMapping::new(Digits::try_from(0)?);
-    /// # let base = old.digits().base(0).ok_or("no such base")?;
-    /// # old.assign_services(base, ["r1.a", "r1.b"])?;
-    /// # let mut new = old.clone();
-    /// # new.assign_services(base, ["r2.a", "r2.b", "r2.c"])?;
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let old = PrefixMapping::from_json(r#"{"0000": ["r1.a", "r1.b"]}"#, Digits::MAX)?;
+    /// let new = PrefixMapping::from_json(r#"{"0000": ["r2.a", "r2.b", "r2.c"]}"#, Digits::MAX)?;
     /// let plan = old.diff(&new)?;
     /// let racks = plan.count_changes_between(|name| &name[..2]);
-    /// assert!(racks.into_iter().eq([(None, Some("r2"), 1), (Some("r1"), Some("r2"), 2)]));
+    /// assert_eq!(racks, [(None, Some("r2"), 1), (Some("r1"), Some("r2"), 2)]);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]

@@ -29,12 +29,25 @@ impl PrefixMapping {
     /// Names are compared as text. If a mapping may name services by ID, call
     /// [`PrefixMapping::resolve`] on both first.
     ///
-    /// The guide has an [example](crate::guide::recipes#compare-two-mappings).
-    ///
     /// # Errors
     ///
     /// [`DiffError`] when the two mappings have different digits, or together more names than a
     /// mapping can have.
+    ///
+    /// # Examples
+    ///
+    /// One base has a move, and another has a removal:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let digits = Digits::try_from(1)?;
+    /// let old = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "1000": ["a", "b", "c"]}"#, digits)?;
+    /// let new = PrefixMapping::from_json(r#"{"0000": ["b", "d"], "1000": ["a", "b"]}"#, digits)?;
+    /// let changes: Vec<_> = old.diff(&new)?.changes().map(|change| change.to_string()).collect();
+    /// assert_eq!(changes, ["0000: a -> d", "1000: c -> -"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn diff(&self, other: &Self) -> Result<Plan, DiffError> {
         self.diff_in_order(other, |_, _| {})
     }
@@ -48,6 +61,21 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// Those of [`diff`](Self::diff).
+    ///
+    /// # Examples
+    ///
+    /// Both replicas of a base move. The service `s2` is down, so it leaves first:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let old = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, Digits::try_from(0)?)?;
+    /// let new = PrefixMapping::from_json(r#"{"0000": ["s3", "s4"]}"#, Digits::try_from(0)?)?;
+    /// let plan = old.diff_on(&new, &cluster.with_down_named(["s2"])?)?;
+    /// let leavers: Vec<_> = plan.changes().filter_map(|change| change.from).collect();
+    /// assert_eq!(leavers, ["s2", "s1"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn diff_on(&self, other: &Self, topology: &Topology) -> Result<Plan, DiffError> {
         let plan = self.diff_in_order(other, |names, changes| {
             let is_up = topology.are_up(&topology.locate(names));

@@ -21,6 +21,18 @@ impl Plan {
     ///
     /// Each is named by its address, or as in the mapping if the topology doesn't have it.
     /// [`Plan::target`] is the cluster with these services drained.
+    ///
+    /// # Examples
+    ///
+    /// The plan names the service that the location stood for:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["host4"]))?;
+    /// assert_eq!(plan.drained().collect::<Vec<_>>(), ["s4"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn drained(&self) -> impl ExactSizeIterator<Item = &str> + Clone {
         let drained: &[String] = match self.goal() {
             Some(Goal::Rebalance(options)) => options.get_drain(),
@@ -45,12 +57,38 @@ impl Plan {
     ///
     /// `None` if nothing is left. A plan without restrictions leaves nothing. Also `None` for a
     /// plan that was read from a file: [`Verified::report`](super::Verified::report) has the check of its result.
+    ///
+    /// # Examples
+    ///
+    /// A limited drain leaves 7 of 12 replicas, which still break a rule:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
+    /// let left = plan.shortfall().ok_or("nothing is left")?;
+    /// assert_eq!(left.report().breaches(), 7);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn shortfall(&self) -> Option<&Shortfall> {
         self.shortfall.as_deref()
     }
 
     /// Whether the plan is proven to have the fewest moves: their number equals the lower bound.
+    ///
+    /// # Examples
+    ///
+    /// A rebalance has a proof, and a diff with as many moves has none:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]))?;
+    /// assert!(plan.is_minimal());
+    /// assert!(!mapping.diff(&mapping.apply(&plan)?)?.is_minimal());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn is_minimal(&self) -> bool {
         self.lower_bound() == Some(self.moves())
@@ -60,6 +98,18 @@ impl Plan {
     ///
     /// `None` without a certificate. If the number of moves is limited, the bound is for the
     /// complete plan.
+    ///
+    /// # Examples
+    ///
+    /// A limited plan has 5 moves, and proves that the whole drain needs 12:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
+    /// assert_eq!((plan.moves(), plan.lower_bound()), (5, Some(12)));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn lower_bound(&self) -> Option<usize> {
         self.proof.as_ref().map(|proof| proof.lower_bound)

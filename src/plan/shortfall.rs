@@ -68,29 +68,15 @@ impl Shortfall {
     ///
     /// # Examples
     ///
-    /// ```
-    /// # use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
-    /// # let service = |n: u8| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
-    /// # let cluster = Topology::new((1..=6).map(service))?;
-    /// # let rules = Rules::new(3)?;
-    /// # let digits = Digits::try_from(2)?;
-    /// # let mapping = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules))?;
-    /// // One of 6 hosts is drained. So 128 bases need another one, but only 50 moves are allowed.
-    /// let options = RebalanceOptions::new(rules).drain(["s1"]).max_moves(50);
-    /// let plan = mapping.rebalance(&cluster, &options)?;
-    /// assert_eq!((plan.moves(), plan.lower_bound()), (50, Some(128)));
+    /// A drain needs 12 moves. No 5 moves repair more than the 5 bases of this plan:
     ///
-    /// let shortfall = plan.shortfall().ok_or("all is done")?;
-    /// assert_eq!((shortfall.moves(), shortfall.report().breaches()), (78, 78));
-    /// assert!(shortfall.to_string().ends_with("; at least 78 more moves are needed"));
-    /// let budget = shortfall.budget().ok_or("moves are limited")?;
-    /// assert_eq!((budget.to_mend_before(), budget.to_mend()), (128, 78));
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
+    /// let budget = plan.shortfall().and_then(|left| left.budget()).ok_or("no limit")?;
+    /// assert_eq!((budget.to_mend_before(), budget.to_mend()), (12, 7));
     /// assert!(budget.is_best());
-    /// assert_eq!(
-    ///     budget.to_string(),
-    ///     "50 moves repair 50 of 128 invalid bases, leave 78 of 128 replicas misplaced; no plan \
-    ///      does more; the next improvement takes 1 move"
-    /// );
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]

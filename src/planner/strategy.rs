@@ -50,14 +50,12 @@ impl<'a> Candidate<'a> {
 ///
 /// ```
 /// use meta0::operations::Freed;
-/// use meta0::{DecommissionOptions, Level, Rules};
-/// # use meta0::{Digits, PrefixMapping, Service, Topology};
-/// # let service = |(name, place): (&str, &str)| Service::new(name, place.parse().unwrap());
-/// # let topology = Topology::new([
-/// #     ("a", "paris.r.h1.d"), ("b", "rome.r.h1.d"), ("c", "paris.r.h2.d"), ("d", "rome.r.h2.d"),
-/// # ].map(service))?;
-/// # let mut mapping = PrefixMapping::new(Digits::try_from(0)?);
-/// # mapping.assign_services(mapping.digits().base(0).unwrap(), ["a", "b"])?;
+/// use meta0::{DecommissionOptions, Digits, Level, PrefixMapping, Rules, Service, Topology};
+///
+/// let service = |(name, place): (&str, &str)| Service::new(name, place.parse().unwrap());
+/// let places = [("a", "paris.r.h1.d"), ("b", "rome.r.h1.d"), ("c", "paris.r.h2.d"), ("d", "rome.r.h2.d")];
+/// let topology = Topology::new(places.map(service))?;
+/// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"]}"#, Digits::try_from(0)?)?;
 ///
 /// // `a` is in Paris and leaves. `b` is in Rome and stays.
 /// let same_site = |freed: Freed<'_>| {

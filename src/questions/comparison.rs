@@ -67,6 +67,21 @@ impl PrefixMapping {
     ///
     /// The errors of a rebalance. It is no error if the cluster can't satisfy the old rules: a lost
     /// site may be the reason to change them.
+    ///
+    /// # Examples
+    ///
+    /// The present rules need no move. A fourth replica costs one for each base:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let three = RebalanceOptions::new(rules);
+    /// let four = RebalanceOptions::new(Rules::new(4)?);
+    /// let comparison = mapping.compare_rules(&cluster, &three, &four)?;
+    /// assert_eq!(comparison.from().map(|outlook| outlook.plan().moves()), Some(0));
+    /// assert_eq!(comparison.to().plan().moves(), 16);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn compare_rules(
         &self,
         topology: &Topology,
@@ -84,6 +99,20 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// Those of [`PrefixMapping::compare_rules`].
+    ///
+    /// # Examples
+    ///
+    /// With twice the weight, `s1` would get the 4 bases that it lacks:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = RebalanceOptions::new(rules.cluster_level());
+    /// let weighted = cluster.with_weight("s1", 2.try_into()?)?;
+    /// let comparison = mapping.compare_rules_and_weights(&cluster, &options, &weighted, &options)?;
+    /// assert_eq!(comparison.to().plan().moves(), 4);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn compare_rules_and_weights(
         &self,
         from_topology: &Topology,

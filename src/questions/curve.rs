@@ -81,6 +81,20 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// The errors of a rebalance.
+    ///
+    /// # Examples
+    ///
+    /// Two new hosts need 16 replicas. After the best 10 moves, 6 are still misplaced:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let six_hosts = Topology::new((1..=6).map(host))?;
+    /// let curve = mapping.rebalance_curve(&six_hosts, &RebalanceOptions::new(rules))?;
+    /// assert_eq!(curve.moves(), 16);
+    /// assert_eq!(curve.after(10).misplaced(), 6);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn rebalance_curve(
         &self,
         topology: &Topology,

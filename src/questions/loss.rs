@@ -292,6 +292,20 @@ impl PrefixMapping {
     /// [`RebalanceError`] if the rules can be satisfied and there is still no plan, for example
     /// because they want more replicas than a mapping has room for. Rules that the other services
     /// can't satisfy are not an error: [`Loss::meanwhile`] has the proof.
+    ///
+    /// # Examples
+    ///
+    /// The loss of a host stops no base, and its repair copies 12 replicas:
+    ///
+    /// ```
+    /// use meta0::questions::{Harm, LossOptions};
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let loss = mapping.lose(&cluster, &cluster.select("host4"), &LossOptions::new(rules))?;
+    /// assert_eq!(loss.hurt(Harm::WithoutQuorum), 0);
+    /// assert_eq!(loss.plan().map(Plan::moves), Some(12));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[doc(alias = "simulate")]
     pub fn lose(
         &self,

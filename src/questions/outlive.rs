@@ -203,6 +203,19 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// The errors of a rebalance, except unsatisfiable rules.
+    ///
+    /// # Examples
+    ///
+    /// To survive the loss of two hosts, a base needs 5 replicas, and so a fifth host:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let ways = mapping.ways_to_outlive(&cluster, Level::Host, 2, &RebalanceOptions::new(rules))?;
+    /// assert_eq!(ways[0].outlook().rules().replicas(), 5);
+    /// assert_eq!(ways[0].additions()[0].to_string(), "1 more host");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn ways_to_outlive(
         &self,
         topology: &Topology,

@@ -57,6 +57,21 @@ impl PrefixMapping {
     ///
     /// The plans can be for this topology, or for the same one with other services unavailable,
     /// down or drained.
+    ///
+    /// # Examples
+    ///
+    /// One preparation serves the drain of each host:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let prepared = mapping.prepare(&cluster, rules);
+    /// for name in ["host1", "host2", "host3", "host4"] {
+    ///     let plan = prepared.rebalance(&cluster, &RebalanceOptions::new(rules).drain([name]))?;
+    ///     assert_eq!(plan.moves(), 12);
+    /// }
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn prepare(&self, topology: &Topology, rules: Rules) -> Prepared<'_> {
         let goal = Goal::Rebalance(RebalanceOptions::new(rules));

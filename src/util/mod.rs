@@ -4,6 +4,7 @@
 mod debug;
 #[cfg(test)]
 pub(crate) mod depth;
+mod example;
 mod index;
 mod json;
 mod lists;
@@ -13,6 +14,7 @@ mod uncompared;
 pub use text::WordError;
 
 pub(crate) use debug::{Brief, BriefMap, BriefText, debug_struct, each_brief};
+pub(crate) use example::example;
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};

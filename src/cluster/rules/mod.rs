@@ -103,6 +103,19 @@ impl Rules {
     /// # Errors
     ///
     /// [`RulesError::NoReplicas`] if `replicas` is 0.
+    ///
+    /// # Examples
+    ///
+    /// With 2 replicas of 16 bases, each of four hosts gets 8 replicas:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let options = BootstrapOptions::new(Rules::new(2)?);
+    /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &options)?;
+    /// assert_eq!(mapping.managed_bases("s1").count(), 8);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub const fn new(replicas: u16) -> Result<Self, RulesError> {
         match NonZeroU16::new(replicas) {
             Some(replicas) => Ok(Self { replicas, ..Self::DEFAULT }),
@@ -111,6 +124,20 @@ impl Rules {
     }
 
     /// Sets the minimum distance between two replicas of a base. Defaults to [`MinDist::VOLUME`].
+    ///
+    /// # Examples
+    ///
+    /// Two replicas in `rack1` are valid by default, but not if replicas need different racks:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
+    /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
+    /// assert!(is_valid(Rules::new(3)?));
+    /// assert!(!is_valid(Rules::new(3)?.min_dist(MinDist::RACK)));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn min_dist(mut self, min_dist: MinDist) -> Self {
         self.min_dist = min_dist;
@@ -122,6 +149,22 @@ impl Rules {
     ///
     /// Within such a domain, loads are proportional to the [weights](crate::Service::with_weight)
     /// of its services.
+    ///
+    /// # Examples
+    ///
+    /// Of four hosts, `s5` is alone in its rack. It gets a quarter of the 48 replicas, or with
+    /// equal racks a third:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let cluster = cluster.without_named(["s4", "s6"])?;
+    /// let digits = Digits::try_from(1)?;
+    /// let bootstrap = |rules| PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules));
+    /// assert_eq!(bootstrap(Rules::new(3)?)?.managed_bases("s5").count(), 12);
+    /// assert_eq!(bootstrap(Rules::new(3)?.level(Level::Rack))?.managed_bases("s5").count(), 16);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn level(mut self, level: Level) -> Self {
         self.level = Some(LoadLevel::Domains(level));
@@ -136,18 +179,17 @@ impl Rules {
     ///
     /// # Examples
     ///
-    /// ```
-    /// use meta0::reports::Shares;
-    /// use meta0::{Digits, MinDist, Rules, Service, Topology};
+    /// By default, all volumes get equal loads. At this level, `s1` gets 5 of 8 parts for its
+    /// weight:
     ///
-    /// let service = |(name, weight): (&str, u16)| {
-    ///     let location = format!("{name}.disk").parse().unwrap();
-    ///     Service::new(name, location).with_weight(weight.try_into().unwrap())
-    /// };
-    /// let topology = Topology::new([("large", 3), ("small", 1)].map(service))?;
-    /// let rules = Rules::new(1)?.min_dist(MinDist::HOST).cluster_level();
-    /// let shares = Shares::new(&topology, Digits::try_from(1)?, rules)?;
-    /// assert!(shares.service_bands().map(|band| band.floor).eq([12, 4]));
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let cluster = cluster.with_weight("s1", 5.try_into()?)?;
+    /// let digits = Digits::try_from(1)?;
+    /// let bootstrap = |rules| PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules));
+    /// assert_eq!(bootstrap(Rules::new(1)?)?.managed_bases("s1").count(), 4);
+    /// assert_eq!(bootstrap(Rules::new(1)?.cluster_level())?.managed_bases("s1").count(), 10);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]
@@ -165,6 +207,20 @@ impl Rules {
     /// Without this rule, a plan crowds bases only if this saves moves. With it, a rebalance
     /// repairs all crowded bases, and a check reports them as
     /// [`BreachKind::Crowded`](crate::reports::BreachKind).
+    ///
+    /// # Examples
+    ///
+    /// Three equal racks have the even cap 1, so two replicas in `rack1` become invalid:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
+    /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
+    /// assert!(is_valid(Rules::new(3)?));
+    /// assert!(!is_valid(Rules::new(3)?.spread(true)));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn spread(mut self, spread: bool) -> Self {
         self.spread = spread;
@@ -181,15 +237,17 @@ impl Rules {
     ///
     /// # Examples
     ///
-    /// ```
-    /// use meta0::Rules;
+    /// A base with 5 replicas can spare 2. So one rack may have 2 of them, or each of two racks 1:
     ///
-    /// assert!(Rules::new(3)?.degradation(1).is_ok());
-    /// assert_eq!(
-    ///     Rules::new(3)?.degradation(2).unwrap_err().to_string(),
-    ///     "a base with 3 replicas can't survive degradation 2: expected 1 or less"
-    /// );
-    /// # Ok::<(), meta0::parts::RulesError>(())
+    /// ```
+    /// use meta0::{Level, Rules};
+    ///
+    /// let rules = Rules::new(5)?.level(Level::Rack);
+    /// assert_eq!(rules.cap(Level::Rack), 5);
+    /// assert_eq!(rules.degradation(1)?.cap(Level::Rack), 2);
+    /// assert_eq!(rules.degradation(2)?.cap(Level::Rack), 1);
+    /// assert!(rules.degradation(3).is_err());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub const fn degradation(mut self, degradation: u16) -> Result<Self, RulesError> {
         if degradation > self.spare_replicas() {
@@ -207,6 +265,20 @@ impl Rules {
     /// # Errors
     ///
     /// [`RulesError::NoReplicaAllowed`] if `cap` is 0, since no base could satisfy it.
+    ///
+    /// # Examples
+    ///
+    /// Both replicas of a base are in `rack1`. This is valid until a rack may have only one:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, Digits::try_from(0)?)?;
+    /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
+    /// assert!(is_valid(Rules::new(2)?));
+    /// assert!(!is_valid(Rules::new(2)?.at_most(Level::Rack, 1)?));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub const fn at_most(mut self, level: Level, cap: u16) -> Result<Self, RulesError> {
         if cap == 0 {
             return Err(RulesError::NoReplicaAllowed { level });
@@ -222,6 +294,19 @@ impl Rules {
     ///
     /// [`RulesError`] if the number is 0, or if it is too small for a quorum with the same
     /// degradation.
+    ///
+    /// # Examples
+    ///
+    /// The cap of a site stays with more replicas, and goes if one site may have all of them:
+    ///
+    /// ```
+    /// use meta0::{Level, Rules};
+    ///
+    /// let rules = Rules::new(3)?.at_most(Level::Site, 2)?;
+    /// assert_eq!(rules.with_replicas(5)?, Rules::new(5)?.at_most(Level::Site, 2)?);
+    /// assert_eq!(rules.with_replicas(2)?, Rules::new(2)?);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub const fn with_replicas(self, replicas: u16) -> Result<Self, RulesError> {
         let Some(replicas) = NonZeroU16::new(replicas) else { return Err(RulesError::NoReplicas) };
 
@@ -258,12 +343,18 @@ impl Rules {
     ///
     /// # Examples
     ///
+    /// A base with 5 replicas can spare 2. So it survives a site with 2 of them, and two hosts with
+    /// 1 each:
+    ///
     /// ```
     /// use meta0::{Level, Rules};
     ///
-    /// let rules = Rules::new(5)?.tolerating(Level::Site, 1)?.tolerating(Level::Host, 2)?;
-    /// assert_eq!(rules.to_string(), "5 replicas, min_dist 1, level volume, at_most site=2,host=1");
-    /// # Ok::<(), meta0::parts::RulesError>(())
+    /// let rules = Rules::new(5)?;
+    /// assert_eq!((rules.cap(Level::Site), rules.cap(Level::Host)), (5, 5));
+    ///
+    /// let rules = rules.tolerating(Level::Site, 1)?.tolerating(Level::Host, 2)?;
+    /// assert_eq!((rules.cap(Level::Site), rules.cap(Level::Host)), (2, 1));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub const fn tolerating(self, level: Level, losses: u16) -> Result<Self, RulesError> {
         if self.tolerated(level) >= losses {
@@ -284,12 +375,15 @@ impl Rules {
     ///
     /// # Examples
     ///
+    /// A base with 5 replicas can spare 2: those of one site, or those of two hosts:
+    ///
     /// ```
     /// use meta0::{Level, MinDist, Rules};
     ///
     /// let rules = Rules::new(5)?.min_dist(MinDist::HOST).at_most(Level::Site, 2)?;
-    /// assert_eq!(Level::ALL.map(|level| rules.tolerated(level)), [1, 1, 2, 2]);
-    /// # Ok::<(), meta0::parts::RulesError>(())
+    /// assert_eq!(rules.tolerated(Level::Site), 1);
+    /// assert_eq!(rules.tolerated(Level::Host), 2);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]
     pub const fn tolerated(self, level: Level) -> u16 {
@@ -306,19 +400,19 @@ impl Rules {
         self.spare_replicas() / smallest_cap
     }
 
-    /// The wanted number of replicas, at least 1.
+    /// The [wanted number](Rules::new) of replicas, at least 1.
     #[must_use]
     pub const fn replicas(self) -> u16 {
         self.replicas.get()
     }
 
-    /// The minimum distance between two replicas of a base.
+    /// The [minimum distance](Rules::min_dist) between two replicas of a base.
     #[must_use]
     pub const fn get_min_dist(self) -> MinDist {
         self.min_dist
     }
 
-    /// The level to which the degradation applies. Its domains get equal loads, unless
+    /// The [level](Rules::level) to which the degradation applies. Its domains get equal loads, unless
     /// [`Rules::is_cluster_level`] is true.
     #[must_use]
     pub const fn get_level(self) -> Level {
@@ -354,7 +448,7 @@ impl Rules {
         }
     }
 
-    /// The number of domains of the level that can fail.
+    /// The number of domains of the level that [can fail](Rules::degradation).
     #[must_use]
     pub const fn get_degradation(self) -> u16 {
         self.degradation
@@ -370,6 +464,19 @@ impl Rules {
     }
 
     /// The number of replicas that a base needs to work: `replicas / 2 + 1`.
+    ///
+    /// # Examples
+    ///
+    /// A fourth replica raises the quorum, so only a fifth lets a further replica fail:
+    ///
+    /// ```
+    /// use meta0::Rules;
+    ///
+    /// assert_eq!(Rules::new(3)?.quorum(), 2);
+    /// assert_eq!(Rules::new(4)?.quorum(), 3);
+    /// assert_eq!(Rules::new(5)?.quorum(), 3);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn quorum(self) -> u16 {
         self.replicas() / 2 + 1
@@ -387,6 +494,20 @@ impl Rules {
 
     /// The cap that the degradation sets at [`Rules::level`]: `(replicas - quorum) / degradation`,
     /// at least 1. `None` without degradation.
+    ///
+    /// # Examples
+    ///
+    /// A base with 7 replicas can spare 3. Two failed domains must not have more together:
+    ///
+    /// ```
+    /// use meta0::Rules;
+    ///
+    /// let rules = Rules::new(7)?;
+    /// assert_eq!(rules.degradation_cap(), None);
+    /// assert_eq!(rules.degradation(1)?.degradation_cap(), Some(3));
+    /// assert_eq!(rules.degradation(2)?.degradation_cap(), Some(1));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn degradation_cap(self) -> Option<u16> {
         match self.degradation {
@@ -398,6 +519,20 @@ impl Rules {
     /// The maximum number of replicas of a base in a domain of a level: the smallest cap that
     /// applies, or `replicas` if there is none. Even caps don't count, since they differ between
     /// domains.
+    ///
+    /// # Examples
+    ///
+    /// Of two rules for hosts, the stricter one counts. No rule limits a site:
+    ///
+    /// ```
+    /// use meta0::{Level, MinDist, Rules};
+    ///
+    /// let rules = Rules::new(3)?.at_most(Level::Host, 2)?;
+    /// assert_eq!(rules.cap(Level::Host), 2);
+    /// assert_eq!(rules.min_dist(MinDist::HOST).cap(Level::Host), 1);
+    /// assert_eq!(rules.cap(Level::Site), 3);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub const fn cap(self, level: Level) -> u16 {
         let mut smallest_cap = self.replicas();

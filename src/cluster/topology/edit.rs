@@ -16,23 +16,15 @@ impl Topology {
     ///
     /// # Examples
     ///
+    /// The two services of a drained rack are unavailable, but still up:
+    ///
     /// ```
-    /// use meta0::{Service, Topology};
+    #[doc = crate::util::example!(racks)]
     ///
-    /// let service = |n: u8| Service::new(format!("s{n}"), format!("h{}.d{n}", n / 2).parse().unwrap());
-    /// let topology = Topology::new((0..6).map(service))?;
-    /// let host = topology.select_all(["h0"])?;
-    /// assert_eq!(topology.drained(&host).available(), 4);
-    /// assert_eq!(topology.without(&host).services().len(), 4);
-    /// let rest = topology.with_down(&host);
-    /// assert!(rest.services().iter().map(Service::is_up).eq([false, false, true, true, true, true]));
-    ///
-    /// // The same services by name.
-    /// assert_eq!(topology.drained_named(["h0"])?, topology.drained(&host));
-    /// assert_eq!(topology.without_named(["s0", "s1"])?, topology.without(&host));
-    /// assert_eq!(topology.with_down_named(["h0"])?, rest);
-    /// assert!(topology.without_named(["h7"]).is_err());
-    /// # Ok::<(), meta0::parts::TopologyError>(())
+    /// let drained = cluster.drained(&cluster.select("rack1"));
+    /// assert_eq!(drained.available(), 4);
+    /// assert!(drained.services().iter().all(Service::is_up));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "evacuate")]
     #[must_use]
@@ -65,6 +57,19 @@ impl Topology {
     /// # Errors
     ///
     /// [`TopologyError::NotFound`] with all names that stand for no service.
+    ///
+    /// # Examples
+    ///
+    /// The services of a rack fail:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let cluster = cluster.with_down_named(["rack2"])?;
+    /// let down = cluster.services().iter().filter(|service| !service.is_up());
+    /// assert_eq!(down.map(Service::address).collect::<Vec<_>>(), ["s3", "s4"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn with_down_named(
         &self,
         names: impl IntoIterator<Item: AsRef<str>>,
@@ -77,6 +82,19 @@ impl Topology {
     /// # Errors
     ///
     /// [`TopologyError::NotFound`] with all names that stand for no service.
+    ///
+    /// # Examples
+    ///
+    /// A rack and a service leave the list:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let cluster = cluster.without_named(["rack1", "s6"])?;
+    /// let addresses: Vec<_> = cluster.services().iter().map(Service::address).collect();
+    /// assert_eq!(addresses, ["s3", "s4", "s5"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn without_named(
         &self,
         names: impl IntoIterator<Item: AsRef<str>>,
@@ -127,22 +145,13 @@ impl Topology {
     ///
     /// # Examples
     ///
+    /// A fifth host joins. The first topology stays as it is:
+    ///
     /// ```
-    /// use meta0::{Service, Topology};
+    #[doc = crate::util::example!(hosts)]
     ///
-    /// let topology = Topology::new([Service::new("a", "host1.d0".parse()?)])?;
-    /// let larger = topology.with(Service::new("b", "host2.d0".parse()?))?;
-    /// assert_eq!(larger.available(), 2);
-    /// assert!(larger.with(Service::new("a", "host3.d0".parse()?)).is_err());
-    ///
-    /// assert_eq!(larger.with_score("a", 0)?.available(), 1);
-    /// assert_eq!(larger.with_up("a", false)?.available(), 1);
-    /// let locked = larger.with_put_locked("a", true)?;
-    /// assert_eq!((locked.available(), locked.put_locked().count()), (2, 1));
-    /// // Draining overrides the lock.
-    /// assert_eq!(locked.drained_named(["a"])?.put_locked().count(), 0);
-    /// let refused = larger.with_score("c", 0).unwrap_err();
-    /// assert_eq!(refused.to_string(), "no service has the address or ID \"c\"");
+    /// let larger = cluster.with(host(5))?;
+    /// assert_eq!((cluster.available(), larger.available()), (4, 5));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn with(&self, service: Service) -> Result<Self, TopologyError> {
@@ -186,6 +195,18 @@ impl Topology {
     /// # Errors
     ///
     /// [`TopologyError::UnknownService`] if no service has this name.
+    ///
+    /// # Examples
+    ///
+    /// A rebalance moves the 12 replicas off a service with the score 0:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let cluster = cluster.with_score("s4", 0)?;
+    /// assert_eq!(mapping.rebalance(&cluster, &RebalanceOptions::new(rules))?.moves(), 12);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn with_score(&self, name: &str, score: i64) -> Result<Self, TopologyError> {
         self.edited(name, |service| service.with_score(score))
     }
@@ -206,6 +227,20 @@ impl Topology {
     /// # Errors
     ///
     /// [`TopologyError::UnknownService`] if no service has this name.
+    ///
+    /// # Examples
+    ///
+    /// A new host would get 9 replicas, unless it is put-locked:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let open = cluster.with(host(5))?;
+    /// let locked = open.with_put_locked("s5", true)?;
+    /// assert_eq!(mapping.rebalance(&open, &RebalanceOptions::new(rules))?.moves(), 9);
+    /// assert_eq!(mapping.rebalance(&locked, &RebalanceOptions::new(rules))?.moves(), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn with_put_locked(&self, name: &str, put_locked: bool) -> Result<Self, TopologyError> {
         self.edited(name, |service| service.with_put_locked(put_locked))
     }

@@ -45,12 +45,6 @@ pub(crate) use planned::{JoiningRules, service_label};
 /// assert_eq!(topology.services()[0].address(), "10.0.0.1:6001");
 /// assert_eq!(topology.domains(Level::Site).len(), 1);
 /// assert_eq!(topology.domains(Level::Host)[1].name(), "paris.rack2.host1");
-///
-/// let count = |name| topology.select(name).len();
-/// assert_eq!([count("10.0.0.2:6001"), count("paris"), count("paris.rack3")], [1, 2, 0]);
-/// assert_eq!(topology.select_all(["paris", "10.0.0.2:6001"])?.len(), 2);
-/// let error = topology.select_all(["paris.rack1", "paris.rack7"]).unwrap_err();
-/// assert_eq!(error.to_string(), "no service or location is named \"paris.rack7\"");
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone)]
@@ -148,6 +142,22 @@ impl Topology {
     ///
     /// [`TopologyError`] if an address is empty, if two services have the same address or ID, or if
     /// there are more than [`ServiceIndex::LIMIT`] services.
+    ///
+    /// # Examples
+    ///
+    /// The locations of the services give the domains:
+    ///
+    /// ```
+    /// use meta0::{Level, Service, Topology};
+    ///
+    /// let cluster = Topology::new([
+    ///     Service::new("10.0.0.1:6110", "paris.rack1.host1.disk1".parse()?),
+    ///     Service::new("10.0.0.1:6111", "paris.rack1.host1.disk2".parse()?),
+    ///     Service::new("10.0.0.2:6110", "paris.rack1.host2.disk1".parse()?),
+    /// ])?;
+    /// assert_eq!(cluster.domains(Level::Host).len(), 2);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn new(services: impl IntoIterator<Item = Service>) -> Result<Self, TopologyError> {
         Self::from_vec(services.into_iter().collect())
     }
@@ -178,6 +188,22 @@ impl Topology {
     }
 
     /// All services, ascending by address. A [`ServiceIndex`] is an index into this slice.
+    ///
+    /// # Examples
+    ///
+    /// The order is that of the addresses, and not that of the input:
+    ///
+    /// ```
+    /// use meta0::{Service, Topology};
+    ///
+    /// let cluster = Topology::new([
+    ///     Service::new("b", "host1.disk".parse()?),
+    ///     Service::new("a", "host2.disk".parse()?),
+    /// ])?;
+    /// let addresses: Vec<_> = cluster.services().iter().map(Service::address).collect();
+    /// assert_eq!(addresses, ["a", "b"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn services(&self) -> &[Service] {
         &self.services
@@ -222,6 +248,19 @@ impl Topology {
 
     /// The domains of a level, ascending by location. Each has at least one service, available or
     /// not.
+    ///
+    /// # Examples
+    ///
+    /// The name of a domain is the start of its locations:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let racks: Vec<_> = cluster.domains(Level::Rack).iter().map(Domain::name).collect();
+    /// assert_eq!(racks, ["rack1", "rack2", "rack3"]);
+    /// assert_eq!(cluster.domains(Level::Host)[2].name(), "rack2.host3");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn domains(&self, level: Level) -> &[Domain] {
         &self.places.domains[level.index()]
@@ -260,12 +299,38 @@ impl Topology {
     }
 
     /// The services of a domain, ascending by location, then by address.
+    ///
+    /// # Examples
+    ///
+    /// The second rack has the services `s3` and `s4`:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let members = cluster.members(&cluster.domains(Level::Rack)[1]);
+    /// let services = members.iter().filter_map(|&index| cluster.service(index));
+    /// assert_eq!(services.map(Service::address).collect::<Vec<_>>(), ["s3", "s4"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn members(&self, domain: &Domain) -> &[ServiceIndex] {
         self.places.by_location.get(domain.members()).unwrap_or(&[])
     }
 
     /// Finds a service by its address, or else by its service ID. `O(log(services))`.
+    ///
+    /// # Examples
+    ///
+    /// An address leads to its service. A location is no name of a service:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let service = cluster.find("s3").and_then(|index| cluster.service(index)).ok_or("not found")?;
+    /// assert_eq!(service.location().to_string(), "rack2.host3.disk");
+    /// assert_eq!(cluster.find("rack2"), None);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn find(&self, name: &str) -> Option<ServiceIndex> {
         let by_address = self.services.binary_search_by(|service| service.address().cmp(name));
@@ -338,6 +403,20 @@ impl Topology {
     ///
     /// [`Plan::drained`]: crate::Plan::drained
     /// [`Plan::held`]: crate::Plan::held
+    ///
+    /// # Examples
+    ///
+    /// A location needs its whole start. [`Naming`](crate::parts::Naming) also finds it by its end:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// assert_eq!(cluster.select("s1").len(), 1);
+    /// assert_eq!(cluster.select("rack1").len(), 2);
+    /// assert_eq!(cluster.select("rack1.host1").len(), 1);
+    /// assert_eq!(cluster.select("host1").len(), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn select(&self, name: &str) -> Vec<ServiceIndex> {
         match self.find(name) {
@@ -353,6 +432,18 @@ impl Topology {
     /// # Errors
     ///
     /// [`TopologyError::NotFound`] with all names that stand for no service.
+    ///
+    /// # Examples
+    ///
+    /// A service counts once, even if two names stand for it:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// assert_eq!(cluster.select_all(["rack1", "s2", "s3"])?.len(), 3);
+    /// assert!(cluster.select_all(["rack1", "rack7"]).is_err());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn select_all(
         &self,
         names: impl IntoIterator<Item: AsRef<str>>,
@@ -386,6 +477,17 @@ impl Topology {
     }
 
     /// The number of available services: those that are up and have a score above 0. `O(services)`.
+    ///
+    /// # Examples
+    ///
+    /// Of four services, one is down, and another has the score 0:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// assert_eq!(cluster.with_up("s1", false)?.with_score("s2", 0)?.available(), 2);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn available(&self) -> usize {
         self.services.iter().filter(|service| service.is_available()).count()

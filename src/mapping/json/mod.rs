@@ -53,8 +53,6 @@ impl PrefixMapping {
     /// mark are accepted. Prefixes that are absent or have an empty array are ignored: a base has
     /// the services of its other prefixes, and is missing if none has any.
     ///
-    /// The guide shows how to [locate an error](crate::guide::recipes#locate-an-error-in-json).
-    ///
     /// # Errors
     ///
     /// [`JsonError`] for the first error in the text. Prefixes of one base that disagree are an
@@ -62,13 +60,27 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// With 2 digits, both prefixes belong to the base `AF`:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// // With 2 digits, both prefixes belong to one base.
-    /// let text = r#"{"AF00": ["a", "b"], "AF01": ["b", "a"]}"#;
-    /// let mapping = PrefixMapping::from_json(text, Digits::try_from(2)?)?;
-    /// assert_eq!(mapping.managed_bases("a").count(), 1);
-    /// # Ok::<(), AnyError>(())
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
+    /// let digits = Digits::try_from(2)?;
+    /// let mapping = PrefixMapping::from_json(r#"{"AF00": ["a", "b"], "AF01": ["b", "a"]}"#, digits)?;
+    /// let services: Vec<_> = mapping.services_of(Base::parse("AF", digits)?).collect();
+    /// assert_eq!(services, ["a", "b"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// An error has its place in the text:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let error = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": 7}"#, Digits::MAX).unwrap_err();
+    /// assert_eq!(error.key(), Some("0001"));
+    /// assert_eq!(error.offset(), Some(24));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "load_json")]
     pub fn from_json(text: impl AsRef<[u8]>, digits: Digits) -> Result<Self, JsonError> {
@@ -83,11 +95,14 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// Prefixes are written in upper case, and services in ascending order:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// let mapping = PrefixMapping::from_json(r#"{"00af": ["s2", "s1"]}"#, Digits::MAX)?;
-    /// assert_eq!(mapping.to_json(), r#"{"00AF":["s1","s2"]}"#);
-    /// # Ok::<(), AnyError>(())
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"00af": ["b", "a"]}"#, Digits::MAX)?;
+    /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]
     pub fn to_json(&self) -> String {
@@ -99,11 +114,27 @@ impl PrefixMapping {
     /// Names are resolved first, so prefixes agree even if one has the address of a service and
     /// another has its ID.
     ///
-    /// The guide has an [example](crate::guide::recipes#read-service-ids).
-    ///
     /// # Errors
     ///
     /// The errors of `from_json`.
+    ///
+    /// # Examples
+    ///
+    /// Two prefixes of one base name the same service, by its ID and by its address:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let service = Service::new("10.0.0.1:6110", "host1.disk".parse()?).with_id("meta1-a");
+    /// let cluster = Topology::new([service])?;
+    /// let text = r#"{"0000": ["meta1-a"], "0001": ["10.0.0.1:6110"]}"#;
+    /// let digits = Digits::try_from(1)?;
+    /// assert!(PrefixMapping::from_json(text, digits).is_err());
+    ///
+    /// let mapping = PrefixMapping::from_json_resolved(text, digits, &cluster)?;
+    /// assert_eq!(mapping.names().collect::<Vec<_>>(), ["10.0.0.1:6110"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn from_json_resolved(
         text: impl AsRef<[u8]>,
         digits: Digits,
@@ -116,12 +147,23 @@ impl PrefixMapping {
     ///
     /// `input` needs no buffer. [`io::Read::take`] limits an input of unknown length.
     ///
-    /// The guide has an [example](crate::guide::recipes#read-and-write-files).
-    ///
     /// # Errors
     ///
     /// The errors of `from_json`, with the same offsets, and [`JsonError::Io`] for the errors of
     /// `input`.
+    ///
+    /// # Examples
+    ///
+    /// Any reader works. For a file, pass `File::open("mapping.json")?`:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let input = std::io::Cursor::new(r#"{"0000": ["a", "b"], "1000": ["a", "c"]}"#);
+    /// let mapping = PrefixMapping::read_json(input, Digits::try_from(1)?)?;
+    /// assert_eq!(mapping.managed_bases("a").count(), 2);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn read_json(input: impl io::Read, digits: Digits) -> Result<Self, JsonError> {
         stream::read(input, PIECE_SIZE)?.into_mapping(digits, None)
     }
@@ -131,6 +173,21 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// The errors of `read_json`.
+    ///
+    /// # Examples
+    ///
+    /// A service ID in the input becomes an address:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let service = Service::new("10.0.0.1:6110", "host1.disk".parse()?).with_id("meta1-a");
+    /// let cluster = Topology::new([service])?;
+    /// let input = std::io::Cursor::new(r#"{"0000": ["meta1-a"]}"#);
+    /// let mapping = PrefixMapping::read_json_resolved(input, Digits::MAX, &cluster)?;
+    /// assert_eq!(mapping.to_json(), r#"{"0000":["10.0.0.1:6110"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn read_json_resolved(
         input: impl io::Read,
         digits: Digits,
@@ -146,11 +203,15 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// Only the bases of the service `c` are written:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#, Digits::MAX)?;
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let text = r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#;
+    /// let mapping = PrefixMapping::from_json(text, Digits::MAX)?;
     /// assert_eq!(mapping.to_json_of(mapping.managed_bases("c")), r#"{"0001":["a","c"]}"#);
-    /// # Ok::<(), AnyError>(())
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[must_use]
     pub fn to_json_of(&self, bases: impl IntoIterator<Item = Base>) -> String {
@@ -162,6 +223,20 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// The errors of `out`.
+    ///
+    /// # Examples
+    ///
+    /// Any writer works. For a file, pass `File::create("mapping.json")?`:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping};
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b"]}"#, Digits::MAX)?;
+    /// let mut bytes = Vec::new();
+    /// mapping.write_json(&mut bytes)?;
+    /// assert_eq!(bytes, br#"{"0000":["a","b"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn write_json(&self, out: impl io::Write) -> io::Result<()> {
         self.write_json_of_sorted(self.digits().bases(), out)
     }
@@ -171,6 +246,20 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// The errors of `out`.
+    ///
+    /// # Examples
+    ///
+    /// Only the base `0001` is written:
+    ///
+    /// ```
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": ["b"]}"#, Digits::MAX)?;
+    /// let mut bytes = Vec::new();
+    /// mapping.write_json_of([Base::parse("0001", Digits::MAX)?], &mut bytes)?;
+    /// assert_eq!(bytes, br#"{"0001":["b"]}"#);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn write_json_of(
         &self,
         bases: impl IntoIterator<Item = Base>,

@@ -171,7 +171,24 @@ const HEX_PAIRS: [u16; 256] = {
 /// too. If they are known, [`PrefixMapping::from_rows`] makes a mapping from a map in a larger
 /// document.
 ///
-/// The guide has an [example](crate::guide::recipes#use-serde).
+/// # Examples
+///
+/// A mapping is read back as a map of prefixes, and the digits make bases of them:
+///
+/// ```
+/// use std::collections::BTreeMap;
+///
+/// use meta0::{Base, Digits, Prefix, PrefixMapping};
+///
+/// let digits = Digits::try_from(3)?;
+/// let mapping = PrefixMapping::from_json(r#"{"BEE0": ["a", "b"]}"#, digits)?;
+/// let json = serde_json::to_string(&mapping)?;
+///
+/// let by_prefix: BTreeMap<Prefix, Vec<String>> = serde_json::from_str(&json)?;
+/// let rows = by_prefix.into_iter().map(|(prefix, row)| (Base::of(prefix, digits), row));
+/// assert_eq!(PrefixMapping::from_rows(digits, rows)?, mapping);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 impl Serialize for PrefixMapping {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let bases = self.digits().bases().filter(|&base| self.services_of(base).len() > 0);

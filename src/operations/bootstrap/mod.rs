@@ -81,24 +81,50 @@ pub struct BootstrapOptions {
 
 impl BootstrapOptions {
     /// Creates options with these rules and the seed 0.
+    ///
+    /// # Examples
+    ///
+    /// With 4 replicas on four hosts, each host gets all 16 bases:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let options = BootstrapOptions::new(Rules::new(4)?);
+    /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &options)?;
+    /// assert_eq!(mapping.managed_bases("s1").count(), 16);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub const fn new(rules: Rules) -> Self {
         Self { rules, seed: 0 }
     }
 
     /// Sets the seed. Another seed changes which services have bases in common, and nothing else.
     /// Defaults to 0.
+    ///
+    /// # Examples
+    ///
+    /// Another seed gives another mapping with the same loads:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let other = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules).seed(7))?;
+    /// assert_ne!(other, mapping);
+    /// assert!(other.count_bases_by_service().eq(mapping.count_bases_by_service()));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub const fn seed(mut self, seed: u64) -> Self {
         self.seed = seed;
         self
     }
 
-    /// The rules.
+    /// The rules of [`new`](Self::new).
     #[must_use]
     pub const fn get_rules(&self) -> Rules {
         self.rules
     }
 
-    /// The seed.
+    /// The [seed](Self::seed).
     #[must_use]
     pub const fn get_seed(&self) -> u64 {
         self.seed
@@ -125,17 +151,15 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
+    /// 16 bases with 3 replicas each give each of four hosts 12 replicas:
+    ///
     /// ```
-    /// # use meta0::*;
-    /// let three_hosts = Topology::new([
-    ///     Service::new("s1", "host1.disk".parse()?),
-    ///     Service::new("s2", "host2.disk".parse()?),
-    ///     Service::new("s3", "host3.disk".parse()?),
-    /// ])?;
-    /// let rules = Rules::new(3)?;
-    /// let digits = Digits::try_from(2)?;
-    /// let mapping = PrefixMapping::bootstrap(&three_hosts, digits, &BootstrapOptions::new(rules))?;
-    /// assert_eq!(mapping.managed_bases("s1").count(), 256);
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let options = BootstrapOptions::new(Rules::new(3)?);
+    /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &options)?;
+    /// let loads: Vec<_> = mapping.count_bases_by_service().collect();
+    /// assert_eq!(loads, [("s1", 12), ("s2", 12), ("s3", 12), ("s4", 12)]);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     #[doc(alias = "placement")]

@@ -72,6 +72,20 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// Those of `replace_pairs`.
+    ///
+    /// # Examples
+    ///
+    /// A new host gets exactly the bases of an old one:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let five_hosts = cluster.with(host(5))?;
+    /// let plan = mapping.replace(&five_hosts, "s4", "s5", &RebalanceOptions::new(rules))?;
+    /// let after = mapping.apply(&plan)?;
+    /// assert!(after.managed_bases("s5").eq(mapping.managed_bases("s4")));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn replace(
         &self,
         topology: &Topology,
@@ -96,13 +110,27 @@ impl PrefixMapping {
     /// [certificate](Plan::certificate) of this rebalance. Otherwise it has no goal and no proof,
     /// like a [diff](PrefixMapping::diff).
     ///
-    /// The guide has an [example](crate::guide::recipes#replace-hosts).
-    ///
     /// # Errors
     ///
     /// [`ReplaceError`] if the numbers of old and new services differ, if a new service can't get
     /// replicas, if the options limit moves, or if the rebalance fails. Also if a service is in two
     /// pairs, or if only the old services are to lose replicas and one of these has no place.
+    ///
+    /// # Examples
+    ///
+    /// Two new hosts take over from two old ones:
+    ///
+    /// ```
+    /// use meta0::operations::ReplaceOptions;
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let six_hosts = Topology::new((1..=6).map(host))?;
+    /// let options = ReplaceOptions::new(RebalanceOptions::new(rules));
+    /// let plan = mapping.replace_pairs(&six_hosts, [("s1", "s5"), ("s2", "s6")], &options)?;
+    /// assert_eq!(plan.moves(), 2 * 12);
+    /// assert!(mapping.apply(&plan)?.managed_bases("s6").eq(mapping.managed_bases("s2")));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn replace_pairs<O: AsRef<str>, N: AsRef<str>>(
         &self,
         topology: &Topology,

@@ -153,6 +153,19 @@ impl Plan {
     /// # Errors
     ///
     /// [`PlanFileError`], with the path and the byte offset of the rejected value.
+    ///
+    /// # Examples
+    ///
+    /// A stored plan still empties its service:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let text = mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules))?.to_json();
+    /// let plan = Plan::from_json(text)?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s4").count(), 0);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn from_json(text: impl AsRef<[u8]>) -> Result<Self, PlanFileError> {
         let text = Text::new(text.as_ref())?;
         let read = serde_json::from_str::<Object<Keys>>(text.json);

@@ -131,31 +131,15 @@ impl Plan {
     ///
     /// # Examples
     ///
-    /// ```
-    /// # use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
-    /// # let cluster = |hosts: u8| {
-    /// #     let service = |n| Service::new(format!("s{n}"), format!("host{n}.d0").parse().unwrap());
-    /// #     Topology::new((1..=hosts).map(service))
-    /// # };
-    /// # let rules = Rules::new(3)?;
-    /// # let digits = Digits::try_from(2)?;
-    /// # let mapping = PrefixMapping::bootstrap(&cluster(9)?, digits, &BootstrapOptions::new(rules))?;
-    /// # let topology = cluster(12)?;
-    /// let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules))?;
-    /// let verified = plan.verify(&mapping, &topology)?;
-    /// assert!(verified.is_minimal());
-    /// assert_eq!(
-    ///     verified.to_string(),
-    ///     "plan: 192 moves of 156 bases in 2 waves\n\
-    ///      result: every base is valid, every load is in its band\n\
-    ///      proven: no plan has fewer moves"
-    /// );
+    /// A plan for five hosts is proven for these, and rejected once a sixth has joined:
     ///
-    /// // The proof alone, computed from the input.
-    /// let (Some(certificate), Some(goal)) = (plan.certificate(), plan.goal()) else {
-    ///     return Err("a rebalance has both".into());
-    /// };
-    /// assert_eq!(certificate.lower_bound(&mapping, &topology, goal)?, 192);
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let five_hosts = cluster.with(host(5))?;
+    /// let plan = mapping.rebalance(&five_hosts, &RebalanceOptions::new(rules))?;
+    /// assert_eq!(plan.verify(&mapping, &five_hosts)?.lower_bound(), Some(9));
+    /// assert!(plan.verify(&mapping, &five_hosts.with(host(6))?).is_err());
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn verify(

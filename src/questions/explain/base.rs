@@ -118,6 +118,24 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// The errors of a rebalance.
+    ///
+    /// # Examples
+    ///
+    /// A base isn't on `s4`, and can't go there while this service is held:
+    ///
+    /// ```
+    /// use meta0::questions::{Obstacle, ServiceState};
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
+    /// let base = Base::of("0000".parse()?, mapping.digits());
+    /// let options = RebalanceOptions::new(Rules::new(3)?).hold(["s4"]);
+    /// let explained = mapping.explain_base(&cluster, base, &options)?;
+    /// let other = &explained.alternatives()[0];
+    /// assert_eq!(other.address(), "s4");
+    /// assert_eq!(other.obstacle(), Some(&Obstacle::Closed(ServiceState::Held)));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn explain_base(
         &self,
         topology: &Topology,

@@ -175,6 +175,20 @@ impl PrefixMapping {
     ///
     /// The errors of a rebalance. It is also [`RebalanceError::UnknownService`] if nothing has the
     /// name, and [`RebalanceError::AmbiguousService`] if the name has two meanings.
+    ///
+    /// # Examples
+    ///
+    /// After two hosts have joined, an old host has 12 replicas, and a fair share of 8:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let six_hosts = Topology::new((1..=6).map(host))?;
+    /// let explained = mapping.explain_load(&six_hosts, "host1", &RebalanceOptions::new(rules))?;
+    /// assert_eq!(explained.load(), 12);
+    /// assert_eq!(explained.share().floor(), 8);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn explain_load(
         &self,
         topology: &Topology,

@@ -21,6 +21,22 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// [`RulesError::TooMuchDegradation`] if the rules have too few replicas to keep the quorums.
+    ///
+    /// # Examples
+    ///
+    /// A base survives the loss of any rack, although no rule says so. The new rules do:
+    ///
+    /// ```
+    /// use meta0::questions::Harm;
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s3", "s5"]}"#, Digits::try_from(0)?)?;
+    /// let rules = Rules::new(3)?;
+    /// let (kept, _) = mapping.keep_tolerance(&cluster, rules, Level::Rack, Harm::WithoutQuorum)?;
+    /// assert_eq!(rules.cap(Level::Rack), 3);
+    /// assert_eq!(kept.cap(Level::Rack), 1);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn keep_tolerance(
         &self,
         topology: &Topology,

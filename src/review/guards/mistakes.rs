@@ -103,6 +103,20 @@ impl PrefixMapping {
     /// unless it is empty: the operations plan for any valid input.
     ///
     /// Unknown services that the options drain or hold are no mistake, nor are held dead bases.
+    ///
+    /// # Examples
+    ///
+    /// The rules ask for 2 replicas, but all 16 bases have 3:
+    ///
+    /// ```
+    /// use meta0::review::Mistake;
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// assert_eq!(mapping.mistakes(&cluster, &RebalanceOptions::new(rules)), []);
+    /// let mistakes = mapping.mistakes(&cluster, &RebalanceOptions::new(Rules::new(2)?));
+    /// assert!(matches!(mistakes[..], [Mistake::OtherReplicas { replicas: 3, bases: 16, .. }]));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn mistakes(&self, topology: &Topology, options: &RebalanceOptions) -> Vec<Mistake> {
         let found = [

@@ -92,25 +92,19 @@ impl Plan {
     ///
     /// # Examples
     ///
-    /// ```
-    /// # use meta0::{Digits, PrefixMapping, Service, Topology};
-    /// # let topology = Topology::new([
-    /// #     Service::new("a", "h1.d".parse()?),
-    /// #     Service::new("b", "h2.d".parse()?),
-    /// # ])?;
-    /// # let mut old = PrefixMapping::new(Digits::MAX);
-    /// # let base = old.digits().base(0xAF).ok_or("no such base")?;
-    /// # old.assign_services(base, ["a"])?;
-    /// # let mut new = old.clone();
-    /// # new.assign_services(base, ["b"])?;
-    /// let plan = old.diff(&new)?;
-    /// let mut file = Vec::new();
-    /// plan.write_json_with_steps(&mut file, plan.steps(&old, &topology, "OPENIO")?)?;
-    /// assert!(plan.verify_steps(&file, &old, &topology)? > 20);
+    /// A file whose copy goes to another service is rejected:
     ///
-    /// let forged = String::from_utf8(file)?.replace(r#"\"to\":\"b\""#, r#"\"to\":\"c\""#);
-    /// let error = plan.verify_steps(&forged, &old, &topology).unwrap_err();
-    /// assert_eq!(error.path(), "steps[7].body");
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let old = PrefixMapping::from_json(r#"{"0000": ["s1"]}"#, Digits::MAX)?;
+    /// let plan = old.diff(&PrefixMapping::from_json(r#"{"0000": ["s2"]}"#, Digits::MAX)?)?;
+    /// let mut file = Vec::new();
+    /// plan.write_json_with_steps(&mut file, plan.steps(&old, &cluster, "OPENIO")?)?;
+    /// assert!(plan.verify_steps(&file, &old, &cluster).is_ok());
+    ///
+    /// let forged = String::from_utf8(file)?.replace(r#"\"to\":\"s2\""#, r#"\"to\":\"s3\""#);
+    /// assert_eq!(plan.verify_steps(&forged, &old, &cluster).unwrap_err().path(), "steps[7].body");
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn verify_steps(
