@@ -80,6 +80,9 @@ impl PrefixMapping {
 
     /// Replaces the services of some bases. The other bases keep theirs.
     ///
+    /// **A row without services erases those of its base.** [`iter`](Self::iter) has such a row for
+    /// each missing base.
+    ///
     /// For a few bases, [`assign_services`](Self::assign_services) is faster.
     ///
     /// # Errors

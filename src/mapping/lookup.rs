@@ -164,7 +164,8 @@ impl PrefixMapping {
 
     /// All bases, ascending, each with its services, ascending by name.
     ///
-    /// A missing base has no services.
+    /// **Missing bases are included**, without services. Skip them before you pass the rows to
+    /// [`try_extend`](Self::try_extend), where an empty row erases the services of its base.
     ///
     /// # Examples
     ///
