@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::cluster::{Base, Digits, ServiceIndex};
+use crate::cluster::{Base, Digits, ServiceIndex, unknown_names};
 use crate::mapping::{write_other_digits, write_too_many_replicas};
 use crate::placement::Unsatisfiable;
 use crate::util::{Shown, Written};
@@ -28,7 +28,7 @@ pub enum RebalanceError {
     #[error("{0}")]
     Unsatisfiable(Unsatisfiable),
     /// A service to drain or hold is neither in the topology nor in the mapping.
-    #[error("{}", Written(|f| write_unknown_name(f, service)))]
+    #[error("{}", unknown_names(&[service]))]
     UnknownService {
         /// The name, as the caller gave it.
         service: String,
@@ -73,11 +73,6 @@ pub enum RebalanceError {
         /// The number of names.
         count: usize,
     },
-}
-
-/// Writes that no service or location has a name.
-pub(crate) fn write_unknown_name(f: &mut fmt::Formatter<'_>, name: &str) -> fmt::Result {
-    write!(f, "no service or location is named {name:?}")
 }
 
 /// Writes that a cluster and a mapping have too many names together.

@@ -18,7 +18,7 @@ pub enum ServiceListError {
         source: Utf8Error,
     },
     /// The text is not JSON.
-    #[error("the list of services is not JSON at byte {offset}")]
+    #[error("the list of services is not JSON at byte {offset}{}", csv_remark(.source))]
     Syntax {
         /// The offset of the error, in bytes from the start of the text.
         offset: usize,
@@ -119,4 +119,10 @@ pub enum ServiceListError {
         /// The value in the list.
         text: String,
     },
+}
+
+/// The end of the message for a text that doesn't even begin like JSON. Its error is about the
+/// data, and not about the syntax.
+fn csv_remark(error: &serde_json::Error) -> &'static str {
+    if error.is_data() { " (only the program meta0 reads CSV and tables)" } else { "" }
 }

@@ -35,7 +35,8 @@ pub enum MissingLocation {
 ///
 /// Three forms are recognized by their fields, separately for each service: those of the conscience,
 /// of `openio cluster list meta1 -f json`, and of [`Service`] with serde. `docs/formats.md` describes
-/// them. Services of other types than meta1 are skipped and counted.
+/// them. Services of other types than meta1 are skipped and counted. Only the program reads CSV and
+/// tables: make a [`Service`] of each row instead.
 ///
 /// Takes linear time in the length of the text. The heap has the result, and the fields of one
 /// service.
@@ -88,6 +89,8 @@ pub fn read_services(
     };
     let byte_order_mark_len = text.len() - json.len();
     let offset = byte_order_mark_len + byte_offset(json, &source);
+    let is_other_format = !source.is_eof() && !json.trim_start().starts_with(['[', '{']);
+    let source = if is_other_format { serde::de::Error::custom(source) } else { source };
     Err(ServiceListError::Syntax { offset, source })
 }
 

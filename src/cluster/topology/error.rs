@@ -44,14 +44,20 @@ pub enum TopologyError {
         name: String,
     },
     /// No service or location has these names.
-    #[error("no service or location is named {}", any_of(.names))]
+    #[error("{}", unknown_names(.names))]
     NotFound {
         /// The names, as they were given. There is at least one.
         names: Vec<String>,
     },
 }
 
-fn any_of(names: &[String]) -> String {
-    let quoted: Vec<_> = names.iter().map(|name| format!("{name:?}")).collect();
-    quoted.join(" or ")
+/// The message for exact names that stand for nothing. The usual cause is a bare host name.
+pub(crate) fn unknown_names(names: &[impl AsRef<str>]) -> String {
+    let quoted: Vec<_> = names.iter().map(|name| format!("{:?}", name.as_ref())).collect();
+    let message = format!("no service or location is named {}", quoted.join(" or "));
+    let are_addresses = names.iter().all(|name| name.as_ref().contains(':'));
+    if are_addresses {
+        return message;
+    }
+    message + ": name a location from its start, as in site.rack.host"
 }

@@ -21,6 +21,7 @@ use crate::util::{Place, distinct_sorted};
 pub use domain::Domain;
 pub use error::TopologyError;
 
+pub(crate) use error::unknown_names;
 pub(crate) use planned::{JoiningRules, service_label};
 
 /// The services of a cluster, by address and by location.
@@ -568,7 +569,7 @@ mod tests {
         assert_eq!(indices(&[]), Ok(vec![]));
         let names = vec!["h9".to_owned(), String::new()];
         let error = TopologyError::NotFound { names };
-        assert_eq!(error.to_string(), "no service or location is named \"h9\" or \"\"");
+        assert!(error.to_string().starts_with("no service or location is named \"h9\" or \"\": "));
         assert_eq!(indices(&["h9", "h0", ""]), Err(error.clone()));
         assert_eq!(topology.drained_named(["h9", ""]), Err(error.clone()));
         assert_eq!(topology.with_down_named(["h9", ""]), Err(error.clone()));

@@ -28,7 +28,7 @@ use thiserror::Error;
 
 use self::round::{Operation, owned};
 use crate::check::{CheckOptions, CheckReport};
-use crate::cluster::{Base, Rules, Service, Tolerance, Topology, TopologyError};
+use crate::cluster::{Base, Rules, Service, Tolerance, Topology, TopologyError, unknown_names};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::{DecommissionError, ReplaceError};
@@ -335,7 +335,7 @@ impl Scenario {
 #[non_exhaustive]
 pub enum ScenarioError {
     /// No service or location of the cluster has this name.
-    #[error("no service or location is named {service:?}")]
+    #[error("{}", unknown_names(&[service]))]
     UnknownService {
         /// The name.
         service: String,

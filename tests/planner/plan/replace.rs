@@ -184,7 +184,7 @@ fn a_refused_replacement_names_its_cause() {
     assert_eq!(error("h1", "n"), ReplaceError::Unpaired { old: 2, new: 1 });
     assert_eq!(error("a1", "a1"), ReplaceError::Same { service: "a1".to_owned() });
     assert_eq!(error("a1", "off"), ReplaceError::Closed { service: "off".to_owned() });
-    assert_eq!(error("a1", "x").to_string(), "no service or location is named \"x\"");
+    assert_eq!(error("a1", "x:1").to_string(), "no service or location is named \"x:1\"");
 
     let limited = before.replace(&topology, "a1", "n", &two_hosts().max_moves(3));
     assert_eq!(limited, Err(ReplaceError::Limited));

@@ -272,7 +272,7 @@ fn the_rules_of_a_round_stay_for_later_rounds() {
 fn an_unknown_name_is_refused() {
     let mut scenario = Scenario::new(topology("a=h1"), mapping(0, ": a"), Rules::new(1).unwrap());
     let error = scenario.play(&Round::new().lose(["x"])).unwrap_err();
-    assert_eq!(error.to_string(), "no service or location is named \"x\"");
+    assert!(error.to_string().starts_with("no service or location is named \"x\": "), "{error}");
 }
 
 /// Bases 1 and 2 are on `a`, and base 0 is only on `x`.

@@ -41,8 +41,11 @@ fn an_unknown_or_ambiguous_name_is_refused() {
     let topology = cluster();
     let mapping = mapping_with_unknown_names();
     for (names, wanted) in [
-        (["a", "zz"], "no service or location is named \"zz\""),
-        (["a", "s1.r3"], "no service or location is named \"s1.r3\""),
+        (["a", "zz:1"], "no service or location is named \"zz:1\""),
+        (
+            ["a", "s1.r3"],
+            "no service or location is named \"s1.r3\": name a location from its start, as in site.rack.host",
+        ),
         (
             ["a", "s1"],
             "\"s1\" is both a name that only the mapping has and a location of 3 services: name a \

@@ -23,6 +23,15 @@ fn invalid_utf_8_is_refused() {
 }
 
 #[test]
+fn the_error_for_rows_says_that_only_the_program_reads_them() {
+    let headers = ["address,location", "\u{FEFF}type;addr", r#""Addr","Score""#, "+------+"];
+    for header in headers {
+        let error = read_services(format!("{header}\na:1,h.d\n"), MissingLocation::Refuse);
+        assert!(error.unwrap_err().to_string().contains("only the program"), "{header}");
+    }
+}
+
+#[test]
 fn invalid_json_is_refused() {
     assert_refused("[{]", "the list of services is not JSON at byte 2: ");
     // A syntax error is reported first, even if an invalid entry comes before it.
