@@ -15,21 +15,38 @@ use crate::notation::digits;
 fn next_step(review: &Review) -> Result<&Plan, Objection> {
     let is_progress =
         matches!(review.verdict, Verdict::Partly | Verdict::Done) && !review.plan.is_empty();
+    let is_idle = review.plan.is_empty() && review.safety.check_after.is_clean();
     match review.approved_plan() {
-        Err(Objection::Drawback(left)) if left.concern == Concern::Unfinished && is_progress => {
-            Ok(&review.plan)
-        }
+        Err(Objection::Drawback(drawback)) => match drawback.concern {
+            Concern::Unfinished if is_progress || is_idle => Ok(&review.plan),
+            Concern::Lock if is_idle => Ok(&review.plan),
+            _ => Err(Objection::Drawback(drawback)),
+        },
         result => result,
     }
 }
 
-/// Carries out the next step, which has to move replicas.
+#[test]
+fn the_guide_has_the_function_that_is_tested() {
+    let function = |text: &'static str| {
+        let start = text.find("fn next_step").unwrap();
+        text[start..].split_once("\n}\n").unwrap().0
+    };
+    let guide = include_str!("../../../src/guide/guards.md");
+    assert_eq!(function(guide), function(include_str!("controller.rs")));
+}
+
+/// Carries out the next step, which has to move replicas. The night after it has nothing to do.
 fn advance(setup: &mut Setup, case: &str) {
     let review = setup.review(&Wish::rebalance()).unwrap();
     let plan = next_step(&review).unwrap_or_else(|objection| panic!("{objection}: {case}"));
     assert!(plan.moves() > 0, "{case}");
     assert_eq!(plan.warnings(&setup.mapping, &setup.topology).unwrap(), [], "{case}");
     setup.mapping = setup.mapping.apply(plan).unwrap();
+
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    let plan = next_step(&review).unwrap_or_else(|objection| panic!("{objection}: {case}"));
+    assert!(plan.is_empty(), "{case}");
 }
 
 /// The rules of each row of the manual's table, and the racks by site of clusters that it is for.
@@ -118,4 +135,14 @@ fn a_repair_that_improves_on_the_present_is_approved() {
         let drain = two_racks_without_a_host(hosts_per_rack, false);
         assert!(drain.find(Concern::LargerLoss).unwrap().is_warning);
     }
+}
+
+#[test]
+fn an_empty_plan_needs_a_person_if_a_hold_keeps_replicas_down() {
+    let cluster = Cluster::regular(&[1], 4, 1);
+    let topology = cluster.topology().with_down_named(cluster.host(0)).unwrap();
+    let options = RebalanceOptions::new(cluster.rules()).hold(cluster.host(0));
+    let setup = Setup::new(topology, cluster.bootstrap(digits(1), 0), options);
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    assert!(review.plan.is_empty() && next_step(&review).is_err());
 }
