@@ -10,12 +10,14 @@ use crate::util::{grouped, plural};
 /// is the result without it.
 pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let is_about_safety = advice.concern < Concern::Load;
-    // Without sizes, a figure has to assume equal disks. It is worth a line only if a cap gives the
-    // load of large domains to small ones.
-    if old.target.has_sizes() || (is_about_safety && raises_shares(old, &advice.review)) {
-        // Without its repair, a mapping stays as it is.
-        let is_repair = old.wish.is_check() && advice.concern == Concern::Unfinished;
-        advice.add_room(if is_repair { present_space(old) } else { final_space(old) });
+    let has_sizes = old.target.has_sizes();
+    if has_sizes && old.wish.is_check() {
+        // Without the advice, the mapping stays as it is.
+        advice.add_room(present_space(old));
+    } else if has_sizes || (is_about_safety && raises_shares(old, &advice.review)) {
+        // Without sizes, a figure has to assume equal disks. It is worth a line only if a cap gives
+        // the load of large domains to small ones.
+        advice.add_room(final_space(old));
     }
 
     let new = &advice.review;
@@ -41,14 +43,16 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
         format!(", with {moves} instead of {}", grouped(old_moves as u64))
     };
 
-    let mut side_effect = if is_complete { uneven_loads(old_check, new_check) } else { None };
-    // A cap without further moves looks free, and the reader wonders why the plan lacks it.
-    let looks_free = side_effect.is_none() && new_moves == old_moves;
-    if looks_free && is_about_safety {
-        side_effect = other_shares(old_check, new_check);
-    }
     advice.proposal.effect += &price;
-    advice.side_effect = advice.side_effect.or(side_effect);
+
+    let uneven = if is_complete { uneven_loads(old_check, new_check) } else { None };
+    // A cap without further moves looks free, and the reader wonders why the plan lacks it.
+    let looks_free = is_about_safety && new_moves == old_moves;
+    advice.side_effect = match (advice.side_effect, uneven) {
+        (Some(room), Some(uneven)) => Some(format!("{room}, and {uneven}")),
+        (None, None) if looks_free => other_shares(old_check, new_check),
+        (room, uneven) => room.or(uneven),
+    };
     advice
 }
 
@@ -75,12 +79,15 @@ impl Advice {
     pub(super) fn add_room(&mut self, old_space: Option<UsableSpace>) {
         let (Some(old), Some(new)) = (old_space, final_space(&self.review)) else { return };
         let Some(room) = new.room_instead_of(&old) else { return };
+        let is_limited = self.review.options.max_moves.is_some()
+            || self.review.options.max_moves_per_base.is_some();
+        let when = if is_limited { " after all plans" } else { "" };
         if new.room < old.room {
             let usable = new.usable_instead_of(&old).filter(|_| self.keeps_replicas());
             let space = usable.unwrap_or(room);
-            self.side_effect = Some(format!("this leaves {space}{}", new.assumption()));
+            self.side_effect = Some(format!("this leaves {space}{when}{}", new.assumption()));
         } else if new.has_sizes {
-            self.proposal.effect = format!("{}, and gives {room}", self.proposal.effect);
+            self.proposal.effect = format!("{}, and makes {room}{when}", self.proposal.effect);
         }
     }
 

@@ -79,7 +79,7 @@ impl Imbalance {
             None if has_weights => "gives each service a load by its weight".to_owned(),
             None => "gives all services the same load".to_owned(),
             // With sizes, all advice ends with its room.
-            _ if is_larger && space.has_sizes => "makes more space usable".to_owned(),
+            _ if is_larger && space.has_sizes => "evens out the loads".to_owned(),
             _ if is_larger => format!("makes {space} usable{}", space.assumption()),
             _ => "lets the weights take effect".to_owned(),
         })

@@ -45,8 +45,10 @@ fn the_hint_for_a_dead_host_has_the_room_after_the_repair() {
     let room = "but this leaves room for 2 TB of data instead of 4";
     assert_eq!(below_hint(&report, "plans the repair"), [room]);
 
-    let without_sizes = Cluster::new(&list, "--min-dist 3").text("check --down x1", 1);
-    assert!(below_hint(&without_sizes, "plans the repair").is_empty());
+    for rules in ["--min-dist 3", "--level cluster --min-dist 2"] {
+        let without_sizes = Cluster::new(&list, rules).text("check --down x1", 1);
+        assert!(!without_sizes.contains("this leaves"), "{without_sizes}");
+    }
 }
 
 #[test]
@@ -75,7 +77,30 @@ fn a_remedy_has_the_room_of_its_plan() {
 fn a_hint_that_gains_room_says_so() {
     let list = hosts("rack", &[5]).replace("x1,2", "x1,4");
     let cluster = Cluster::new(&list, "--min-dist 2 --weight-from tb");
-    cluster.assert_says("check", 0, ", and gives room for 4 TB of data instead of 3.2, with ");
+    cluster.assert_says("check", 0, ", and makes room for 4 TB of data instead of 3.2, with ");
+}
+
+#[test]
+fn a_purchase_in_a_remedy_has_its_gain() {
+    let list = hosts("rack", &[1, 1, 1]).replace("x1,2", "x1,1");
+    let report = Cluster::new(&list, ON_RACKS).text("rebalance --drain x", 1);
+    let purchase = report.lines().find(|line| line.contains("hint: add 1 rack")).unwrap();
+    assert!(purchase.ends_with("makes room for 2 TB of data instead of 1"), "{report}");
+}
+
+#[test]
+fn the_end_of_a_hold_has_its_gain() {
+    let list = hosts("rack", &[2, 2, 2]);
+    let cluster = Cluster::new(&list.replace("x2:1,x,x2,2\n", ""), ON_RACKS);
+    fs::write(cluster.folder.path().join("s"), list).unwrap();
+    let gain = "balances the loads, and makes room for 4 TB of data instead of 2";
+    cluster.assert_says("check --hold x", 1, gain);
+}
+
+#[test]
+fn a_hint_for_a_limited_plan_has_the_room_after_all_plans() {
+    let cluster = Cluster::new(&hosts("rack", &[2, 2, 2]), ON_RACKS);
+    cluster.assert_says("rebalance --drain x --max-moves 1", 1, " instead of 4 after all plans\n");
 }
 
 #[test]

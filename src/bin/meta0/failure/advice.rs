@@ -94,6 +94,9 @@ impl Wording<'_> {
         let instructions = self.instructions(advice);
         let mut text = if instructions.steps.is_empty() {
             format!("{} {}", instructions.options, advice.proposal.effect)
+        } else if has_sizes(advice) {
+            // The effect has any gain of room.
+            format!("{}. That {}", instructions.imperative(), advice.proposal.effect)
         } else {
             instructions.imperative()
         };
@@ -218,10 +221,15 @@ pub(crate) fn unlock_command(names: &[String]) -> String {
 
 /// A hint with the lines below it: each risk of the advice, and its effect on the loads.
 pub(crate) fn priced_hint(text: String, advice: &Advice) -> Hint {
-    let Review { safety, topology, .. } = &advice.review;
-    let has_sizes = safety.check_after.usable_space(topology).is_some_and(|space| space.has_sizes);
     let side_effect = advice.side_effect.as_ref().map(|effect| format!("but {effect}"));
-    Hint::from(text).with_prices(risk_lines(&advice.risks)).with_loads(side_effect, has_sizes)
+    let hint = Hint::from(text).with_prices(risk_lines(&advice.risks));
+    hint.with_loads(side_effect, has_sizes(advice))
+}
+
+/// Whether the sizes of the disks are known.
+fn has_sizes(advice: &Advice) -> bool {
+    let Review { safety, topology, .. } = &advice.review;
+    safety.check_after.usable_space(topology).is_some_and(|space| space.has_sizes)
 }
 
 /// A line below a hint for each risk. Those that make it less safe come first, since a short report

@@ -14,7 +14,7 @@ use meta0::{CheckReport, Level, Service, Topology};
 
 use crate::args::InputArgs;
 use crate::cluster::topology::take_domains;
-use crate::failure::advice::{SAME_INPUT, priced_hint};
+use crate::failure::advice::{SAME_INPUT, priced_hint, risk_lines};
 use crate::report::Checks;
 use crate::text::note::{Hint, Note};
 use crate::text::words::{first_names, joined_caps, plural, quoted, sorted_names};
@@ -85,7 +85,8 @@ impl Outage {
         let text = format!(
             "if {they_stay} {absent}, {first_step}`{command}` plans the repair, with {moves}"
         );
-        vec![priced_hint(text, repair)]
+        // Without sizes, only the risks of a repair are worth a line.
+        vec![priced_hint(text, repair).with_prices(risk_lines(&repair.risks))]
     }
 
     /// A note for the parts that are down, and one for those that are missing.
