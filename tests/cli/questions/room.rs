@@ -137,6 +137,14 @@ fn a_larger_disk_that_gains_nothing_gets_the_note_where_to_buy() {
 }
 
 #[test]
+fn a_growth_that_gains_nothing_gets_the_note_where_to_buy() {
+    let list = hosts("rack", &[2, 2, 1]);
+    let note = "note: rack z fills up first, with 6 of 12 TB";
+    Cluster::new(&list, ON_RACKS).assert_says("grow x.new.d", 0, note);
+    assert!(!Cluster::new(&list, "--min-dist 3").text("grow x.new.d", 0).contains("fills up"));
+}
+
+#[test]
 fn the_place_that_fills_up_first_has_the_figure_of_the_same_loads() {
     let list = |lock: bool, growth: &str| {
         format!(

@@ -60,7 +60,9 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     let end = (scenario.mapping(), &grown);
     let sizes = cluster.unresized.as_ref().unwrap_or(&cluster.topology);
     let check = setup.mapping.check(sizes, &CheckOptions::new(setup.options.get_rules()));
-    played.add_space(Snapshot::new("before", &check, (&setup.mapping, sizes)), end);
+    let before = Snapshot::new("before", &check, (&setup.mapping, sizes));
+    played.add_space(before, end);
+    played.add_room(before, end, scenario.rules());
     played.report(
         Source::Steps(&args.steps),
         &warnings,

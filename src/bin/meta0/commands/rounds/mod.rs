@@ -9,9 +9,9 @@ use meta0::files::RulesFile;
 use meta0::parts::InputError;
 use meta0::plans::Shortfall;
 use meta0::questions::{ExpectedOutcome, Outcome, Round, RoundFile, Scenario};
-use meta0::reports::UsableSpace;
-use meta0::review::Drawback;
-use meta0::{Level, PrefixMapping};
+use meta0::reports::{ServiceLoad, UsableSpace};
+use meta0::review::{Concern, Drawback};
+use meta0::{Level, PrefixMapping, Rules};
 use serde::Serialize;
 
 use crate::args::{Dead, Locations, PageArgs, ReportArgs};
@@ -122,7 +122,13 @@ pub(crate) fn play(
         missed.extend(expected.differences(&outcome));
         played.push(PlayedRound { name, outcome, missed, space: None });
     }
-    Ok(PlayedRounds { levels, rounds: played, space: None, room_line: None })
+    Ok(PlayedRounds {
+        levels,
+        rounds: played,
+        space: None,
+        room_line: None,
+        where_to_buy: Vec::new(),
+    })
 }
 
 #[derive(Debug, Serialize)]
@@ -135,6 +141,8 @@ pub(crate) struct PlayedRounds {
     space: Option<SpaceChange>,
     #[serde(skip)]
     room_line: Option<String>,
+    #[serde(skip)]
+    where_to_buy: Vec<Note>,
 }
 
 #[derive(Debug, Serialize)]
@@ -188,10 +196,22 @@ impl PlayedRound {
 }
 
 impl PlayedRounds {
-    /// Adds the room after the last round to the first lines. `end` is the cluster after it.
-    pub(crate) fn add_room_line(&mut self, before: Snapshot<'_>, end: Placement<'_>) {
-        let Some(last) = self.rounds.last() else { return };
-        self.room_line = Snapshot::new("", last.outcome.report(), end).room_since(Some(before));
+    /// Adds the room after the last round, and the domains that limit it, if the sizes are known.
+    /// `end` is the cluster after this round.
+    pub(crate) fn add_room(&mut self, before: Snapshot<'_>, end: Placement<'_>, rules: Rules) {
+        let Some(check) = self.rounds.last().map(|last| last.outcome.report()) else { return };
+        self.room_line = Snapshot::new("", check, end).room_since(Some(before));
+        if self.room_line.is_none() {
+            return;
+        }
+
+        let (mapping, topology) = end;
+        let closed = check.loads().iter().filter(|load| !load.is_available());
+        let open = topology.drained(&closed.filter_map(ServiceLoad::service).collect::<Vec<_>>());
+        let spread = mapping.spread(&open, rules);
+        let mut notes = Drawback::of_rules(&open, mapping.digits(), rules, check, &spread);
+        notes.retain(|note| matches!(note.concern, Concern::Unequal | Concern::Weight));
+        self.where_to_buy = notes.iter().map(plain_note).collect();
     }
 
     /// Adds the space after each round, if the sizes are known. `end` has all services that join.
@@ -201,7 +221,6 @@ impl PlayedRounds {
             round.space = after.sized_space();
             self.space = SpaceChange::new(before, after);
         }
-        self.add_room_line(before, end);
     }
 
     /// `NOT OK` unless all rounds ended as expected.
@@ -235,6 +254,7 @@ impl PlayedRounds {
         head.extend(self.room_line.clone());
         let mut report = Report::new(source.command(), self.verdict().as_expectation(), head)
             .notes(self.notes(source, &warnings))
+            .notes(self.where_to_buy.clone())
             .warnings(mistakes)
             .notes(list_notes)
             .detail(Detail::by_option(args.all));

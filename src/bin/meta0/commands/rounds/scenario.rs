@@ -86,7 +86,8 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     let mut played = play(&mut scenario, rounds)?;
     let last_sizes = rules.with_unit(&listed, scenario.topology().clone());
     let end = (scenario.mapping(), &last_sizes);
-    played.add_room_line(Snapshot::new("", &first_check, (&first_mapping, &first_sizes)), end);
+    let before = Snapshot::new("", &first_check, (&first_mapping, &first_sizes));
+    played.add_room(before, end, scenario.rules());
 
     // The warnings about added locations come first.
     let location_warnings =
