@@ -17,11 +17,13 @@ pub(crate) fn stored_hold_hint(
     review: &Review,
     rules: &RulesSource,
 ) -> Option<Hint> {
-    let ended = stored_holds(rules, &review.topology, |hold| drawback.names.contains(hold));
+    let mut stored = rules.held.clone();
+    stored.retain(|name| !rules.typed_holds.contains(name));
+    let ended = matching(&stored, &review.topology, |hold| drawback.names.contains(hold));
     let step = ending_step(&ended, rules)?;
     // The advice has ended all holds, so its promise may be false beside one that stays.
     match review.advice_against(drawback) {
-        Some(advice) if ended.len() == rules.held.len() => {
+        Some(advice) if ended.len() == stored.len() => {
             let effect = &advice.proposal.effect;
             Some(priced_hint(format!("{step}; then `meta0 rebalance` {effect}"), advice))
         }
@@ -48,12 +50,18 @@ pub(crate) fn lock_hints(
     }
     if !held.is_empty() {
         let is_cause = |hold: &String| held.iter().any(|service| covers(cluster, hold, service));
-        let step = rules
-            .and_then(|rules| ending_step(&stored_holds(rules, cluster, is_cause), rules))
-            .unwrap_or_else(|| "leave out this --hold".to_owned());
+        let mut steps = Vec::new();
+        let typed = matching(rules.map_or(holds, |rules| &rules.typed_holds), cluster, is_cause);
+        if !typed.is_empty() {
+            steps.push(format!("leave out {}", repeated_option("--hold", &typed)));
+        }
+        if let Some(rules) = rules {
+            steps.extend(ending_step(&matching(&rules.held, cluster, is_cause), rules));
+        }
         hints.push(format!(
-            "a hold also keeps the replicas of {}: {step}; then run {}, and rebalance",
+            "a hold also keeps the replicas of {}: {}; then run {}, and rebalance",
             first_names(&held),
+            steps.join("; "),
             unlock_command(&held)
         ));
     }
@@ -65,29 +73,32 @@ fn covers(cluster: &Topology, hold: &str, service: &str) -> bool {
     cluster.find(service).is_some_and(|index| cluster.select(hold).contains(&index))
 }
 
-/// The holds of a rules file, as it spells them, for which `is_meant` accepts an exact name.
-fn stored_holds(
-    rules: &RulesSource,
+/// The holds, as the user spells them, for which `is_meant` accepts an exact name.
+fn matching(
+    holds: &[String],
     cluster: &Topology,
     is_meant: impl Fn(&String) -> bool,
 ) -> Vec<String> {
     let naming = Naming { cluster, mapping: None };
-    let mut names = rules.held.clone();
+    let mut names = holds.to_vec();
     names.retain(|name| naming.find(name).is_ok_and(|exact| exact.iter().any(&is_meant)));
     names
 }
 
-/// The step that ends some holds of a rules file. `None` without any, or if the rules have no path.
+/// The step that ends some holds of a rules file. `None` without any.
 fn ending_step(names: &[String], rules: &RulesSource) -> Option<String> {
     if names.is_empty() {
         return None;
     }
-    let file = quoted_path(rules.path()?);
+    let file = rules.path().map(quoted_path);
     // `--remove` would also drop the weight and the limits of a name.
-    if rules.has_rules_for_held {
-        let names = names.iter().map(quoted).join(", ");
-        return Some(format!("delete {names} from the held services in {file}"));
+    if let Some(file) = &file
+        && !rules.has_rules_for_held
+    {
+        let remove = repeated_option("--remove", names);
+        return Some(format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold"));
     }
-    let remove = repeated_option("--remove", names);
-    Some(format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold"))
+    let names = names.iter().map(quoted).join(", ");
+    let file = file.as_deref().unwrap_or("the rules");
+    Some(format!("delete {names} from the held services in {file}"))
 }

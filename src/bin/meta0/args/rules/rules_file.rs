@@ -35,9 +35,11 @@ pub(crate) struct RulesSource {
     /// The file without the services and locations that the command line names too.
     #[serde(skip)]
     pub(crate) untyped: RulesFile,
-    /// The holds of the file that --hold doesn't repeat.
+    /// The holds of the file, and those of the command line.
     #[serde(skip)]
     pub(crate) held: Vec<String>,
+    #[serde(skip)]
+    pub(crate) typed_holds: Vec<String>,
     /// Whether the file has further rules for a held name, such as a weight.
     #[serde(skip)]
     pub(crate) has_rules_for_held: bool,
@@ -100,7 +102,8 @@ impl RuleArgs {
         let mut untyped = loaded.clone();
         untyped.remove_names(&self.service_names());
         let origins = self.origins(file, &loaded);
-        let held = loaded.held.iter().filter(|name| !self.hold.contains(name)).cloned().collect();
+        let held = loaded.held.clone();
+        let typed_holds = self.hold.clone();
         let has_rules_for_held = has_rules_for_held(&loaded);
 
         let mut merge = Merge::default();
@@ -121,6 +124,7 @@ impl RuleArgs {
             origins,
             untyped,
             held,
+            typed_holds,
             has_rules_for_held,
             has_proxies,
         });
