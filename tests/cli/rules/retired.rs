@@ -141,3 +141,10 @@ fn a_name_with_several_meanings_or_none_is_not_removed() {
         assert!(error.contains("r1.h1") && error.contains("r2.h1"), "{error}");
     }
 }
+
+#[test]
+fn a_longer_name_that_stays_is_named() {
+    let folder = cluster(json!({"drained": ["r1.h1"], "weight": {"h1": 2}}));
+    let mut remove = meta0("rules --rules r.json --remove h1 -o r.json");
+    assert!(complaint(remove.current_dir(&folder), 0).contains("hint: --remove r1.h1 "));
+}

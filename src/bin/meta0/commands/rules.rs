@@ -4,7 +4,7 @@ use clap::{Args, ValueHint};
 use meta0::files::RulesFile;
 use serde_json::{Value, json};
 
-use crate::args::{Hidden, RuleArgs, ServicesArgs, name, order};
+use crate::args::{Hidden, RuleArgs, ServicesArgs, longer_name_note, name, order};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::Proxy;
@@ -65,6 +65,9 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
         notes.extend(weight.stored_note(name, args.rules.weight_from.as_deref())?);
     }
     notes.extend(args.unstored_note());
+    if let Some(loaded) = &args.rules.loaded {
+        notes.extend(longer_name_note(&loaded.untyped, &args.remove));
+    }
 
     // The note about dropped values reads the old file, so it comes before the new file.
     notes.extend(args.dropped_note());

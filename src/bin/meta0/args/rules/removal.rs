@@ -9,7 +9,8 @@ use meta0::parts::Naming;
 
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::text::words::first_names;
+use crate::text::note::Note;
+use crate::text::words::{first_names, repeated_option};
 
 /// The rules of a file without some services, locations and bases. Fails if it lacks one of them.
 pub(super) fn without(
@@ -30,6 +31,21 @@ pub(super) fn without(
     rules.remove_names(&removed);
     rules.held_bases.retain(|base| !removed.contains(base));
     Ok(rules)
+}
+
+/// A note if the new rules still have a location that ends with a removed name. The old rules had
+/// the name itself too, and the two need not mean the same.
+pub(crate) fn longer_name_note(rules: &RulesFile, removed: &[String]) -> Option<Note> {
+    let mut left = service_names(rules);
+    left.retain(|location| {
+        !removed.contains(location) && removed.iter().any(|name| ends_with(location, name))
+    });
+    if left.is_empty() {
+        return None;
+    }
+    let text = format!("the rules still name {}", first_names(&left));
+    let hint = format!("{} takes this out too", repeated_option("--remove", &left));
+    Some(Note::with_hint("no_effect", text, hint))
 }
 
 /// Whether a file has one of these names of services, locations or bases.
