@@ -23,11 +23,19 @@ struct Column {
     key_prefix: &'static str,
     /// The option that adds the column.
     option: &'static str,
+    /// The end of the hint, if old versions lack the option.
+    otherwise: &'static str,
 }
 
 const COLUMNS: [Column; 2] = [
-    Column { name: "Tags", key_prefix: "tag.", option: "--tags" },
-    Column { name: "Stats", key_prefix: "stat.", option: "--stats" },
+    Column {
+        name: "Tags",
+        key_prefix: "tag.",
+        option: "--tags",
+        otherwise: ". Before OpenIO 7, save the list with \
+                    `curl 'http://PROXY/v3.0/NS/conscience/list?type=meta1'`",
+    },
+    Column { name: "Stats", key_prefix: "stat.", option: "--stats", otherwise: "" },
 ];
 
 /// Reads the numbers of all services that have a value for a tag.
@@ -57,10 +65,12 @@ pub(super) fn unlisted_tag_hint(list: &str, tag: &str) -> Option<String> {
     let first = entries.first()?;
 
     let is_from_command = first.contains_key("Addr") || first.contains_key("Id");
-    for Column { name, key_prefix, option } in COLUMNS {
+    for Column { name, key_prefix, option, otherwise } in COLUMNS {
         if is_from_command && tag.starts_with(key_prefix) && !first.contains_key(name) {
             let command = format!("openio cluster list meta1 {option} -f json");
-            return Some(format!("the list lacks the column {name}: `{command}` prints it"));
+            return Some(format!(
+                "the list lacks the column {name}: `{command}` prints it{otherwise}"
+            ));
         }
     }
 

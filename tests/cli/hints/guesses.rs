@@ -65,6 +65,8 @@ fn a_list_without_the_column_of_a_weight_is_listed_again() {
         let mut command = meta0(&format!("check {input} --weight-from {tag}"));
         let text = complaint(command.current_dir(&folder), 2);
         assert_eq!(["--tags", "--stats"].map(|option| text.contains(option)), options, "{text}");
+        // OpenIO 6 lacks the first option.
+        assert_eq!(text.contains("/conscience/list?type=meta1"), options[0], "{text}");
     }
 }
 

@@ -120,7 +120,8 @@ pub(crate) struct RuleArgs {
     /// Take the weights from a number in the list of services, such as tag.capacity or a column of
     /// CSV. --weight overrides it
     ///
-    /// `openio cluster list` prints tags only with --tags, and statistics only with --stats.
+    /// `openio cluster list` prints tags only with --tags, and statistics only with --stats. Before
+    /// OpenIO 7, it has no --tags: read the list with --namespace instead.
     #[arg(long, value_name = "TAG", value_parser = name())]
     pub(crate) weight_from: Option<String>,
 
