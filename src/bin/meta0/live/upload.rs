@@ -11,8 +11,9 @@ use meta0::run::{LINK_TIME, Run};
 use super::stale::{down_meta0_note, empty_list_note, stale_meta0_note, unseen_meta0_note};
 use super::{Driver, Event, Namespace};
 use crate::failure::Failure;
+use crate::failure::advice::SAME_INPUT;
 use crate::text::note::Note;
-use crate::text::words::{agree, escaped, first_names, plural};
+use crate::text::words::{agree, escaped, first_names, plural, repeated_option};
 
 /// The maximum number of attempts to upload a first mapping.
 const UPLOADS: usize = 3;
@@ -67,8 +68,12 @@ impl Namespace {
 
         let mut warnings = self.meta0_warnings();
         if !down.is_empty() {
-            let hint =
-                "start each such service, or plan a repair with `meta0 rebalance --plan FILE`";
+            // Without --down, a plan would trust a list that still calls these services up.
+            let options = repeated_option("--down", &down);
+            let hint = format!(
+                "start each such service, or plan a repair with `meta0 rebalance {options} --plan \
+                 FILE`{SAME_INPUT}"
+            );
             warnings.push(Note::with_hint("down", down_text(&down), hint));
         }
         Ok(warnings)
@@ -168,7 +173,7 @@ fn reject_dead_bases(mapping: &PrefixMapping, down: &BTreeSet<String>) -> Result
     };
     let text = format!("{bases} would have no service that is up");
     let hints = [
-        "use the addresses that `openio cluster list meta1` prints as up",
+        "if the services have new addresses, correct your list: OpenIO lists the old ones too",
         "if the addresses are right, start these services, and repeat the command",
     ];
     Err(Failure::before_any_change(Note::new("down", text).because(down_text(down)).hints(hints)))

@@ -118,6 +118,7 @@ fn assert_upload_needs_a_peer(lab: &Lab) {
 
     let report = lab.stdout(&format!("{upload} --replicas 2"), 0);
     assert!(report.contains(&format!("warning: {down}")), "{report}");
+    assert!(report.contains("`meta0 rebalance --down 10.0.1.2:1 "), "{report}");
     assert_eq!(lab.server.namespace().mapping(), filled(1, &SERVICES[..2], ""));
 }
 
