@@ -20,7 +20,7 @@ use std::num::NonZeroU16;
 use super::Plan;
 use super::course::{Course, Courses, Peers};
 use super::position::Position;
-use crate::cluster::{Level, Location, Rules, Service, Topology};
+use crate::cluster::{Base, Level, Location, Rules, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::proof::Goal;
 
@@ -54,32 +54,18 @@ impl Plan {
             return position;
         }
 
-        let counts = ReplicaCounts::new(self, current, &position);
-        let domains = Domains::new(self, current, intent.locations);
-        let courses = Courses::new(self.clone(), current);
-        let is_own = |number: u16| {
-            let base = self.base(number);
-            let row: Peers = current.services_of(base).map(str::to_owned).collect();
-            let Some(way) = Way::new(courses.get(base), &row, intent.is_back) else { return false };
-            if way.ahead.is_empty() {
-                return true;
-            }
-            let is_no_worse = |later: &Peers| {
-                let is_placed_well = if intent.extent == Extent::HalfDone {
-                    // The second half of a move only removes a service.
-                    true
-                } else if self.has_copies {
-                    domains.as_ref().is_none_or(|domains| domains.allow(&way.start, later))
-                } else {
-                    // If both addresses are in use, they can be two services with their own files.
-                    !later.difference(&way.start).any(|address| current.has_name(address))
-                };
-                counts.allow(&way.start, later) && is_placed_well
-            };
-            counts.fit(&row, &way) && way.within(intent.extent).iter().all(is_no_worse)
+        let ownership = Ownership {
+            plan: self,
+            current,
+            intent,
+            courses: Courses::new(self.clone(), current),
+            counts: ReplicaCounts::new(self, current, &position),
+            domains: Domains::new(self, current, intent.locations),
         };
         let mut foreign = self.changed_numbers();
-        foreign.retain(|&base| position.foreign.binary_search(&base).is_ok() || !is_own(base));
+        foreign.retain(|&number| {
+            position.foreign.binary_search(&number).is_ok() || !ownership.is_own(self.base(number))
+        });
         position.set_foreign(foreign);
         position
     }
@@ -88,6 +74,48 @@ impl Plan {
     pub(crate) fn intended_replicas(&self, now: &PrefixMapping) -> usize {
         let current = now.renamed(&self.aliases);
         ReplicaCounts::new(self, &current, &Position::by_names(self, &current)).intended()
+    }
+}
+
+/// All that decides whether a row belongs to a plan, if the digest doesn't match.
+struct Ownership<'a> {
+    plan: &'a Plan,
+    current: &'a PrefixMapping,
+    intent: Intent<'a>,
+    courses: Courses,
+    counts: ReplicaCounts,
+    domains: Option<Domains<'a>>,
+}
+
+impl Ownership<'_> {
+    /// Whether a base meets the conditions at the top of this file.
+    fn is_own(&self, base: Base) -> bool {
+        let row: Peers = self.current.services_of(base).map(str::to_owned).collect();
+        let Some(way) = Way::new(self.courses.get(base), &row, self.intent.is_back) else {
+            return false;
+        };
+        if way.ahead.is_empty() {
+            return true;
+        }
+        let later_rows = way.within(self.intent.extent);
+        self.counts.fit(&row, &way)
+            && later_rows.iter().all(|later| self.is_no_worse(&way.start, later))
+    }
+
+    /// Whether a `later` row has as many replicas as the `start`, and is placed as well.
+    fn is_no_worse(&self, start: &Peers, later: &Peers) -> bool {
+        if !self.counts.allow(start, later) {
+            return false;
+        }
+        if self.intent.extent == Extent::HalfDone {
+            // The second half of a move only removes a service.
+            return true;
+        }
+        if !self.plan.has_copies {
+            // If both addresses are in use, they can be two services with their own files.
+            return !later.difference(start).any(|address| self.current.has_name(address));
+        }
+        self.domains.as_ref().is_none_or(|domains| domains.allow(start, later))
     }
 }
 
