@@ -97,14 +97,8 @@ impl PrefixMapping {
         options: &DecommissionOptions,
         mut choose: impl FnMut(Freed<'_>) -> Option<usize>,
     ) -> Result<Plan, DecommissionError> {
-        let solve = |task: &Task<'_>, survey: Survey<'_>| {
-            match Replacement::new(task, survey).run(&mut choose) {
-                Ok(changes) => Ok(Solution::from(changes)),
-                // Without any candidate, `choose` was not asked.
-                Err((base, 0)) => Err(DecommissionError::Stranded { base }),
-                Err((base, candidates)) => Err(DecommissionError::Declined { base, candidates }),
-            }
-        };
+        let solve =
+            |task: &Task<'_>, survey: Survey<'_>| place_by_choice(task, survey, &mut choose);
         self.plan_decommission(topology, services, options, solve)
     }
 
@@ -151,6 +145,20 @@ impl PrefixMapping {
             }
         }
         Err(error)
+    }
+}
+
+/// Lets `choose` place one freed replica after another.
+fn place_by_choice(
+    task: &Task<'_>,
+    survey: Survey<'_>,
+    choose: &mut impl FnMut(Freed<'_>) -> Option<usize>,
+) -> Result<Solution, DecommissionError> {
+    match Replacement::new(task, survey).run(choose) {
+        Ok(changes) => Ok(Solution::from(changes)),
+        // Without any candidate, `choose` was not asked.
+        Err((base, 0)) => Err(DecommissionError::Stranded { base }),
+        Err((base, candidates)) => Err(DecommissionError::Declined { base, candidates }),
     }
 }
 

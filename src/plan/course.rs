@@ -262,16 +262,8 @@ impl Course {
         done: usize,
         is_up: &impl Fn(&str) -> bool,
     ) -> Option<usize> {
-        let is_suitable = |later_row: &Peers| {
-            // A restore needs a new service, since the old ones don't read their peers from meta0
-            // and so can't be elected.
-            let has_new_service = !later_row.is_subset(row);
-            // A survivor must stay in the row. Otherwise it could elect a second master together
-            // with a peer that returns.
-            let keeps_survivor = later_row.intersection(row).any(|service| is_up(service));
-            has_quorum(later_row, is_up) && has_new_service && keeps_survivor
-        };
-        let target = (done + 1..self.rows.len()).find(|&index| is_suitable(&self.rows[index]))?;
+        let target = (done + 1..self.rows.len())
+            .find(|&index| can_restore_with(row, &self.rows[index], is_up))?;
 
         let survivors = row.iter().filter(|service| is_up(service)).count();
         let is_one_short_of_quorum = survivors >= row.len() / 2;
@@ -280,6 +272,17 @@ impl Course {
         }
         Some(target)
     }
+}
+
+/// Whether a base without a quorum in `row` can be restored with the services of `later_row`.
+fn can_restore_with(row: &Peers, later_row: &Peers, is_up: &impl Fn(&str) -> bool) -> bool {
+    // A restore needs a new service, since the old ones don't read their peers from meta0 and so
+    // can't be elected.
+    let has_new_service = !later_row.is_subset(row);
+    // A survivor must stay in the row. Otherwise it could elect a second master together with a
+    // peer that returns.
+    let keeps_survivor = later_row.intersection(row).any(|service| is_up(service));
+    has_quorum(later_row, is_up) && has_new_service && keeps_survivor
 }
 
 /// The reason why a base of a plan has no steps. Prints as a sentence without its subject, the

@@ -73,6 +73,17 @@ enum Peer<'a> {
     Down(&'a str),
 }
 
+impl<'a> Peer<'a> {
+    /// `numbers` has the number of each service that is up, and gets the next one for a new name.
+    fn new(name: &'a str, down: &Peers, numbers: &mut HashMap<&'a str, usize>) -> Self {
+        if down.contains(name) {
+            return Self::Down(name);
+        }
+        let next_number = numbers.len();
+        Self::Up(*numbers.entry(name).or_insert(next_number))
+    }
+}
+
 /// A part of a shape.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Part {
@@ -97,13 +108,7 @@ struct Example<'a> {
 impl<'a> Obstacles<'a> {
     fn new(courses: &'a Courses, down: &Peers) -> Self {
         let mut numbers = HashMap::new();
-        let mut peer = |name: &'a str| {
-            if down.contains(name) {
-                return Peer::Down(name);
-            }
-            let next_number = numbers.len();
-            Peer::Up(*numbers.entry(name).or_insert(next_number))
-        };
+        let mut peer = |name: &'a str| Peer::new(name, down, &mut numbers);
         let in_mapping = courses.before.boxed_names().iter().map(|name| peer(name)).collect();
         let in_plan = courses.plan.names.iter().map(|name| peer(name)).collect();
         Self { courses, in_mapping, in_plan, by_shape: HashMap::new() }

@@ -60,7 +60,8 @@ fn choose_waves(
 ) -> Vec<usize> {
     let mut previous: Option<Placed> = None;
     let mut waves_of_urgent = BTreeMap::new();
-    let place = |(index, change): (usize, &RawChange<PlanIndex>)| {
+    let mut waves = vec![0; changes.len()];
+    for (index, change) in changes.iter().enumerate() {
         // The last change of the same base is either directly before this one, or urgent.
         let last_wave_of_base = match previous {
             Some(placed) if placed.base == change.base => Some(placed.wave),
@@ -73,9 +74,9 @@ fn choose_waves(
         if index < urgent {
             waves_of_urgent.insert(change.base, wave);
         }
-        wave
-    };
-    changes.iter().enumerate().map(place).collect()
+        waves[index] = wave;
+    }
+    waves
 }
 
 /// The free capacity of each service in each wave. Sending and receiving count separately.

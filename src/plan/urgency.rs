@@ -70,13 +70,11 @@ impl Plan {
         }
 
         let is_up = topology.are_up(&topology.locate(&self.names));
-        let count = |row: &[MappingIndex]| {
-            (
-                distinct(row).count(),
-                distinct(row).filter(|name| is_up_in_mapping[name.index()]).count(),
-            )
+        let count_up = |row: &[MappingIndex]| {
+            distinct(row).filter(|name| is_up_in_mapping[name.index()]).count()
         };
-        let mut counts: Vec<_> = mapping.rows().map(count).collect();
+        let mut counts: Vec<_> =
+            mapping.rows().map(|row| (distinct(row).count(), count_up(row))).collect();
         let mut repeats = repeated_names(&mapping);
         let mut is_changed = vec![false; counts.len()];
         for (change, urgency) in changes.iter().zip(&mut urgencies) {

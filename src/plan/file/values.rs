@@ -242,17 +242,21 @@ impl fmt::Display for BaseName {
     }
 }
 
+impl BaseName {
+    const EXPECTED: &str = "a base, as 4 upper-case hex digits";
+
+    fn read(text: &str) -> Result<Self, String> {
+        // The parser of prefixes accepts lower case, but a base has one spelling in a plan.
+        let has_lower_case = text.bytes().any(|byte| byte.is_ascii_lowercase());
+        match text.parse() {
+            Ok(prefix) if !has_lower_case => Ok(Self(prefix)),
+            _ => Err(format!("invalid value: string {text:?}, expected {}", Self::EXPECTED)),
+        }
+    }
+}
+
 impl<'de> Deserialize<'de> for BaseName {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let expected = "a base, as 4 upper-case hex digits";
-        let read = |text: &str| {
-            // The parser of prefixes accepts lower case, but a base has one spelling in a plan.
-            let has_lower_case = text.bytes().any(|byte| byte.is_ascii_lowercase());
-            match text.parse() {
-                Ok(prefix) if !has_lower_case => Ok(Self(prefix)),
-                _ => Err(format!("invalid value: string {text:?}, expected {expected}")),
-            }
-        };
-        deserializer.deserialize_str(TextVisitor { expected, read })
+        deserializer.deserialize_str(TextVisitor { expected: Self::EXPECTED, read: Self::read })
     }
 }

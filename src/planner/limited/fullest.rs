@@ -3,7 +3,6 @@
 
 use std::collections::binary_heap::{BinaryHeap, PeekMut};
 
-use crate::cluster::ServiceIndex;
 use crate::planner::load_nodes::LoadNodes;
 use crate::planner::task::Task;
 use crate::util::Place;
@@ -35,15 +34,15 @@ struct Entry {
 impl Fullest {
     /// An empty queue.
     pub(super) fn new(task: &Task<'_>, load_nodes: &LoadNodes) -> Self {
-        let size = |(place, service): (usize, &ServiceIndex)| {
-            let weight = task.topology.at(*service).weight().get();
-            Size {
+        let mut sizes = Vec::with_capacity(task.topology.by_location().len());
+        for (place, &service) in task.topology.by_location().iter().enumerate() {
+            let weight = task.topology.at(service).weight().get();
+            sizes.push(Size {
                 fixed: load_nodes.fixed[place],
                 max_load: load_nodes.nodes[place].limit,
                 inverse_weight: (1 << 32) / u64::from(weight),
-            }
-        };
-        let sizes = task.topology.by_location().iter().enumerate().map(size).collect();
+            });
+        }
         Self { sizes, queue: BinaryHeap::new() }
     }
 

@@ -182,13 +182,17 @@ pub(super) fn widened(bands: &[NodeSpec], loads: &[i64]) -> Vec<NodeSpec> {
     if loads.is_empty() {
         return bands.to_vec();
     }
-    let widen = |(&band, load): (&NodeSpec, i64)| NodeSpec {
+    let loads = loads_by_node(bands, loads);
+    bands.iter().zip(loads).map(|(&band, load)| widened_to(band, load)).collect()
+}
+
+fn widened_to(band: NodeSpec, load: i64) -> NodeSpec {
+    NodeSpec {
         low: band.low.min(load),
         high: band.high.max(load),
         limit: band.limit.max(load),
         ..band
-    };
-    bands.iter().zip(loads_by_node(bands, loads)).map(widen).collect()
+    }
 }
 
 /// Whether a service or domain is further from its band with the loads `after` than with those

@@ -60,6 +60,26 @@ enum Turn {
     Removal,
 }
 
+impl Turn {
+    fn of(
+        Exchange { old, new }: Exchange,
+        caps: &Caps,
+        may_stay: impl Fn(TaskIndex) -> bool,
+    ) -> Self {
+        if old.is_none() {
+            Self::Addition
+        } else if !caps.is_up(old) {
+            Self::Down
+        } else if new.is_none() {
+            Self::Removal
+        } else if may_stay(old) {
+            Self::Balance
+        } else {
+            Self::Drain
+        }
+    }
+}
+
 impl<'a> Sequencer<'a> {
     pub(crate) fn new(caps: &'a Caps, topology: &'a Topology) -> Self {
         Self {
@@ -103,19 +123,7 @@ impl<'a> Sequencer<'a> {
         self.to_add.rotate_left(first);
         self.pair();
         let caps = self.caps;
-        let turn = |&Exchange { old, new }: &Exchange| {
-            if old.is_none() {
-                Turn::Addition
-            } else if !caps.is_up(old) {
-                Turn::Down
-            } else if new.is_none() {
-                Turn::Removal
-            } else if may_stay(old) {
-                Turn::Balance
-            } else {
-                Turn::Drain
-            }
-        };
+        let turn = |&pair: &Exchange| Turn::of(pair, caps, &may_stay);
         self.pairs.sort_by_key(turn);
 
         // The quorum changes with the number of replicas. Until that is final, the order matters.

@@ -311,13 +311,16 @@ fn all_pairs(own: &[OwnName], holds: impl Fn(OwnName, OwnName) -> bool) -> bool 
 /// Whether these places keep the caps of all wider tiers.
 #[inline]
 fn keep_caps(places: &[Place], tiers: &[Tier]) -> bool {
-    let has_room = |tier: &Tier, cell: usize| {
-        let domain = tier.domain(places[cell]);
-        let earlier = places[..cell].iter().filter(|&&other| tier.domain(other) == domain);
-        // Empty cells are in no domain, so they don't count as neighbours of each other.
-        let neighbours = if domain.is_some() { earlier.count() } else { 0 };
-        neighbours < tier.cap(places[cell])
-    };
     // Wider caps are at least 2, so the first two replicas can't exceed one.
-    tiers.iter().all(|tier| (2..places.len()).all(|cell| has_room(tier, cell)))
+    tiers.iter().all(|tier| (2..places.len()).all(|cell| has_room(tier, places, cell)))
+}
+
+/// Whether the places before a cell leave room for it under the cap of a tier.
+#[inline]
+fn has_room(tier: &Tier, places: &[Place], cell: usize) -> bool {
+    let domain = tier.domain(places[cell]);
+    let earlier = places[..cell].iter().filter(|&&other| tier.domain(other) == domain);
+    // Empty cells are in no domain, so they don't count as neighbours of each other.
+    let neighbours = if domain.is_some() { earlier.count() } else { 0 };
+    neighbours < tier.cap(places[cell])
 }

@@ -177,11 +177,13 @@ fn passes_to_mix(moves: usize, replicas: usize, bases: usize) -> usize {
     let width = replicas as u128;
     let all_replicas = width * bases as u128;
     let partners = width.saturating_sub(1);
-    let is_enough = |&passes: &usize| {
-        let passes = passes as u128;
+    for passes in 1..replicas {
+        let count = passes as u128;
         // The bound of 8/7 from the top of this file, multiplied by its denominators.
-        8 * passes * partners * moves
-            <= passes * partners * all_replicas + 7 * moves * width * (passes - 1)
-    };
-    (1..replicas).find(is_enough).unwrap_or(replicas)
+        let bound = count * partners * all_replicas + 7 * moves * width * (count - 1);
+        if 8 * count * partners * moves <= bound {
+            return passes;
+        }
+    }
+    replicas
 }

@@ -341,6 +341,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             return;
         }
 
+        // As a function, this makes a growth take 3 % more instructions.
         let cell_for = |to| {
             let mut sources = self.even.to_leave(row, to)?;
             // A site with a deficit takes replicas from sites with an excess. Others take none.

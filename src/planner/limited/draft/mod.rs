@@ -160,17 +160,22 @@ impl<'a> Draft<'a> {
     /// Whether a base is still in danger, although not all moves went to bases in as much danger.
     pub(super) fn has_passed_over_danger(&self) -> bool {
         let Some(worst) = self.endangered().map(InvalidBase::danger).min() else { return false };
-        let urgent_moves = |base: &InvalidBase| {
-            let danger_after = |moves| InvalidBase { moves: Some(moves), ..*base }.danger();
-            // Moves that are made together are all as urgent as their first.
-            let first_together = base.for_quorum.unwrap_or(0);
-            let danger_of_move = |earlier: u16| {
-                let is_together = earlier < base.down && self.replaces_together(base);
-                danger_after(if is_together { earlier.min(first_together) } else { earlier })
-            };
-            (0..base.moves.unwrap_or(0)).filter(|&earlier| danger_of_move(earlier) <= worst).count()
-        };
-        self.invalid.iter().map(urgent_moves).sum::<usize>() < self.max_moves
+        let urgent_moves = self.invalid.iter().map(|base| self.urgent_moves(base, worst));
+        urgent_moves.sum::<usize>() < self.max_moves
+    }
+
+    /// The number of moves that a base has got while it was in at least this danger.
+    fn urgent_moves(&self, base: &InvalidBase, danger: Danger) -> usize {
+        let moves = 0..base.moves.unwrap_or(0);
+        moves.filter(|&earlier| self.danger_of_move(base, earlier) <= danger).count()
+    }
+
+    /// The danger of a base at its move after `earlier` ones. Moves that are made together are all
+    /// as urgent as their first.
+    fn danger_of_move(&self, base: &InvalidBase, earlier: u16) -> Danger {
+        let is_together = earlier < base.down && self.replaces_together(base);
+        let moves = if is_together { earlier.min(base.for_quorum.unwrap_or(0)) } else { earlier };
+        InvalidBase { moves: Some(moves), ..*base }.danger()
     }
 
     /// Whether the limits allow a base this many moves in one plan.

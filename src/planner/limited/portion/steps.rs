@@ -178,14 +178,7 @@ impl<'a> SwapFinder<'a> {
     fn add_swaps(&mut self, base: usize, swaps: &mut Vec<Swap>) {
         let Self { task, complete, pairing, lost, gained, pairs } = self;
         let row = complete.row(base);
-        let mut add = |from: Place, to: Place| {
-            let is_own = from.is_some() && task.roles.role(from.into()) == Role::Own;
-            swaps.push(Swap {
-                base: narrow(base),
-                from: if is_own { from } else { Place::NONE },
-                to,
-            });
-        };
+        let mut add = |from, to| swaps.push(swap_of(task, base, from, to));
         if let Changed::Cell(cell) = complete.changed[base] {
             let cell = usize::from(cell);
             if complete.before.differs(base, cell, row[cell]) {
@@ -218,6 +211,13 @@ impl<'a> SwapFinder<'a> {
         row.retain(|place| place.is_some());
         if are_valid_together(self.task, &row) { forced.len() } else { swaps.len() }
     }
+}
+
+/// The swap for a move of the complete flow. It has a source only if that replica could stay.
+#[inline]
+fn swap_of(task: &Task<'_>, base: usize, from: Place, to: Place) -> Swap {
+    let is_own = from.is_some() && task.roles.role(from.into()) == Role::Own;
+    Swap { base: narrow(base), from: if is_own { from } else { Place::NONE }, to }
 }
 
 /// A row of the complete flow, in which some swaps are undone.

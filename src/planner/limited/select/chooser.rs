@@ -304,17 +304,17 @@ impl RowChange<'_> {
     fn add_to(&self, prices: &mut Prices, count: i64) -> i64 {
         let mut cost = 0;
         let mut moves = 0;
-        let mut add_replicas = |place: Place, replicas: i64| {
-            cost += prices.add_replicas(place, replicas);
-            if !self.own.contains(&place) {
-                moves += replicas;
-            }
-        };
         for &place in self.old.iter().filter(|place| !self.new.contains(place)) {
-            add_replicas(place, -count);
+            cost += prices.add_replicas(place, -count);
+            if !self.own.contains(&place) {
+                moves -= count;
+            }
         }
         for &place in self.new.iter().filter(|place| !self.old.contains(place)) {
-            add_replicas(place, count);
+            cost += prices.add_replicas(place, count);
+            if !self.own.contains(&place) {
+                moves += count;
+            }
         }
         cost + prices.add_moves(moves)
     }
