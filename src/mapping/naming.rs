@@ -154,6 +154,17 @@ impl<'a> Naming<'a> {
         Ok(self.select(&exact_names).into_iter().collect())
     }
 
+    /// Like [`Naming::all`], for names that are under no key.
+    pub(crate) fn exact_names(self, names: &[String]) -> Result<Vec<String>, InputError> {
+        self.all("", names)
+    }
+
+    /// The services of the cluster that one name stands for, in ascending order.
+    pub(crate) fn services_named(self, name: &str) -> Result<Vec<ServiceIndex>, InputError> {
+        let exact_names = self.exact_names(&[name.to_owned()])?;
+        Ok(self.select(&exact_names).into_iter().collect())
+    }
+
     /// The services of some exact names.
     fn select(self, names: &[String]) -> BTreeSet<ServiceIndex> {
         names.iter().flat_map(|name| self.cluster.select(name)).collect()

@@ -248,7 +248,7 @@ impl Naming<'_> {
     fn joining_rules(self, file: &RulesFile, weighted: &Topology) -> JoiningRules {
         // The names are valid by now. An address stands for no service that joins.
         let domains = |name: &String| {
-            let mut names = self.all("", slice::from_ref(name)).unwrap_or_default();
+            let mut names = self.exact_names(slice::from_ref(name)).unwrap_or_default();
             names.retain(|name| !self.cluster.in_location(name).is_empty());
             names
         };

@@ -75,8 +75,8 @@ impl Naming<'_> {
 
         for [old_name, new_name] in replaced {
             // With an unknown name, nothing is inherited.
-            let old = self.services("", slice::from_ref(old_name)).unwrap_or_default();
-            let new = self.services("", slice::from_ref(new_name)).unwrap_or_default();
+            let old = self.services_named(old_name).unwrap_or_default();
+            let new = self.services_named(new_name).unwrap_or_default();
             weighted = weighted.with_inherited_weights(&old, &new);
         }
         Ok(weighted)
@@ -102,7 +102,7 @@ impl Naming<'_> {
             if let Some(smallest_listed) = smallest_listed {
                 check_unit(name, number, smallest_listed)?;
             }
-            self.services("", slice::from_ref(name))
+            self.services_named(name)
         };
         set_by_name(self.cluster, file.weights(), &mut numbers, select)
             .map_err(|error| error.under("weight"))?;
@@ -134,7 +134,7 @@ impl Naming<'_> {
         };
         let mut numbers: Vec<_> = self.cluster.services().iter().map(listed_number).collect();
 
-        let select = |name: &String, _| self.services("", slice::from_ref(name));
+        let select = |name: &String, _| self.services_named(name);
         set_by_name(self.cluster, file.weights(), &mut numbers, select)
             .map_err(|error| error.under("weight"))?;
         check_range(&numbers)?;

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::num::{NonZeroU16, NonZeroU32};
-use std::slice;
 
 use super::Advice;
 use crate::cluster::Topology;
@@ -73,7 +72,7 @@ impl RulesFile {
         let naming = Naming { cluster: raised, mapping: None };
         let mut named = BTreeSet::new();
         for name in self.max_load.keys() {
-            if let Ok(services) = naming.services("", slice::from_ref(name)) {
+            if let Ok(services) = naming.services_named(name) {
                 named.extend(services);
             }
         }

@@ -7,6 +7,7 @@ use meta0::parts::{Naming, ServiceIndex};
 use meta0::review::{Advice, Concern, Drawback, Relevance, Review, Setting};
 use meta0::{RebalanceOptions, Service, Topology};
 
+use crate::cluster::lookup::Lookup;
 use crate::text::hardware::{purchase, trial};
 use crate::text::note::{Hint, KEEP_OPTIONS};
 use crate::text::words::{
@@ -317,7 +318,7 @@ fn services_named(cluster: &Topology, name: &str) -> Vec<ServiceIndex> {
         return cluster.by_location().to_vec();
     }
     let naming = Naming { cluster, mapping: None };
-    naming.services("", &[name.to_owned()]).unwrap_or_default()
+    naming.services_of(&[name.to_owned()]).unwrap_or_default()
 }
 
 fn max_load_option(name: &str, max_load: u64) -> String {

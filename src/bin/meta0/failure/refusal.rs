@@ -10,6 +10,7 @@ use meta0::{DecommissionError, Level, RebalanceError, Topology};
 use super::Failure;
 use super::advice::{MaxLoads, Wording, drain_instead, too_low};
 use crate::cluster::locations::{level_remedy, location_as_cause};
+use crate::cluster::lookup::Lookup;
 use crate::cluster::planned::short_location_as_cause;
 use crate::cluster::states::down_text;
 use crate::cluster::topology::with_own_domains;
@@ -63,7 +64,7 @@ impl Failure {
 fn drained_cluster(setup: &Setup, leavers: &[String]) -> Topology {
     let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
     let names = [setup.options.get_drain(), leavers].concat();
-    let drained = naming.services("", &names).unwrap_or_default();
+    let drained = naming.services_of(&names).unwrap_or_default();
     setup.topology.drained(&drained)
 }
 

@@ -9,6 +9,7 @@ use meta0::parts::Naming;
 use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service, Topology};
 
+use crate::cluster::lookup::Lookup;
 use crate::failure::advice::{Wording, priced_hint, unlock_command};
 use crate::text::note::{Hint, Note};
 use crate::text::words::{first_n, fitting, quoted_option, quoted_path, repeated_option};
@@ -53,7 +54,7 @@ fn implied_state(drawback: &Drawback, cluster: &Topology) -> Option<&'static str
             (drawback.names.len() == cluster.put_locked().count()).then_some("put_locked")
         }
         Concern::Absent => {
-            let absent = Naming { cluster, mapping: None }.services("", &drawback.names).ok()?;
+            let absent = Naming { cluster, mapping: None }.services_of(&drawback.names).ok()?;
             let down = cluster.services().iter().filter(|service| !service.is_up());
             (absent.len() == down.count()).then_some("down")
         }

@@ -22,6 +22,7 @@ pub(crate) use self::rules_file::{RulesSource, default_rules_file};
 use crate::args::{
     Caps, LoadLevel, Weight, at_most, file, load_level, max_load, name, replicas, weight, whole,
 };
+use crate::cluster::lookup::Lookup;
 use crate::cluster::topology::with_changed;
 use crate::failure::Failure;
 use crate::input::weights::blank_weight_note;
@@ -245,8 +246,8 @@ impl RuleArgs {
         mapping: Option<&PrefixMapping>,
     ) -> Result<Topology, Failure> {
         let naming = Naming { cluster, mapping };
-        let drained = naming.services("", &self.drained(naming)?)?;
-        let held = naming.services("", &self.held(naming)?)?;
+        let drained = naming.services_of(&self.drained(naming)?)?;
+        let held = naming.services_of(&self.held(naming)?)?;
         if let Some(index) = drained.iter().find(|index| held.binary_search(index).is_ok()) {
             let service = cluster.services()[index.index()].address().to_owned();
             return Err(Failure::new(RebalanceError::HeldAndDrained { service }.to_string()));
@@ -298,7 +299,7 @@ impl RuleArgs {
         let naming = Naming { cluster, mapping: None };
         let select = |names: &[String]| -> Vec<_> {
             let names = names.iter().flat_map(|name| naming.expand(name));
-            names.flat_map(|name| naming.services("", &[name]).unwrap_or_default()).collect()
+            names.flat_map(|name| naming.services_of(&[name]).unwrap_or_default()).collect()
         };
         let locked =
             with_changed(cluster, &select(&self.hold), |service| service.with_put_locked(true));

@@ -9,6 +9,7 @@ use meta0::review::Wish;
 use meta0::{PrefixMapping, Topology};
 
 use crate::args::{InputArgs, PlanArgs, name, order};
+use crate::cluster::lookup::Lookup;
 use crate::cluster::topology::{find_service, is_up};
 use crate::failure::advice::drain_instead;
 use crate::failure::{Failure, RejectedName};
@@ -77,7 +78,7 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
     let naming = Naming { cluster: &context.setup.topology, mapping: Some(&context.setup.mapping) };
     let pairs = expanded(&pairs, naming);
     let leavers: Vec<_> = pairs.iter().map(|pair| pair.old.clone()).collect();
-    naming.all("", &leavers)?;
+    naming.to_exact(&leavers)?;
     for pair in &pairs {
         reject_unknown(&pair.new, naming)?;
         naming

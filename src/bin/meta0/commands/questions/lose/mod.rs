@@ -13,6 +13,7 @@ use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level};
+use crate::cluster::lookup::Lookup;
 use crate::cluster::topology::{domain_level, with_changed};
 use crate::failure::Failure;
 use crate::failure::advice::Wording;
@@ -196,7 +197,7 @@ impl LoseArgs {
         list: &Cluster,
     ) -> Result<Verdict, Failure> {
         let InputArgs { rules, confirm, .. } = &self.input;
-        let services = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
+        let services = Naming { cluster: topology, mapping: None }.services_of(&self.what)?;
         // Services that are already down count as if they failed now.
         let is_down = |service: &&ServiceIndex| !topology.services()[service.index()].is_up();
         let already_down = services.iter().filter(is_down).count();
@@ -241,7 +242,7 @@ impl LoseArgs {
     /// The level of the one domain that fails: the level that the user has named, or else the
     /// finest that has all lost services. `None` if the cluster has no other such domain.
     fn lost_level(&self, topology: &Topology, loss: &Loss) -> Option<Level> {
-        let names = Naming { cluster: topology, mapping: None }.all("", &self.what).ok()?;
+        let names = Naming { cluster: topology, mapping: None }.to_exact(&self.what).ok()?;
         let typed = match names.as_slice() {
             [name] => domain_level(topology, name),
             _ => None,
@@ -257,7 +258,7 @@ impl LoseArgs {
         list: &Cluster,
     ) -> Result<Verdict, Failure> {
         let level = self.level(topology)?;
-        let named = Naming { cluster: topology, mapping: None }.services("", &self.what)?;
+        let named = Naming { cluster: topology, mapping: None }.services_of(&self.what)?;
         let loss =
             if self.what.is_empty() { None } else { Some(self.loss((mapping, topology), &named)?) };
         let services = if self.what.is_empty() { topology.by_location() } else { &named };
