@@ -12,7 +12,7 @@
 //! the end. A check of all arcs through bases would take longer than the plan, so only a sample is
 //! checked. The [certificate](crate::proof) covers all bases.
 
-use super::bases::{Bases, Changed};
+use super::bases::{Bases, Changed, Short};
 use super::load_tree::LoadTree;
 use crate::planner::caps::Caps;
 use crate::util::{Node, Place};
@@ -23,11 +23,11 @@ const SAMPLE: usize = 8;
 const MAX_COUNTED: usize = 4096;
 
 /// Checks invariants 1 to 3 on the load tree. `short` has the bases that lack replicas.
-pub(super) fn debug_check_tree(tree: &LoadTree, short: &[(u32, u16)]) {
+pub(super) fn debug_check_tree(tree: &LoadTree, short: &[Short]) {
     if !cfg!(debug_assertions) {
         return;
     }
-    let lacking: i64 = short.iter().map(|&(_, lacking)| i64::from(lacking)).sum();
+    let lacking: i64 = short.iter().map(|short| i64::from(short.lacking)).sum();
     debug_assert_eq!(tree.excess.iter().sum::<i64>(), -lacking, "sources and deficits differ");
 
     for (index, spec) in tree.nodes.iter().enumerate() {

@@ -163,7 +163,7 @@ mod urgent;
 mod vacancy;
 mod waiting;
 
-pub(crate) use bases::{Bases, Before, Changed};
+pub(crate) use bases::{Bases, Before, Changed, Short};
 pub(crate) use load_tree::{LoadTree, NodeSpec};
 pub(crate) use path::Swap;
 pub(crate) use random::Random;

@@ -1,6 +1,6 @@
 //! The state of the solver, and its main loop.
 
-use super::bases::Bases;
+use super::bases::{Bases, Short};
 use super::by_service::BasesByService;
 use super::copies::Copies;
 use super::invariants::{debug_check_bases, debug_check_tree, debug_count_moves};
@@ -42,8 +42,8 @@ pub(crate) struct Solver<'a> {
     pub(crate) random: Random,
     pub(crate) bases: Bases<'a>,
     pub(crate) tree: LoadTree,
-    /// The bases that lack replicas, each with the number that it lacks.
-    pub(crate) short: Vec<(u32, u16)>,
+    /// The bases that lack replicas.
+    pub(crate) short: Vec<Short>,
     /// Built by the first search that needs it. Many plans need none.
     pub(super) by_service: Option<BasesByService>,
     /// The former `by_service`, after bases have changed outside of a path. Most of it can be
@@ -79,7 +79,7 @@ impl<'a> Solver<'a> {
         ties: TieBreakers<'a>,
         bases: Bases<'a>,
         tree: LoadTree,
-        short: Vec<(u32, u16)>,
+        short: Vec<Short>,
     ) -> Self {
         Self {
             caps,

@@ -33,7 +33,7 @@
 //!
 //! By the same argument, no base is crowded at the end if some flow of minimum cost has none.
 
-use super::bases::Bases;
+use super::bases::{Bases, Short};
 use super::marks;
 use super::solver::{CapKind, Crowding, Mixing, Solver};
 use super::sorted_services::{Layer, SEEDS};
@@ -135,7 +135,7 @@ impl<'a> Solver<'a> {
         }
         let mut is_below = marks::below_floors(&self.bases, self.floors, self.caps.places());
         // A short base may still reach its floors with the replicas that it lacks.
-        for &(base, _) in &self.short {
+        for &Short { base, .. } in &self.short {
             is_below[base as usize] = false;
         }
         self.marked_bases(&is_below)

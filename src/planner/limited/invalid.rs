@@ -4,7 +4,7 @@
 //! that it lacks beside the own ones that the rules let it keep.
 
 use crate::mapping::{Danger, moves_to_quorum, replicas_to_replace};
-use crate::planner::flow::{Bases, Solver};
+use crate::planner::flow::{Bases, Short, Solver};
 use crate::planner::task::Task;
 use crate::proof::Role;
 use crate::util::{Lists, Place};
@@ -45,7 +45,7 @@ impl InvalidBase {
 
         let mut needed = vec![0; task.mapping.num_bases()];
         let mut list = Vec::with_capacity(short.len());
-        for (base, lacking) in short {
+        for Short { base, lacking } in short {
             needed[base as usize] = lacking;
         }
         for base in solver.random.order(needed.len()) {

@@ -89,7 +89,7 @@ pub(in crate::planner) struct InitialFlow<'a> {
 impl<'a> InitialFlow<'a> {
     /// The number of replicas that each base lacks, if it lacks any.
     pub(in crate::planner) fn lacking(&self) -> impl Iterator<Item = usize> {
-        self.kept.short.iter().map(|&(_, lacking)| lacking.into())
+        self.kept.short.iter().map(|short| short.lacking.into())
     }
 
     /// Whether a base has to drop a replica that is allowed to stay on its service.

@@ -4,6 +4,7 @@
 use super::Survey;
 use crate::mapping::{PrefixMapping, by_width, distinct, map_row};
 use crate::planner::caps::{Caps, Tier};
+use crate::planner::flow::Short;
 use crate::util::{Lists, MappingIndex, Place};
 
 /// Lets each base keep all its own services, if it has at least `min_kept` of them and they keep
@@ -51,7 +52,7 @@ pub(crate) struct Intact {
     names: Vec<OwnName>,
     rows: Vec<Place>,
     loads: Vec<i64>,
-    short: Vec<(u32, u16)>,
+    short: Vec<Short>,
     /// The bases that can't keep their services.
     rejected: Vec<u32>,
     /// The bases of each name, ascending, without repeats.
@@ -100,7 +101,7 @@ impl Intact {
 
         survey.bases.rows.copy_from_slice(&self.rows);
         survey.loads.clone_from(&self.loads);
-        survey.short = self.short.iter().copied().filter(|&(base, _)| is_current(base)).collect();
+        survey.short = self.short.iter().copied().filter(|short| is_current(short.base)).collect();
         let mut keeper = Keeper::new(survey, caps, replicas, 0);
         keeper.rejected = self.rejected.iter().copied().filter(|&base| is_current(base)).collect();
 
@@ -235,7 +236,7 @@ impl<'a, 'b> Keeper<'a, 'b> {
             }
             if lacking > 0 {
                 let lacking = u16::try_from(lacking).expect("at most the replicas");
-                short.push((number_of(base), lacking));
+                short.push(Short { base: number_of(base), lacking });
             }
         }
     }
@@ -264,7 +265,7 @@ impl<'a, 'b> Keeper<'a, 'b> {
         }
         if kept < self.replicas {
             let lacking = u16::try_from(self.replicas - kept).expect("at most the replicas");
-            short.push((number_of(base), lacking));
+            short.push(Short { base: number_of(base), lacking });
         }
     }
 }

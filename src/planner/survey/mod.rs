@@ -11,7 +11,7 @@ use self::broken::BrokenBases;
 pub(crate) use self::intact::Intact;
 use self::intact::keep_intact;
 use super::caps::Caps;
-use super::flow::{Bases, Before};
+use super::flow::{Bases, Before, Short};
 use super::names::TaskIndices;
 use super::roles::Roles;
 use crate::mapping::{PrefixMapping, distinct};
@@ -23,7 +23,7 @@ pub(crate) struct Survey<'a> {
     /// The bases. Those that aren't broken hold their own services.
     pub(crate) bases: Bases<'a>,
     /// The intact bases that lack replicas, each with the number that it lacks.
-    pub(crate) short: Vec<(u32, u16)>,
+    pub(crate) short: Vec<Short>,
     /// The broken bases, each with the number of replicas that it places.
     pub(crate) broken: Vec<Broken>,
     /// The replicas of each service, by place, in bases that aren't broken.
@@ -48,7 +48,7 @@ pub(crate) struct Kept {
     /// The number of replicas that stay on each service, by place. Fixed ones don't count.
     pub(crate) loads: Vec<i64>,
     /// All bases that lack replicas, each with the number that it lacks.
-    pub(crate) short: Vec<(u32, u16)>,
+    pub(crate) short: Vec<Short>,
 }
 
 impl<'a> Survey<'a> {
@@ -141,7 +141,7 @@ impl<'a> Survey<'a> {
             }
         }
         if roles.frozen().next().is_some() {
-            self.short.retain(|&(base, _)| !roles.is_frozen(base as usize));
+            self.short.retain(|short| !roles.is_frozen(short.base as usize));
         }
     }
 
@@ -159,7 +159,7 @@ impl<'a> Survey<'a> {
     /// The number of movable replicas after the complete plan. Call this before [`Survey::keep`].
     pub(crate) fn replicas_to_place(&self) -> i64 {
         let intact: i64 = self.loads.iter().sum();
-        let lacking: i64 = self.short.iter().map(|&(_, lacking)| i64::from(lacking)).sum();
+        let lacking: i64 = self.short.iter().map(|short| i64::from(short.lacking)).sum();
         let broken: i64 = self.broken.iter().map(|broken| i64::from(broken.need)).sum();
         intact + lacking + broken
     }
@@ -177,7 +177,7 @@ impl<'a> Survey<'a> {
         // Without own services, each broken base lacks all replicas that it places.
         if self.bases.are_all_fixed() {
             let lacking = self.broken.iter().filter(|broken| broken.need > 0);
-            short.extend(lacking.map(|broken| (broken.base, broken.need)));
+            short.extend(lacking.map(|broken| Short { base: broken.base, lacking: broken.need }));
             return Kept { loads, short };
         }
 
@@ -201,7 +201,7 @@ impl<'a> Survey<'a> {
             let kept = self.bases.keep(base, need, caps, order, |place| loads[place.index()] += 1);
             if kept < need {
                 let lacking = u16::try_from(need - kept).expect("at most the need");
-                short.push((broken.base, lacking));
+                short.push(Short { base: broken.base, lacking });
             }
         }
         Kept { loads, short }
@@ -247,7 +247,7 @@ mod tests {
     /// The result of a naive survey.
     #[derive(Default)]
     struct Expected {
-        short: Vec<(u32, u16)>,
+        short: Vec<Short>,
         broken: Vec<ExpectedBroken>,
         loads: Vec<i64>,
         fixed_loads: Vec<u64>,
@@ -330,7 +330,7 @@ mod tests {
                 }
                 let lacking = task.replicas - u16::try_from(own.len()).unwrap();
                 if lacking > 0 {
-                    expected.short.push((base, lacking));
+                    expected.short.push(Short { base, lacking });
                 }
             } else {
                 let fixed = with_role(task, &row, Role::Fixed).into_iter().collect();

@@ -17,6 +17,14 @@ use crate::util::{Lists, MappingIndex, Place};
 /// From this width on, comparing all cells of a row at once beats stopping at the first match.
 const WIDE_ROW: usize = 16;
 
+/// A base that lacks replicas. Sorts by base.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Short {
+    pub(crate) base: u32,
+    /// The number of replicas that it lacks.
+    pub(crate) lacking: u16,
+}
+
 /// The replicas of all bases, current and before the plan.
 ///
 /// The table has a row of places for each base, with `Place::NONE` in empty cells. Fixed replicas

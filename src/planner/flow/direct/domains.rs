@@ -1,7 +1,7 @@
 //! The excess of whole domains. It tells which moves between domains the loads need.
 
 use crate::planner::caps::{CappedDomain, Caps, Tier};
-use crate::planner::flow::bases::Bases;
+use crate::planner::flow::bases::{Bases, Short};
 use crate::util::Place;
 
 /// The domains of a level, and the total excess of each.
@@ -90,13 +90,14 @@ impl<'s> Sites<'s> {
     pub(super) fn new(
         caps: &'s Caps,
         bases: &Bases<'_>,
-        short: &[(u32, u16)],
+        short: &[Short],
         service_excess: &[i64],
     ) -> Self {
         let width = bases.width;
         let mut excess = DomainExcess::new(&caps.sites, service_excess);
         let mut senders = vec![Place::NONE; short.len() * width];
-        for (&(base, lacking), senders) in short.iter().zip(senders.chunks_exact_mut(width)) {
+        for (&Short { base, lacking }, senders) in short.iter().zip(senders.chunks_exact_mut(width))
+        {
             let base = base as usize;
             let former = bases.before.places(base);
             let leavers =

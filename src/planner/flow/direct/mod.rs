@@ -72,7 +72,7 @@ impl Solver<'_> {
     /// Gives bases the replicas that they lack, and moves no others. Potentials are ignored, since
     /// each of these replicas costs one move anywhere.
     pub(crate) fn fill_directly(&mut self) {
-        let needed = self.short.iter().map(|&(_, lacking)| usize::from(lacking)).sum();
+        let needed = self.short.iter().map(|short| usize::from(short.lacking)).sum();
         let receivers = self.receivers(needed, |_, _| true);
         self.move_to(receivers, OptionalMoves::NONE);
     }
@@ -132,7 +132,7 @@ impl Solver<'_> {
         by_width!(self.bases.width, WIDTH => self.move_in_rows::<WIDTH>(receivers, optional), else {
             self.move_in_rows::<0>(receivers, optional);
         });
-        self.short.retain(|&(_, lacking)| lacking > 0);
+        self.short.retain(|short| short.lacking > 0);
     }
 
     /// Whether replicas may leave several sites. Otherwise the loads of the receivers decide how

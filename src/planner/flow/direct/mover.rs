@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::domains::{DomainExcess, Gap, Sites};
 use super::receivers::{Move, Receivers};
 use crate::planner::caps::{CappedDomain, Caps, Floors, Tier};
-use crate::planner::flow::bases::{Bases, Changed};
+use crate::planner::flow::bases::{Bases, Changed, Short};
 use crate::planner::flow::random::Random;
 use crate::planner::flow::solver::Mixing;
 use crate::util::Place;
@@ -107,7 +107,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
 
     /// Gives bases the replicas that they lack: first those that they need for the floors, then
     /// those without a needless copy between sites.
-    pub(super) fn fill_all(&mut self, short: &mut [(u32, u16)]) {
+    pub(super) fn fill_all(&mut self, short: &mut [Short]) {
         if !self.floors.is_empty() {
             self.fill_each(short, |mover, gap| {
                 let row = &mover.rows[mover.cells(gap.base)];
@@ -123,8 +123,8 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
 
     /// Calls `fill` for each replica that a base lacks, until it fails for this base.
     #[inline]
-    fn fill_each(&mut self, short: &mut [(u32, u16)], fill: impl Fn(&mut Self, Gap) -> bool) {
-        for (index, (base, lacking)) in short.iter_mut().enumerate() {
+    fn fill_each(&mut self, short: &mut [Short], fill: impl Fn(&mut Self, Gap) -> bool) {
+        for (index, Short { base, lacking }) in short.iter_mut().enumerate() {
             let base = *base as usize;
             while *lacking > 0 && fill(self, Gap { index, base, lacking: (*lacking).into() }) {
                 *lacking -= 1;

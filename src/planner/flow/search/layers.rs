@@ -118,7 +118,7 @@ impl Solver<'_> {
             return;
         }
         for index in 0..self.short.len() {
-            let (base, _) = self.short[index];
+            let base = self.short[index].base;
             self.reach_offers(Vacancy::of_short_base(base), Layer::FIRST.next_step());
         }
     }

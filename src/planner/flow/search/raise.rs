@@ -28,7 +28,7 @@ impl Solver<'_> {
             if raise <= MIN_RAISE {
                 break;
             }
-            let (base, _) = self.short[index];
+            let base = self.short[index].base;
             self.lower_by_vacancy(Vacancy::of_short_base(base), &mut raise);
         }
 

@@ -4,6 +4,7 @@
 //! base twice sees the base after its first step. A node from which no path continues is closed for
 //! the rest of the round. Each node tries each of its arcs until the arc fails once.
 
+use crate::planner::flow::bases::Short;
 use crate::planner::flow::path::{Arrival, Path, Waypoint};
 use crate::planner::flow::solver::{Cursor, Solver, Stage};
 use crate::planner::flow::sorted_services::{Layer, SEEDS};
@@ -63,13 +64,13 @@ impl Solver<'_> {
     fn take_paths_from_short_bases(&mut self, accept: &mut Accept<'_>) -> usize {
         let mut taken = 0;
         let mut short = std::mem::take(&mut self.short);
-        for (base, lacking) in &mut short {
+        for Short { base, lacking } in &mut short {
             while *lacking > 0 && self.take_path_from_base(*base, accept) {
                 *lacking -= 1;
                 taken += 1;
             }
         }
-        short.retain(|&(_, lacking)| lacking > 0);
+        short.retain(|short| short.lacking > 0);
         self.short = short;
         taken
     }

@@ -8,7 +8,7 @@
 use super::candidates::Candidates;
 use super::{BaseState, Draft, Repair, cap_kinds};
 use crate::cluster::{Level, RuleSet};
-use crate::planner::flow::{CapKind, Changed};
+use crate::planner::flow::{CapKind, Changed, Short};
 use crate::planner::room::Waiver;
 use crate::planner::task::Task;
 use crate::proof::Role;
@@ -44,7 +44,7 @@ impl Draft<'_> {
             }
             invalid.moves = Some(repair.moves);
             self.moves_left -= usize::from(repair.moves);
-            self.solver.short.push((invalid.base.into(), repair.moves));
+            self.solver.short.push(Short { base: invalid.base.into(), lacking: repair.moves });
 
             let base = usize::from(invalid.base);
             self.set_kept_services(base);
@@ -69,7 +69,7 @@ impl Draft<'_> {
     fn undo_short_bases(&mut self, repairs: &[Repair]) {
         // The short bases are in the order of the repairs, so one pass finds them all.
         let mut repairs = repairs.iter().copied();
-        for (base, lacking) in std::mem::take(&mut self.solver.short) {
+        for Short { base, lacking } in std::mem::take(&mut self.solver.short) {
             let repair = repairs.find(|&repair| u32::from(self.base_of(repair).base) == base);
             let repair = repair.expect("only repairs make bases short");
             // `swap_state` frees only the moves that the base has got.
