@@ -2,7 +2,7 @@
 
 use super::CheckOptions;
 use super::breach::{Breach, BreachKind, Breaches, BrokenRule, OverCap};
-use super::plain::{PassLimits, Tally};
+use super::plain::{PassLimits, PlainCounts};
 use super::shape::{Path, SHAPE_WIDTH, ServiceCode, Shape, Shapes, by_domain};
 use super::spread::CappedServices;
 use super::tolerated::Tolerated;
@@ -110,9 +110,9 @@ pub(super) struct Inspection<'a> {
     peers: Vec<Peer>,
     /// The code of each name.
     codes: Vec<ServiceCode>,
-    tally: Tally,
+    plain: PlainCounts,
     shapes: Shapes,
-    /// Recognizes plain bases if the rules want more replicas than `tally` can handle.
+    /// Recognizes plain bases if the rules want more replicas than `plain` can handle.
     wide: Option<WideBases>,
     breaches: Breaches,
     tolerated: Tolerated,
@@ -144,7 +144,7 @@ impl<'a> Inspection<'a> {
             topology,
             rules: options.rules,
             caps: Vec::new(),
-            tally: Tally::new(services.len()),
+            plain: PlainCounts::new(services.len()),
             codes: services.iter().map(|&service| ServiceCode::new(topology, service)).collect(),
             peers: MappingIndex::all(services.len()).zip(&services).map(peer).collect(),
             shapes: Shapes::new(),
@@ -189,18 +189,18 @@ impl<'a> Inspection<'a> {
         }
     }
 
-    /// Visits all bases. The tally counts most of them, and stops at each of the others.
+    /// Visits all bases. The pass over plain bases counts most of them, and stops at each of the others.
     fn pass(&mut self) {
         let mapping = self.names.mapping;
         let replicas = self.rules.replicas();
         let mut next = 0;
         loop {
-            next = self.tally.pass(mapping, next, replicas, &mut self.shapes, &self.codes);
+            next = self.plain.pass(mapping, next, replicas, &mut self.shapes, &self.codes);
             let Some(base) = mapping.digits().base(next) else { break };
             let row = mapping.row(next);
             if self.wide.as_mut().is_some_and(|wide| wide.is_plain(row, self.tolerated)) {
                 for &name in row {
-                    self.tally.add(name);
+                    self.plain.add(name);
                 }
             } else {
                 self.inspect(base, row);
@@ -222,7 +222,7 @@ impl<'a> Inspection<'a> {
         let shape = Shape::from_any_row(row, &self.codes);
         if shape.is_some_and(|shape| self.shapes.count(shape)) {
             for &name in row {
-                self.tally.add(name);
+                self.plain.add(name);
             }
             return;
         }
@@ -244,7 +244,7 @@ impl<'a> Inspection<'a> {
         // All later steps count each service once.
         self.remove_duplicates(base);
         for replica in &self.replicas {
-            self.tally.add(replica.name);
+            self.plain.add(replica.name);
         }
 
         self.judge_quorum(base);
@@ -407,10 +407,10 @@ impl<'a> Inspection<'a> {
         }
     }
 
-    /// Gives the tally the limits that follow from `tolerated`.
+    /// Gives the pass over plain bases the limits that follow from `tolerated`.
     fn set_limits(&mut self) {
         let limits = PassLimits::new(self.rules, self.tolerated.0);
-        self.tally.set_limits(&limits, |level, name| match self.peers[name] {
+        self.plain.set_limits(&limits, |level, name| match self.peers[name] {
             Peer::Known(service) if is_available(self.topology, service) => {
                 Some(self.topology.domain_at(level, service))
             }
@@ -424,7 +424,7 @@ impl<'a> Inspection<'a> {
         self.shapes.finish(&mut self.breaches);
         let mut loads = vec![0; self.topology.services().len()];
         let mut unknown = Vec::new();
-        for (&peer, load) in self.peers.iter().zip(self.tally.loads()) {
+        for (&peer, load) in self.peers.iter().zip(self.plain.loads()) {
             match peer {
                 Peer::Known(service) => loads[service.index()] += u64::from(load),
                 Peer::Unknown(_) if load == 0 => {}

@@ -16,7 +16,7 @@
 //! 2. One pass visits the table. A base is *plain* if it has the wanted number of replicas, all on
 //!    available services and within the [limits](plain::PassLimits). These limits ensure that
 //!    it keeps every cap, and that it can lose as many domains as the bases before it. A plain base
-//!    only adds to the [loads](plain::Tally). For any other base, the pass computes its
+//!    only adds to the [loads](plain::PlainCounts). For any other base, the pass computes its
 //!    [`Shape`](shape::Shape), which has everything that matters to the rules. If this shape has
 //!    been examined before, and no more examples of its breaches are needed, the base is only
 //!    counted. Otherwise it is [examined](inspection::Inspection) in full.

@@ -15,7 +15,7 @@ use crate::util::MappingIndex;
 /// All that the pass reads and writes for one name. It lies together, so that a replica touches
 /// only one place in memory.
 #[derive(Debug, Clone, Copy)]
-struct TallyLine {
+struct NameLine {
     /// The domain that can have only one replica of a base, or `NOT_PLAIN`.
     domain: u32,
     /// The number of bases that have been counted for the name.
@@ -41,9 +41,9 @@ const OVER_CAP: u64 = 0x8888_8888_8888_8888;
 
 /// For each name of a mapping, the number of its bases, and the data that tells whether a base is
 /// plain.
-pub(super) struct Tally {
+pub(super) struct PlainCounts {
     /// By name.
-    lines: Vec<TallyLine>,
+    lines: Vec<NameLine>,
     /// Whether any level has counters.
     has_counters: bool,
     /// The counters before the first replica of a base. Each starts as far below [`AT_CAP`] as its
@@ -51,10 +51,10 @@ pub(super) struct Tally {
     initial_counters: u64,
 }
 
-impl Tally {
-    /// Creates a tally of `names` names without services.
+impl PlainCounts {
+    /// Creates the counts of `names` names without services.
     pub(super) fn new(names: usize) -> Self {
-        let line = TallyLine { domain: NOT_PLAIN, load: 0, increments: 0 };
+        let line = NameLine { domain: NOT_PLAIN, load: 0, increments: 0 };
         Self { lines: vec![line; names], has_counters: false, initial_counters: 0 }
     }
 
@@ -125,12 +125,12 @@ impl Tally {
     }
 }
 
-/// The loop of [`Tally::pass`]. Not inlined: in the caller, all variants would share the registers.
+/// The loop of [`PlainCounts::pass`]. Not inlined: in the caller, all variants would share the registers.
 #[inline(never)]
 fn pass<const REPLICAS: usize, const HAS_COUNTERS: bool>(
     mapping: &PrefixMapping,
     first: usize,
-    tally: &mut Tally,
+    counts: &mut PlainCounts,
     shapes: &mut Shapes,
     codes: &[ServiceCode],
 ) -> usize {
@@ -141,8 +141,8 @@ fn pass<const REPLICAS: usize, const HAS_COUNTERS: bool>(
         return first;
     }
 
-    let lines = &mut tally.lines[..];
-    let initial_counters = tally.initial_counters;
+    let lines = &mut counts.lines[..];
+    let initial_counters = counts.initial_counters;
     let mut rows = mapping.table()[first * width..].chunks_exact(width);
     // Returns whether it has counted the base.
     let mut try_count = |cells: &[MappingIndex]| {
@@ -183,7 +183,7 @@ fn count_by_shape<const REPLICAS: usize>(
 #[inline]
 fn is_plain<const REPLICAS: usize, const HAS_COUNTERS: bool>(
     row: &[MappingIndex; REPLICAS],
-    lines: &[TallyLine],
+    lines: &[NameLine],
     initial_counters: u64,
 ) -> bool {
     let mut domains = [NOT_PLAIN; REPLICAS];

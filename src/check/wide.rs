@@ -1,4 +1,4 @@
-//! Recognizes plain bases with more replicas than the counters of a [`Tally`](super::plain::Tally)
+//! Recognizes plain bases with more replicas than the counters of a [`PlainCounts`](super::plain::PlainCounts)
 //! hold.
 //!
 //! The replicas are counted by domain, from the coarsest level to the first one that keeps all of

@@ -39,17 +39,17 @@ impl Ranking {
     /// Ranks the losses of one unit. `hurt_alone` has the number of bases that each unit hurts.
     pub(super) fn of_singles(hurt_alone: &[u32], examples: usize) -> Self {
         let max_hurt = hurt_alone.iter().max().copied().unwrap_or_default();
-        let mut tally = Tally::new(examples, max_hurt as usize);
+        let mut extremes = Extremes::new(examples, max_hurt as usize);
         for (unit, &hurt) in Unit::all(hurt_alone.len()).zip(hurt_alone) {
-            tally.add(hurt, [unit]);
+            extremes.add(hurt, [unit]);
         }
-        tally.into_ranking()
+        extremes.into_ranking()
     }
 
     /// Ranks the losses of two units.
     pub(super) fn of_pairs(exposure: &Exposure, examples: usize) -> Self {
         let hurt_alone = exposure.hurt_alone();
-        let mut tally = Tally::new(examples, exposure.bases());
+        let mut extremes = Extremes::new(examples, exposure.bases());
         for (index, unit) in Unit::all(exposure.units).enumerate() {
             let joint_terms = exposure.sum_over_shared(unit, |shared| joint_term(exposure, shared));
             let others = Unit::all(exposure.units).zip(&hurt_alone).zip(joint_terms);
@@ -57,10 +57,10 @@ impl Ranking {
             for ((other, &hurt_by_other), joint) in others.skip(index + 1) {
                 let hurt_apart = hurt_alone[index] + hurt_by_other;
                 let hurt = hurt_apart.checked_add_signed(joint);
-                tally.add(hurt.expect("a number of bases is not negative"), [unit, other]);
+                extremes.add(hurt.expect("a number of bases is not negative"), [unit, other]);
             }
         }
-        tally.into_ranking()
+        extremes.into_ranking()
     }
 }
 
@@ -82,7 +82,7 @@ struct Example<Hurt, const UNITS: usize> {
 }
 
 /// Collects the worst and the best losses, and counts all.
-struct Tally<const UNITS: usize> {
+struct Extremes<const UNITS: usize> {
     worst: BinaryHeap<Example<Reverse<u32>, UNITS>>,
     best: BinaryHeap<Example<u32, UNITS>>,
     /// The maximum number of losses in each heap.
@@ -91,7 +91,7 @@ struct Tally<const UNITS: usize> {
     counts: Vec<u64>,
 }
 
-impl<const UNITS: usize> Tally<UNITS> {
+impl<const UNITS: usize> Extremes<UNITS> {
     /// No loss may hurt more than `max_hurt` bases.
     fn new(examples: usize, max_hurt: usize) -> Self {
         let counts = vec![0; max_hurt + 1];

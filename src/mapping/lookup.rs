@@ -4,7 +4,7 @@ use std::fmt;
 use std::iter::FusedIterator;
 use std::ops::Range;
 
-use super::{PrefixMapping, Tally};
+use super::{NameLoads, PrefixMapping};
 use crate::cluster::{Base, Digits};
 use crate::util::MappingIndex;
 
@@ -137,7 +137,7 @@ impl PrefixMapping {
         &self,
     ) -> impl DoubleEndedIterator<Item = (&str, usize)> + ExactSizeIterator + Clone {
         let no_marks = self.names.iter().map(|_| false);
-        let Tally { loads, .. } = self.tally(no_marks);
+        let NameLoads { loads, .. } = self.name_loads(no_marks);
         self.names().zip(loads.into_iter().map(|load| load as usize))
     }
 

@@ -43,7 +43,7 @@ pub(crate) use quorum::{
     Danger, can_restore_quorum, least_up, moves_to_quorum, replicas_to_replace,
 };
 pub(crate) use resolve::Alias;
-pub(crate) use rows::{Tally, by_width, distinct, map_row, with_rows};
+pub(crate) use rows::{NameLoads, by_width, distinct, map_row, with_rows};
 
 /// The maximum number of cells of a table, including empty ones: 2^28, which take 512 MiB.
 pub(crate) const TABLE_LIMIT: usize = 1 << 28;

@@ -127,7 +127,7 @@ pub(super) fn are_rows_sorted(table: &[MappingIndex], width: usize) -> bool {
 }
 
 /// The result of one pass over a table.
-pub(crate) struct Tally {
+pub(crate) struct NameLoads {
     /// The number of bases of each name. If a base has a name twice, it counts once.
     pub(crate) loads: Vec<u32>,
     /// The bases that have a marked name, ascending.
@@ -137,23 +137,23 @@ pub(crate) struct Tally {
 impl PrefixMapping {
     /// Counts the bases of each name, and finds the bases of the marked names, in one pass. `marks`
     /// tells for each name whether it is marked.
-    pub(crate) fn tally(&self, marks: impl Iterator<Item = bool>) -> Tally {
+    pub(crate) fn name_loads(&self, marks: impl Iterator<Item = bool>) -> NameLoads {
         // During the pass, each load is a counter that starts with its mark in the lowest bit. An
         // extra counter at the end takes the empty cells.
         let counters = marks.map(u32::from).chain([0]).collect();
-        let mut tally = Tally { loads: counters, marked: Vec::new() };
-        with_rows!(self, rows => tally.count_rows(rows));
+        let mut counted = NameLoads { loads: counters, marked: Vec::new() };
+        with_rows!(self, rows => counted.count_rows(rows));
 
         // Dropping the extra counter and the marks leaves the loads.
-        tally.loads.pop();
-        for load in &mut tally.loads {
-            *load /= Tally::ONE_BASE;
+        counted.loads.pop();
+        for load in &mut counted.loads {
+            *load /= NameLoads::ONE_BASE;
         }
-        tally
+        counted
     }
 }
 
-impl Tally {
+impl NameLoads {
     /// The bit of a counter that says whether its name is marked. So one lookup gives both the load
     /// and the mark.
     const MARK: u32 = 1;
@@ -227,12 +227,12 @@ mod tests {
             let names = (b'a'..=b'l').map(|name| char::from(name).to_string().into()).collect();
             let table = rows.iter().flat_map(cells).collect();
             let mapping = PrefixMapping::from_table(Digits::new(1).unwrap(), names, width, table);
-            let tally = mapping.tally(marks.iter().copied());
+            let counted = mapping.name_loads(marks.iter().copied());
             let load_of = |name: usize| rows.iter().filter(|row| row.contains(&name)).count();
-            let loads = tally.loads.iter().map(|&load| load as usize);
+            let loads = counted.loads.iter().map(|&load| load as usize);
             prop_assert!(loads.eq((0..12).map(load_of)));
             let is_marked = |base: &usize| rows[*base].iter().any(|&name| marks[name]);
-            prop_assert_eq!(tally.marked, (0..16).filter(is_marked).collect::<Vec<_>>());
+            prop_assert_eq!(counted.marked, (0..16).filter(is_marked).collect::<Vec<_>>());
         }
     }
 }

@@ -48,7 +48,7 @@ impl<'a> Held<'a> {
 
         held.loads.resize(topology.services().len(), 0);
         let (mapping, places) = mapping.located(topology);
-        let loads = mapping.tally(mapping.names().map(|_| false)).loads;
+        let loads = mapping.name_loads(mapping.names().map(|_| false)).loads;
         for ((name, load), place) in mapping.names().zip(loads).zip(places) {
             match topology.index_at(place) {
                 Some(service) => held.loads[service.index()] = load.into(),

@@ -91,15 +91,16 @@ impl Ownership<'_> {
     /// Whether a base meets the conditions at the top of this file.
     fn is_own(&self, base: Base) -> bool {
         let row: Peers = self.current.services_of(base).map(str::to_owned).collect();
-        let Some(way) = Way::new(self.courses.get(base), &row, self.intent.is_back) else {
+        let Some(remainder) = Remainder::new(self.courses.get(base), &row, self.intent.is_back)
+        else {
             return false;
         };
-        if way.ahead.is_empty() {
+        if remainder.ahead.is_empty() {
             return true;
         }
-        let later_rows = way.within(self.intent.extent);
-        self.counts.fit(&row, &way)
-            && later_rows.iter().all(|later| self.is_no_worse(&way.start, later))
+        let later_rows = remainder.within(self.intent.extent);
+        self.counts.fit(&row, &remainder)
+            && later_rows.iter().all(|later| self.is_no_worse(&remainder.start, later))
     }
 
     /// Whether a `later` row has as many replicas as the `start`, and is placed as well.
@@ -120,7 +121,7 @@ impl Ownership<'_> {
 }
 
 /// The rows that a base has yet to pass in one direction, if its names tell the truth.
-struct Way {
+struct Remainder {
     /// The present row, without the receiver of a half-done change.
     start: Peers,
     is_joined: bool,
@@ -129,7 +130,7 @@ struct Way {
     planned_count: usize,
 }
 
-impl Way {
+impl Remainder {
     fn new(course: Course, row: &Peers, is_back: bool) -> Option<Self> {
         let point = course.point(row)?;
         let planned_count = course.last().len();
@@ -193,12 +194,12 @@ impl ReplicaCounts {
     }
 
     /// Whether the number of services in a row is right for the state that its names suggest.
-    fn fit(&self, row: &Peers, way: &Way) -> bool {
-        let ends_as_ruled = !self.is_exact || way.planned_count == self.intended();
-        ends_as_ruled && (!way.is_joined || self.has_spare(row))
+    fn fit(&self, row: &Peers, remainder: &Remainder) -> bool {
+        let ends_as_ruled = !self.is_exact || remainder.planned_count == self.intended();
+        ends_as_ruled && (!remainder.is_joined || self.has_spare(row))
     }
 
-    /// Whether a later row has as many services as the `start` of its way, or more up to the
+    /// Whether a later row has as many services as the `start`, or more up to the
     /// intended number.
     fn allow(&self, start: &Peers, later: &Peers) -> bool {
         (start.len()..=start.len().max(self.intended())).contains(&later.len())
@@ -242,7 +243,7 @@ impl<'a> Domains<'a> {
         Some(Self { topology, rules, given_caps: locations.map(Topology::named_caps), fullest })
     }
 
-    /// Whether a later row is spread as well as the [start](Way::start) of the way.
+    /// Whether a later row is spread as well as the [start](Remainder::start).
     fn allow(&self, start: &Peers, later: &Peers) -> bool {
         if later.difference(start).any(|receiver| self.topology.find(receiver).is_none()) {
             return false;

@@ -163,14 +163,14 @@ impl<'a> Matcher<'a> {
         let in_mapping = |name: &str| current.index_of(name).unwrap_or(MappingIndex::NONE);
         let mapping_names: Vec<_> = plan.names.iter().map(|name| in_mapping(name)).collect();
 
-        let mut tally = Tally::default();
+        let mut name_counts = NameCounts::default();
         let mut bases = Vec::new();
         let mut start = 0;
         for indices in order.chunk_by(|&a, &b| plan.changes[a].base == plan.changes[b].base) {
             let base = plan.changes[indices[0]].base;
             let changes = indices.iter().map(|&index| plan.changes[index]);
             let State { done, has_joined, is_ambiguous } =
-                tally.find_state(changes, current.row(base.into()), &mapping_names);
+                name_counts.find_state(changes, current.row(base.into()), &mapping_names);
             let end = start + indices.len();
             bases.push(ChangedBase { base, changes: start..end, done, has_joined, is_ambiguous });
             start = end;
@@ -311,7 +311,7 @@ impl Mismatches {
 
 /// Counts the names in the changes of one base. It is reused for all bases.
 #[derive(Debug, Default)]
-struct Tally {
+struct NameCounts {
     /// Ascending by name.
     names: Vec<NameCount>,
 }
@@ -330,7 +330,7 @@ struct NameCount {
     excess: i64,
 }
 
-impl Tally {
+impl NameCounts {
     /// Finds the state of a base from its current row. `mapping_names` has the index in the mapping
     /// of each name of the plan.
     ///

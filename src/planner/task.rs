@@ -316,7 +316,7 @@ fn waiting_bases(
         return Vec::new();
     }
     let mut waiting = vec![false; mapping.num_bases()];
-    for base in mapping.tally(ids.by_name.iter().map(stays_down)).marked {
+    for base in mapping.name_loads(ids.by_name.iter().map(stays_down)).marked {
         waiting[base] = true;
     }
     waiting

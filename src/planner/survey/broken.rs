@@ -46,7 +46,7 @@ use std::collections::HashMap;
 
 use super::{Broken, Survey};
 use crate::cluster::RuleSet;
-use crate::mapping::{PrefixMapping, Tally, distinct};
+use crate::mapping::{NameLoads, PrefixMapping, distinct};
 use crate::planner::caps::Caps;
 use crate::planner::names::TaskIndices;
 use crate::planner::roles::Roles;
@@ -115,7 +115,8 @@ impl<'a> BrokenBases<'a> {
     /// and are counted by name.
     pub(super) fn add_decommissioned(&mut self, survey: &mut Survey<'_>) {
         let is_leaving = |state: &NameState| state.role == Role::Leaving;
-        let Tally { mut loads, marked } = self.mapping.tally(self.names.iter().map(is_leaving));
+        let NameLoads { mut loads, marked } =
+            self.mapping.name_loads(self.names.iter().map(is_leaving));
         // A leaving service keeps only its frozen bases, which the next loop counts.
         for (load, state) in loads.iter_mut().zip(&self.names) {
             if is_leaving(state) {

@@ -12,7 +12,7 @@ use super::greedy::{Greedy, MinTerm};
 use super::savings::Savings;
 use super::terms::{Counts, Node, Replicas, Role, Terms};
 use super::waiver::Waivers;
-use crate::mapping::{Tally, distinct};
+use crate::mapping::{NameLoads, distinct};
 use crate::placement::Band;
 use crate::util::MappingIndex;
 
@@ -206,7 +206,7 @@ impl Terms<'_> {
     /// The totals of a decommission. Bases that lose no replica add only their loads.
     fn decommission_totals(&self, greedy: &mut Greedy<'_>) -> Totals {
         let is_leaving = self.names.role.iter().map(|&role| role == Role::Leaving);
-        let Tally { mut loads, marked: affected } = self.mapping.tally(is_leaving);
+        let NameLoads { mut loads, marked: affected } = self.mapping.name_loads(is_leaving);
 
         let mut totals = self.zero_totals();
         let mut replicas = Replicas::default();

@@ -125,7 +125,7 @@ impl Exposure {
         let domains_of_names: Vec<_> = places.iter().map(domains_of).collect();
 
         let mut is_used = vec![false; places.len()];
-        let mut tallies = Level::ALL.map(|level| Tally::new(topology.domains(level).len()));
+        let mut by_level = Level::ALL.map(|level| LevelCounts::new(topology.domains(level).len()));
         let bits: Vec<_> = domains_of_names.iter().copied().map(domain_bits).collect();
         // For each level, the fewest replicas of a base that has them apart from this level on.
         let mut fewest_apart = [usize::MAX; 5];
@@ -139,16 +139,16 @@ impl Exposure {
             if shared_levels > 0 {
                 listed.clear();
                 listed.extend(distinct(row).filter_map(|name| domains_of_names[name.index()]));
-                add_base(&mut tallies[..shared_levels], distinct(row).count(), &listed);
+                add_base(&mut by_level[..shared_levels], distinct(row).count(), &listed);
             }
         }
 
         // No single loss harms a base whose replicas are apart, so it only limits the tolerance.
         let mut replicas = usize::MAX;
-        for (tally, fewest) in tallies.iter_mut().zip(fewest_apart) {
+        for (level_counts, fewest) in by_level.iter_mut().zip(fewest_apart) {
             replicas = replicas.min(fewest);
             if replicas != usize::MAX {
-                tally.lower_tolerated(u32::try_from((replicas - 1) / 2).unwrap_or(u32::MAX));
+                level_counts.lower_tolerated(u32::try_from((replicas - 1) / 2).unwrap_or(u32::MAX));
             }
         }
 
@@ -160,7 +160,7 @@ impl Exposure {
             }
         }
         Self {
-            levels: Level::ALL.map(|level| tallies[level.index()].finish(topology, level, &used)),
+            levels: Level::ALL.map(|level| by_level[level.index()].finish(topology, level, &used)),
             has_sites_without_racks: topology.has_sites_without_racks(),
         }
     }
@@ -218,20 +218,20 @@ fn count_shared_levels(row: &[MappingIndex], bits: &[[u64; 4]]) -> usize {
 
 /// Counts a base with `replicas` replicas at the coarsest levels. `listed` has those on listed
 /// services.
-fn add_base(tallies: &mut [Tally], replicas: usize, listed: &[Domains]) {
+fn add_base(by_level: &mut [LevelCounts], replicas: usize, listed: &[Domains]) {
     let is_damaged = replicas == 0 || listed.len() < replicas;
-    for (level, tally) in tallies.iter_mut().enumerate() {
+    for (level, level_counts) in by_level.iter_mut().enumerate() {
         let domains = listed.iter().map(|domains| domains[level]);
         if is_damaged {
-            tally.add_damaged(replicas, domains);
+            level_counts.add_damaged(replicas, domains);
         } else {
-            tally.add_intact(domains);
+            level_counts.add_intact(domains);
         }
     }
 }
 
 /// The counts for one level, while the bases are added.
-struct Tally {
+struct LevelCounts {
     /// See [`LevelExposure::tolerated`].
     tolerated: Option<u32>,
     /// See [`LevelExposure::exposed`].
@@ -252,7 +252,7 @@ struct Tally {
     sizes: Vec<usize>,
 }
 
-impl Tally {
+impl LevelCounts {
     fn new(domains: usize) -> Self {
         Self {
             tolerated: None,

@@ -38,7 +38,7 @@ pub(crate) struct Wording<'a> {
 }
 
 /// How a user applies a setting.
-enum Way {
+enum Action {
     /// Options to add to the command.
     Options(String),
     /// Something else to do, as an imperative.
@@ -115,9 +115,9 @@ impl Wording<'_> {
         let mut steps = Vec::new();
         let mut words = Vec::new();
         for setting in settings {
-            match self.way(setting, advice) {
-                Way::Options(options) => words.push(options),
-                Way::Step(step) => steps.push(step),
+            match self.action(setting, advice) {
+                Action::Options(options) => words.push(options),
+                Action::Step(step) => steps.push(step),
             }
         }
         words.retain(|options| !options.is_empty());
@@ -129,8 +129,8 @@ impl Wording<'_> {
         Instructions { steps, options: words.join(" ") }
     }
 
-    fn way(self, setting: &Setting, advice: &Advice) -> Way {
-        use Way::{Options, Step};
+    fn action(self, setting: &Setting, advice: &Advice) -> Action {
+        use Action::{Options, Step};
         match setting {
             Setting::Rebalance(names) => Options(repeated_option("--drain", names)),
             Setting::Hold(names) => Options(repeated_option("--hold", names)),
