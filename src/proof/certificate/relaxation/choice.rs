@@ -11,7 +11,7 @@
 //! size. Replicas that have to leave are in no load, so an invalid base keeps them for free. They
 //! don't count against its caps here. This only adds choices, so the bound stays true.
 
-use super::limits::Amounts;
+use super::limits::{Amounts, Prices};
 use crate::proof::certificate::greedy::Priced;
 use crate::proof::certificate::terms::{Replicas, Terms};
 use crate::util::Place;
@@ -142,7 +142,7 @@ struct Best<'a> {
 pub(super) struct Chooser<'a> {
     terms: &'a Terms<'a>,
     aim: Aim,
-    prices: Amounts,
+    prices: Prices,
     /// The value of a restored quorum minus its price, but at least 0.
     quorum_gain: i64,
     /// The open services, ascending by their cost as a new replica.
@@ -170,7 +170,7 @@ impl<'a> Chooser<'a> {
         Self {
             terms,
             aim,
-            prices: Amounts::default(),
+            prices: Prices::default(),
             quorum_gain: 0,
             offers: places.map(|place| Priced { cost: 0, place }).collect(),
             first_offers: Vec::new(),
@@ -182,9 +182,9 @@ impl<'a> Chooser<'a> {
         }
     }
 
-    pub(super) fn set_prices(&mut self, prices: Amounts) {
+    pub(super) fn set_prices(&mut self, prices: Prices) {
         for offer in &mut self.offers {
-            offer.cost = prices.moves + prices.loads[offer.place.index()];
+            offer.cost = prices.per_move + prices.per_replica[offer.place.index()];
         }
         self.offers.sort_unstable();
 
@@ -200,10 +200,10 @@ impl<'a> Chooser<'a> {
             }
         }
         // An estimate of the work above, and of the work for the prices.
-        self.steps += (4 + self.first_offers.len()) * prices.loads.len();
+        self.steps += (4 + self.first_offers.len()) * prices.per_replica.len();
 
         // A restored quorum never counts as a loss. So a choice gains nothing by hiding one.
-        self.quorum_gain = (self.value(Aim::Quorums) - prices.quorums).max(0);
+        self.quorum_gain = (self.value(Aim::Quorums) - prices.per_quorum).max(0);
         self.prices = prices;
     }
 
@@ -215,7 +215,8 @@ impl<'a> Chooser<'a> {
     /// Finds the choice with the highest *gain*, its value minus its price. Returns this gain.
     pub(super) fn choose(&mut self, row: &Row, choice: &mut Choice) -> i64 {
         let Replicas { own, fixed, counts, .. } = &row.replicas;
-        let priced = |&place: &Place| Priced { cost: self.prices.loads[place.index()], place };
+        let priced =
+            |&place: &Place| Priced { cost: self.prices.per_replica[place.index()], place };
         self.own.clear();
         self.own.extend(own.iter().map(priced));
         self.own.sort_unstable();

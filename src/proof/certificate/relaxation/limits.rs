@@ -32,7 +32,7 @@ pub(super) struct Limit {
     pub(super) high: i64,
 }
 
-/// The amounts that some bases use, or the price of one unit of each.
+/// The amounts that some bases use.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Amounts {
     pub(super) moves: i64,
@@ -40,6 +40,16 @@ pub(super) struct Amounts {
     pub(super) quorums: i64,
     /// The change of each load, by place.
     pub(super) loads: Vec<i64>,
+}
+
+/// The price of one unit of each of the [`Amounts`].
+#[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_field_names, reason = "a price is per something")]
+pub(super) struct Prices {
+    pub(super) per_move: i64,
+    pub(super) per_quorum: i64,
+    /// The price of a replica at each place.
+    pub(super) per_replica: Vec<i64>,
 }
 
 impl Limits {
@@ -91,15 +101,18 @@ impl Limits {
 
     /// The prices for these multipliers. That of a service includes the domains around it.
     /// A move never has a negative price, since a plan needs no minimum of moves.
-    pub(super) fn prices(&self, multipliers: &[i64]) -> Amounts {
+    pub(super) fn prices(&self, multipliers: &[i64]) -> Prices {
         // The difference between the price of each place and that of the previous place.
         let mut differences = vec![0; self.places + 1];
         for (places, multiplier) in self.load_places.iter().zip(&multipliers[FIRST_LOAD..]) {
             differences[places.start] += multiplier;
             differences[places.end] -= multiplier;
         }
-        let loads = running_sums(&differences[..self.places]).collect();
-        Amounts { moves: multipliers[MOVES].max(0), quorums: multipliers[QUORUMS], loads }
+        Prices {
+            per_move: multipliers[MOVES].max(0),
+            per_quorum: multipliers[QUORUMS],
+            per_replica: running_sums(&differences[..self.places]).collect(),
+        }
     }
 
     /// The maximum that a plan within the limits pays at the prices for these multipliers.
