@@ -35,7 +35,7 @@ pub(super) struct Case<'a> {
 pub(super) struct Shared {
     /// The services that inherit a weight in a replacement, as the setup has them.
     pub(super) heirs: Vec<Service>,
-    pub(super) namespace: String,
+    pub(super) namespace: Option<String>,
     /// The names in the rules file that match no service.
     pub(super) gone: Vec<String>,
     pub(super) run: Option<SeenRun>,

@@ -81,7 +81,10 @@ impl Case<'_> {
         // The drawbacks and the verdict are derived from the other fields, so they are set last.
         let mut review = Review {
             safety: Safety::new(before, result, &judged),
-            plan: plan.with_namespace(&self.shared.namespace),
+            plan: match &self.shared.namespace {
+                Some(name) => plan.with_namespace(name),
+                None => plan,
+            },
             verdict: Verdict::NotOk,
             mistakes: Vec::new(),
             drawbacks: Vec::new(),

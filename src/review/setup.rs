@@ -143,7 +143,7 @@ impl Setup {
         }
         let shared = Shared {
             heirs,
-            namespace: self.namespace.clone().unwrap_or_default(),
+            namespace: self.namespace.clone(),
             gone: self.gone.clone(),
             run: self.run.clone(),
             ..Shared::default()

@@ -156,7 +156,8 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
     let highest = *risen.iter().rev().max_by_key(|load| load.load())?;
 
     let small_domain = small_domain(review, highest);
-    let reason = reason_for_rise(review, &loads, highest, small_domain.as_deref());
+    let reason =
+        reason_for_rise(review, &loads, highest, small_domain.as_deref()).unwrap_or_default();
     let others = match risen.len() - 1 {
         0 => String::new(),
         others => format!(" (and {} too)", plural(others as u64, "other")),
@@ -177,28 +178,28 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
     Some(note.with_proposals([by_service]))
 }
 
-/// The end of the sentence about a risen load. Empty if no reason is known.
+/// The end of the sentence about a risen load, if its reason is known.
 fn reason_for_rise(
     review: &Review,
     loads: &Loads<'_>,
     risen: &ServiceLoad,
     small_domain: Option<&str>,
-) -> String {
+) -> Option<String> {
     if let Some(weight) = risen.weight()
         && weight > review.target.usual_weight()
         && let Some(number) = risen.unscaled_weight()
     {
-        return format!(", since its weight is {number}");
+        return Some(format!(", since its weight is {number}"));
     }
     if let Some(reason) = small_domain {
-        return reason.to_owned();
+        return Some(reason.to_owned());
     }
     // Fewer services explain only a load near the new mean.
     let available = review.target.available();
     if available < loads.holders && !loads.is_high(risen, available) {
-        return format!(", since only {available} of {} services are left", loads.holders);
+        return Some(format!(", since only {available} of {} services are left", loads.holders));
     }
-    String::new()
+    None
 }
 
 /// The reason for a high load, if domains get equal loads and the domain of the service is small.

@@ -48,22 +48,22 @@ enum Action {
 /// What a user does to follow advice.
 struct Instructions {
     steps: Vec<String>,
-    /// The options to add, or the other command with them. Empty if there are none.
-    options: String,
+    /// The options to add, or the other command with them.
+    options: Option<String>,
 }
 
 impl Instructions {
     /// Whether `options` is a whole command, which is in backticks.
     fn has_command(&self) -> bool {
-        self.options.starts_with('`')
+        self.options.as_ref().is_some_and(|options| options.starts_with('`'))
     }
 
     /// The steps and the options as one imperative.
     fn imperative(&self) -> String {
         let mut clauses = self.steps.clone();
-        if !self.options.is_empty() {
+        if let Some(options) = &self.options {
             let verb = if self.has_command() { "run" } else { "add" };
-            clauses.push(format!("{verb} {}", self.options));
+            clauses.push(format!("{verb} {options}"));
         }
         clauses.join(", and ")
     }
@@ -73,11 +73,12 @@ impl Wording<'_> {
     /// Advice against a drawback, with its promise and its price.
     pub(crate) fn hint(self, advice: &Advice) -> Hint {
         let instructions = self.instructions(advice);
+        let options = instructions.options.as_deref().unwrap_or_default();
         let effect = &advice.proposal.effect;
         let mut text = if !advice.is_advised() {
-            format!("not advised: {} {effect}", instructions.options)
+            format!("not advised: {options} {effect}")
         } else if instructions.steps.is_empty() {
-            format!("{} {effect}", instructions.options)
+            format!("{options} {effect}")
         } else {
             format!("{}. That {effect}", instructions.imperative())
         };
@@ -93,8 +94,9 @@ impl Wording<'_> {
     /// Advice as one of several ways to a plan.
     pub(super) fn remedy(self, advice: &Advice) -> Hint {
         let instructions = self.instructions(advice);
+        let options = instructions.options.as_deref().unwrap_or_default();
         let mut text = if instructions.steps.is_empty() {
-            format!("{} {}", instructions.options, advice.proposal.effect)
+            format!("{options} {}", advice.proposal.effect)
         } else if has_sizes(advice) {
             // The effect has any gain of room.
             format!("{}. That {}", instructions.imperative(), advice.proposal.effect)
@@ -106,7 +108,7 @@ impl Wording<'_> {
         }
         let services = advice.review.topology.services().iter();
         let added = services.filter(|service| self.cluster.find(service.address()).is_none());
-        let remark = trial(added, self.cluster, &instructions.options);
+        let remark = trial(added, self.cluster, options);
         Hint { remark, ..priced_hint(text, advice) }
     }
 
@@ -124,9 +126,9 @@ impl Wording<'_> {
 
         if settings.iter().any(|setting| matches!(setting, Setting::Rebalance(_))) {
             words.insert(0, "meta0 rebalance".to_owned());
-            return Instructions { steps, options: format!("`{}`", words.join(" ")) };
+            return Instructions { steps, options: Some(format!("`{}`", words.join(" "))) };
         }
-        Instructions { steps, options: words.join(" ") }
+        Instructions { steps, options: (!words.is_empty()).then(|| words.join(" ")) }
     }
 
     fn action(self, setting: &Setting, advice: &Advice) -> Action {
@@ -249,8 +251,8 @@ const ALL: &str = "*";
 
 /// The maximum loads that are too low, in words.
 pub(crate) struct TooLow {
-    /// The end of a sentence that names the maximums. Empty if all services have the same.
-    pub(crate) text: String,
+    /// The end of a sentence that names the maximums. `None` if all services have the same.
+    pub(crate) text: Option<String>,
     /// The options that raise them.
     pub(crate) options: String,
 }
@@ -262,12 +264,12 @@ pub(crate) fn too_low(given: &MaxLoads, cluster: &Topology, needed: u64) -> TooL
 
     max_loads.remove(ALL);
     let text = if max_loads.is_empty() {
-        String::new()
+        None
     } else {
         let clauses = max_loads
             .iter()
             .map(|(name, max_load)| format!("{name} has {}", grouped(max_load.get())));
-        format!(", but {}", first_names(clauses))
+        Some(format!(", but {}", first_names(clauses)))
     };
     TooLow { text, options: options.join(" ") }
 }

@@ -48,11 +48,11 @@ pub(crate) enum Kind {
     Interrupted,
 }
 
-/// A name that was not found, and the option that gave it. The option is empty for an argument.
+/// A name that was not found, and the option that gave it. An argument has no option.
 /// The best hint depends on the command, so `main` chooses it.
 #[derive(Debug)]
 pub(crate) enum RejectedName {
-    Service { option: String, name: String },
+    Service { option: Option<String>, name: String },
     Base { option: String, name: String },
 }
 
@@ -232,7 +232,8 @@ impl From<InputError> for Failure {
         }
         match error.unknown {
             Some(name) => {
-                failure.caused_by(RejectedName::Service { option: error.key, name: name.into() })
+                let option = (!error.key.is_empty()).then_some(error.key);
+                failure.caused_by(RejectedName::Service { option, name: name.into() })
             }
             None => failure,
         }

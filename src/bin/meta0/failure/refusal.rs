@@ -72,7 +72,7 @@ fn drained_cluster(setup: &Setup, leavers: &[String]) -> Topology {
 fn unsatisfiable_note(proof: &Unsatisfiable, wording: Wording<'_>, setup: &Setup) -> Note {
     let mut reason = proof.to_string();
     if let Some(needed) = proof.max_load {
-        reason += &too_low(wording.max_loads, wording.cluster, needed).text;
+        reason.extend(too_low(wording.max_loads, wording.cluster, needed).text);
     }
     let cause = short_location_as_cause(&setup.topology)
         .or_else(|| wrong_locations(proof, wording.cluster, setup));

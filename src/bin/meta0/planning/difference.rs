@@ -41,9 +41,9 @@ struct Row<'a> {
     gains: usize,
     #[serde(skip)]
     loses: usize,
-    /// `down` or `unknown`: nothing can be copied from the service. Empty for others.
+    /// `down` or `unknown`: nothing can be copied from the service.
     #[serde(skip)]
-    note: &'static str,
+    note: Option<&'static str>,
 }
 
 /// The keys of the report for `--format json`.
@@ -114,12 +114,11 @@ impl Difference<'_> {
         rows.into_iter().map(|(addr, row)| Row { addr, note: self.note(addr), ..row }).collect()
     }
 
-    fn note(&self, name: &str) -> &'static str {
-        let Some(cluster) = self.cluster else { return "" };
-        match find_service(cluster, name) {
-            None => "unknown",
-            Some(service) if !service.is_up() => "down",
-            Some(_) => "",
+    fn note(&self, name: &str) -> Option<&'static str> {
+        match find_service(self.cluster?, name) {
+            None => Some("unknown"),
+            Some(service) if !service.is_up() => Some("down"),
+            Some(_) => None,
         }
     }
 }
@@ -140,7 +139,7 @@ fn changes_table(rows: &[Row<'_>], shows_all: bool) -> String {
             Cell::new(row.after),
             Cell::new(row.gains),
             Cell::new(row.loses),
-            Cell::new(row.note).bad(),
+            Cell::optional(row.note).bad(),
         ]
     });
     let table = Table::new(["service", ">before", ">after", ">added", ">removed", ""]).rows(cells);

@@ -299,7 +299,7 @@ fn moves_section(moves: &Moves<'_>) -> Section {
     let explanation = "A ribbon shows the replicas that move from the domain on the left to the \
                        one on the right. Grey ones stay in their domain, on another service.";
     Section { is_narrow: true, ..Section::new("Moves", explanation) }
-        .figure("", &Flow::new(&moves.pairs))
+        .figure(None, &Flow::new(&moves.pairs))
         .table("Replicas that move", moves_table(moves))
 }
 
@@ -309,7 +309,7 @@ fn waves_section(plan: &Plan) -> Section {
     let rows =
         plan.waves().enumerate().map(|(index, wave)| [Cell::new(index + 1), Cell::new(wave.len())]);
     Section { is_narrow: true, ..Section::new("Waves", explanation) }
-        .figure("", &Waves::new(plan))
+        .figure(None, &Waves::new(plan))
         .table("Changes of each wave", Table::new([">wave", ">changes"]).rows(rows))
 }
 

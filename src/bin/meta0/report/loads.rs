@@ -37,8 +37,8 @@ struct Row<'a> {
     /// The replicas on unavailable services of a domain, which are not part of its load.
     unavailable: u64,
     unavailable_before: u64,
-    /// Why a service should be empty, such as `down`. Empty for others.
-    note: &'static str,
+    /// Why a service should be empty, such as `down`.
+    note: Option<&'static str>,
 }
 
 /// The loads of a service before and after a plan. A service can be in only one of the two checks.
@@ -81,7 +81,7 @@ impl<'a> Row<'a> {
             band: after.band(),
             unavailable: after.unavailable(),
             unavailable_before: before.map_or(0, DomainLoad::unavailable),
-            note: "",
+            note: None,
         }
     }
 
@@ -118,7 +118,7 @@ impl<'a> Row<'a> {
         self.band == Some(band)
             && self.misplaced() + self.unavailable_before == 0
             && self.before.is_none_or(|before| band.distance(before) == 0)
-            && self.note.is_empty()
+            && self.note.is_none()
             && self.weight.is_none()
     }
 
@@ -154,10 +154,10 @@ impl<'a> Row<'a> {
     fn difference(&self) -> Cell {
         let distance = self.distance_from_band();
         if distance == 0 {
-            return Cell::new(self.note);
+            return Cell::optional(self.note);
         }
-        if !self.note.is_empty() {
-            return Cell::styled(self.note, BAD);
+        if let Some(note) = self.note {
+            return Cell::styled(note, BAD);
         }
         let is_below = self.band.is_some_and(|band| self.load < band.floor);
         let sign = if is_below { '-' } else { '+' };
@@ -194,24 +194,24 @@ impl<'a> Row<'a> {
     }
 }
 
-/// Why a service should be empty, from the first and the last check that has it. Empty if the
+/// Why a service should be empty, from the first and the last check that has it. `None` if the
 /// service may hold replicas.
-fn reason_to_be_empty(earliest: &ServiceLoad, latest: &ServiceLoad) -> &'static str {
+fn reason_to_be_empty(earliest: &ServiceLoad, latest: &ServiceLoad) -> Option<&'static str> {
     if earliest.service().is_none() {
-        "unknown"
+        Some("unknown")
     } else if !earliest.is_up() {
-        "down"
+        Some("down")
     } else if !latest.is_up() {
-        "lost"
+        Some("lost")
     } else if earliest.is_drained() {
-        "drained"
+        Some("drained")
     } else if !earliest.is_available() {
-        "unavailable"
+        Some("unavailable")
     } else if !latest.is_available() {
         // The plan drains it.
-        "drained"
+        Some("drained")
     } else {
-        ""
+        None
     }
 }
 
@@ -321,7 +321,7 @@ impl<'a> Loads<'a> {
         let worst = if shown > 0 { format!("the worst {shown} of ") } else { String::new() };
         let total = plural(self.rows.len(), &self.noun);
         let loads = self.loads_clause();
-        let bands = self.bands_clause();
+        let bands = self.bands_clause().unwrap_or_default();
         format!("{worst}{total}{loads}{bands} (--all shows them)\n")
     }
 
@@ -345,24 +345,24 @@ impl<'a> Loads<'a> {
             ": {} with {filled_loads}, {} {emptied_loads}{}",
             grouped(filled.len()),
             grouped(emptied.len()),
-            reasons(&emptied)
+            reasons(&emptied).unwrap_or_default()
         )
     }
 
-    /// The number of loads outside their bands, for the summary. Empty if there are no bands.
-    fn bands_clause(&self) -> String {
+    /// The number of loads outside their bands, for the summary. `None` without bands.
+    fn bands_clause(&self) -> Option<String> {
         if self.rows.iter().any(|row| row.band.is_none()) {
-            return String::new();
+            return None;
         }
         // Rows with a note should be empty, and `loads_clause` counts them.
         let outside =
-            self.rows.iter().filter(|row| row.distance_from_band() > 0 && row.note.is_empty());
-        match outside.count() {
+            self.rows.iter().filter(|row| row.distance_from_band() > 0 && row.note.is_none());
+        Some(match outside.count() {
             0 => "; all are in their bands".to_owned(),
             count => {
                 format!("; {}", agree(count, "is outside its band", "are outside their bands"))
             }
-        }
+        })
     }
 }
 
@@ -395,7 +395,7 @@ fn merged<'a>(rows: &'a [Row<'a>]) -> Vec<Line<'a>> {
     let mut singles = Vec::new();
     let mut groups: Vec<Line<'a>> = Vec::new();
     for row in rows {
-        let can_merge = row.location.is_some() && row.note.is_empty();
+        let can_merge = row.location.is_some() && row.note.is_none();
         let count = if can_merge {
             rows.iter().filter(|other| row.has_same_values(other)).count()
         } else {
@@ -416,11 +416,11 @@ fn range(rows: &[&Row<'_>], value: impl Fn(&Row<'_>) -> u64) -> Band {
     Band { floor: values().min().unwrap_or(0), ceil: values().max().unwrap_or(0) }
 }
 
-/// The notes of some rows, like ` (drained)` or ` (2 down, 1 drained)`. Empty if there is none.
-fn reasons(rows: &[&Row<'_>]) -> String {
+/// The notes of some rows, like ` (drained)` or ` (2 down, 1 drained)`. `None` without any.
+fn reasons(rows: &[&Row<'_>]) -> Option<String> {
     let mut counts = BTreeMap::<_, usize>::new();
-    for row in rows.iter().filter(|row| !row.note.is_empty()) {
-        *counts.entry(row.note).or_default() += 1;
+    for note in rows.iter().filter_map(|row| row.note) {
+        *counts.entry(note).or_default() += 1;
     }
 
     let mut reasons = Vec::new();
@@ -428,5 +428,5 @@ fn reasons(rows: &[&Row<'_>]) -> String {
         let is_for_all = count == rows.len();
         reasons.push(if is_for_all { note.to_owned() } else { format!("{count} {note}") });
     }
-    if reasons.is_empty() { String::new() } else { format!(" ({})", reasons.join(", ")) }
+    (!reasons.is_empty()).then(|| format!(" ({})", reasons.join(", ")))
 }

@@ -288,12 +288,12 @@ pub(crate) fn to_line(object: &impl Serialize) -> String {
 /// explanation and its figures.
 #[derive(Debug, Default)]
 pub(crate) struct Section {
-    /// Empty if only the text has the section.
-    title: &'static str,
+    /// `None` if only the text has the section.
+    title: Option<&'static str>,
     explanation: &'static str,
     pictures: Vec<Picture>,
-    /// The caption and the SVG of each figure. A caption can be empty.
-    figures: Vec<(String, String)>,
+    /// The caption and the SVG of each figure.
+    figures: Vec<(Option<String>, String)>,
     /// The tables with their captions.
     tables: Vec<(String, Table)>,
     /// What the text shows in place of the tables.
@@ -304,7 +304,7 @@ pub(crate) struct Section {
 
 impl Section {
     pub(crate) fn new(title: &'static str, explanation: &'static str) -> Self {
-        Self { title, explanation, ..Self::default() }
+        Self { title: Some(title), explanation, ..Self::default() }
     }
 
     /// Lines that only the text has.
@@ -320,8 +320,8 @@ impl Section {
         self
     }
 
-    pub(crate) fn figure(mut self, caption: &str, svg: &impl fmt::Display) -> Self {
-        self.figures.push((caption.to_owned(), svg.to_string()));
+    pub(crate) fn figure(mut self, caption: Option<String>, svg: &impl fmt::Display) -> Self {
+        self.figures.push((caption, svg.to_string()));
         self
     }
 

@@ -1,6 +1,6 @@
 //! The summary of a report: lines with a title, which say what was assumed and what follows.
 
-use std::{fmt, iter};
+use std::fmt;
 
 use crate::system::terminal::STRONG;
 use crate::text::note::{Note, Role};
@@ -16,8 +16,8 @@ pub(crate) enum Medium {
 /// A line with a title.
 #[derive(Debug, Clone)]
 pub(crate) struct Fact {
-    /// Empty if the title is that of the line above.
-    pub(super) title: String,
+    /// `None` if the title is that of the line above.
+    title: Option<String>,
     pub(super) text: String,
     /// `None` if both the text and the page show the fact.
     only: Option<Medium>,
@@ -25,17 +25,24 @@ pub(crate) struct Fact {
 
 impl Fact {
     pub(crate) fn new(title: impl Into<String>, text: impl fmt::Display) -> Self {
-        Self { title: title.into(), text: text.to_string(), only: None }
+        Self { title: Some(title.into()), ..Self::continued(text) }
+    }
+
+    /// A further line for the title above.
+    pub(crate) fn continued(text: impl fmt::Display) -> Self {
+        Self { title: None, text: text.to_string(), only: None }
     }
 
     /// A line for each text. Only the first has the title.
     pub(crate) fn list(title: &str, texts: impl IntoIterator<Item: fmt::Display>) -> Vec<Self> {
-        let titles = iter::once(title).chain(iter::repeat(""));
-        titles.zip(texts).map(|(title, text)| Self::new(title, text)).collect()
+        let mut texts = texts.into_iter();
+        let first = texts.next().map(|text| Self::new(title, text));
+        first.into_iter().chain(texts.map(Self::continued)).collect()
     }
 
+    /// What the column of the titles shows.
     pub(crate) fn title(&self) -> &str {
-        &self.title
+        self.title.as_deref().unwrap_or_default()
     }
 
     /// Shows the fact only in the text, or only on the page.
@@ -48,9 +55,9 @@ impl fmt::Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         /// The width of the column of titles.
         const TITLE_WIDTH: usize = 9;
-        let Self { title, text, .. } = self;
+        let title = self.title();
         let gap = TITLE_WIDTH.saturating_sub(title.len());
-        write!(f, "{STRONG}{title}{STRONG:#}{:gap$} {text}", "")
+        write!(f, "{STRONG}{title}{STRONG:#}{:gap$} {}", "", self.text)
     }
 }
 
@@ -61,7 +68,7 @@ pub(super) fn summary(facts: &[Fact], notes: &[Note], medium: Medium) -> Vec<Fac
     lines.retain(|fact| fact.only.is_none_or(|only| only == medium));
     for note in notes.iter().filter(|note| note.role == Role::Fact) {
         let text = escaped(&note.text);
-        match lines.iter_mut().find(|line| line.title == note.about) {
+        match lines.iter_mut().find(|line| line.title() == note.about) {
             Some(line) => line.text = format!("{}; {text}", line.text),
             None => lines.push(Fact::new(note.about, text)),
         }

@@ -27,15 +27,15 @@ impl Detail {
 /// The notes of a text.
 pub(crate) struct Selection {
     pub(crate) notes: Vec<Note>,
-    /// The line that says what is left out. Empty if nothing is.
-    more: String,
+    /// The line that says what is left out, if anything is.
+    more: Option<String>,
 }
 
 impl Selection {
     /// `notes` has the most important first.
     pub(crate) fn new(notes: &[Note], detail: Detail) -> Self {
         let Detail::Short(option) = detail else {
-            return Self { notes: notes.to_vec(), more: String::new() };
+            return Self { notes: notes.to_vec(), more: None };
         };
 
         let mut shown = Vec::new();
@@ -48,14 +48,17 @@ impl Selection {
 
         let rest = match notes.len() - shown.len() {
             0 if hides_advice => "further advice".to_owned(),
-            0 => return Self { notes: shown, more: String::new() },
+            0 => return Self { notes: shown, more: None },
             hidden => plural(hidden, "further finding"),
         };
-        Self { notes: shown, more: format!("{STRONG}more:{STRONG:#} {option} shows {rest}\n") }
+        Self {
+            notes: shown,
+            more: Some(format!("{STRONG}more:{STRONG:#} {option} shows {rest}\n")),
+        }
     }
 
     pub(crate) fn text(&self) -> String {
-        to_text(&self.notes) + &self.more
+        to_text(&self.notes) + self.more.as_deref().unwrap_or_default()
     }
 }
 

@@ -138,8 +138,8 @@ fn curve_section(curve: &Curve) -> Section {
         [point.moves(), point.to_mend(), point.misplaced(), point.price()].map(Cell::new)
     });
     Section::new("Result for each number of moves", explanation)
-        .figure("", &Chart::new(curve, "invalid bases", CurvePoint::to_mend))
-        .figure("", &Chart::new(curve, "misplaced replicas", CurvePoint::misplaced))
+        .figure(None, &Chart::new(curve, "invalid bases", CurvePoint::to_mend))
+        .figure(None, &Chart::new(curve, "misplaced replicas", CurvePoint::misplaced))
         .table("Results", table.rows(rows))
         .text(if_any(curve.moves(), |_| format!("{curve}\n{legend}\n")))
 }

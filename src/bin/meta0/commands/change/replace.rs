@@ -119,7 +119,7 @@ fn reject_unknown(name: &str, naming: Naming<'_>) -> Result<(), Failure> {
     if !naming.find(name)?.is_empty() {
         return Ok(());
     }
-    let rejected = RejectedName::Service { option: String::new(), name: name.to_owned() };
+    let rejected = RejectedName::Service { option: None, name: name.to_owned() };
     Err(Failure::new(format!("no service or location is named {name:?}"))
         .hint("if the new service is not listed yet, --add LOCATION plans with it anyway")
         .caused_by(rejected))

@@ -305,7 +305,7 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
         let more_moves = costs().filter(|cost| matches!(cost, Cost::TwoMovesOrMore)).count();
         [
             Cell::new(others.len()),
-            Cell::new(filled_domains(&others, explained, topology)),
+            Cell::optional(filled_domains(&others, explained, topology)),
             obstacle.map_or_else(|| Cell::new("none: the base could be here"), Cell::new),
             Cell::positive(one_move),
             Cell::positive(more_moves),
@@ -314,17 +314,17 @@ fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
     Table::new([">services", "in", "reason", ">1 move", ">2 or more"]).rows(rows)
 }
 
-/// The domains that consist of these services. Services that hold the base are ignored. Empty if
+/// The domains that consist of these services. Services that hold the base are ignored. `None` if
 /// there are more than [`DOMAINS`].
 fn filled_domains(
     others: &[&Alternative],
     explained: &ExplainedBase,
     topology: &Topology,
-) -> String {
+) -> Option<String> {
     let all: BTreeSet<_> = explained.alternatives().iter().map(Alternative::service).collect();
     let mut left: BTreeSet<_> = others.iter().map(|other| other.service()).collect();
     let names = take_domains(topology, &mut left, |service| all.contains(service), 1);
-    if names.len() > DOMAINS { String::new() } else { names.join(" ") }
+    (names.len() <= DOMAINS).then(|| names.join(" "))
 }
 
 /// The report about the load of a service or location. `all` lists all bases and partners.

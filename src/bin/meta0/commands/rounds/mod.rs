@@ -396,7 +396,7 @@ impl PlayedRounds {
             Section::new("Rounds", explanation).table("Rounds", table).text(self.text());
         for PlayedRound { name, outcome, .. } in &self.rounds {
             let caption = format!("{name}: {}", plural(outcome.moves(), "move"));
-            section = section.figure(&caption, &Miniature::new(outcome.report()));
+            section = section.figure(Some(caption), &Miniature::new(outcome.report()));
         }
         section
     }

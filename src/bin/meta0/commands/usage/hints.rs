@@ -145,7 +145,9 @@ fn value_hint(command: &str, option: &str, value: &str) -> Option<&'static str> 
 /// The hint for a name of the wrong kind, such as a base in place of a service.
 pub(crate) fn name_hint(rejected: &RejectedName, arguments: &[OsString]) -> Option<String> {
     match rejected {
-        RejectedName::Service { option, name } => service_name_hint(arguments, option, name),
+        RejectedName::Service { option, name } => {
+            service_name_hint(arguments, option.as_deref(), name)
+        }
         RejectedName::Base { option, name } => base_name_hint(option, name).map(str::to_owned),
     }
 }
@@ -162,8 +164,8 @@ fn base_name_hint(option: &str, name: &str) -> Option<&'static str> {
     }
 }
 
-/// The hint for a name that is given as a service. `option` is empty for a positional argument.
-fn service_name_hint(arguments: &[OsString], option: &str, name: &str) -> Option<String> {
+/// The hint for a name that is given as a service. A positional argument has no `option`.
+fn service_name_hint(arguments: &[OsString], option: Option<&str>, name: &str) -> Option<String> {
     const NAMES: &str = "the list of services has the addresses, IDs and locations";
     let command = command(arguments);
     let digits = last_value(arguments, &["--digits"]).and_then(|text| text.parse().ok());
@@ -172,23 +174,23 @@ fn service_name_hint(arguments: &[OsString], option: &str, name: &str) -> Option
         None => name.len() <= 4 && is_hex(name),
     };
     let is_count = name.len() <= 2 && name.parse::<u8>().is_ok();
-    let is_loss = option == "--down" || (command == "lose" && option.is_empty());
+    let is_loss = option == Some("--down") || (command == "lose" && option.is_none());
 
     Some(match option {
-        "--drain" | "--hold" | "--down" if name.contains(',') => {
+        Some(option @ ("--drain" | "--hold" | "--down")) if name.contains(',') => {
             format!("repeat {option} for each name")
         }
-        "--drain" if is_base => {
+        Some("--drain") if is_base => {
             format!("{NAMES}\nto move a base, use `meta0 decommission SERVICE --base {name}`")
         }
-        "--hold" if is_base => format!("{NAMES}\nto hold a base, use `--hold-base {name}`"),
+        Some("--hold") if is_base => format!("{NAMES}\nto hold a base, use `--hold-base {name}`"),
         _ if is_loss && is_count => {
             format!("`meta0 lose --any {name} --level LEVEL` finds the worst loss of this size")
         }
-        "" if is_base && matches!(command, "lose" | "replace") => {
+        None if is_base && matches!(command, "lose" | "replace") => {
             format!("{NAMES}\n`meta0 explain {name}` shows a base")
         }
-        "" if is_base => format!("to name a base, use --base {name}"),
+        None if is_base => format!("to name a base, use --base {name}"),
         _ if is_loss => {
             let level = parse_level(name).ok()?;
             format!("`meta0 lose --any 1 --level {level}` finds the worst loss of a {level}")

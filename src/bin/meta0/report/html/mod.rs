@@ -65,14 +65,14 @@ impl<'a> Page<'a> {
             }
         }
         for fact in self.report.facts_for(Medium::Page) {
-            facts.push((fact.title, strip_str(&fact.text).to_string()));
+            facts.push((fact.title().to_owned(), strip_str(&fact.text).to_string()));
         }
         facts
     }
 
     /// The sections of the report that have a title, and then those of the cluster.
     fn sections(&self) -> impl Iterator<Item = &Section> {
-        let titled = self.report.sections.iter().filter(|section| !section.title.is_empty());
+        let titled = self.report.sections.iter().filter(|section| section.title.is_some());
         titled.chain(&self.cluster)
     }
 
