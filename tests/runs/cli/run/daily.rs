@@ -74,7 +74,14 @@ fn the_daily_jobs_work_in_their_order() {
             }
             "Retire the host" => lab.server.namespace().stop("10.0.1.1:1"),
             "A host is dead" => lab.server.namespace().stop("10.0.1.2:1"),
-            "The host returns" => lab.server.namespace().start("10.0.1.2:1"),
+            "The host returns" => {
+                let mut namespace = lab.server.namespace();
+                // The removal of its old copies waits 65 s, so only a deep run finds any.
+                if !depth::is_deep() {
+                    digits(1).bases().for_each(|base| namespace.delete_file(base, "10.0.1.2:1"));
+                }
+                namespace.start("10.0.1.2:1");
+            }
             _ => {}
         }
         for line in blocks(section, "sh").into_iter().flat_map(str::lines) {
