@@ -4,8 +4,8 @@ mod strategies;
 
 use itertools::Itertools;
 use meta0::{
-    Base, DecommissionError, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules,
-    Tolerance, Topology,
+    Base, BootstrapOptions, DecommissionError, DecommissionOptions, Digits, Plan, PrefixMapping,
+    RebalanceOptions, Rules, Tolerance, Topology,
 };
 
 use crate::examples::vectors::vectors;
@@ -215,6 +215,31 @@ fn a_whole_rack_leaves_at_once() {
     let plan = request.plan().unwrap();
     assert_eq!(plan.moves(), 12);
     assert_eq!(Some(request.judge(&plan)), request.least_cost());
+}
+
+/// 24 services hold 3 × 65,536 replicas. A host with two of them leaves, and its rack stays.
+#[test]
+fn a_host_of_a_full_namespace_ends_empty_and_its_bases_stay_in_three_racks() {
+    let service = |index| format!("a{index:02}=r{}.h{}.v{}", index / 6, index % 6 / 2, index % 2);
+    let topology = topology(&(0..24).map(service).join(" "));
+    let rules = rules(3, 3).cluster_level();
+    let options = BootstrapOptions::new(rules);
+    let before = PrefixMapping::bootstrap(&topology, Digits::MAX, &options).unwrap();
+
+    let leavers = ["a00", "a01"];
+    let plan = before.decommission(&topology, leavers, &DecommissionOptions::new(rules)).unwrap();
+    let after = before.apply(&plan).unwrap();
+
+    assert_eq!(plan.moves(), 2 * 8192);
+    let rack = |name: &str| name[1..].parse::<u8>().unwrap() / 6;
+    for ((base, old), (_, new)) in before.iter().zip(&after) {
+        let new = new.collect_vec();
+        assert!(new.len() == 3 && new.iter().copied().map(rack).all_unique(), "{base}: {new:?}");
+        assert!(old.clone().all(|name| new.contains(&name) != leavers.contains(&name)), "{base}");
+    }
+    // The 22 other services share the replicas: 196,608 / 22 = 8,936.7.
+    let loads = after.iter().flat_map(|(_, row)| row).counts();
+    assert_eq!(loads.values().minmax().into_option(), Some((&8936, &8937)));
 }
 
 #[test]
