@@ -40,6 +40,8 @@ pub(crate) fn seeded() -> Config {
     Config {
         rng_seed: RngSeed::Fixed(seed().into()),
         failure_persistence: None,
+        // A rejected case doesn't count. Only a test that rejects nearly all cases reaches this limit.
+        max_global_rejects: 1_000_000,
         ..Config::default()
     }
 }

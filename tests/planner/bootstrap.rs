@@ -29,13 +29,8 @@ fn bootstrap(topology: &Topology, digits: Digits, rules: Rules, seed: u64) -> Pr
     PrefixMapping::bootstrap(topology, digits, &options).unwrap()
 }
 
-/// Many random rules can't be satisfied, and some tests reject these cases.
-fn config(cases: u32) -> ProptestConfig {
-    ProptestConfig { max_global_rejects: 10 * cases, ..depth::core_config(cases) }
-}
-
 proptest! {
-    #![proptest_config(config(1000))]
+    #![proptest_config(depth::core_config(1000))]
 
     #[test]
     fn every_base_is_valid_and_spread_and_every_load_is_in_its_band(
@@ -89,7 +84,7 @@ fn assert_sound(mapping: &PrefixMapping, topology: &Topology, rules: Rules) {
 }
 
 proptest! {
-    #![proptest_config(config(400))]
+    #![proptest_config(depth::core_config(400))]
 
     #[test]
     fn another_seed_gives_another_mapping_with_the_same_loads(

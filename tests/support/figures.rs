@@ -21,10 +21,12 @@ pub(crate) fn quality(name: &str, value: impl Debug) {
     record("quality.txt", name, value);
 }
 
-/// Records how many cases of the calling test are of one kind. The fixed sample must have some.
+/// Records how many cases of the calling test are of one kind. The fixed sample must have some, and so
+/// must a quick run, whose first cases don't depend on the seed.
 #[track_caller]
 pub(crate) fn coverage<N: Debug + Default + PartialEq>(kind: &str, cases: N) {
-    assert!(!is_fixed_sample() || cases != N::default(), "no case counts for {kind}");
+    let has_fixed_cases = !depth::is_deep() || is_fixed_sample();
+    assert!(!has_fixed_cases || cases != N::default(), "no case counts for {kind}");
     record("coverage.txt", kind, cases);
 }
 

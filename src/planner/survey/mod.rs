@@ -349,7 +349,7 @@ mod tests {
         fn a_survey_agrees_with_a_naive_one(instance in instance()) {
             let Instance { topology, mapping, .. } = &instance;
             let goal = Goal::Rebalance(instance.options());
-            let Ok(task) = Task::new(mapping, topology, goal) else { return Ok(()) };
+            let Ok(task) = Task::new(mapping, topology, goal) else { return Err(TestCaseError::reject("no task")) };
             let survey =
                 Survey::new(&task.mapping, &task.ids, &task.roles, &task.caps, task.replicas, None);
 

@@ -139,7 +139,7 @@ proptest! {
         let goal = Goal::Rebalance(instance.options());
         let (mapping, places) = mapping.located(topology);
         let Ok(shares) = Shares::new(topology, mapping.digits(), goal.rules()) else {
-            return Ok(());
+            return Err(TestCaseError::reject("no shares"));
         };
         let terms = Terms::new((&mapping, places), topology, &shares, &goal).unwrap();
         prices.truncate(topology.services().len());

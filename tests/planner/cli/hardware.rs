@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use super::follow::{first_line, split_hints};
 use super::run::{notes, report};
-use crate::instance::first_seed;
+use crate::instance::seeds;
 use crate::program::shorten;
 use crate::{depth, figures};
 
@@ -158,7 +158,7 @@ const RULES: [&str; 11] = [
 fn advised_hosts_are_like_the_old_hosts() {
     let mut followed = 0;
     let mut overloaded = 0;
-    for seed in (first_seed()..).take(depth::pick(2, 200)) {
+    for seed in seeds(depth::pick(2, 200)) {
         let mut rng = StdRng::seed_from_u64(seed);
         let hosts = draw_hosts(&mut rng);
         let volumes = rng.random_range(1..=3);

@@ -11,7 +11,7 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use super::run::{deserves_ok, notes, report, text};
-use crate::instance::first_seed;
+use crate::instance::seeds;
 use crate::program::shorten;
 use crate::{depth, figures};
 
@@ -87,7 +87,7 @@ impl Cluster {
 
 fn for_some_clusters(mut test: impl FnMut(&Path, &Cluster, &mut StdRng)) {
     let folder = tempfile::tempdir().unwrap();
-    for seed in (first_seed()..).take(depth::pick(1, 80)) {
+    for seed in seeds(depth::pick(1, 80)) {
         let mut rng = StdRng::seed_from_u64(seed);
         if let Some(cluster) = Cluster::draw(&mut rng, folder.path()) {
             test(folder.path(), &cluster, &mut rng);

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::follow::split_hints;
 use super::run::{notes, report, text};
 use super::shape::finding_lines;
-use crate::instance::first_seed;
+use crate::instance::seeds;
 use crate::program::shorten;
 use crate::{depth, figures};
 
@@ -98,7 +98,7 @@ impl Cluster {
 
 fn for_some_clusters(mut test: impl FnMut(&Path, &Cluster, &mut StdRng)) {
     let folder = tempfile::tempdir().unwrap();
-    for seed in (first_seed()..).take(depth::pick(1, 100)) {
+    for seed in seeds(depth::pick(1, 100)) {
         let mut rng = StdRng::seed_from_u64(seed);
         if let Some(cluster) = Cluster::draw(&mut rng, folder.path()) {
             test(folder.path(), &cluster, &mut rng);

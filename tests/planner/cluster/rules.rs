@@ -126,7 +126,7 @@ proptest! {
 
     #[test]
     fn a_cap_is_the_smallest_of_all_rules_and_at_least_one(rules in any_rules()) {
-        let Ok(rules) = rules else { return Ok(()) };
+        let Ok(rules) = rules else { return Err(TestCaseError::reject("invalid rules")) };
         for level in Level::ALL {
             let cap = rules.cap(level);
             prop_assert_eq!(usize::from(cap), domains::cap(rules, level), "{}", level);
@@ -138,7 +138,7 @@ proptest! {
 
     #[test]
     fn written_rules_are_read_back_unchanged(rules in any_rules()) {
-        let Ok(rules) = rules else { return Ok(()) };
+        let Ok(rules) = rules else { return Err(TestCaseError::reject("invalid rules")) };
         let json = serde_json::to_string(&rules).unwrap();
         let read: Rules = serde_json::from_str(&json).unwrap();
         prop_assert_eq!(read, rules);
@@ -148,7 +148,7 @@ proptest! {
 
     #[test]
     fn rules_are_equal_exactly_if_their_demands_are(a in any_rules(), b in any_rules()) {
-        let (Ok(a), Ok(b)) = (a, b) else { return Ok(()) };
+        let (Ok(a), Ok(b)) = (a, b) else { return Err(TestCaseError::reject("invalid rules")) };
         prop_assert_eq!(a == b, Demands::of(a) == Demands::of(b));
         if a == b {
             prop_assert_eq!(hash(a), hash(b));

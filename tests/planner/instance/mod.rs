@@ -32,7 +32,9 @@ use rand::{RngExt, SeedableRng};
 pub(crate) use self::cluster::{Cluster, Policy};
 use self::draw::{Draw, Fit};
 pub(crate) use self::picks::Picks;
-pub(crate) use self::strategy::{first_seed, for_all, for_all_core, instances, satisfiable};
+pub(crate) use self::strategy::{
+    first_seed, for_all, for_all_core, instances, rare_seeds, satisfiable, seeds,
+};
 use crate::bands::{Bands, Kept};
 use crate::judge::{self, Caps};
 use crate::{bands, domains, notation};

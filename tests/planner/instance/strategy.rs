@@ -16,23 +16,34 @@ use crate::depth;
 ///
 /// `cases` is the number of instances in a deep run. The test also gets a seed for its own choices.
 #[track_caller]
-#[expect(clippy::needless_pass_by_value, reason = "it uses up the seeds")]
 pub(crate) fn for_all(cases: u32, instances: Instances, test: impl FnMut(Instance, u64)) {
-    if let Err(error) = run(depth::config(cases), &instances, test) {
-        panic!("{error}");
-    }
+    run_samples(depth::cases(cases), 0, instances, test);
 }
 
 /// The same for a property of the core, which has [more cases](depth::core_config) in a quick run.
 /// Half as many [ordinary](Instance::ordinary) instances come first.
 #[track_caller]
 pub(crate) fn for_all_core(cases: u32, instances: Instances, test: impl FnMut(Instance, u64)) {
-    let mut config = depth::core_config(cases);
-    let ordinary = config.cases / 2;
-    config.cases += ordinary;
-    let instances = Instances { ordinary_left: Cell::new(ordinary), ..instances };
-    if let Err(error) = run(config, &instances, test) {
-        panic!("{error}");
+    let cases = depth::core_config(cases).cases;
+    run_samples(cases, cases / 2, instances, test);
+}
+
+#[track_caller]
+fn run_samples(
+    cases: u32,
+    ordinary: u32,
+    mut instances: Instances,
+    mut test: impl FnMut(Instance, u64),
+) {
+    let samples = first_seeds().map(|first| (first, ordinary, cases));
+    let rare_cases = rare_seeds(instances.rare).map(|seed| (seed, 0, 1));
+    for (first, ordinary, others) in samples.chain(rare_cases) {
+        instances.next_seed = Cell::new(first);
+        instances.ordinary_left = Cell::new(ordinary);
+        let config = ProptestConfig { cases: ordinary + others, ..depth::seeded() };
+        if let Err(error) = run(config, &instances, &mut test) {
+            panic!("{error}");
+        }
     }
 }
 
@@ -54,6 +65,23 @@ pub(crate) fn first_seed() -> u64 {
     u64::from(depth::seed()) << 32
 }
 
+/// The first seed of each sample of this run. A quick run always has the sample 0 too, so that no
+/// `META0_SEED` leaves a test without cases of some kind.
+fn first_seeds() -> impl Iterator<Item = u64> {
+    let fixed = (!depth::is_deep() && first_seed() != 0).then_some(0);
+    fixed.into_iter().chain([first_seed()])
+}
+
+/// The seeds of the cases of a test, if each sample has `count` of them.
+pub(crate) fn seeds(count: u32) -> impl Iterator<Item = u64> {
+    first_seeds().flat_map(move |first| first..first + u64::from(count))
+}
+
+/// Seeds of cases that are too rare for a quick sample. A deep one needs no such help.
+pub(crate) fn rare_seeds(seeds: &[u64]) -> impl Iterator<Item = u64> {
+    depth::pick(seeds, &[]).iter().copied()
+}
+
 /// Instances whose rules can be satisfied.
 pub(crate) fn satisfiable(size: Size) -> Instances {
     Instances {
@@ -62,6 +90,7 @@ pub(crate) fn satisfiable(size: Size) -> Instances {
         fit: Fit::Satisfiable,
         has_max_loads: false,
         counts: |_, _| true,
+        rare: &[],
         ordinary_left: Cell::new(0),
         next_seed: Cell::new(first_seed()),
     }
@@ -82,6 +111,7 @@ pub(crate) struct Instances {
     has_max_loads: bool,
     /// Whether an instance with its seed is a case.
     counts: fn(&Instance, u64) -> bool,
+    rare: &'static [u64],
     /// The number of ordinary cases that come before the others.
     ordinary_left: Cell<u32>,
     next_seed: Cell<u64>,
@@ -108,6 +138,11 @@ impl Instances {
     /// Skips the instances that fail a test, such as those without a plan. They don't count as cases.
     pub(crate) fn only(self, counts: fn(&Instance, u64) -> bool) -> Self {
         Self { counts, ..self }
+    }
+
+    /// Adds the cases with these [seeds](rare_seeds) to a quick run.
+    pub(crate) fn with_rare(self, rare: &'static [u64]) -> Self {
+        Self { rare, ..self }
     }
 
     fn draw(&self, seed: u64) -> Instance {

@@ -196,7 +196,7 @@ proptest! {
     #[test]
     fn a_mapping_that_is_stored_with_its_digits_is_read_back(rows in rows()) {
         let owned_pairs = rows.into_iter().map(|row| (row.base, row.names));
-        let Ok(mapping) = PrefixMapping::from_rows(ONE_DIGIT, owned_pairs) else { return Ok(()) };
+        let Ok(mapping) = PrefixMapping::from_rows(ONE_DIGIT, owned_pairs) else { return Err(TestCaseError::reject("invalid rows")) };
         let json = serde_json::to_string(&Stored(mapping.clone())).unwrap();
         let Stored(read) = serde_json::from_str(&json).unwrap();
         prop_assert_eq!(read, mapping);

@@ -12,10 +12,9 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 
 use crate::depth;
-use crate::instance::first_seed;
+use crate::instance::seeds;
 
 /// A seed and its generator for each case. `deep` is the number of cases in a deep run.
 fn cases(deep: u32) -> impl Iterator<Item = (u64, StdRng)> {
-    let seeds = (first_seed()..).take(depth::cases(deep) as usize);
-    seeds.map(|seed| (seed, StdRng::seed_from_u64(seed)))
+    seeds(depth::cases(deep)).map(|seed| (seed, StdRng::seed_from_u64(seed)))
 }

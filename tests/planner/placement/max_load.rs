@@ -74,7 +74,7 @@ fn lower_maximum_fits(
 #[test]
 fn shares_that_do_not_fit_name_the_smallest_maximum() {
     let mut refused = 0;
-    for_all(600, instances(Size::SMALL).with_max_loads(), |instance, _| {
+    for_all(600, instances(Size::SMALL).with_max_loads().with_rare(&[14, 28]), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let fits = |cluster: &Topology| bands::shares(cluster, mapping.digits(), *rules).is_some();
         let Err(error) = Shares::new(topology, mapping.digits(), *rules) else {
@@ -96,7 +96,7 @@ fn shares_that_do_not_fit_name_the_smallest_maximum() {
 fn a_refused_rebalance_names_the_smallest_maximum() {
     let mut refused = 0;
     let mut excused = 0;
-    for_all(400, satisfiable(Size::SMALL).with_max_loads(), |instance, _| {
+    for_all(400, satisfiable(Size::SMALL).with_max_loads().with_rare(&[19]), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let held = instance.some_services();
         let held_bases = instance.some_bases();
@@ -132,7 +132,7 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
     let mut planned = 0;
     let mut refused = 0;
     let mut excused = 0;
-    for_all(500, satisfiable(Size::SMALL).with_max_loads(), |instance, seed| {
+    for_all(500, satisfiable(Size::SMALL).with_max_loads().with_rare(&[19]), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let leavers = instance.leavers(seed);
         let names = leavers.services.iter().map(String::as_str).collect_vec();

@@ -157,7 +157,7 @@ proptest! {
         let shares = Shares::new(&topology, digits, rules);
         prop_assert_eq!(expected.is_some(), bands::is_satisfiable(topology.services(), rules));
         prop_assert_eq!(expected.is_some(), shares.is_ok());
-        let (Some(expected), Ok(shares)) = (expected, shares) else { return Ok(()) };
+        let (Some(expected), Ok(shares)) = (expected, shares) else { return Err(TestCaseError::reject("no shares")) };
 
         for (service, &share) in topology.services().iter().zip(shares.services()) {
             let expected = expected.get(service.address()).copied().unwrap_or(Exact::ZERO);
@@ -171,7 +171,7 @@ proptest! {
 
     #[test]
     fn a_refusal_proves_that_a_base_has_no_room(topology in topologies(), rules in some_rules(6)) {
-        let Err(error) = Shares::new(&topology, Digits::MAX, rules) else { return Ok(()) };
+        let Err(error) = Shares::new(&topology, Digits::MAX, rules) else { return Err(TestCaseError::reject("no refusal")) };
         prop_assert_eq!(error.wanted, rules.replicas());
         prop_assert_eq!(error.rules, rules);
         prop_assert!(error.capacity < error.wanted.into());

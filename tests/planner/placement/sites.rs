@@ -17,7 +17,7 @@ use proptest::test_runner::TestRunner;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
-use crate::instance::first_seed;
+use crate::instance::seeds;
 use crate::judges::sites::fewest_copies;
 use crate::notation::digits;
 use crate::{bands, depth, domains, figures};
@@ -256,7 +256,7 @@ fn copies_between_the_racks_of_one_site_count_like_those_between_sites() {
     let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
     let mut needless = 0;
     let mut moves = 0;
-    for seed in (first_seed()..).take(depth::pick(4, 200)) {
+    for seed in seeds(depth::pick(4, 200)) {
         let mut rng = StdRng::seed_from_u64(seed);
         let count = rng.random_range(2..=8);
         let mut racks: Vec<_> = (0..3 * count).map(|host| host % count).collect();

@@ -8,12 +8,14 @@ use meta0::parts::ServiceIndex;
 use meta0::{Plan, PrefixMapping, RebalanceOptions, Rules};
 
 use super::plans;
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
 use crate::notation::{mapping, topology};
 
 #[test]
 fn the_inverse_of_a_plan_restores_the_mapping() {
+    let mut judged = 0;
     for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
         let plans = plans(&instance, seed);
         let Instance { topology, mapping, .. } = instance;
@@ -27,8 +29,10 @@ fn the_inverse_of_a_plan_restores_the_mapping() {
             assert_eq!(after.apply(&plan.inverse()).unwrap(), mapping);
             assert_eq!(plan.inverse().digest(), after.digest());
             assert_eq!(plan.digest(), mapping.digest());
+            judged += 1;
         }
     });
+    figures::coverage("judged", judged);
 }
 
 #[test]

@@ -93,6 +93,7 @@ fn a_written_plan_is_read_back_unchanged() {
 
 #[test]
 fn a_plan_from_a_file_verifies_and_applies_like_the_original() {
+    let mut judged = 0;
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
         for plan in plans_of_every_kind(&instance, seed) {
@@ -106,8 +107,10 @@ fn a_plan_from_a_file_verifies_and_applies_like_the_original() {
             assert_eq!(verified, plan.verify(mapping, topology), "{text}");
             assert!(verified.is_ok(), "{verified:?}: {text}");
             assert_eq!(mapping.apply(&read).unwrap(), mapping.apply(&plan).unwrap());
+            judged += 1;
         }
     });
+    figures::coverage("judged", judged);
 }
 
 /// The keys of a JSON object in the order of its text. A `Value` would sort them.
@@ -149,7 +152,7 @@ fn keys_are_written_in_a_fixed_order() {
         seen_keys.extend(keys);
     };
     assert_order(crate::ordinary::decommission_without_domain_bands());
-    for_all(200, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(200, satisfiable(Size::SMALL).with_rare(&[11, 62]), |instance, seed| {
         plans_of_every_kind(&instance, seed).into_iter().for_each(&mut assert_order);
     });
     for key in all_keys {

@@ -143,16 +143,33 @@ impl Life<'_> {
     }
 }
 
+fn live(cluster: Cluster, events: &[Event], tally: &mut Tally) {
+    let options = BootstrapOptions::new(cluster.options().get_rules());
+    let mapping = PrefixMapping::bootstrap(&cluster.topology(), digits(2), &options).unwrap();
+    let mut life = Life { cluster, mapping, stored: None, tally };
+    for event in events {
+        life.play(event);
+    }
+}
+
+/// A life with the kinds of cases that a few random ones can lack.
+const FULL_LIFE: [Event; 8] = [
+    Event::Incident(Incident::Death(0)),
+    Event::Plan { max_moves: Some(20), per_wave: 10, per_cent: 100 },
+    Event::Incident(Incident::Join(0)),
+    Event::Plan { max_moves: None, per_wave: 10, per_cent: 50 },
+    Event::Continue { per_cent: 50 },
+    Event::Undo { per_cent: 100 },
+    Event::Incident(Incident::Replicas),
+    Event::Plan { max_moves: Some(40), per_wave: 10, per_cent: 100 },
+];
+
 #[test]
 fn danger_ends_first_and_the_way_is_as_safe_as_its_ends() {
     let tally = RefCell::new(Tally::new());
+    live(Cluster::new(2, &[4; 6], 3, true), &FULL_LIFE, &mut tally.borrow_mut());
     proptest!(depth::config(800), |(cluster in clusters(), events in vec(events(), 1..14))| {
-        let options = BootstrapOptions::new(cluster.options().get_rules());
-        let mapping = PrefixMapping::bootstrap(&cluster.topology(), digits(2), &options).unwrap();
-        let mut life = Life { cluster, mapping, stored: None, tally: &mut tally.borrow_mut() };
-        for event in &events {
-            life.play(event);
-        }
+        live(cluster, &events, &mut tally.borrow_mut());
     });
     for (kind, cases) in tally.into_inner() {
         figures::coverage(kind, cases);

@@ -147,10 +147,12 @@ fn a_rest_that_gives_up_a_gained_replica_has_no_goal() {
 
 #[test]
 fn the_goal_of_a_rest_has_only_the_remaining_moves_and_bases() {
+    let mut judged = 0;
     for_all_half_done(1_000, |case| {
         let HalfDone { name, plan, now, .. } = *case;
         let rest = plan.rest_from(now).unwrap();
         let Some(goal_of_rest) = rest.goal() else { return };
+        judged += 1;
         match (plan.goal().unwrap(), goal_of_rest) {
             (Goal::Rebalance(of_plan), Goal::Rebalance(of_rest)) => {
                 let moves_done = plan.moves() - rest.moves();
@@ -169,6 +171,7 @@ fn the_goal_of_a_rest_has_only_the_remaining_moves_and_bases() {
             _ => panic!("{name}: the rest has another kind of goal"),
         }
     });
+    figures::coverage("judged", judged);
 }
 
 #[test]

@@ -94,7 +94,7 @@ fn replay<'a>(
 fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiver() {
     let mut local_copies = 0;
     let mut remote_copies = 0;
-    for_all(200, satisfiable(Size::SMALL), |instance, _| {
+    for_all(200, satisfiable(Size::SMALL).with_rare(&[12]), |instance, _| {
         let cluster = &instance.topology;
         let before = instance.mapping.resolve(cluster);
         let plan = before.rebalance(cluster, &RebalanceOptions::new(instance.rules)).unwrap();

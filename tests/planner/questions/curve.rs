@@ -160,6 +160,7 @@ fn the_replicas_of_an_invalid_base_count_for_the_loads() {
 
 #[test]
 fn a_curve_with_holds_ends_with_the_complete_plan() {
+    let mut judged = 0;
     for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
         let held = instance.some_services();
         let options = options(&instance).hold(held).hold_bases(instance.some_bases());
@@ -171,10 +172,12 @@ fn a_curve_with_holds_ends_with_the_complete_plan() {
 
         let curve = curve.unwrap();
         assert_is_complete_after(&curve, plan.moves());
+        judged += 1;
         if plan.goal().is_some_and(Goal::may_miss_bands) {
             assert!(curve.points().iter().all(|point| point.certificate().is_none()));
         }
     });
+    figures::coverage("judged", judged);
 }
 
 #[test]

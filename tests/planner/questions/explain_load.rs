@@ -14,7 +14,7 @@ use crate::{domains, figures};
 
 #[test]
 fn the_load_of_a_service_is_that_of_a_recount() {
-    for_all(400, satisfiable(Size::SMALL), |instance, _| {
+    for_all(400, satisfiable(Size::SMALL).with_rare(&[4, 12]), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
         let mapping = &mapping.resolve(topology);

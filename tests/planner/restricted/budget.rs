@@ -159,26 +159,30 @@ fn bounds_agree_with_the_curve() {
     let mut reached = Tally::default();
     let mut quorums = Tally::default();
     let mut raised_by_loads = Tally::default();
-    for_all(600, satisfiable(Size::SMALL).every(4, Size::MIDDLE), |instance, _| {
-        let Instance { topology, mapping, .. } = &instance;
-        let curve = mapping.rebalance_curve(topology, &unrestricted(&instance)).unwrap();
+    for_all(
+        600,
+        satisfiable(Size::SMALL).every(4, Size::MIDDLE).with_rare(&[8, 13]),
+        |instance, _| {
+            let Instance { topology, mapping, .. } = &instance;
+            let curve = mapping.rebalance_curve(topology, &unrestricted(&instance)).unwrap();
 
-        // Up to seven limits, at equal distances.
-        for max_moves in (0..curve.moves()).step_by(1 + curve.moves() / 7) {
-            let budget = verified_budget(&instance, max_moves);
-            let best = curve.after(max_moves);
-            assert_repair_bound_fits_curve(&budget, best.to_mend());
-            if budget.to_mend() == 0 {
-                assert_eq!(budget.least_misplaced(), best.misplaced(), "{budget:?}");
-            } else if budget.to_mend() == best.to_mend() {
-                assert!(budget.misplaced() >= best.misplaced(), "{budget:?}");
+            // Up to seven limits, at equal distances.
+            for max_moves in (0..curve.moves()).step_by(1 + curve.moves() / 7) {
+                let budget = verified_budget(&instance, max_moves);
+                let best = curve.after(max_moves);
+                assert_repair_bound_fits_curve(&budget, best.to_mend());
+                if budget.to_mend() == 0 {
+                    assert_eq!(budget.least_misplaced(), best.misplaced(), "{budget:?}");
+                } else if budget.to_mend() == best.to_mend() {
+                    assert!(budget.misplaced() >= best.misplaced(), "{budget:?}");
+                }
+
+                raised_by_loads.record(is_raised_by_loads(&budget, best.to_mend()));
+                reached.record(reaches_its_bounds(&budget));
+                record_quorums(&mut quorums, &budget);
             }
-
-            raised_by_loads.record(is_raised_by_loads(&budget, best.to_mend()));
-            reached.record(reaches_its_bounds(&budget));
-            record_quorums(&mut quorums, &budget);
-        }
-    });
+        },
+    );
     raised_by_loads.publish("raised by loads");
     reached.publish("at their bounds");
     quorums.publish("quorums at their bound");

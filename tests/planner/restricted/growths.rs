@@ -13,7 +13,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
-use crate::instance::{Instance, Size, first_seed, for_all, satisfiable};
+use crate::instance::{Instance, Size, for_all, satisfiable, seeds};
 use crate::judge::Caps;
 use crate::judges::fullest::Freedom;
 use crate::notation::{digits, rules, topology};
@@ -29,8 +29,7 @@ struct Growth {
 }
 
 fn growths(cases: u32) -> impl Iterator<Item = Growth> {
-    let seeds = (first_seed()..).take(depth::cases(cases) as usize);
-    seeds.map(|seed| Growth::new(&mut StdRng::seed_from_u64(seed)))
+    seeds(depth::cases(cases)).map(|seed| Growth::new(&mut StdRng::seed_from_u64(seed)))
 }
 
 fn by_weight() -> Rules {
@@ -83,6 +82,7 @@ impl Growth {
 
 #[test]
 fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
+    let mut judged = 0;
     for_all(3_000, satisfiable(Size::SMALL), |unlocked, _| {
         let Instance { topology, mapping, rules, .. } = &unlocked.clone().with_put_locked();
         let options = BootstrapOptions::new(*rules);
@@ -99,8 +99,10 @@ fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
             let locked = topology.services().iter().filter(|service| service.is_put_locked());
             let holding = free.hold(locked.map(Service::address));
             assert!(new.rebalance(&unlocked.topology, &holding).unwrap().is_empty());
+            judged += 1;
         }
     });
+    figures::coverage("judged", judged);
 }
 
 #[test]

@@ -98,6 +98,7 @@ fn holding(instance: &Instance, seed: u64) -> RebalanceOptions {
 
 #[test]
 fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
+    let mut judged = 0;
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, picks, .. } = &instance;
         let options = holding(&instance, seed).max_moves(picks.max_moves);
@@ -114,14 +115,17 @@ fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
         assert_eq!(budget.to_mend(), judge::count_invalid_by(&after, &caps));
 
         assert!(repairs_left(budget) >= least_repairs_left(budget), "{budget:?}");
+        judged += 1;
         if budget.to_mend() == budget.least_to_mend() {
             assert!(budget.misplaced() >= budget.least_misplaced(), "{budget:?}");
         }
     });
+    figures::coverage("judged", judged);
 }
 
 #[test]
 fn no_load_gets_worse_if_no_base_needs_a_repair() {
+    let mut judged = 0;
     for_all(1_000, satisfiable(Size::SMALL), |mut instance, seed| {
         // A tolerance of 100 % makes all bases valid, and leaves the loads uneven.
         let lax = RebalanceOptions::new(instance.rules).tolerance(Tolerance::new(1, 1).unwrap());
@@ -132,7 +136,9 @@ fn no_load_gets_worse_if_no_base_needs_a_repair() {
         let options = holding(&instance, seed).max_moves(picks.max_moves % replicas);
         let Some(plan) = instance.rebalance(&options) else { return };
         assert!(!makes_a_load_worse(&plan, mapping, topology, *rules));
+        judged += 1;
     });
+    figures::coverage("judged", judged);
 }
 
 /// All 256 bases are invalid, and most repairs keep the loads only together with other repairs.

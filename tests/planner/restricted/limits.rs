@@ -308,6 +308,7 @@ fn has_load_worse_than_both(
 /// is rare.
 #[test]
 fn a_plan_with_holds_keeps_both_limits() {
+    let mut judged = 0;
     let mut worse_with_basic_rules = 0;
     let mut worse_with_further_rules = 0;
     for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
@@ -333,6 +334,7 @@ fn a_plan_with_holds_keeps_both_limits() {
         let remaining = domains::drained(topology, drained);
         let kept = &Kept::of(&plan, mapping, topology);
         assert_bases_and_max_loads_kept(mapping, &after, &remaining, *rules, kept);
+        judged += 1;
         if has_load_worse_than_both(&after, mapping, &after_complete, &remaining, *rules, kept) {
             let caps = Caps::beside(&remaining, mapping.digits(), *rules, [], kept);
             assert!(count_invalid_by(&after, &caps) < count_invalid_by(mapping, &caps));
@@ -345,6 +347,7 @@ fn a_plan_with_holds_keeps_both_limits() {
     });
     figures::quality("worse with basic rules", worse_with_basic_rules);
     figures::quality("worse with further rules", worse_with_further_rules);
+    figures::coverage("judged", judged);
 }
 
 /// The first base has a replica too many, and stays invalid without it, since `b` and `c` are held.

@@ -177,11 +177,13 @@ fn bases_that_lack_replicas_are_filled_where_their_domains_have_room() {
 
 #[test]
 fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan() {
+    let mut judged = 0;
     let mut stalled = 0;
     for_all(400, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let options = RebalanceOptions::new(*rules).hold(instance.some_services());
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
+        judged += 1;
 
         let caps = instance.caps_beside(&Kept::of(&complete, mapping, topology));
         let fewest_invalid = count_invalid_by(&mapping.apply(&complete).unwrap(), &caps);
@@ -199,6 +201,7 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
         }
     });
     figures::quality("stalled", stalled);
+    figures::coverage("judged", judged);
 }
 
 fn end_of_series(

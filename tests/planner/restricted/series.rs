@@ -13,7 +13,7 @@ use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 
 use super::rebalanced;
-use crate::instance::first_seed;
+use crate::instance::{rare_seeds, seeds};
 use crate::notation::digits;
 use crate::{depth, figures};
 
@@ -249,7 +249,7 @@ fn each_series_ends_and_a_night_that_makes_a_level_fatal_warns() {
     for change in Change::ALL {
         let mut less_safe = 0;
         let mut extra_moves = 0;
-        for seed in (first_seed()..).take(depth::pick(2, 400)) {
+        for seed in seeds(depth::pick(2, 400)) {
             let series = Case::draw(change, seed).play();
             less_safe += usize::from(!series.is_as_safe);
             extra_moves += series.extra_moves;
@@ -278,7 +278,7 @@ fn a_program_that_follows_the_guide_finishes_each_approved_change() {
     let mut warnings = 0;
     let mut less_safe = Vec::new();
     for change in [Change::Growth, Change::Drain, Change::Weights] {
-        for seed in (first_seed()..).take(depth::pick(2, 300)) {
+        for seed in seeds(depth::pick(2, 300)).chain(rare_seeds(&[33])) {
             let Some(series) = Case::draw(change, seed).follow_the_guide() else { continue };
             warnings += series.warned.len();
             less_safe.extend((!series.ends_as_safe).then_some((change, seed)));

@@ -175,14 +175,17 @@ fn followed_advice_gives_the_promised_plan() {
 
 #[test]
 fn a_remedy_has_a_plan_that_places_every_base() {
+    let mut judged = 0;
     for_all_outcomes(|scene, outcome| {
         let Err(refusal) = outcome else { return };
         for remedy in refusal.remedies() {
             let review = &remedy.review;
             assert!(scene.mapping.apply(&review.plan).unwrap() == review.after, "{}", show(remedy));
             assert_eq!(review.after.missing_bases().count(), 0, "{}", show(remedy));
+            judged += 1;
         }
     });
+    figures::coverage("judged", judged);
 }
 
 #[test]

@@ -93,6 +93,7 @@ fn a_plan_shows_the_smallest_domain_whose_loss_it_makes_fatal() {
 
 #[test]
 fn a_warning_about_a_loss_is_minor_only_beside_a_loss_that_is_as_small_and_as_harmful() {
+    let mut judged = 0;
     for_all_reviews(|_, review| {
         for hidden in Claim::read_all(&review.drawbacks) {
             if !hidden.drawback.is_warning || hidden.drawback.relevance != Relevance::Minor {
@@ -106,8 +107,10 @@ fn a_warning_about_a_loss_is_minor_only_beside_a_loss_that_is_as_small_and_as_ha
                     && claim.drawback.bases >= hidden.drawback.bases
             };
             assert!(shown(review).filter_map(Claim::read).any(implies), "{hidden:?}");
+            judged += 1;
         }
     });
+    figures::coverage("judged", judged);
 }
 
 #[test]

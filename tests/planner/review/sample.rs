@@ -9,7 +9,7 @@ use meta0::review::{Advice, Review};
 
 use super::draw;
 use super::scene::{Outcome, Scene};
-use crate::instance::first_seed;
+use crate::instance::{rare_seeds, seeds};
 use crate::{depth, figures};
 
 /// A scene, and its outcome as soon as a test has needed it.
@@ -19,8 +19,8 @@ struct Entry {
 }
 
 static SAMPLE: LazyLock<Vec<Entry>> = LazyLock::new(|| {
-    let first = first_seed();
-    let seeds = first..first + depth::pick(120, 6000);
+    // In the rare scenes, a base starts empty, and services with the score 0 are evacuated.
+    let seeds = seeds(depth::pick(120, 6000)).chain(rare_seeds(&[275, 516]));
     seeds.map(|seed| Entry { scene: draw::scene(seed), outcome: OnceLock::new() }).collect()
 });
 
@@ -94,7 +94,7 @@ impl<K: Ord + Debug> Tally<K> {
         *self.counts.entry(kind).or_default() += 1;
     }
 
-    /// Asserts that the fixed sample has each of these kinds.
+    /// Asserts that the sample has each of these kinds.
     #[track_caller]
     pub(super) fn assert_has(&self, kinds: impl IntoIterator<Item = K>) {
         for kind in kinds {

@@ -51,20 +51,24 @@ struct Tally {
 /// Forges random plans in one way, and panics if a plan with a false claim is accepted.
 fn forge_and_verify(edit: fn(&mut Forger)) -> Tally {
     let mut tally = Tally::default();
-    for_all(2_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
-        let Some(mut forger) = Forger::new(instance, seed) else { return };
-        let original = forger.plan.clone();
-        edit(&mut forger);
-        if forger.plan == original {
-            return;
-        }
+    for_all(
+        2_000,
+        satisfiable(Size::SMALL).every(2, Size::TINY).with_rare(&[35]),
+        |instance, seed| {
+            let Some(mut forger) = Forger::new(instance, seed) else { return };
+            let original = forger.plan.clone();
+            edit(&mut forger);
+            if forger.plan == original {
+                return;
+            }
 
-        tally.forged += 1;
-        if let Some((plan, verified)) = forger.verify() {
-            assert_claims_are_true(&forger.instance, &plan, &verified);
-            tally.accepted += 1;
-        }
-    });
+            tally.forged += 1;
+            if let Some((plan, verified)) = forger.verify() {
+                assert_claims_are_true(&forger.instance, &plan, &verified);
+                tally.accepted += 1;
+            }
+        },
+    );
     tally
 }
 

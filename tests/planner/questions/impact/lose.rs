@@ -8,11 +8,13 @@ use meta0::questions::{Harm, Loss, LossOptions};
 use meta0::{CheckOptions, CheckReport, Level, Plan, PrefixMapping, RebalanceOptions, Topology};
 
 use super::hurt_bases;
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
 
 #[test]
 fn a_loss_agrees_with_a_recount_and_with_a_rebalance() {
-    for_all(300, instances(Size::SMALL), |instance, _| {
+    let mut planned = 0;
+    for_all(300, instances(Size::SMALL).with_rare(&[14]), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let names = instance.some_services();
         let services = names.iter().map(|name| topology.find(name).unwrap()).collect_vec();
@@ -23,10 +25,12 @@ fn a_loss_agrees_with_a_recount_and_with_a_rebalance() {
         let resolved = mapping.resolve(topology);
         let remaining = topology.without(&services);
         assert_is_as_if_unlisted(&loss, &instance, &resolved, &remaining);
+        planned += usize::from(loss.plan().is_some());
 
         let temporary_loss = resolved.lose(topology, &services, &options.temporary()).unwrap();
         assert!(temporary_loss.plan().is_none());
     });
+    figures::coverage("planned", planned);
 }
 
 /// The loss lists the bases that are hurt after it, and were not before.

@@ -211,7 +211,7 @@ fn no_plan_that_keeps_the_loads_beats_the_bound() {
     let mut exact = Tally::default();
     let mut raised_by_loads = 0;
     let mut excused = 0;
-    for_all(600, satisfiable(Size::TINY), |instance, seed| {
+    for_all(600, satisfiable(Size::TINY).with_rare(&[9]), |instance, seed| {
         let held = if seed % 4 == 0 { instance.some_services() } else { Vec::new() };
         let held_bases = if seed % 6 == 0 { instance.some_bases() } else { Vec::new() };
         let options = unrestricted(&instance).hold(&held).hold_bases(held_bases.clone());

@@ -7,6 +7,7 @@ use meta0::{Domain, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
+use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{digits, topology};
 
@@ -40,6 +41,7 @@ fn random_certificate(topology: &Topology, seed: u64) -> Certificate {
 
 #[test]
 fn no_certificate_proves_more_than_the_optimum() {
+    let mut judged = 0;
     for_all(2_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let mut options = RebalanceOptions::new(*rules);
@@ -47,6 +49,7 @@ fn no_certificate_proves_more_than_the_optimum() {
             options = options.hold(instance.some_services()).hold_bases(instance.some_bases());
         }
         let Some(plan) = instance.rebalance(&options) else { return };
+        judged += 1;
         let goal = plan.goal().unwrap();
 
         let optimum = plan.certificate().unwrap().lower_bound(mapping, topology, goal).unwrap();
@@ -61,6 +64,7 @@ fn no_certificate_proves_more_than_the_optimum() {
             assert!(bound <= optimum, "{bound} is above {optimum}: {certificate}");
         }
     });
+    figures::coverage("judged", judged);
 }
 
 #[test]
