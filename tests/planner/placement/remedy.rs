@@ -3,13 +3,15 @@
 //! On random clusters, the test applies each remedy, and then the same remedy one step smaller. The
 //! first has to work, and the second must not.
 
+use meta0::files::Setup;
 use meta0::reports::{Addition, Remedy};
-use meta0::{Level, Location, MinDist, Rules, Topology};
+use meta0::review::{Setting, Wish};
+use meta0::{Level, Location, MinDist, RebalanceOptions, Rules, Topology};
 
 use crate::bands::has_room;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
-use crate::notation::topology;
+use crate::notation::{filled, topology};
 
 /// Whether one base has room under these rules.
 fn is_satisfiable(topology: &Topology, rules: Rules) -> bool {
@@ -118,4 +120,21 @@ fn services_are_added_where_they_change_least_and_harm_least() {
         last_remedy(one_site, one_per_host.at_most(Level::Site, 2).unwrap()),
         "2 more sites with 3 services in all"
     );
+}
+
+/// A site may hold two replicas of a base. But only one lacks room, so one host is enough.
+#[test]
+fn a_new_site_is_no_larger_than_the_replicas_that_lack_room() {
+    let cluster = topology("a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h3.v!down");
+    let options = RebalanceOptions::new(Rules::default().at_most(Level::Site, 2).unwrap());
+    let setup = Setup::new(cluster, filled(1, &["a", "b", "c"], ""), options);
+    let refusal = setup.review(&Wish::rebalance()).unwrap_err();
+
+    let settings = refusal.remedies().into_iter().flat_map(|remedy| &remedy.proposal.settings);
+    let additions = settings.flat_map(|setting| match setting {
+        Setting::Add(additions) => additions.as_slice(),
+        _ => &[],
+    });
+    let bought: Vec<_> = additions.map(|addition| (addition.level, addition.services)).collect();
+    assert_eq!(bought, [(Level::Site, 1)]);
 }

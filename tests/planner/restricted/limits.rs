@@ -380,3 +380,19 @@ fn a_limited_plan_spreads_its_moves_evenly_over_the_services() {
         assert!(received.values().all(|&bases| bases <= mean + 3), "{received:?}");
     }
 }
+
+/// A run can't change a base that keeps the held `b`, which is down. The other bases suffice for two
+/// moves to the new hosts `g` and `h`.
+#[test]
+fn a_limit_is_spent_on_bases_that_wait_for_no_dead_peer() {
+    let topology = topology(
+        "a=s0.r.h0.v b=s1.r.h1.v!down c=s2.r.h2.v d=s0.r.h3.v e=s1.r.h4.v \
+         f=s2.r.h5.v g=s1.r.h6.v h=s1.r.h7.v",
+    );
+    let before = lettered("abc def abc def bdf ace def abc def abc abf cde bdf ace ace bdf");
+    let options = RebalanceOptions::new(Rules::default()).hold(["b"]);
+    let plan = before.rebalance(&topology, &options.max_moves(2).max_moves_per_base(1)).unwrap();
+
+    assert_eq!(plan.moves(), 2);
+    assert!(plan.changed_bases().all(|base| !before.services_of(base).contains(&"b")));
+}

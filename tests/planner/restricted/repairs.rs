@@ -7,7 +7,7 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
-use super::{assert_no_worse, crowded_rack, rebalanced};
+use super::{assert_no_worse, crowded_rack, lettered, rebalanced};
 use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
@@ -233,4 +233,31 @@ fn a_repair_can_need_two_more_moves_than_a_base_has_replicas() {
     let plan = |limit| mapping.rebalance(&topology, &options.clone().max_moves(limit)).unwrap();
     assert!(plan(6).is_empty());
     assert!(plan(12).shortfall().is_none());
+}
+
+/// Two moves could empty the drained `h`. But one of them would crowd a base for good, while `h` is
+/// still running.
+#[test]
+fn a_drain_takes_another_night_rather_than_crowd_a_base() {
+    let topology = topology(
+        "a=r0.h0.v0 b=s0.r0.h0.v0 c=v0 d=r0.h2.v0 e=r0.h0.v1 f=v1 g=h0.v0 h=v1 i=s0.r0.h1.v0",
+    );
+    let before = lettered("beh dgi dgi adi dgi abd dfg dgi bef abf bef efh dgi dgi abc abc");
+    let rules = rules(3, 1).level(Level::Host).degradation(1).unwrap();
+    let complete = RebalanceOptions::new(rules).drain(["h"]);
+    let night =
+        rebalanced(&before, &topology, &complete.clone().max_moves(2).max_moves_per_base(1));
+
+    assert_eq!(night.managed_bases("h").count(), 1);
+    assert_eq!(night.spread(&topology, rules).crowded().len(), 3);
+}
+
+/// Three moves empty `a`, whose score is 0. So none is spent on the loads.
+#[test]
+fn a_limit_that_suffices_for_all_repairs_makes_them_all() {
+    let topology = topology("a=v0!0 b=v0 c=v1 d=v0 e=v1 f=v0 g=v0 h=v1 i=v1");
+    let before = lettered("e h i h d a i i g b g h a g a e");
+    let options = RebalanceOptions::new(rules(1, 1).level(Level::Rack));
+    let night = rebalanced(&before, &topology, &options.max_moves(3).max_moves_per_base(1));
+    assert_eq!(night.managed_bases("a").count(), 0);
 }

@@ -172,6 +172,7 @@ impl<'s> Portion<'s> {
             let is_outdated = queued_load != self.loads.of(place.into());
             let goes_on =
                 is_outdated || self.send(&mut senders[index], by_sender.get(index), &mut quotas);
+            // Without a surplus, it could only pass replicas on, which takes two moves for one.
             let stays = goes_on && self.surplus[index] > 0;
             fullest.update_first(stays.then(|| self.loads.of(place.into())));
         }
