@@ -54,7 +54,7 @@ jobs:
       - run: cargo semver-checks --default-features --release-type minor --baseline-rev "$BASE"
         env:
           # The commit of the last release.
-          BASE: cf1a7a4a1a0a5fe5d7f6129eb274be33a8402017
+          BASE: 6ff5f493e823bff6997b28a40c6100340f3976f1
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
