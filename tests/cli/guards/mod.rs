@@ -2,5 +2,6 @@
 
 mod confirmations;
 mod emergencies;
+mod repairs;
 mod suspect_input;
 mod undamaged;
