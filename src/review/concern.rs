@@ -22,8 +22,12 @@ pub enum Concern {
     /// A loss stops bases after the plan, and none before.
     QuorumLoss,
     /// A loss stops more bases after the plan than before. If it stopped bases already, this is
-    /// only a note in two cases: it stops a single base more, or services are down and it stops no
-    /// more bases than now.
+    /// only a note in two cases:
+    ///
+    /// - It stops a single base more.
+    /// - It stops no more bases than now, and the plan is a plain repair: it leaves fewer replicas
+    ///   down, and empties no service that is up. This note is the [main](super::Relevance::Main)
+    ///   drawback, unless there is a warning or a preventable loss of data.
     LargerLoss,
     /// A run can't change some bases until a peer is up again.
     Waiting,

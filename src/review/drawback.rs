@@ -48,6 +48,9 @@ pub struct Drawback {
     /// Whether the plan has neither caused it nor made it worse.
     #[serde(skip)]
     pub(super) is_unchanged: bool,
+    /// Whether it is a note only because a warning would hold up a repair.
+    #[serde(skip)]
+    pub(super) is_excused: bool,
 }
 
 /// How much a [`Drawback`] matters beside the others of its review. The most relevant sorts first.
@@ -154,6 +157,11 @@ impl Drawback {
         self.concern == other.concern && self.loss == other.loss && self.names == other.names
     }
 
+    /// Whether no report may hide it: a warning, or the loss for which a repair is excused.
+    pub(crate) const fn is_serious(&self) -> bool {
+        self.is_warning || self.is_excused
+    }
+
     pub(super) fn destroys_bases(&self) -> bool {
         self.loss.is_some_and(|loss| loss.harm == Harm::Dead)
     }
@@ -176,6 +184,7 @@ impl Drawback {
             loss: None,
             fact_length: None,
             is_unchanged: false,
+            is_excused: false,
         }
     }
 

@@ -12,14 +12,16 @@ impl Review {
     /// one domain harms bases, or weights have no effect.
     #[must_use]
     pub fn preventable_surprise(&self) -> Option<&Drawback> {
-        let is_curable =
-            |note: &Drawback| self.advice_against(note).is_some_and(Advice::is_advised);
         let mut places: Vec<_> = (0..self.drawbacks.len()).collect();
         places.retain(|&place| {
             let note = &self.drawbacks[place];
-            !note.is_warning && note.relevance != Relevance::Minor && is_curable(note)
+            !note.is_warning && note.relevance != Relevance::Minor && self.is_curable(note)
         });
         Some(&self.drawbacks[self.main_note(&places)?])
+    }
+
+    fn is_curable(&self, note: &Drawback) -> bool {
+        self.advice_against(note).is_some_and(Advice::is_advised)
     }
 
     /// Sets the relevance of the drawbacks, also in the advice against them.
@@ -68,7 +70,7 @@ impl Review {
     /// Whether the reader of one drawback needs no line about another.
     fn explains(&self, cause: &Drawback, effect: &Drawback) -> bool {
         use Concern::{Crowded, Crowding, Load, Pair, Unequal, Weight};
-        if effect.is_warning && !cause.is_warning {
+        if (effect.is_warning && !cause.is_warning) || (effect.is_excused && !cause.is_serious()) {
             return false;
         }
         let cure = |drawback| self.advice_against(drawback).filter(|advice| advice.is_advised());
@@ -108,11 +110,36 @@ impl Review {
             Concern::DataAtRisk if self.is_clean() && self.is_preventable_data_loss(note) => true,
             Concern::DataAtRisk | Concern::WorstLoss => is_about_mapping,
             Concern::VitalHost => true,
+            // A single base more is no surprise, unless advice prevents it.
+            Concern::LargerLoss => note.is_excused || (self.is_clean() && self.is_curable(note)),
             // The loss of several domains is too unlikely for the first line.
             _ => note.lost_level().is_some() || note.ignores_weights(),
         });
-        // Whoever gives weights wants to know first that they have no effect, unless data is at risk.
-        let is_urgent = |note: &Drawback| note.destroys_bases() || note.ignores_weights();
-        surprises.min_by_key(|(_, note)| !is_urgent(note)).map(|(place, _)| place)
+        surprises.min_by_key(|(_, note)| Surprise::of(note)).map(|(place, _)| place)
+    }
+}
+
+/// The kinds of notes that can be in the first line. The worst sorts first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Surprise {
+    DataLoss,
+    /// Of several, the one that stops the most bases comes first.
+    ExcusedLoss(Reverse<u64>),
+    /// Whoever gives weights wants to know that they have no effect.
+    IgnoredWeights,
+    Other,
+}
+
+impl Surprise {
+    fn of(note: &Drawback) -> Self {
+        if note.destroys_bases() {
+            Self::DataLoss
+        } else if note.is_excused {
+            Self::ExcusedLoss(Reverse(note.bases))
+        } else if note.ignores_weights() {
+            Self::IgnoredWeights
+        } else {
+            Self::Other
+        }
     }
 }

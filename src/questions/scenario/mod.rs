@@ -163,7 +163,8 @@ impl Scenario {
         for operation in &round.operations {
             let review = next.plan(operation)?;
             next.drain(operation.emptied())?;
-            drawbacks.extend(review.warnings().cloned().map(Drawback::without_proposals));
+            let serious = review.drawbacks.into_iter().filter(Drawback::is_serious);
+            drawbacks.extend(serious.map(Drawback::without_proposals));
             last_verdict = Some(review.verdict);
             // A replacement keeps the weight that it has inherited.
             next.topology = review.topology;
@@ -173,9 +174,10 @@ impl Scenario {
         drawbacks.sort_by_key(|drawback| drawback.concern);
 
         let report = next.check()?;
+        let has_warning = drawbacks.iter().any(|drawback| drawback.is_warning);
         let verdict = match last_verdict {
-            // The drawbacks of earlier plans count too.
-            Some(Verdict::Ok) if !drawbacks.is_empty() => Verdict::OkBut,
+            // The warnings of earlier plans count too.
+            Some(Verdict::Ok) if has_warning => Verdict::OkBut,
             Some(verdict) => verdict,
             None if report.is_clean() => Verdict::Ok,
             None => Verdict::NotOk,

@@ -39,7 +39,8 @@ impl Outcome {
         self.verdict
     }
 
-    /// The [warnings](Drawback::is_warning) of the plans, the worst first.
+    /// The [warnings](Drawback::is_warning) of the plans, and the notes about the
+    /// [larger losses](crate::review::Concern::LargerLoss) of repairs. The worst comes first.
     #[must_use]
     pub fn drawbacks(&self) -> &[Drawback] {
         &self.drawbacks

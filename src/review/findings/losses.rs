@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use crate::check::ServiceLoad;
+use crate::check::{CheckReport, ServiceLoad};
 use crate::cluster::{InputError, Level, RulesError};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
 use crate::review::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
-use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Review, Safety, Setting};
 use crate::util::plural;
 
 /// A loss that does more harm in one state than in another.
@@ -114,7 +114,10 @@ impl Case<'_> {
             Loss::Destroys(loss) => self.against_data_loss(loss, &review.safety.confined),
             Loss::Stops(loss) => self.against_quorum_loss(loss),
             Loss::Grown(loss) => {
-                drawback.is_warning = !is_rounding(loss) && !is_no_worse_than_now(loss, baseline);
+                drawback.is_excused = !is_rounding(loss)
+                    && is_no_worse_than_now(loss, baseline)
+                    && is_plain_repair(&review.safety);
+                drawback.is_warning = !is_rounding(loss) && !drawback.is_excused;
                 // Read alone, the count of a milder domain would pass for the worst one.
                 if loss.bases < review.exposure.harmed(loss.level, loss.harm, None) {
                     let fact = format!("more bases depend on a single {}", loss.level);
@@ -251,6 +254,25 @@ fn is_rounding(loss: &WorstLoss) -> bool {
 fn is_no_worse_than_now(loss: &WorstLoss, baseline: Baseline) -> bool {
     let Baseline::BeforeOutage { now: Some(now) } = baseline else { return false };
     loss.harm == Harm::WithoutQuorum && loss.before > 0 && loss.bases <= now
+}
+
+/// Whether a plan leaves fewer replicas down, and empties no service that is up. Any other plan can
+/// wait for a person, even during an outage.
+fn is_plain_repair(safety: &Safety) -> bool {
+    let Safety { check_before, check_after, .. } = safety;
+    let is_emptied = |after: &ServiceLoad| {
+        let before = check_before.load_of(after.name()).map_or(0, ServiceLoad::load);
+        // A limited plan only begins to empty a service.
+        let is_leaving = after.load() == 0 || !after.is_available();
+        after.is_up() && after.load() < before && is_leaving
+    };
+    replicas_down(check_after) < replicas_down(check_before)
+        && !check_after.loads().iter().any(is_emptied)
+}
+
+/// The number of replicas on services that are down or missing from the list.
+pub(super) fn replicas_down(check: &CheckReport) -> u64 {
+    check.loads().iter().filter(|load| !load.is_up()).map(ServiceLoad::load).sum()
 }
 
 /// The message for a tolerance that no cap can keep.

@@ -1,42 +1,122 @@
-//! Which repairs on two racks `--strict` lets pass, if the loss of a rack becomes larger.
+//! Which plans `--strict` lets pass during an outage, if the loss of a rack becomes larger.
+
+use std::collections::BTreeMap;
+use std::fs;
 
 use itertools::Itertools;
+use serde_json::json;
+use tempfile::TempDir;
 
-use crate::program::{folder_with, meta0};
+use crate::program::{answer, folder_with, meta0, shorten};
 
 const INPUT: &str = "--services s.csv --digits 2 --level cluster --min-dist 2";
 
-/// Repairs a dead host with `--strict`. The first letter of a host is its rack.
-#[track_caller]
-fn assert_repair_says(hosts: &[&str], dead: &str, status: i32, finding: &str) {
-    let rows = hosts.iter().map(|host| format!("{host}:1,{},{host}\n", &host[..1]));
-    let list = format!("address,rack,host\n{}", rows.format(""));
-    let (folder, _) = folder_with("s.csv", &list);
-    meta0(&format!("bootstrap {INPUT} -o m.json")).current_dir(&folder).assert().success();
+/// The worst loss of a rack stops 32 bases.
+const THREE_RACKS: &str = "x1 x2 x3 y1 y2 y3 z1 z2";
 
-    let repair = format!("rebalance {INPUT} --mapping m.json --down {dead} --strict");
-    let output = meta0(&repair).current_dir(&folder).output().unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert_eq!(output.status.code(), Some(status), "{text}");
-    assert!(text.lines().any(|line| line == finding), "{text}");
+/// A folder with a list and its first mapping. The first letter of a host is its rack.
+fn bootstrapped(hosts: &str) -> TempDir {
+    let rows = hosts.split(' ').map(|host| format!("{host}:1,{},{host}\n", &host[..1]));
+    let (folder, _) = folder_with("s.csv", &format!("address,rack,host\n{}", rows.format("")));
+    meta0(&format!("bootstrap {INPUT} -o m.json")).current_dir(&folder).assert().success();
+    shorten(&folder, "m.json", 2);
+    fs::write(folder.path().join("old.json"), "{}").unwrap();
+    folder
+}
+
+#[track_caller]
+fn report(hosts: &str, command: &str, status: i32) -> String {
+    let command = format!("{command} {INPUT} --mapping m.json");
+    answer(meta0(&command).current_dir(&bootstrapped(hosts)), status)
+}
+
+/// A rebalance with these options fails `--strict`, and warns of the loss of a rack.
+#[track_caller]
+fn assert_warns(hosts: &str, options: &str, loss: &str) {
+    let text = report(hosts, &format!("rebalance --strict {options}"), 1);
+    assert!(text.contains(&format!("\nwarning: the loss of rack {loss}\n")), "{text}");
+}
+
+#[test]
+fn a_repair_passes_and_has_the_larger_loss_in_its_first_line() {
+    let first_line =
+        "OK, BUT the loss of rack x would stop 128 bases (224 now, 32 before the outage)";
+    for command in
+        ["rebalance --strict", "decommission z --strict", "compare --from-rules old.json"]
+    {
+        let text = report(THREE_RACKS, &format!("{command} --down z"), 0);
+        assert_eq!(text.lines().next(), Some(first_line), "{command}");
+    }
+}
+
+#[test]
+fn a_limited_repair_has_the_larger_loss_in_its_first_line() {
+    let text = report(THREE_RACKS, "rebalance --down z --max-moves 150", 0);
+    assert!(text.starts_with("PARTLY: the loss of rack "), "{text}");
+    assert!(!text.contains("warning: the loss"), "{text}");
+}
+
+#[test]
+fn a_scenario_has_the_larger_loss_of_a_repair_in_its_first_line() {
+    let folder = bootstrapped(THREE_RACKS);
+    let rules = json!({"digits": 2, "level": "cluster", "min_dist": 2});
+    let rounds = json!([{"name": "night", "lose": ["z"], "rebalance": true}]);
+    let scenario = json!({"services": "s.csv", "rules": rules, "rounds": rounds});
+    fs::write(folder.path().join("story"), scenario.to_string()).unwrap();
+    let text = answer(meta0("scenario story").current_dir(&folder), 0);
+    let first_line = text.lines().next().unwrap();
+    assert!(first_line.starts_with("OK, BUT ") && first_line.contains("stop 128 bases"), "{text}");
+    assert!(!text.contains("warning:"), "{text}");
 }
 
 #[test]
 fn a_repair_passes_if_a_loss_stops_as_many_bases_as_now() {
-    let note = "note: the loss of rack y would stop 256 bases (256 now, 128 before the outage)";
-    assert_repair_says(&["x1", "x2", "y1", "y2"], "x1", 0, note);
+    let text = report("x1 x2 y1 y2", "rebalance --strict --down x1", 0);
+    assert!(text.contains("would stop 256 bases (256 now, 128 before the outage)"), "{text}");
+}
+
+#[test]
+fn a_repair_is_refused_if_a_loss_stops_more_bases_than_now() {
+    let loss = "x would stop 204 bases (128 now, 128 before the outage)";
+    assert_warns("x1 x2 x3 x4 y1 y2 y3 y4", "--down x1 --add x.x{5..7}.d", loss);
 }
 
 #[test]
 fn a_repair_is_refused_if_a_loss_destroys_more_bases_than_before_the_outage() {
-    let warning =
-        "warning: the loss of rack x would destroy 256 bases (256 now, 102 before the outage)";
-    assert_repair_says(&["x1", "x2", "x3", "x4", "y1"], "y1", 1, warning);
+    let loss = "x would destroy 256 bases (256 now, 102 before the outage)";
+    assert_warns("x1 x2 x3 x4 y1", "--down y1", loss);
 }
 
 #[test]
 fn a_repair_is_refused_if_a_loss_stopped_no_base_before_the_outage() {
-    let warning =
-        "warning: the loss of rack y would stop 51 bases (128 now, none before the outage)";
-    assert_repair_says(&["x1", "x2", "x3", "x4", "y1", "y2"], "x1", 1, warning);
+    let loss = "y would stop 51 bases (128 now, none before the outage)";
+    assert_warns("x1 x2 x3 x4 y1 y2", "--down x1", loss);
+}
+
+#[test]
+fn a_plan_that_repairs_nothing_is_refused() {
+    let loss = "y would stop 192 bases (200 now, 128 before the outage)";
+    assert_warns("x1 x2 x3 x4 y1 y2 y3 y4", "--down x1 --hold x1 --add y.y{5,6}.d", loss);
+}
+
+#[test]
+fn a_repair_that_drains_a_running_host_is_refused() {
+    let loss = "y would stop 204 bases (224 now, 32 before the outage)";
+    assert_warns(THREE_RACKS, "--down z --drain x1", loss);
+}
+
+#[test]
+fn a_repair_that_begins_to_drain_a_running_host_is_refused() {
+    let loss = "y would stop 204 bases (224 now, 32 before the outage)";
+    assert_warns(THREE_RACKS, "--down z --drain x1 --max-moves 220", loss);
+}
+
+#[test]
+fn a_repair_that_names_all_bases_of_a_running_host_is_refused() {
+    let dump = fs::read(bootstrapped(THREE_RACKS).path().join("m.json")).unwrap();
+    let mut rows: BTreeMap<String, Vec<String>> = serde_json::from_slice(&dump).unwrap();
+    rows.retain(|_, row| row.iter().any(|name| name == "x1:1" || name.starts_with('z')));
+    let bases = rows.keys().map(|prefix| format!("--base {prefix}")).join(" ");
+    let text = report(THREE_RACKS, &format!("decommission z x1 --down z --strict {bases}"), 1);
+    assert!(text.contains("\nwarning: the loss of rack y would stop "), "{text}");
 }

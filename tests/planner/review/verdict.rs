@@ -1,10 +1,11 @@
 //! The verdict and the drawbacks of a review agree with the recount.
 
+use meta0::PrefixMapping;
 use meta0::questions::Harm;
-use meta0::review::{Concern, Drawback, Review, Verdict};
+use meta0::review::{Concern, Drawback, Relevance, Review, Verdict};
 
 use super::claim::Claim;
-use super::recount::{Loss, Replicas, Restores, stopped_now};
+use super::recount::{Loss, Replicas, Restores, is_up, load, stopped_now};
 use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews, reviews_of};
 use super::scene::{Operation, Scene};
 
@@ -22,9 +23,21 @@ fn is_no_worse_than_now(loss: Loss, scene: &Scene, before: &Replicas, after: &Re
         && after.worst(loss) <= stopped_now(loss.level, &scene.mapping, &scene.topology)
 }
 
+/// Whether a plan leaves fewer replicas down, and takes the last replica from no service that is up.
+fn is_plain_repair(scene: &Scene, after: &PrefixMapping) -> bool {
+    let (up, down): (Vec<_>, Vec<_>) =
+        scene.mapping.names().partition(|name| is_up(&scene.topology, name));
+    let replicas_down = |mapping| down.iter().map(|name| load(mapping, name)).sum::<usize>();
+    replicas_down(after) < replicas_down(&scene.mapping)
+        && up.iter().all(|name| load(after, name) > 0)
+}
+
 /// Whether a larger loss needs no warning.
-fn is_only_a_note(loss: Loss, scene: &Scene, before: &Replicas, after: &Replicas) -> bool {
-    is_rounding(loss, before, after) || is_no_worse_than_now(loss, scene, before, after)
+fn is_only_a_note(loss: Loss, scene: &Scene, before: &Replicas, review: &Review) -> bool {
+    let after = &Replicas::after(review);
+    is_rounding(loss, before, after)
+        || (is_no_worse_than_now(loss, scene, before, after)
+            && is_plain_repair(scene, &review.after))
 }
 
 /// Each worst loss that a plan makes larger needs no warning, and a drawback names it.
@@ -32,7 +45,12 @@ fn assert_larger_losses_are_notes(scene: &Scene, before: &Replicas, review: &Rev
     let after = Replicas::after(review);
     let claims = Claim::read_all(&review.drawbacks);
     for loss in after.grown_since(before) {
-        assert!(is_only_a_note(loss, scene, before, &after), "{loss:?}");
+        assert!(is_only_a_note(loss, scene, before, review), "{loss:?}");
+        if !is_rounding(loss, before, &after) {
+            let main = review.drawbacks.iter().find(|note| note.relevance == Relevance::Main);
+            let is_named = main.is_some_and(|main| main.concern == Concern::LargerLoss);
+            assert!(is_named || review.preventable_data_loss().is_some(), "{loss:?}");
+        }
         assert!(claims.iter().any(|claim| claim.covers(loss, &after)), "{loss:?}");
     }
 }
@@ -147,7 +165,7 @@ fn each_worst_loss_that_has_grown_is_named() {
         for loss in after.grown_since(&before) {
             let is_warned = claims.iter().any(|claim| claim.drawback.is_warning);
             assert!(
-                is_warned || is_only_a_note(loss, scene, &before, &after),
+                is_warned || is_only_a_note(loss, scene, &before, review),
                 "{loss:?} has grown"
             );
             assert!(

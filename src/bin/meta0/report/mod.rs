@@ -32,7 +32,7 @@ pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::price::{load_change, room_change};
-pub(crate) use self::review::{ReviewKeys, advice_against};
+pub(crate) use self::review::{ReviewKeys, advice_against, larger_loss};
 pub(crate) use self::sentences::{
     Risk, max_load_text, minimum, rules_lines, survived_losses, weights_text,
 };

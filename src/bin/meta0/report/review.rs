@@ -1,6 +1,6 @@
-//! The keys of the JSON for a review.
+//! The parts of a review that reports look up, and its keys in the JSON.
 
-use meta0::review::{Advice, Concern, Drawback, Review};
+use meta0::review::{Advice, Concern, Drawback, Relevance, Review};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -30,6 +30,12 @@ impl<'a> ReviewKeys<'a> {
 /// The first advice against a kind of drawback.
 pub(crate) fn advice_against(review: &Review, concern: Concern) -> Option<&Advice> {
     review.advice.iter().find(|advice| advice.concern == concern)
+}
+
+/// The larger loss that the review puts into the first line, even if it is only a note.
+pub(crate) fn larger_loss(review: &Review) -> Option<&Drawback> {
+    let main = review.drawbacks.iter().find(|drawback| drawback.relevance == Relevance::Main);
+    main.filter(|main| main.concern == Concern::LargerLoss)
 }
 
 /// The losses that stop bases only after the plan. `None` if the plan has no such drawback.

@@ -73,7 +73,7 @@ impl Source<'_> {
     }
 }
 
-/// A warning, and the place of its round.
+/// A warning or the larger loss of a repair, and the place of its round.
 struct Warning<'a> {
     place: usize,
     drawback: &'a Drawback,
@@ -280,8 +280,8 @@ impl PlayedRounds {
             );
         }
         let rank = |warning: &Warning<'_>| {
-            let Drawback { relevance, concern, bases, .. } = *warning.drawback;
-            (relevance, concern, Reverse(bases))
+            let Drawback { is_warning, relevance, concern, bases, .. } = *warning.drawback;
+            (!is_warning, relevance, concern, Reverse(bases))
         };
         if let Some(worst) = (0..warnings.len()).min_by_key(|&place| rank(&warnings[place])) {
             warnings[..=worst].rotate_right(1);
@@ -349,9 +349,11 @@ impl PlayedRounds {
             }
         }
         for (rank, &Warning { place, drawback }) in warnings.iter().enumerate() {
-            let note = self.rounds[place].note(drawback.concern.name(), &drawback.text).warning();
+            let note = self.rounds[place].note(drawback.concern.name(), &drawback.text);
+            let note = if drawback.is_warning { note.warning() } else { note };
             let note = Note { relevance: drawback.relevance, ..note };
-            notes.push(if rank == 0 { note.hint(source.hint(place)) } else { note });
+            let has_hint = rank == 0 && drawback.is_warning;
+            notes.push(if has_hint { note.hint(source.hint(place)) } else { note });
         }
         for round in &self.rounds {
             notes.extend(round.shortfall().map(|left| round.note("unfinished", left.to_string())));

@@ -5,6 +5,7 @@ use meta0::review::{self, Concern, Drawback};
 
 use super::Assessment;
 use crate::notes::plan::first_line_text;
+use crate::report::review::larger_loss;
 use crate::report::sentences::proof_text;
 use crate::text::note::Note;
 use crate::text::words::{escaped, first_n, fitting};
@@ -47,6 +48,15 @@ impl Assessment<'_> {
                 detail: self.plan_line(),
             };
         }
+        // A plan that leaves work has no `BUT`. Bases that have stopped are worse than those that can.
+        if let Some(loss) = larger_loss(self.review)
+            && self.subject.check.without_quorum() == 0
+            && !findings.iter().any(Note::is_warning)
+            && matches!(self.review.verdict, review::Verdict::Done | review::Verdict::Partly)
+        {
+            let headline = format!("{verdict}: {}", escaped(loss.fact()));
+            return Head { headline, detail: self.plan_line() };
+        }
         match self.plan() {
             Some(plan) => self.plan_head(plan),
             None => self.mapping_head(),
@@ -63,7 +73,7 @@ impl Assessment<'_> {
         concerns.any(|concern| concern.is_grave() && concern.name() == warning.about)
     }
 
-    /// What turns a plain `OK` into `OK, BUT`, although it is no warning: the user can cure it.
+    /// What turns a plain `OK` into `OK, BUT`, although it is no warning.
     pub(super) fn caveat(&self, findings: &[Note]) -> Option<String> {
         if !self.verdict.is_plain_ok() {
             return None;
@@ -74,6 +84,9 @@ impl Assessment<'_> {
         // A mistake in the input takes the first line, since it may be the cause of the rest.
         if !self.warnings.is_empty() || findings.iter().any(Note::is_warning) {
             return None;
+        }
+        if let Some(loss) = larger_loss(self.review) {
+            return Some(escaped(loss.fact()));
         }
         let unmatched = self.drains().unmatched;
         if !unmatched.is_empty() {

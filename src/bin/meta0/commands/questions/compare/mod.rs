@@ -17,8 +17,8 @@ use crate::input::{Input, Placement};
 use crate::notes::plan::first_line_text;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Assessment, Fact, Medium, Report, Risk, Snapshot, SpaceChange, Verdict, max_load_text,
-    rules_lines, weights_text,
+    Assessment, Fact, Medium, Report, Risk, Snapshot, SpaceChange, Verdict, larger_loss,
+    max_load_text, rules_lines, weights_text,
 };
 use crate::text::note::Note;
 use crate::text::selection::Detail;
@@ -248,6 +248,7 @@ impl Compared<'_> {
     /// Both verdicts have exit status 0, since the command only answers a question.
     fn verdict(&self) -> Verdict {
         let is_worse = self.changes().iter().any(|change| change.is_worse);
+        let is_worse = is_worse || larger_loss(self.review).is_some();
         let is_ok = !is_worse && Verdict::for_plan(self.review.verdict) == Verdict::OK;
         if is_ok { Verdict::OK } else { Verdict::OK_BUT }
     }
@@ -262,7 +263,7 @@ impl Compared<'_> {
         let change = changes.iter().find(|change| change.is_worse).or(changes.first());
         let data = self.destroyed.iter().find(|loss| loss.now > 0 || loss.to > 0);
         let first = match (main, change, data) {
-            (Some(main), _, _) if main.is_warning() => {
+            (Some(main), _, _) if main.is_warning() || larger_loss(self.review).is_some() => {
                 format!("{verdict} {}", escaped(&first_line_text(main)))
             }
             (_, Some(Survival { text, subject, is_worse: true }), _) => {
