@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU16;
 use std::rc::Rc;
 
+use super::drawback::Drawback;
 use super::guards::Exposure;
 use super::setting::Setting;
 use super::wish::{Operation, Wish};
@@ -28,6 +29,8 @@ pub(super) struct Case<'a> {
     pub(super) states_replicas: bool,
     /// Whether the topology takes locked services as unlocked.
     pub(super) needs_unlocking: bool,
+    /// The warnings about the locations of the input. Those of advised services can't be a slip.
+    pub(super) location_warnings: &'a [Drawback],
 }
 
 /// What a case has in common with all its alternatives.

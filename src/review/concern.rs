@@ -86,6 +86,12 @@ pub enum Concern {
     Hold,
     /// A weight is blank, or so far from the others that the plan leaves a service nearly empty.
     OddWeight,
+    /// Locations look like a slip. The [names](super::Drawback::names) tell three cases apart:
+    ///
+    /// - Domains differ only in their spelling. The names are these domains.
+    /// - The locations of planned services lack a part. The names are these services.
+    /// - Planned services are drained. There are no names.
+    Location,
 }
 
 impl Concern {
@@ -129,6 +135,7 @@ impl Concern {
             Self::Lock => "lock",
             Self::Hold => "hold",
             Self::OddWeight => "odd_weight",
+            Self::Location => "location",
         }
     }
 

@@ -3,7 +3,7 @@
 use super::case::{Case, Shared};
 use super::guards::Mistake;
 use super::wish::Operation;
-use super::{Refusal, Review, Wish};
+use super::{Drawback, Refusal, Review, Wish};
 use crate::cluster::{InputError, Tolerance, Topology};
 use crate::files::{RulesFile, Setup};
 use crate::mapping::{Naming, PrefixMapping};
@@ -92,14 +92,14 @@ impl Setup {
     /// # Errors
     ///
     /// A [`Refusal`] with the reason why there is no plan, and the changes that give one.
-    #[expect(
-        clippy::redundant_closure_for_method_calls,
-        reason = "the method has a fixed lifetime"
-    )]
     pub fn review(&self, wish: &Wish) -> Result<Review, Box<Refusal>> {
         let mistakes = self.mistakes(wish);
         let result = match self.resolve(wish) {
-            Ok(wish) => self.with_case(wish, |case| case.review()),
+            Ok(wish) => self.with_case(wish, |case| {
+                let emptied = [case.wish.emptied(), &case.options.drain].concat();
+                let location_warnings = &Drawback::of_locations(&case.topology, &emptied);
+                Case { location_warnings, ..case.clone() }.review()
+            }),
             Err(error) => Err(Refusal::new(error)),
         };
         match result {
@@ -115,8 +115,8 @@ impl Setup {
         })
     }
 
-    /// A review without mistakes, advice, and the drawbacks that don't affect plan or verdict. The
-    /// wish must have exact names.
+    /// A review without mistakes, advice, the warnings about locations, and the drawbacks that don't
+    /// affect plan or verdict. The wish must have exact names.
     pub(crate) fn settle(&self, wish: &Wish) -> Result<Review, ReplaceError> {
         self.with_case(wish.clone(), |case| case.settle().map(Review::ranked))
     }
@@ -156,6 +156,7 @@ impl Setup {
             wish,
             states_replicas: self.states_replicas,
             needs_unlocking: false,
+            location_warnings: &[],
         })
     }
 

@@ -25,6 +25,7 @@ impl Plan {
         drop(mapping.apply(self)?);
         let rules = self.goal().map(Goal::rules);
         let tolerance = self.goal().map(Goal::tolerance).unwrap_or_default();
+        let drained: Vec<_> = self.drained().map(str::to_owned).collect();
         let case = Case {
             mapping: &mapping,
             shared: &Shared::default(),
@@ -34,6 +35,7 @@ impl Plan {
             wish: Wish::check(),
             states_replicas: true,
             needs_unlocking: false,
+            location_warnings: &Drawback::of_locations(topology, &drained),
         };
         let feasible = case.with_obstacles(self.clone(), Vec::new());
         let review = case.judge(feasible).ranked();

@@ -171,6 +171,10 @@ impl Scenario {
             next.mapping = review.after;
             plans.push(review.plan);
         }
+        if !plans.is_empty() {
+            // To drain a service that an earlier round has added is no slip.
+            drawbacks.extend(Drawback::of_locations(&next.topology, &[]));
+        }
         drawbacks.sort_by_key(|drawback| drawback.concern);
 
         let report = next.check()?;

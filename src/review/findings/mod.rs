@@ -2,6 +2,7 @@
 
 mod holds;
 mod loads;
+mod locations;
 mod losses;
 mod notes;
 mod rules;
@@ -40,6 +41,7 @@ impl Case<'_> {
             weights::odd_weight(review),
         ];
         drawbacks.extend(others.into_iter().flatten());
+        drawbacks.extend_from_slice(self.location_warnings);
         drawbacks.sort_by_key(|drawback| drawback.concern);
         drawbacks
     }

@@ -107,7 +107,7 @@ fn a_warning_about_the_input_changes_the_first_word_and_fails_a_strict_plan() {
     let (text, status) = cluster.run(command);
     assert!(status == 0 && text.starts_with("OK, BUT r.h4.v "), "{text}");
     let report = cluster.json(command);
-    assert_eq!([&report["verdict"], &report["finding"]], ["ok", "ok_but"]);
+    assert_eq!([&report["verdict"], &report["finding"]], ["ok_but", "ok_but"]);
     assert_eq!(cluster.run(&format!("{command} --strict")).1, 1);
 }
 

@@ -209,7 +209,7 @@ fn assert_compare_agrees(files: &Files<'_>, rebalance: &Review) {
     let answer = files.report("compare --from-rules r.json");
     assert_same_result(&answer["from"], rebalance);
     assert_same_result(&answer["to"], rebalance);
-    // The first word also counts a warning about the locations, which only the program checks.
+    // The first word also counts the notes on locations, which only the program has.
     let is_doubt = |note: &Value| note["severity"] == "warning" && note["about"] == "location";
     let is_doubtful = answer["notes"].as_array().into_iter().flatten().any(is_doubt);
     let is_ok = rebalance.verdict == Verdict::Ok && !is_doubtful;

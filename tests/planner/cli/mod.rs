@@ -8,6 +8,7 @@ mod hardware;
 mod hints;
 mod safer_plans;
 mod shape;
+mod slips;
 mod two_sites;
 mod verdict;
 

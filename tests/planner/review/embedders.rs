@@ -3,7 +3,8 @@
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::review::{Objection, Verdict, Wish};
+use meta0::questions::{Round, Scenario};
+use meta0::review::{Concern, Objection, Review, Verdict, Wish};
 use meta0::{BootstrapOptions, Mistake, PrefixMapping, RebalanceOptions, Rules, Topology};
 use serde_json::{Value, json};
 
@@ -270,4 +271,37 @@ fn stored_options_hold_a_dead_base_only_while_it_is_dead() {
     let stored = serde_json::to_string(&during.hold_bases([dead[0]])).unwrap();
     let afterwards = Setup::new(all_up, mapping, serde_json::from_str(&stored).unwrap());
     assert_eq!(afterwards.options.get_hold_bases(), [dead[0]]);
+}
+
+/// The review of a rebalance of three racks, after a host has joined at this location.
+fn after_a_host_joins(location: &str, drained: &[&str]) -> Review {
+    let cluster = topology("a=dc.r1.h1.d b=dc.r2.h2.d c=dc.r3.h3.d");
+    let grown = cluster.imagine([location.parse().unwrap()]).unwrap();
+    let options = RebalanceOptions::default().drain(drained);
+    Setup::new(grown, filled(1, &["a", "b", "c"], ""), options).review(&Wish::rebalance()).unwrap()
+}
+
+#[test]
+fn a_review_warns_of_slips_in_locations() {
+    let names = |location, drained: &[&str]| {
+        let review = after_a_host_joins(location, drained);
+        let warning = review.find(Concern::Location).filter(|drawback| drawback.is_warning)?;
+        assert_eq!(review.verdict, Verdict::OkBut);
+        Some(warning.names.join(" "))
+    };
+    assert_eq!(names("dc.r4.h4.d", &[]), None);
+    assert_eq!(names("dc.R1.h4.d", &[]).unwrap(), "dc.R1 dc.r1");
+    assert_eq!(names("dc.r4.h4", &[]).unwrap(), "imagined:dc.r4.h4");
+    assert_eq!(names("dc.r4.h4.d", &["dc.r4"]).unwrap(), "");
+}
+
+#[test]
+fn a_stored_plan_and_a_scenario_warn_of_two_spellings() {
+    let cluster = topology("a=dc.r1.h1.d b=dc.r2.h2.d c=dc.R1.h3.d");
+    let mapping = filled(1, &["a", "b", "c"], "");
+    let plan = mapping.rebalance(&cluster, &RebalanceOptions::default()).unwrap();
+    assert_eq!(plan.warnings(&mapping, &cluster).unwrap()[0].concern, Concern::Location);
+
+    let mut scenario = Scenario::new(cluster, mapping, Rules::default());
+    assert_eq!(scenario.play(&Round::new().rebalance()).unwrap().verdict(), Verdict::OkBut);
 }

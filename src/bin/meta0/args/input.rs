@@ -1,21 +1,20 @@
 //! The arguments for the input of a command: the cluster, its mapping and the rules.
 
-use std::str::FromStr;
-use std::{fmt, iter};
+use std::iter;
 
 use clap::{Args, ValueHint};
 use meta0::files::Setup;
 use meta0::parts::Naming;
-use meta0::review::{Review, Wish};
-use meta0::{Digits, Location, PrefixMapping, Topology};
+use meta0::review::{Drawback, Review, Wish};
+use meta0::{Digits, PrefixMapping, Topology};
 
 use crate::args::confirm::ConfirmArgs;
 use crate::args::name;
 use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
-use crate::cluster::added::{added_and_drained, added_text};
+use crate::cluster::added::added_text;
 use crate::cluster::locations::location_mistakes;
-use crate::cluster::planned::short_location_note;
+use crate::cluster::planned::Locations;
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, FileKind, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
@@ -108,8 +107,8 @@ impl InputArgs {
     /// locations, the mistakes, the obsolete names of the rules file, and an unused
     /// `--location-from-address`.
     pub(crate) fn warnings(&self, cluster: &Cluster, setup: &Setup) -> Vec<Note> {
-        let mut warnings = cluster.warnings.clone();
-        warnings.extend(added_and_drained(&cluster.topology, setup.options.get_drain()));
+        let slips = Drawback::of_locations(&cluster.topology, setup.options.get_drain());
+        let mut warnings = cluster.location_warnings(&slips);
         warnings.extend(location_mistakes(&cluster.topology));
         warnings.extend(self.confirm.inspect(setup));
         warnings.extend(cluster.obsolete.clone());
@@ -206,9 +205,8 @@ impl ClusterArgs {
             self.services()?.read_cluster(rules.list_options())?
         };
         let topology = self.what_if.apply(cluster.topology, rules)?;
-        let patterns = self.what_if.add.iter();
-        let warnings = patterns.filter_map(|pattern| pattern.warning(&topology, rules)).collect();
-        Ok(Cluster { topology, warnings, ..cluster })
+        let added = rules.as_planned(&topology, self.what_if.add.clone());
+        Ok(Cluster { topology, added, ..cluster })
     }
 
     /// Fails if an output is given with --add, since added services have no addresses yet.
@@ -268,36 +266,6 @@ impl WhatIfArgs {
         let naming = Naming { cluster: &cluster, mapping: None };
         let down = naming.services("--down", &self.down)?;
         Ok(cluster.with_down(&down))
-    }
-}
-
-/// Locations from a pattern with braces, such as `par1.r09.h{1..4}`. Prints as the pattern.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Locations {
-    pattern: String,
-    pub(crate) locations: Vec<Location>,
-}
-
-impl Locations {
-    /// A warning if these locations lack a part. `cluster` has their planned services.
-    pub(crate) fn warning(&self, cluster: &Topology, rules: &RuleArgs) -> Option<Note> {
-        let locations = rules.planned_locations(cluster, &self.locations);
-        short_location_note(cluster, &self.pattern, &locations)
-    }
-}
-
-impl fmt::Display for Locations {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.pattern)
-    }
-}
-
-impl FromStr for Locations {
-    type Err = String;
-
-    fn from_str(pattern: &str) -> Result<Self, String> {
-        let locations = Location::expand(pattern).map_err(|error| error.reason)?;
-        Ok(Self { pattern: pattern.to_owned(), locations })
     }
 }
 

@@ -29,7 +29,7 @@ pub(crate) use self::caps::{Caps, at_most};
 pub(crate) use self::confirm::{
     ConfirmArgs, DIGITS, Dead, Inspector, Unknown, reject, require_level,
 };
-pub(crate) use self::input::{ClusterArgs, InputArgs, Locations, ServicesArgs, missing_input};
+pub(crate) use self::input::{ClusterArgs, InputArgs, ServicesArgs, missing_input};
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };

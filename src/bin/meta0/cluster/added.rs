@@ -8,9 +8,7 @@ use meta0::parts::ServiceIndex;
 use meta0::reports::ServiceLoad;
 use meta0::{CheckReport, Level, Service, Topology};
 
-use crate::cluster::topology::take_domains;
-use crate::text::note::Note;
-use crate::text::words::{agree, first_n, first_names, plural, sorted_names};
+use crate::text::words::{first_n, plural};
 
 /// The maximum number of new sites and racks that are named. The others are counted.
 const MAX_DOMAINS: usize = 20;
@@ -52,22 +50,4 @@ pub(crate) fn added_text(cluster: &Topology, check: Option<&CheckReport>) -> Opt
 fn range<T: Ord + Clone + Display>(values: impl Iterator<Item = T>) -> Option<String> {
     let (lowest, highest) = values.minmax().into_option()?;
     Some([lowest, highest].iter().dedup().join(" to "))
-}
-
-/// A warning if some exact names of drained services include added ones.
-pub(crate) fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Note> {
-    let drained = drained.iter().flat_map(|name| cluster.select(name)).collect();
-    let mut services = &added(cluster) & &drained;
-    if services.is_empty() {
-        return None;
-    }
-    let subject = agree(
-        services.len(),
-        "added service is drained, and gets",
-        "added services are drained, and get",
-    );
-    let names = first_names(sorted_names(take_domains(cluster, &mut services, |_| true, 1)));
-    let hint = "name only the old hosts or services as those to empty";
-    let note = Note::with_hint("added", format!("{subject} no replicas"), hint).warning();
-    Some(if names.is_empty() { note } else { note.because(names) })
 }

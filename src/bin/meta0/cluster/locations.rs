@@ -1,5 +1,5 @@
-//! Finds valid lists of services that look like a mistake: locations that contradict the addresses
-//! or each other, and services that are all locked.
+//! Notes about valid lists of services that may be a mistake: locations that contradict the
+//! addresses or each other, and services that are all locked. The warnings come from the library.
 //!
 //! Machines are distinguished by their IP addresses. Services with other addresses are not checked.
 
@@ -21,14 +21,8 @@ const LONG_NAME: usize = 3;
 
 /// All likely mistakes in the locations, each with its remedy.
 pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<Note> {
-    let checks = [
-        two_spellings,
-        machine_in_several_hosts,
-        shared_location,
-        missing_volume,
-        missing_level,
-        misspelled_site,
-    ];
+    let checks =
+        [machine_in_several_hosts, shared_location, missing_volume, missing_level, misspelled_site];
     checks.iter().filter_map(|check| check(cluster)).collect()
 }
 
@@ -104,32 +98,6 @@ pub(crate) const UNLOCK_SOME: &str =
 pub(crate) fn are_all_locked(cluster: &Topology) -> bool {
     let services = cluster.services();
     !services.is_empty() && are_all_up(cluster) && !services.iter().any(takes_replicas)
-}
-
-/// Finds domains whose names differ only in letter case, quotes or blanks around them. A base can
-/// have more replicas in such a domain than the rules allow, so this is a warning.
-pub(crate) fn two_spellings(cluster: &Topology) -> Option<Note> {
-    let mut siblings = BTreeMap::<_, Vec<_>>::new();
-    for domain in Level::ALL.into_iter().flat_map(|level| cluster.domains(level)) {
-        let name = domain.name();
-        let (parent, own_part) = name.rsplit_once('.').unwrap_or(("", name));
-        siblings.entry((domain.level(), parent, folded(own_part))).or_default().push(name);
-    }
-    siblings.retain(|_, names| names.len() > 1);
-
-    let listed = |names: &Vec<&str>| first_names(names.iter().map(|name| format!("{name:?}")));
-    let ((level, ..), names) = siblings.pop_first()?;
-    let text =
-        format!("{} differ only in their spelling: {}", plural(names.len(), level), listed(&names));
-    let mut hint =
-        Hint::from(format!("if this is one {level}, write its name in one way everywhere"));
-    if !siblings.is_empty() {
-        hint = hint.with_remark(format!(
-            "the same applies to {}",
-            first_names(siblings.values().map(listed))
-        ));
-    }
-    Some(location_note(text, hint).warning())
 }
 
 /// What the spellings of a name have in common.
@@ -358,11 +326,6 @@ mod tests {
 
     #[test]
     fn a_machine_in_two_hosts_is_found() {
-        assert_found(
-            "1:1=DC1.R1.Node1.0 1:2=dc1.r1.node1.1 2:1=dc1.r1.node2.0",
-            two_spellings,
-            r#"2 sites differ only in their spelling: "DC1", "dc1""#,
-        );
         assert_found(
             "1:1=h1.0 1:2=h2.0 2:1=h3.0 2:2=h4.0",
             machine_in_several_hosts,

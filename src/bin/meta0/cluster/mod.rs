@@ -6,3 +6,4 @@ pub(crate) mod lookup;
 pub(crate) mod planned;
 pub(crate) mod states;
 pub(crate) mod topology;
+pub(crate) mod warnings;

@@ -1,43 +1,55 @@
-//! Finds planned services whose locations lack a part, and guesses the full location.
-//!
-//! A short location lacks its first parts. People leave out the volume instead, so that their hosts
-//! become the volumes of one host, and the report answers another question than they asked.
+//! The patterns of planned services, and the guess at the full form of a location that lacks a part.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::fmt;
+use std::str::FromStr;
 
 use meta0::{Level, Location, Service, Topology};
 
 use crate::cluster::topology::part_count;
-use crate::text::note::{Hint, Note};
+use crate::text::note::Note;
 use crate::text::words::quoted;
 
 /// The volume that a hint offers if the host has the volume of the neighbour already.
 const NEW_VOLUME: &str = "new";
 
-/// A warning if a pattern has a short location. `cluster` has the planned services too.
-pub(crate) fn short_location_note(
-    cluster: &Topology,
-    pattern: &str,
-    locations: &[Location],
-) -> Option<Note> {
-    let shortest = locations.iter().min_by_key(|location| part_count(location))?;
-    let completion = Completion::find(cluster, shortest)?;
-    let text = format!("{pattern} seems to lack {}", completion.cause());
-    let hint = match completion.complete(cluster, pattern) {
-        Some(full) => format!("write {} instead of {}", quoted(full), quoted(pattern)),
-        None => completion.hint(cluster),
-    };
-    Some(Note::with_hint("location", text, hint))
+/// Locations from a pattern with braces, such as `par1.r09.h{1..4}`. Prints as the pattern.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Locations {
+    pattern: String,
+    pub(crate) locations: Vec<Location>,
 }
 
-/// The same warning for the first planned service with a short location, as the hint of an error.
-pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Hint> {
-    let planned = cluster.services().iter().filter(|service| service.is_imagined());
-    let shortest = planned.map(Service::location).min_by_key(|location| part_count(location))?;
-    let completion = Completion::find(cluster, shortest)?;
-    let cause = format!("{shortest} seems to lack {}", completion.cause());
-    Some(Hint::from(completion.hint(cluster)).with_remark(cause))
+impl fmt::Display for Locations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.pattern)
+    }
+}
+
+impl FromStr for Locations {
+    type Err = String;
+
+    fn from_str(pattern: &str) -> Result<Self, String> {
+        let locations = Location::expand(pattern).map_err(|error| error.reason)?;
+        Ok(Self { pattern: pattern.to_owned(), locations })
+    }
+}
+
+/// The note about a `short` location, and the `pattern` that has made it. `cluster` has the planned
+/// services too.
+pub(super) fn short_location_note(
+    cluster: &Topology,
+    short: &Location,
+    pattern: Option<&str>,
+) -> Note {
+    let completion = Completion::guess(cluster, short);
+    let typed = pattern.map_or_else(|| short.to_string(), str::to_owned);
+    let hint = match pattern.and_then(|pattern| completion.complete(cluster, pattern)) {
+        Some(full) => format!("write {} instead of {}", quoted(full), quoted(&typed)),
+        None => completion.hint(cluster),
+    };
+    Note::with_hint("location", format!("{typed} seems to lack {}", completion.cause()), hint)
 }
 
 /// A short location, and the parts that it lacks.
@@ -48,16 +60,9 @@ struct Completion<'a> {
 }
 
 impl<'a> Completion<'a> {
-    /// `None` if the location is as long as those of its neighbours.
-    fn find(cluster: &'a Topology, short: &'a Location) -> Option<Self> {
+    fn guess(cluster: &'a Topology, short: &'a Location) -> Self {
         let neighbours = neighbours(cluster);
-        let usual_count = part_count(neighbours.first()?);
-        if part_count(short) >= usual_count {
-            if !is_one_planned_host(cluster, short) {
-                return None;
-            }
-            return Some(Self { short, lacking: vec![(Level::Volume, "d1")] });
-        }
+        let usual_count = neighbours.first().map_or(0, |neighbour| part_count(neighbour));
 
         // Which levels has the user typed? Each choice is tried against each neighbour.
         let choices = level_choices(usual_count, part_count(short));
@@ -65,7 +70,11 @@ impl<'a> Completion<'a> {
             let choices = choices.iter().enumerate();
             choices.map(move |(choice, levels)| Guess { neighbour, levels, choice })
         });
-        let best = guesses.min_by_key(|guess| guess.rank(short))?;
+        let best = guesses.min_by_key(|guess| guess.rank(short));
+        // No longer location shows the lacking part.
+        let Some(best) = best.filter(|_| part_count(short) < usual_count) else {
+            return Self { short, lacking: vec![(Level::Volume, "d1")] };
+        };
 
         let mut lacking = Vec::new();
         for level in Level::ALL {
@@ -75,7 +84,7 @@ impl<'a> Completion<'a> {
                 lacking.push((level, value));
             }
         }
-        Some(Self { short, lacking })
+        Self { short, lacking }
     }
 
     /// The lacking levels and the result: `the volume, so it is read as rack.host.volume`.
@@ -144,15 +153,6 @@ fn neighbours(cluster: &Topology) -> Vec<&Location> {
     let mut groups = by_length.into_values();
     let usual = if has_list { groups.max_by_key(Vec::len) } else { groups.next_back() };
     usual.unwrap_or_default()
-}
-
-/// Whether there is no list, and several planned volumes are in one host whose location has room
-/// for another part.
-fn is_one_planned_host(cluster: &Topology, location: &Location) -> bool {
-    cluster.services().iter().all(Service::is_imagined)
-        && cluster.domains(Level::Host).len() == 1
-        && cluster.domains(Level::Volume).len() > 1
-        && location.token(Level::Site).is_none()
 }
 
 /// All ways to choose `count` of the `usual` finest levels. Those without the finest levels come
@@ -247,6 +247,8 @@ fn pattern_parts(pattern: &str) -> Vec<&str> {
 
 #[cfg(test)]
 mod tests {
+    use meta0::review::Drawback;
+
     use super::*;
 
     /// The full pattern that is offered beside some listed locations.
@@ -255,7 +257,8 @@ mod tests {
         let listed = Topology::new(listed.split_whitespace().map(service)).unwrap();
         let locations = Location::expand(pattern).unwrap();
         let cluster = listed.imagine(locations.clone()).unwrap();
-        Completion::find(&cluster, &locations[0])?.complete(&cluster, pattern)
+        Drawback::of_locations(&cluster, &[]).first()?;
+        Completion::guess(&cluster, &locations[0]).complete(&cluster, pattern)
     }
 
     #[test]

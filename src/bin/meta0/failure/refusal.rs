@@ -11,9 +11,9 @@ use super::Failure;
 use super::advice::{MaxLoads, Wording, drain_instead, too_low};
 use crate::cluster::locations::{level_remedy, location_as_cause};
 use crate::cluster::lookup::Lookup;
-use crate::cluster::planned::short_location_as_cause;
 use crate::cluster::states::down_text;
 use crate::cluster::topology::with_own_domains;
+use crate::cluster::warnings::short_location_as_cause;
 use crate::text::note::{Hint, Note};
 
 /// The number of hints that a short error has.

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 
 use meta0::parts::{ServiceList, ServiceListError};
+use meta0::review::Drawback;
 use meta0::{Location, MissingLocation, Service, Topology};
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::rows::{self, List, ListOptions, RowsError, Unit};
 use super::{FileKind, Input};
+use crate::cluster::planned::Locations;
+use crate::cluster::warnings::location_warnings;
 use crate::failure::{Failure, Kind};
 use crate::text::note::Note;
 use crate::text::words::{first_names, grouped, plural};
@@ -31,8 +34,9 @@ pub(crate) struct Cluster {
     pub(crate) unresized: Option<Topology>,
     /// A note about names of the rules file that the list lacks.
     pub(crate) obsolete: Option<Note>,
-    /// Warnings about the locations of planned services. They come first in a report, since it may
-    /// answer another question than the user meant.
+    /// The patterns of the planned services.
+    pub(crate) added: Vec<Locations>,
+    /// For a question: what looks like a mistake in its input.
     pub(crate) warnings: Vec<Note>,
 }
 
@@ -48,8 +52,14 @@ impl Cluster {
             unit: None,
             unresized: None,
             obsolete: None,
+            added: Vec::new(),
             warnings: Vec::new(),
         }
+    }
+
+    /// The notes for those `drawbacks` that are about the locations of this cluster.
+    pub(crate) fn location_warnings(&self, drawbacks: &[Drawback]) -> Vec<Note> {
+        location_warnings(drawbacks, &self.topology, &self.added)
     }
 }
 
@@ -113,6 +123,7 @@ impl Input {
             unit: list.unit,
             unresized: None,
             obsolete: None,
+            added: Vec::new(),
             warnings: Vec::new(),
         })
     }

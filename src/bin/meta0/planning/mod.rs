@@ -16,7 +16,6 @@ pub(crate) use self::files::{
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::{InputArgs, PlanArgs, Unknown, reject};
-use crate::cluster::added::added_and_drained;
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::live::running::run_note;
@@ -77,11 +76,10 @@ impl<'a> PlanContext<'a> {
             mistakes_of(&result).iter().cloned().partition(is_harmless);
         reject(&input.confirm.warnings(setup, &harmful))?;
 
-        self.warnings.clone_from(&self.cluster.warnings);
-        self.warnings.extend(input.confirm.warnings(setup, &harmless));
         if let Ok(review) = &result {
-            self.warnings.extend(added_and_drained(&review.topology, review.options.get_drain()));
+            self.warnings = self.cluster.location_warnings(&review.drawbacks);
         }
+        self.warnings.extend(input.confirm.warnings(setup, &harmless));
         result.map_err(|refusal| {
             Failure::refused(&refusal, setup, leavers, &input.rules.max_load)
                 .with_list_warnings(&self.cluster.notes)

@@ -23,6 +23,7 @@ use crate::args::{
     Caps, LoadLevel, Weight, at_most, file, load_level, max_load, name, replicas, weight, whole,
 };
 use crate::cluster::lookup::Lookup;
+use crate::cluster::planned::Locations;
 use crate::cluster::topology::with_changed;
 use crate::failure::Failure;
 use crate::input::weights::blank_weight_note;
@@ -177,6 +178,18 @@ impl RuleArgs {
             MissingLocation::UseHost => cluster.planned_on_hosts(typed),
             _ => typed.into_iter().cloned().collect(),
         }
+    }
+
+    /// Some patterns, each with its [planned locations](Self::planned_locations).
+    pub(crate) fn as_planned(
+        &self,
+        cluster: &Topology,
+        mut added: Vec<Locations>,
+    ) -> Vec<Locations> {
+        for pattern in &mut added {
+            pattern.locations = self.planned_locations(cluster, &pattern.locations);
+        }
+        added
     }
 
     /// Whether the weights are statistics, which the conscience lists only on request.

@@ -6,7 +6,6 @@ use meta0::review::Wish;
 
 use crate::args::no_effect::ignored_note;
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
-use crate::cluster::added::added_and_drained;
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::input::weights::size_column_note;
@@ -91,10 +90,10 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), setup.options.get_rules());
     notes.extend(size_column_note(&cluster, setup.options.get_rules()));
     notes.extend(ignored);
-    notes.extend(added_and_drained(topology, setup.options.get_drain()));
+    let warnings = &cluster.location_warnings(&review.drawbacks);
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));
     let assessment = Assessment::of_mapping("bootstrap", review, subject, &args.rules);
-    let assessment = Assessment { notes, warnings: &cluster.warnings, ..assessment };
+    let assessment = Assessment { notes, warnings, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;
 

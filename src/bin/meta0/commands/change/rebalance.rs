@@ -8,7 +8,6 @@ use serde::Serialize;
 
 use crate::args::{InputArgs, PlanArgs, at_least, order};
 use crate::cluster::added::added_text;
-use crate::cluster::locations::two_spellings;
 use crate::failure::Failure;
 use crate::planning::PlanContext;
 use crate::report::{Cell, Chart, Fact, Report, Section, Table, Verdict};
@@ -121,7 +120,6 @@ fn report_curve(
     let mut report = Report::new("rebalance", Verdict::PLANNED, head)
         .warnings(context.cluster.obsolete.as_slice())
         .warnings(&context.warnings)
-        .warnings(two_spellings(&context.cluster.topology).as_slice())
         .notes(context.cluster.notes.clone());
     report.facts = Fact::list("added", added_text(&context.cluster.topology, None));
     report.page_head = Some(full_head);

@@ -14,7 +14,6 @@ use serde::Serialize;
 
 use crate::args::no_effect::ignored_note;
 use crate::args::{Format, InputArgs, PageArgs, RuleArgs, Unknown, hide, order};
-use crate::cluster::added::added_and_drained;
 use crate::cluster::topology::named_levels;
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
@@ -287,9 +286,10 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     if let Some(mark) = &meta0.mark {
         setup = setup.with_mark(mark.clone(), unix_time());
     }
-    let warnings = [cluster.warnings.clone(), args.input.confirm.inspect(&setup)].concat();
+    let mistakes = args.input.confirm.inspect(&setup);
     let topology = &rule_args.restrict(&cluster.topology, Some(&setup.mapping))?;
     let review = &review(setup, &with_holds)?;
+    let warnings = [cluster.location_warnings(&review.drawbacks), mistakes].concat();
     let mapping = &review.after;
     let state = &review.safety.check_after;
     let rules = review.options.get_rules();
@@ -304,7 +304,6 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     notes.extend(args.unknown_note(review, &warnings));
     notes.extend(size_column_note(&cluster, rules));
     notes.extend(ignored);
-    notes.extend(added_and_drained(topology, review.options.get_drain()));
     notes.extend(unseen_meta0_note(&meta0));
     let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {

@@ -4,12 +4,13 @@ use clap::{Arg, Args};
 use meta0::parts::Naming;
 use meta0::plans::{Verified, VerifyError};
 use meta0::proof::Goal;
+use meta0::review::Concern;
 use meta0::review::ToleranceDrop;
 use meta0::{Plan, PrefixMapping, RebalanceOptions, Topology};
 use serde::Serialize;
 
-use crate::args::{ClusterArgs, FormatArgs, Locations};
-use crate::cluster::locations::two_spellings;
+use crate::args::{ClusterArgs, FormatArgs};
+use crate::cluster::planned::Locations;
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
 use crate::notes::plan::plain_note;
@@ -89,9 +90,10 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
         Json { verified, steps: steps.unwrap_or(0), outdated_steps: steps.is_none(), losses };
 
     let verdict = if warnings.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
+    let others = warnings.iter().filter(|warning| warning.concern != Concern::Location);
     let mut report = Report::new("plan verify", verdict, json.head())
-        .notes(warnings.iter().map(plain_note))
-        .notes(two_spellings(topology))
+        .notes(others.map(plain_note))
+        .warnings(&cluster.location_warnings(&warnings))
         .notes(cluster.notes)
         .detail(Detail::SHORT);
     if json.outdated_steps {

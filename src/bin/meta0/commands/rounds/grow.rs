@@ -5,7 +5,8 @@ use meta0::CheckOptions;
 use meta0::parts::Naming;
 use meta0::questions::{RoundFile, RoundRebalance};
 
-use crate::args::{InputArgs, Locations, PageArgs, ReportArgs, order};
+use crate::args::{InputArgs, PageArgs, ReportArgs, order};
+use crate::cluster::planned::Locations;
 use crate::commands::rounds::{Source, play, prepare};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;

@@ -14,8 +14,9 @@ use meta0::review::{Concern, Drawback};
 use meta0::{Level, PrefixMapping, Rules};
 use serde::Serialize;
 
-use crate::args::{Dead, Locations, PageArgs, ReportArgs};
+use crate::args::{Dead, PageArgs, ReportArgs};
 use crate::cluster::added::added_text;
+use crate::cluster::planned::Locations;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
@@ -225,7 +226,7 @@ impl PlayedRounds {
 
     /// `NOT OK` unless all rounds ended as expected.
     fn verdict(&self) -> Verdict {
-        let has_warning = self.rounds.iter().any(|round| !round.outcome.drawbacks().is_empty());
+        let has_warning = !self.warnings().is_empty();
         let is_clean = self.rounds.last().is_none_or(|last| last.outcome.report().is_clean());
         if self.rounds.iter().any(|round| !round.missed.is_empty()) {
             Verdict::NOT_OK
@@ -271,13 +272,14 @@ impl PlayedRounds {
         report.publish(self, args.format, page)
     }
 
-    /// The warnings of all rounds in their order, except that the worst comes first.
+    /// The warnings of all rounds in their order, except that the worst comes first. Those about
+    /// locations repeat in each round, so a report has them once, among the mistakes of its input.
     fn warnings(&self) -> Vec<Warning<'_>> {
         let mut warnings = Vec::new();
         for (place, round) in self.rounds.iter().enumerate() {
-            warnings.extend(
-                round.outcome.drawbacks().iter().map(|drawback| Warning { place, drawback }),
-            );
+            let drawbacks = round.outcome.drawbacks().iter();
+            let of_plans = drawbacks.filter(|drawback| drawback.concern != Concern::Location);
+            warnings.extend(of_plans.map(|drawback| Warning { place, drawback }));
         }
         let rank = |warning: &Warning<'_>| {
             let Drawback { is_warning, relevance, concern, bases, .. } = *warning.drawback;

@@ -7,11 +7,13 @@ use meta0::CheckOptions;
 use meta0::files::RulesFile;
 use meta0::parts::Naming;
 use meta0::questions::{FilePart, Scenario, ScenarioFile};
+use meta0::review::Drawback;
 
 use crate::args::{
-    ConfirmArgs, Hidden, Locations, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
+    ConfirmArgs, Hidden, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
 };
-use crate::cluster::locations::two_spellings;
+use crate::cluster::planned::Locations;
+use crate::cluster::warnings::location_warnings;
 use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
 use crate::failure::Failure;
 use crate::input::{Cluster, FileKind, Input};
@@ -89,11 +91,9 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     let before = Snapshot::new("", &first_check, (&first_mapping, &first_sizes));
     played.add_room(before, end, scenario.rules());
 
-    // The warnings about added locations come first.
-    let location_warnings =
-        added.iter().filter_map(|locations| locations.warning(scenario.topology(), &rules));
-    warnings.splice(..0, location_warnings);
-    warnings.extend(two_spellings(scenario.topology()));
+    let slips = Drawback::of_locations(scenario.topology(), &[]);
+    let added = rules.as_planned(scenario.topology(), added);
+    warnings.splice(..0, location_warnings(&slips, scenario.topology(), &added));
     // The rules can name services that join in a round.
     let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
     warnings.extend(rules.obsolete_note(naming));

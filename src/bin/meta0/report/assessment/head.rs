@@ -36,8 +36,8 @@ impl Assessment<'_> {
             let headline = format!("{} {caveat}", verdict.with_but());
             return Head { headline, detail: self.plan_line().or_else(|| Some(CLEAN.to_owned())) };
         }
-        if let Some(worst) = findings.first()
-            && worst.is_warning()
+        let warning = findings.first().filter(|worst| worst.is_warning());
+        if let Some(worst) = warning.or(self.warnings.first())
             && self.is_headline(worst)
         {
             // `OK, BUT` and the warning form one sentence.

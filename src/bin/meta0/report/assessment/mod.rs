@@ -193,8 +193,8 @@ impl<'a> Assessment<'a> {
         let mut notes = Vec::new();
         for drawback in &self.review.drawbacks {
             match drawback.concern {
-                // These are the hints of the first problem.
-                Concern::Unfinished | Concern::OtherRules => {}
+                // These are the hints of the first problem, or among the mistakes of the input.
+                Concern::Unfinished | Concern::OtherRules | Concern::Location => {}
                 Concern::Limit | Concern::Hold => problems.push(self.note_for(drawback).problem()),
                 _ if drawback.is_warning => warnings.push(self.note_for(drawback)),
                 _ => notes.push(self.note_for(drawback)),

@@ -1,0 +1,115 @@
+//! The warnings about locations that look like a slip. They depend on no mapping and no plan.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+
+use crate::cluster::{Level, Service, Topology, service_label};
+use crate::review::{Concern, Drawback};
+use crate::util::{Shown, first_few, plural};
+
+/// The number of names that a text lists.
+const SHOWN_NAMES: usize = 4;
+
+impl Drawback {
+    /// The [warnings about the locations](Concern::Location) of a cluster. `drained` has the exact
+    /// names of the services to empty. A review has these warnings too, so this is for a question
+    /// that needs no review.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::review::Drawback;
+    /// use meta0::{Service, Topology};
+    ///
+    /// let first = Service::new("a", "dc.r1.h1.d1".parse()?);
+    /// let second = Service::new("b", "dc.R1.h2.d1".parse()?);
+    /// let warnings = Drawback::of_locations(&Topology::new([first, second])?, &[]);
+    /// assert_eq!(warnings[0].text, r#"2 racks differ only in their spelling: "dc.R1", "dc.r1""#);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub fn of_locations(topology: &Topology, drained: &[String]) -> Vec<Self> {
+        let warnings =
+            [lacking_part(topology), added_and_drained(topology, drained), two_spellings(topology)];
+        warnings.into_iter().flatten().collect()
+    }
+}
+
+/// Planned services whose locations lack a part. A short location lacks its first parts. People
+/// leave out the volume instead, so that their hosts become the volumes of one host.
+fn lacking_part(cluster: &Topology) -> Option<Drawback> {
+    let (mut planned, listed): (Vec<_>, Vec<_>) =
+        cluster.services().iter().partition(|service| service.is_imagined());
+    let longest = planned.iter().copied().map(part_count).max()?;
+    let is_one_host =
+        cluster.domains(Level::Host).len() == 1 && cluster.domains(Level::Volume).len() > 1;
+    let usual = match most_common_count(&listed) {
+        Some(count) => count,
+        // Without a list, the volumes of a single host are likely meant as hosts.
+        None if is_one_host => Level::ALL.len().min(longest + 1),
+        None => longest,
+    };
+
+    planned.retain(|service| part_count(service) < usual);
+    let shortest = planned.iter().min_by_key(|service| part_count(service))?;
+    let fact = format!("{} seems to lack a part", Shown(service_label(shortest.address())));
+    let reason = format!("it has {} instead of {usual}", part_count(shortest));
+    let warning = Drawback::warning(Concern::Location, fact).because(reason);
+    Some(warning.with_names(planned.iter().map(|service| service.address())))
+}
+
+fn part_count(service: &Service) -> usize {
+    service.location().tokens().count()
+}
+
+/// The most common number of parts. Of equally common ones, the highest.
+fn most_common_count(services: &[&Service]) -> Option<usize> {
+    let counts = services.iter().copied().map(part_count).sorted().dedup_with_count();
+    counts.max().map(|(_, parts)| parts)
+}
+
+/// Planned services that get no replicas, since the name of a drain includes them.
+fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Drawback> {
+    let services: BTreeSet<_> = drained.iter().flat_map(|name| cluster.select(name)).collect();
+    let mut added: Vec<_> = services.into_iter().map(|service| cluster.at(service)).collect();
+    added.retain(|service| service.is_imagined());
+    let verbs = match added.len() {
+        0 => return None,
+        1 => "is drained, and gets",
+        _ => "are drained, and get",
+    };
+    let fact = format!("{} {verbs} no replicas", plural(added.len() as u64, "added service"));
+    let labels = added.iter().map(|service| Shown(service_label(service.address())));
+    Some(Drawback::warning(Concern::Location, fact).because(first_few(labels, SHOWN_NAMES)))
+}
+
+/// Domains whose names differ only in letter case, quotes or blanks around them. If they are one
+/// domain, a base can have more replicas in it than the rules allow.
+fn two_spellings(cluster: &Topology) -> Option<Drawback> {
+    let mut siblings = BTreeMap::<_, Vec<_>>::new();
+    for domain in Level::ALL.into_iter().flat_map(|level| cluster.domains(level)) {
+        let name = domain.name();
+        let (parent, own_part) = name.rsplit_once('.').unwrap_or(("", name));
+        siblings.entry((domain.level(), parent, folded(own_part))).or_default().push(name);
+    }
+    siblings.retain(|_, names| names.len() > 1);
+
+    let listed =
+        |names: &Vec<&str>| first_few(names.iter().map(|name| format!("{name:?}")), SHOWN_NAMES);
+    let ((level, ..), names) = siblings.first_key_value()?;
+    let domains = plural(names.len() as u64, &level.to_string());
+    let fact = format!("{domains} differ only in their spelling: {}", listed(names));
+    let warning =
+        Drawback::warning(Concern::Location, fact).with_names(siblings.values().flatten().copied());
+    if siblings.len() == 1 {
+        return Some(warning);
+    }
+    let others = first_few(siblings.values().skip(1).map(listed), SHOWN_NAMES);
+    Some(warning.because(format!("the same applies to {others}")))
+}
+
+/// What the spellings of a name have in common.
+fn folded(name: &str) -> String {
+    name.replace(['\'', '"', '`', '´', '‘', '’', '“', '”', '„'], "").trim().to_lowercase()
+}
