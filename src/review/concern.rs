@@ -84,7 +84,9 @@ pub enum Concern {
     Lock,
     /// A check finds uneven loads on held services.
     Hold,
-    /// A weight is blank, or so far from the others that the plan leaves a service nearly empty.
+    /// A weight is blank, or so far from the others that the plan leaves a service nearly empty. For
+    /// an empty service of the list, this is a warning only if the plan gives it its first replicas,
+    /// and no replica is down.
     OddWeight,
     /// Locations look like a slip. The [names](super::Drawback::names) tell three cases apart:
     ///

@@ -1,7 +1,8 @@
-//! The warning about a weight that looks like a slip.
+//! The finding about a weight that looks like a slip.
 
 use itertools::Itertools;
 
+use super::losses::replicas_down;
 use crate::cluster::{Service, Topology, service_label};
 use crate::review::{Concern, Drawback, Review};
 use crate::util::{Shown, first_few, grouped, plural};
@@ -41,8 +42,16 @@ fn blank_weights(cluster: &Topology) -> Option<Drawback> {
     Some(Drawback::warning(Concern::OddWeight, text).with_names(names))
 }
 
+/// A service that gets few replicas because of its weight.
+struct NearlyEmpty<'a> {
+    service: &'a Service,
+    /// Its load in words.
+    effect: String,
+    is_warning: bool,
+}
+
 /// A service below the widest gap between weights, if the plan leaves it nearly empty. Its band
-/// decides, so the first of several limited plans has the warning too.
+/// decides, so the first of several limited plans has the finding too.
 fn nearly_empty(review: &Review) -> Option<Drawback> {
     let Review { target, safety, wish, .. } = review;
     let available = target.services().iter().filter(|service| service.is_available());
@@ -51,7 +60,11 @@ fn nearly_empty(review: &Review) -> Option<Drawback> {
     let place = (1..by_weight.len()).max_by_key(gap_at).filter(|place| gap_at(place) >= FAR)?;
     let (small, large) = by_weight.split_at(place);
 
-    let (service, effect) = small.iter().find_map(|service| {
+    let is_very_far = gap_at(&place) >= VERY_FAR;
+    let mean = (review.plan.digits().count() / by_weight.len()) as u64;
+    let is_outage = replicas_down(&safety.check_before) > 0;
+
+    let findings = small.iter().filter_map(|&service| {
         let after = safety.check_after.load_of(service.address())?;
         let before = safety.check_before.load_of(service.address())?.load();
         let share = after.band()?.ceil;
@@ -60,13 +73,19 @@ fn nearly_empty(review: &Review) -> Option<Drawback> {
         }
         if after.load() < before && EMPTIER * after.band()?.floor <= before && share + 1 < before {
             let effect = format!("at most {} of {}", grouped(share), plural(before, "base"));
-            return Some((service, effect));
+            return Some(NearlyEmpty { service, effect, is_warning: true });
         }
-        let is_new = wish.is_bootstrap() || (before == 0 && service.is_imagined());
-        let mean = (review.plan.digits().count() / by_weight.len()) as u64;
-        (is_new && gap_at(&place) >= VERY_FAR && share <= mean.max(1))
-            .then(|| (service, format!("at most {}", plural(share, "base"))))
-    })?;
+        if before > 0 || !is_very_far || share > mean.max(1) {
+            return None;
+        }
+        // A listed service can stay empty for long. A warning would stop each repair and each night.
+        let is_warning =
+            wish.is_bootstrap() || service.is_imagined() || (after.load() > 0 && !is_outage);
+        let effect = format!("at most {}", plural(share, "base"));
+        Some(NearlyEmpty { service, effect, is_warning })
+    });
+    let NearlyEmpty { service, effect, is_warning } =
+        findings.min_by_key(|finding| !finding.is_warning)?;
 
     // The slip is likelier on the side with fewer services.
     let odd = if small.len() <= large.len() { small } else { large };
@@ -74,8 +93,8 @@ fn nearly_empty(review: &Review) -> Option<Drawback> {
     let [low, high] = [service, large[0]].map(Service::unscaled_weight);
     let fact = format!("the weight {low} leaves {name} {effect}");
     let reason = format!("{other} has the weight {high}");
-    let warning = Drawback::warning(Concern::OddWeight, fact).because(reason);
-    Some(warning.with_names(odd.iter().map(|service| service.address())))
+    let drawback = Drawback { is_warning, ..Drawback::note(Concern::OddWeight, fact) };
+    Some(drawback.because(reason).with_names(odd.iter().map(|service| service.address())))
 }
 
 fn weight(service: &Service) -> u32 {

@@ -109,6 +109,29 @@ fn a_slip_in_a_weight_is_not_approved() {
 }
 
 #[test]
+fn a_new_service_in_another_unit_is_a_warning_only_when_it_gets_its_first_replicas() {
+    let rules = rules(json!({}));
+    let old_list = list("weight", &[4000; 6], 1);
+    let growth = |new_weight: u16, down: &[&str]| {
+        let mapping = short_json(&rules.bootstrap(&old_list).unwrap().after);
+        let new_list = list("weight", &[4000, 4000, 4000, 4000, 4000, 4000, new_weight], 1);
+        let mut setup = rules.apply(&new_list, &mapping).unwrap();
+        setup.topology = setup.topology.with_down_named(down).unwrap();
+        setup.review(&Wish::rebalance()).unwrap()
+    };
+    let is_warning = |review: &Review| Some(review.find(Concern::OddWeight)?.is_warning);
+    assert_eq!(is_warning(&growth(40, &[])), Some(true));
+    assert_eq!(is_warning(&growth(400, &[])), None);
+
+    // The share of the weight 4 is less than one replica.
+    for review in [growth(4, &[]), growth(40, &["0"])] {
+        assert_eq!(is_warning(&review), Some(false), "{review:?}");
+        assert_eq!(review.find(Concern::OddWeight).unwrap().relevance, Relevance::Normal);
+        assert!(review.approved_plan().is_ok(), "{review:?}");
+    }
+}
+
+#[test]
 fn a_plan_shows_a_preventable_loss_of_data_that_it_does_not_change() {
     let in_one_site =
         |n: usize| (format!("{n:02X}00"), json!([0, 2, 4].map(|host| (host + n % 2).to_string())));
