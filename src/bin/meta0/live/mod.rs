@@ -31,6 +31,7 @@ pub(crate) use self::stuck::{
     FIND_RENAMED, GET_DATA_BACK, ONLY_FILE, RENAMED, REPAIRED, SAVE_UNREAD, Stuck, leftover_notes,
     newer_clause, newer_text, stuck_hints, stuck_notes, unread_note,
 };
+pub(crate) use self::upload::Uploaded;
 use crate::failure::Failure;
 use crate::text::note::Note;
 use crate::text::words::escaped;

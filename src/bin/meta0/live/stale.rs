@@ -48,6 +48,10 @@ pub(crate) fn unseen_meta0_note(preview: &Preview) -> Option<Note> {
     Some(note.because(failure).hint("check that most meta0 services are up").hints(moved))
 }
 
+/// The hint for meta1 services that keep a first mapping from being uploaded.
+pub(super) const DEREGISTER: &str = "if a service is gone, run `openio cluster deregister meta1 \
+                                     ADDR`, take it out of your list, and repeat the command";
+
 /// Whether a run has refused a namespace that lists no base.
 pub(crate) const fn is_about_empty_list(error: &RunError) -> bool {
     use RunError::{DamagedMeta0, LostMapping, UnseenMeta1};
@@ -75,7 +79,8 @@ pub(crate) fn empty_list_note(error: &RunError) -> Note {
              the meta1 volumes".to_owned(),
         ],
         RunError::UnseenMeta1 { .. } => {
-            vec!["start the meta1 services that are down, and repeat the command".to_owned()]
+            let start = "start the meta1 services that are down, and repeat the command";
+            vec![start.to_owned(), DEREGISTER.to_owned()]
         }
         RunError::Proxy { .. } => vec!["check the proxy, and repeat the command".to_owned()],
         _ => vec![

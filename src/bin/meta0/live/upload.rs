@@ -8,7 +8,9 @@ use meta0::PrefixMapping;
 use meta0::proxy::{Answer, Request};
 use meta0::run::{LINK_TIME, Run};
 
-use super::stale::{down_meta0_note, empty_list_note, stale_meta0_note, unseen_meta0_note};
+use super::stale::{
+    DEREGISTER, down_meta0_note, empty_list_note, stale_meta0_note, unseen_meta0_note,
+};
 use super::{Driver, Event, Namespace};
 use crate::failure::Failure;
 use crate::failure::advice::SAME_INPUT;
@@ -20,6 +22,36 @@ const UPLOADS: usize = 3;
 
 /// How long an upload tries to update a meta0 service.
 const UPDATE_TIME: Duration = Duration::from_secs(10);
+
+/// What is wrong with a namespace after its upload.
+pub(crate) struct Uploaded {
+    /// The services of the mapping that are down.
+    pub(crate) down: BTreeSet<String>,
+    /// The warnings about meta0 services that may lack the mapping.
+    pub(crate) meta0_warnings: Vec<Note>,
+}
+
+impl Uploaded {
+    /// The warning about the services that are down, which leave some bases `without_quorum`.
+    pub(crate) fn down_warning(&self, without_quorum: u64) -> Note {
+        let note = if without_quorum == 0 {
+            Note::new("down", down_text(&self.down))
+        } else {
+            let fact = agree(
+                without_quorum,
+                "base has no quorum, and takes",
+                "bases have no quorum, and take",
+            );
+            Note::new("down", format!("{fact} no writes")).because(down_text(&self.down))
+        };
+        // Without --down, a plan would trust a list that still calls these services up.
+        let options = repeated_option("--down", &self.down);
+        let repair = format!(
+            "if they are gone, plan a repair with `meta0 rebalance {options} --plan FILE`{SAME_INPUT}"
+        );
+        note.hint("start the services that are down").hint(repair)
+    }
+}
 
 impl Namespace {
     /// The services of a mapping that are down. Fails unless the conscience lists each address: meta0
@@ -56,27 +88,15 @@ impl Namespace {
         Err(Failure::new(text).hint(hint))
     }
 
-    /// Gives the namespace its first mapping. Returns the warnings about services that are down or
-    /// out of date.
-    pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<Vec<Note>, Failure> {
+    /// Gives the namespace its first mapping.
+    pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<Uploaded, Failure> {
         self.check_empty_list().map_err(Failure::before_any_change)?;
         let down = self.down_services(mapping)?;
         reject_dead_bases(mapping, &down)?;
         // The search for files takes time, in which somebody else may have uploaded a mapping.
         self.reject_mapping()?;
         self.link(mapping)?;
-
-        let mut warnings = self.meta0_warnings();
-        if !down.is_empty() {
-            // Without --down, a plan would trust a list that still calls these services up.
-            let options = repeated_option("--down", &down);
-            let hint = format!(
-                "start each such service, or plan a repair with `meta0 rebalance {options} --plan \
-                 FILE`{SAME_INPUT}"
-            );
-            warnings.push(Note::with_hint("down", down_text(&down), hint));
-        }
-        Ok(warnings)
+        Ok(Uploaded { down, meta0_warnings: self.meta0_warnings() })
     }
 
     /// Sends the first mapping, and reads it back.
@@ -175,6 +195,7 @@ fn reject_dead_bases(mapping: &PrefixMapping, down: &BTreeSet<String>) -> Result
     let hints = [
         "if the services have new addresses, correct your list: OpenIO lists the old ones too",
         "if the addresses are right, start these services, and repeat the command",
+        DEREGISTER,
     ];
     Err(Failure::before_any_change(Note::new("down", text).because(down_text(down)).hints(hints)))
 }

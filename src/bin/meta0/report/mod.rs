@@ -34,7 +34,7 @@ use self::html::{Page, Picture};
 pub(crate) use self::price::{load_change, room_change};
 pub(crate) use self::review::{ReviewKeys, advice_against, larger_loss};
 pub(crate) use self::sentences::{
-    Risk, max_load_text, minimum, rules_lines, survived_losses, weights_text,
+    Risk, kept_data, max_load_text, minimum, rules_lines, survived_losses, weights_text,
 };
 pub(crate) use self::summary::{Fact, Medium};
 pub(crate) use self::table::{Cell, Table};
@@ -103,6 +103,13 @@ impl Report<'_> {
     pub(crate) fn warnings(mut self, warnings: &[Note]) -> Self {
         self.notes.splice(..0, warnings.iter().map(|note| note.clone().warning()));
         self
+    }
+
+    /// Adds a warning that matters more than all else. It replaces the head, with `detail` below it.
+    pub(crate) fn led_by(mut self, warning: Note, detail: &str) -> Self {
+        self.verdict = self.verdict.with_but();
+        self.head = format!("{} {}\n{detail}", self.verdict, escaped(&first_line_text(&warning)));
+        self.warnings(&[warning])
     }
 
     pub(crate) fn notes(mut self, notes: impl IntoIterator<Item = Note>) -> Self {

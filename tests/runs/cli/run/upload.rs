@@ -1,5 +1,6 @@
 //! The first mapping of a namespace, and meta0 services that miss it.
 
+use itertools::Itertools;
 use meta0::PrefixMapping;
 use serde_json::json;
 
@@ -85,6 +86,7 @@ fn an_upload_needs_half_of_the_meta1_services() {
     SERVICES[1..].iter().for_each(|service| lab.server.namespace().stop(service));
     let error = complaint(&mut lab.live("bootstrap --upload --replicas 1"), 2);
     assert!(error.contains("only 1 of 4 meta1 services answer"), "{error}");
+    assert!(error.contains("`openio cluster deregister meta1 "), "{error}");
     lab.assert_no_changing_request();
 
     lab.server.namespace().start(SERVICES[1]);
@@ -114,10 +116,14 @@ fn assert_upload_needs_a_peer(lab: &Lab) {
     let down = "1 meta1 service is down: 10.0.1.2:1";
     let error = complaint(&mut lab.live(&format!("{upload} --replicas 1")), 2);
     assert!(error.contains("8 bases would have no service") && error.contains(down), "{error}");
+    assert!(error.contains("`openio cluster deregister meta1 "), "{error}");
     lab.assert_no_changing_request();
 
     let report = lab.stdout(&format!("{upload} --replicas 2"), 0);
-    assert!(report.contains(&format!("warning: {down}")), "{report}");
+    let first_line = format!("OK, BUT 16 bases have no quorum, and take no writes: {down}\n");
+    assert!(report.starts_with(&first_line), "{report}");
+    assert!(report.split("hint: ").nth(1).unwrap().starts_with("start the services"), "{report}");
+    assert!(report.contains("survives  no further failure"), "{report}");
     assert!(report.contains("`meta0 rebalance --down 10.0.1.2:1 "), "{report}");
     assert_eq!(lab.server.namespace().mapping(), filled(1, &SERVICES[..2], ""));
 }
@@ -144,6 +150,17 @@ fn an_upload_needs_a_service_that_answers_for_each_base() {
         _ => Fate::Served,
     });
     assert_upload_needs_a_peer(&lab);
+}
+
+#[test]
+fn an_upload_names_a_service_that_is_down_although_all_bases_have_a_quorum() {
+    let lab = without_a_mapping();
+    lab.server.namespace().stop(SERVICES[0]);
+    let rows = SERVICES.iter().zip(1..).map(|(address, host)| format!("{address},h{host}.d\n"));
+    lab.write("sheet.csv", &format!("address,location\n{}", rows.format("")));
+    let report = lab.stdout("bootstrap --upload --services sheet.csv", 0);
+    assert!(report.starts_with("OK, BUT 1 meta1 service is down: 10.0.1.1:1\n"), "{report}");
+    assert!(report.contains("survives  not even the loss of one "), "{report}");
 }
 
 #[test]

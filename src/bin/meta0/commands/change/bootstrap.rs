@@ -1,18 +1,18 @@
 //! `meta0 bootstrap`: a new mapping.
 
 use clap::{Args, ValueHint};
-use meta0::PrefixMapping;
 use meta0::review::Wish;
+use meta0::{CheckOptions, PrefixMapping};
 
 use crate::args::no_effect::ignored_note;
 use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::input::weights::size_column_note;
-use crate::live::Namespace;
+use crate::live::{Namespace, Uploaded};
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
-use crate::report::{Assessment, Snapshot, Verdict};
+use crate::report::{Assessment, Fact, Report, Snapshot, Verdict, kept_data, survived_losses};
 use crate::text::note::Note;
 use crate::text::words::escaped;
 
@@ -99,10 +99,35 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
 
     // All files are staged first, so that a file that can't be written prevents the upload.
     if let Some(namespace) = &mut namespace {
-        report = report.warnings(&namespace.upload(mapping)?);
+        report = with_upload(report, &namespace.upload(mapping)?, &assessment);
     }
     report.outcome = args.outcome(namespace.as_ref(), &files);
     report.print_and_commit(&assessment.json(), args.report.format, files)
+}
+
+/// The report of a mapping that a namespace has got. Its review has taken all services as up.
+fn with_upload<'a>(
+    report: Report<'a>,
+    uploaded: &Uploaded,
+    planned: &Assessment<'_>,
+) -> Report<'a> {
+    let mut report = report.warnings(&uploaded.meta0_warnings);
+    if uploaded.down.is_empty() {
+        return report;
+    }
+    let (mapping, topology) = planned.subject.placement;
+    let rules = planned.review.options.get_rules();
+    let down: Vec<_> = uploaded.down.iter().filter_map(|name| topology.find(name)).collect();
+    let topology = &topology.with_down(&down);
+    let now = mapping.check(topology, &CheckOptions::new(rules));
+
+    // The last facts say what the cluster survives, which depends on the services that are up.
+    let facts = &mut report.facts;
+    facts.truncate(facts.iter().take_while(|fact| fact.title() != "survives").count());
+    facts.push(Fact::new("survives", survived_losses(&now, topology)));
+    facts.extend(Fact::list("data", kept_data(&mapping.spread(topology, rules), &now, topology)));
+    let warning = uploaded.down_warning(now.without_quorum());
+    report.led_by(warning, &planned.room_line().unwrap_or_default())
 }
 
 impl BootstrapArgs {
