@@ -116,14 +116,8 @@ impl UsableSpace {
             .then(|| format!("{} instead of {other_room}", self.room_text()))
     }
 
-    /// The words for this space beside another: `12 of 20 TB usable instead of 19.9`. `None` if the
-    /// disks differ, or if the rounded figures are the same.
-    pub(crate) fn usable_instead_of(&self, other: &Self) -> Option<String> {
-        let shows_change = self.total == other.total && self.part() != other.part();
-        shows_change.then(|| format!("{self} usable instead of {}", other.part()))
-    }
-
-    fn room_text(&self) -> String {
+    /// `room for 8 TB of data`.
+    pub(crate) fn room_text(&self) -> String {
         let room = figure(self.room);
         if let Some(unit) = self.unit {
             return format!("room for {room} {unit} of data");

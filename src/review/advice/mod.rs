@@ -30,8 +30,8 @@ pub struct Advice {
     pub concern: Concern,
     /// This drawback. `None` in a refusal.
     pub drawback: Option<Drawback>,
-    /// The settings. Their effect ends with its price: `…, with 9 moves instead of 8`. If the sizes
-    /// of the disks are known, it also names a gain of room for data.
+    /// The settings. Their effect ends with its price: `…, with 9 moves instead of 8`. It names a
+    /// gain of room for data only if that is their purpose.
     pub proposal: Proposal,
     /// What the settings do to the loads, as a sentence, if the promise doesn't say it. A loss of
     /// room for data comes before all else.

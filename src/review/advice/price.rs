@@ -3,7 +3,7 @@
 use super::Advice;
 use crate::check::{CheckReport, ServiceLoad, UsableSpace};
 use crate::plan::Plan;
-use crate::review::{Concern, Review, Setting};
+use crate::review::{Concern, Review};
 use crate::util::{grouped, plural};
 
 /// The advice with its moves at the end of its effect, and with its side effect on the loads. `old`
@@ -74,8 +74,8 @@ fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<Stri
 }
 
 impl Advice {
-    /// Says how the room for data differs from that of `old_space`, if it does. A gain is a part of
-    /// the promise, and a loss is a side effect.
+    /// Says how the room for data differs from that of `old_space`. A loss is a side effect. A gain is
+    /// a part of the promise, but only if the advice is for more even shares.
     pub(super) fn add_room(&mut self, old_space: Option<UsableSpace>) {
         let (Some(old), Some(new)) = (old_space, final_space(&self.review)) else { return };
         let Some(room) = new.room_instead_of(&old) else { return };
@@ -83,19 +83,10 @@ impl Advice {
             || self.review.options.max_moves_per_base.is_some();
         let when = if is_limited { " after all plans" } else { "" };
         if new.room < old.room {
-            let usable = new.usable_instead_of(&old).filter(|_| self.keeps_replicas());
-            let space = usable.unwrap_or(room);
-            self.side_effect = Some(format!("this leaves {space}{when}{}", new.assumption()));
-        } else if new.has_sizes {
+            self.side_effect = Some(format!("this leaves {room}{when}{}", new.assumption()));
+        } else if new.has_sizes && matches!(self.concern, Concern::Unequal | Concern::Weight) {
             self.proposal.effect = format!("{}, and makes {room}{when}", self.proposal.effect);
         }
-    }
-
-    /// Whether bases have as many replicas as without the advice. The usable space counts each
-    /// replica, so only the room can be compared otherwise. A repair can add replicas too.
-    fn keeps_replicas(&self) -> bool {
-        let sets_replicas = |setting: &Setting| matches!(setting, Setting::Replicas(_));
-        self.concern != Concern::Unfinished && !self.proposal.settings.iter().any(sets_replicas)
     }
 }
 

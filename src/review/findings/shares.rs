@@ -78,9 +78,9 @@ impl Imbalance {
         (is_larger || uses_weights || becomes_even).then(|| match self.unintended.place {
             None if has_weights => "gives each service a load by its weight".to_owned(),
             None => "gives all services the same load".to_owned(),
-            // With sizes, all advice ends with its room.
+            // With sizes, this advice ends with its room.
             _ if is_larger && space.has_sizes => "evens out the loads".to_owned(),
-            _ if is_larger => format!("makes {space} usable{}", space.assumption()),
+            _ if is_larger => format!("makes {}{}", space.room_text(), space.assumption()),
             _ => "lets the weights take effect".to_owned(),
         })
     }

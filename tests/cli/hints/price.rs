@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use meta0::{BootstrapOptions, MinDist, PrefixMapping, Rules};
+use meta0::{BootstrapOptions, MinDist, PrefixMapping, Ratio, Rules};
 use serde_json::Value;
 
 use crate::notation::{digits, filled, topology};
@@ -19,10 +19,10 @@ fn a_way_to_outlive_a_loss_has_its_loads_in_the_text_and_on_the_page() {
     let text = answer(meta0(&command).current_dir(&folder), 0);
     let [page, picture] =
         ["o.html", "o.svg"].map(|it| fs::read_to_string(folder.path().join(it)).unwrap());
-    // Each rack holds 16 replicas: r3 on one service. When it is full, 3 of 8 disks are in use.
+    // Each rack holds 16 replicas: r3 on one service.
     for report in [&text, &page] {
         let price = "r3 goes from 6 to 16 bases, which leaves room for 1 disk of data \
-                     (before: 2.67); 37.5% of the";
+                     (before: 2.67) if all disks are equal";
         assert!(report.contains(price), "{report}");
     }
     assert!(picture.contains("at most 1 replica of a base in a rack</title>"), "{picture}");
@@ -52,7 +52,7 @@ fn a_hint_after_a_decommission_says_that_loads_become_uneven() {
 }
 
 #[test]
-fn a_drain_and_a_decommission_both_name_the_space_that_a_cap_costs() {
+fn a_drain_and_a_decommission_both_name_the_room_that_a_cap_costs() {
     let services = "a=r1.h1.v*7 b=r1.h2.v*2 c=r2.h3.v*7 d=r2.h4.v*2 e=r3.h5.v*7 f=r3.h6.v*2";
     let options = BootstrapOptions::new(Rules::default().cluster_level());
     let mapping = PrefixMapping::bootstrap(&topology(services), digits(1), &options).unwrap();
@@ -62,17 +62,17 @@ fn a_drain_and_a_decommission_both_name_the_space_that_a_cap_costs() {
             let command = format!("{command} {files} --level cluster {more}");
             answer(meta0(&command).current_dir(&folder), 0)
         };
-        let percent = |more: &str| {
+        let room = |more: &str| {
             let report: Value =
                 serde_json::from_str(&run(&format!("--format json {more}"))).unwrap();
-            // Small disks fill up first, and each has 10 % of the space. There are 48 replicas.
+            // Small disks fill up first, and each has the weight 2. There are 16 bases.
             let load = |at: usize| report["after"]["services"][at]["load"].as_u64().unwrap();
-            10 * 48 / load(1).max(load(3)).max(load(5))
+            Ratio::new(2 * 16, load(1).max(load(3)).max(load(5))).to_decimal(2)
         };
         let price = format!(
-            "but this leaves {}% of the space usable instead of {}",
-            percent("--at-most rack=1"),
-            percent("")
+            "but this leaves room for {} weight units of data instead of {}",
+            room("--at-most rack=1"),
+            room("")
         );
         assert!(run("").contains(&price), "{price}\n{}", run(""));
     }

@@ -104,7 +104,7 @@ fn more_replicas_leave_less_room() {
     for (column, unit) in [("tb", "TB"), ("size", "weight units")] {
         let rules = format!("--level cluster --weight-from {column}");
         let cluster = Cluster::new(&EQUAL.replace("tb", column), &rules);
-        let room = format!("room for 6 {unit} of data (before: 9.6); ");
+        let room = format!("room for 6 {unit} of data (before: 9.6)");
         let report = cluster.text("rebalance --replicas 5", 0);
         assert!(report.lines().take(3).any(|line| line.starts_with(&room)), "{report}");
         cluster.assert_says("outlive 2 hosts", 0, &room);

@@ -3,7 +3,7 @@
 use std::fs;
 
 use itertools::Itertools;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::assumptions::Cluster;
 use crate::program::{answer, meta0};
@@ -52,7 +52,7 @@ fn the_hint_for_a_dead_host_has_the_room_after_the_repair() {
 }
 
 #[test]
-fn a_hint_has_its_price_in_space_beside_its_risk() {
+fn a_hint_has_its_price_in_room_beside_its_risk() {
     let list = hosts("site", &[4, 4, 2]);
     let fewer_replicas = |sizes: &str| {
         let rules = format!("--replicas 5 --level cluster --at-most site=2 {sizes}");
@@ -60,7 +60,7 @@ fn a_hint_has_its_price_in_space_beside_its_risk() {
         below_hint(&report, "--at-most site=1")
     };
     let [risk, price] = &fewer_replicas("--weight-from tb")[..] else { panic!("not two lines") };
-    assert!(price.starts_with("but this leaves 12 of 20 TB usable instead of "), "{price}");
+    assert_eq!(price, "but this leaves room for 4 TB of data instead of 6.4");
     assert_eq!(fewer_replicas(""), [risk.as_str()]);
 }
 
@@ -74,27 +74,28 @@ fn a_remedy_has_the_room_of_its_plan() {
 }
 
 #[test]
-fn a_hint_that_gains_room_says_so() {
+fn a_hint_for_more_room_has_its_gain() {
     let list = hosts("rack", &[5]).replace("x1,2", "x1,4");
     let cluster = Cluster::new(&list, "--min-dist 2 --weight-from tb");
     cluster.assert_says("check", 0, ", and makes room for 4 TB of data instead of 3.2, with ");
 }
 
 #[test]
-fn a_purchase_in_a_remedy_has_its_gain() {
+fn a_hint_with_another_purpose_names_no_gain() {
     let list = hosts("rack", &[1, 1, 1]).replace("x1,2", "x1,1");
-    let report = Cluster::new(&list, ON_RACKS).text("rebalance --drain x", 1);
-    let purchase = report.lines().find(|line| line.contains("hint: add 1 rack")).unwrap();
-    assert!(purchase.ends_with("makes room for 2 TB of data instead of 1"), "{report}");
-}
+    let purchase = Cluster::new(&list, ON_RACKS).text("rebalance --drain x", 1);
 
-#[test]
-fn the_end_of_a_hold_has_its_gain() {
     let list = hosts("rack", &[2, 2, 2]);
     let cluster = Cluster::new(&list.replace("x2:1,x,x2,2\n", ""), ON_RACKS);
     fs::write(cluster.folder.path().join("s"), list).unwrap();
-    let gain = "balances the loads, and makes room for 4 TB of data instead of 2";
-    cluster.assert_says("check --hold x", 1, gain);
+    let end_of_hold = cluster.text("check --hold x", 1);
+    let rules = cluster.text("outlive 1 rack", 0);
+
+    for (report, hint) in [(purchase, "add 1 rack"), (end_of_hold, "--hold"), (rules, "only a")] {
+        let mut lines = below_hint(&report, hint);
+        lines.extend(report.lines().filter(|line| line.contains("hint: ")).map(str::to_owned));
+        assert!(lines.iter().all(|line| !line.contains("room")), "{report}");
+    }
 }
 
 #[test]
@@ -115,6 +116,28 @@ fn a_scenario_has_the_room_after_its_last_round() {
         report.contains("\nroom for 2 TB of data (before: 4); 6 of 10 TB usable\n"),
         "{report}"
     );
+}
+
+#[test]
+fn a_scenario_shows_a_dip_of_the_room_between_its_rounds() {
+    let folder = Cluster::new(&hosts("rack", &[2, 2, 2]), ON_RACKS).folder;
+    let rules = json!({"digits": 1, "level": "cluster", "min_dist": 3, "weight_from": "tb"});
+    let rounds = json!([{"name": "away", "drain": ["x1"], "rebalance": true},
+        {"name": "back", "return": ["x1"], "rebalance": true}]);
+    let scenario = json!({"services": "s", "rules": rules, "rounds": rounds});
+    fs::write(folder.path().join("story"), scenario.to_string()).unwrap();
+    let report =
+        |format| answer(meta0(&format!("scenario story {format}")).current_dir(&folder), 0);
+
+    let text = report("");
+    let cell = |row| text.lines().find(|line| line.starts_with(row))?.split_whitespace().nth(3);
+    assert_eq!(["round", "away", "back"].map(cell), ["room", "2", "4"].map(Some), "{text}");
+
+    let json: Value = serde_json::from_str(&report("--format json")).unwrap();
+    let spaces =
+        ["/space_before", "/rounds/0/space_after", "/rounds/1/space_after", "/space_after"];
+    let rooms = spaces.map(|key| json.pointer(key).unwrap()["room"].as_f64());
+    assert_eq!(rooms, [4.0, 2.0, 4.0, 4.0].map(Some));
 }
 
 #[test]

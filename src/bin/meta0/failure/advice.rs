@@ -97,9 +97,6 @@ impl Wording<'_> {
         let options = instructions.options.as_deref().unwrap_or_default();
         let mut text = if instructions.steps.is_empty() {
             format!("{options} {}", advice.proposal.effect)
-        } else if has_sizes(advice) {
-            // The effect has any gain of room.
-            format!("{}. That {}", instructions.imperative(), advice.proposal.effect)
         } else {
             instructions.imperative()
         };

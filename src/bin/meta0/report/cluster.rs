@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 
 use meta0::reports::{BreachKind, HighestLoad, UsableSpace};
-use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Service, Topology};
-use serde::Serialize;
+use meta0::{CheckOptions, CheckReport, Level, Plan, RebalanceOptions, Topology};
 
 use crate::input::Placement;
 use crate::report::html::{Flow, LossEffects, Moved, Picture, Waves};
 use crate::report::loads::Loads;
+use crate::report::room::RoomChange;
 use crate::report::sentences::counted;
 use crate::report::table::{Cell, Table};
 use crate::report::{Checks, Section, distinct_levels};
@@ -44,13 +44,9 @@ impl<'a> Snapshot<'a> {
         self.space().filter(|space| space.has_sizes)
     }
 
-    /// The line with the room for data, if the sizes are known, and the room is new, has changed, or
-    /// was to be changed by a purchase.
-    pub(crate) fn room_since(self, before: Option<Self>) -> Option<String> {
-        let after = self.sized_space()?;
-        let before = before.and_then(Self::space);
-        let adds_disks = self.sizes.services().iter().any(Service::is_imagined);
-        (before != Some(after) || adds_disks).then(|| after.summary(before.as_ref()) + "\n")
+    /// The change of the room since an earlier time, if the sizes of the disks are known.
+    pub(crate) fn room_since(self, before: Option<Self>) -> Option<RoomChange> {
+        RoomChange::new(before.and_then(Self::space), self.sized_space(), self.sizes)
     }
 
     /// The services that fill up first, if the others are far from full then.
@@ -79,24 +75,6 @@ impl<'a> Snapshot<'a> {
     pub(super) fn checks_since(self, before: Option<Self>) -> Checks<'a> {
         let (_, topology) = before.unwrap_or(self).placement;
         Checks { topology, before: before.map(|before| before.check), state: self.check }
-    }
-}
-
-/// The space before and after a what-if. Serializes with the keys of a plan's report.
-#[derive(Debug, Clone, Copy, Serialize)]
-pub(crate) struct SpaceChange {
-    space_before: UsableSpace,
-    space_after: UsableSpace,
-}
-
-impl SpaceChange {
-    /// `None` unless the sizes of the disks are known.
-    pub(crate) fn new(before: Snapshot<'_>, after: Snapshot<'_>) -> Option<Self> {
-        Some(Self { space_before: before.space()?, space_after: after.sized_space()? })
-    }
-
-    pub(crate) fn line(self) -> String {
-        self.space_after.summary(Some(&self.space_before)) + "\n"
     }
 }
 

@@ -12,6 +12,7 @@ mod price;
 mod problems;
 mod purpose;
 mod review;
+mod room;
 mod sentences;
 mod summary;
 mod table;
@@ -27,12 +28,13 @@ use meta0::{CheckReport, Level, Plan, Topology};
 use serde::Serialize;
 
 pub(crate) use self::assessment::Assessment;
-pub(crate) use self::cluster::{ClusterView, Snapshot, SpaceChange, Tables};
+pub(crate) use self::cluster::{ClusterView, Snapshot, Tables};
 pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
-pub(crate) use self::price::{load_change, room_change};
+pub(crate) use self::price::load_change;
 pub(crate) use self::review::{ReviewKeys, advice_against, larger_loss};
+pub(crate) use self::room::{Mention, RoomChange, room_figure};
 pub(crate) use self::sentences::{
     Risk, kept_data, max_load_text, minimum, rules_lines, survived_losses, weights_text,
 };

@@ -19,17 +19,6 @@ pub(crate) fn load_change(
     Some(Group::around(highest, &available, before).change())
 }
 
-/// Says how the room for data changes between two checks, if it does.
-pub(crate) fn room_change(
-    before: &CheckReport,
-    after: &CheckReport,
-    topology: &Topology,
-) -> Option<String> {
-    let before = before.usable_space(topology)?;
-    let after = after.usable_space(topology)?;
-    (after != before).then(|| after.summary(Some(&before)))
-}
-
 /// The services of a domain that all have the same band.
 struct Group {
     /// Such as `each service of r3`.

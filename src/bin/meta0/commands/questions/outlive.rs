@@ -12,7 +12,7 @@ use crate::args::{InputArgs, PageArgs, ReportArgs, level, order, require_level, 
 use crate::failure::Failure;
 use crate::failure::advice::risk_lines;
 use crate::output::reject_overwrites;
-use crate::report::{Medium, Report, Risk, Snapshot, Verdict, load_change, room_change};
+use crate::report::{Medium, Mention, Report, Risk, RoomChange, Snapshot, Verdict, load_change};
 use crate::text::hardware::{purchase, trial};
 use crate::text::note::{Hint, Note};
 use crate::text::selection::Detail;
@@ -176,7 +176,10 @@ impl Outlived<'_> {
         let mut loads = None;
         if let Ok(grown) = grown {
             loads = load_change(current, outlook.report(), &grown);
-            if let Some(room) = room_change(current, outlook.report(), &grown) {
+            let [before, after] =
+                [current, outlook.report()].map(|check| check.usable_space(&grown));
+            let change = RoomChange::new(before, after, &grown);
+            if let Some(room) = change.and_then(|change| change.text(Mention::Price)) {
                 if outlook.rules().replicas() == rules.replicas() {
                     loads = loads.map(|change| format!("{change}, which leaves {room}"));
                 } else {

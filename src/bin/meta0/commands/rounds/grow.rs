@@ -62,7 +62,6 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     let sizes = cluster.unresized.as_ref().unwrap_or(&cluster.topology);
     let check = setup.mapping.check(sizes, &CheckOptions::new(setup.options.get_rules()));
     let before = Snapshot::new("before", &check, (&setup.mapping, sizes));
-    played.add_space(before, end);
     played.add_room(before, end, scenario.rules());
     played.report(
         Source::Steps(&args.steps),

@@ -22,7 +22,7 @@ use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
 use crate::notes::plan::{first_line_text, plain_note};
 use crate::report::{
-    Cell, Fact, Miniature, Report, Section, Snapshot, SpaceChange, Table, Verdict,
+    Cell, Fact, Miniature, Report, RoomChange, Section, Snapshot, Table, Verdict, room_figure,
 };
 use crate::text::note::{KEEP_OPTIONS, Note};
 use crate::text::selection::Detail;
@@ -80,11 +80,6 @@ struct Warning<'a> {
     drawback: &'a Drawback,
 }
 
-/// The room for data in a table, with about three digits.
-fn room_figure(space: UsableSpace) -> String {
-    space.room.to_decimal(if space.room.floor() < 10 { 2 } else { 1 })
-}
-
 /// A scenario with its rounds, as [`Scenario::of_files`] makes them.
 pub(crate) fn prepare(
     rules: &RulesFile,
@@ -123,13 +118,7 @@ pub(crate) fn play(
         missed.extend(expected.differences(&outcome));
         played.push(PlayedRound { name, outcome, missed, space: None });
     }
-    Ok(PlayedRounds {
-        levels,
-        rounds: played,
-        space: None,
-        room_line: None,
-        where_to_buy: Vec::new(),
-    })
+    Ok(PlayedRounds { levels, rounds: played, room: None, where_to_buy: Vec::new() })
 }
 
 #[derive(Debug, Serialize)]
@@ -139,9 +128,7 @@ pub(crate) struct PlayedRounds {
     levels: Vec<Level>,
     pub(crate) rounds: Vec<PlayedRound>,
     #[serde(flatten)]
-    space: Option<SpaceChange>,
-    #[serde(skip)]
-    room_line: Option<String>,
+    room: Option<RoomChange>,
     #[serde(skip)]
     where_to_buy: Vec<Note>,
 }
@@ -197,12 +184,15 @@ impl PlayedRound {
 }
 
 impl PlayedRounds {
-    /// Adds the room after the last round, and the domains that limit it, if the sizes are known.
-    /// `end` is the cluster after this round.
+    /// Adds the room after each round, and the domains that limit it at the end, if the sizes are
+    /// known. `end` is the cluster after the last round, so it has all services that join.
     pub(crate) fn add_room(&mut self, before: Snapshot<'_>, end: Placement<'_>, rules: Rules) {
+        for round in &mut self.rounds {
+            round.space = Snapshot::new("", round.outcome.report(), end).sized_space();
+        }
         let Some(check) = self.rounds.last().map(|last| last.outcome.report()) else { return };
-        self.room_line = Snapshot::new("", check, end).room_since(Some(before));
-        if self.room_line.is_none() {
+        self.room = Snapshot::new("", check, end).room_since(Some(before));
+        if self.room.and_then(RoomChange::line).is_none() {
             return;
         }
 
@@ -213,15 +203,6 @@ impl PlayedRounds {
         let mut notes = Drawback::of_rules(&open, mapping.digits(), rules, check, &spread);
         notes.retain(|note| matches!(note.concern, Concern::Unequal | Concern::Weight));
         self.where_to_buy = notes.iter().map(plain_note).collect();
-    }
-
-    /// Adds the space after each round, if the sizes are known. `end` has all services that join.
-    pub(crate) fn add_space(&mut self, before: Snapshot<'_>, end: Placement<'_>) {
-        for round in &mut self.rounds {
-            let after = Snapshot::new("", round.outcome.report(), end);
-            round.space = after.sized_space();
-            self.space = SpaceChange::new(before, after);
-        }
     }
 
     /// `NOT OK` unless all rounds ended as expected.
@@ -252,7 +233,7 @@ impl PlayedRounds {
         let before_end = warnings.first().filter(|worst| worst.place + 1 < self.rounds.len());
         let at_end = before_end.and_then(|worst| worst.drawback.recounted(mapping, topology));
         let mut head = self.head(source, warnings.first(), at_end.as_ref());
-        head.extend(self.room_line.clone());
+        head.extend(self.room.and_then(RoomChange::line));
         let mut report = Report::new(source.command(), self.verdict().as_expectation(), head)
             .notes(self.notes(source, &warnings))
             .notes(self.where_to_buy.clone())
@@ -378,10 +359,15 @@ impl PlayedRounds {
             return "no rounds\n".to_owned();
         }
         let levels: Vec<_> = self.levels.iter().map(|level| format!("{level}s")).collect();
+        let room = self.rounds.iter().find_map(|round| round.space).map(|space| {
+            let unit = space.unit.unwrap_or("weight units");
+            format!("room  the room for data after the round, in {unit}\n")
+        });
         format!(
-            "{}\nminimum  a complete plan has at least this many moves\n\
+            "{}\nminimum  a complete plan has at least this many moves\n{}\
              {}  how many can fail after the round without stopping a base\n",
             self.table(),
+            room.unwrap_or_default(),
             levels.join(", "),
         )
     }

@@ -149,7 +149,7 @@ impl<'a> Assessment<'a> {
 
     /// The room for data, if it belongs in the first lines. A check changes nothing.
     pub(crate) fn room_line(&self) -> Option<String> {
-        if self.is_check() { None } else { self.subject.room_since(self.before) }
+        if self.is_check() { None } else { self.subject.room_since(self.before)?.line() }
     }
 
     /// The keys of the JSON.

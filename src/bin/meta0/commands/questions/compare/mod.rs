@@ -17,7 +17,7 @@ use crate::input::{Input, Placement};
 use crate::notes::plan::first_line_text;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Assessment, Fact, Medium, Report, Risk, Snapshot, SpaceChange, Verdict, larger_loss,
+    Assessment, Fact, Medium, Report, Risk, RoomChange, Snapshot, Verdict, larger_loss,
     max_load_text, rules_lines, weights_text,
 };
 use crate::text::note::Note;
@@ -128,7 +128,7 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
         before.sizes = cluster.unresized.as_ref().unwrap_or(&new.topology);
     }
     let compared = Compared {
-        space: SpaceChange::new(before, after),
+        space: after.room_since(Some(before)),
         comparison,
         review,
         findings: Assessment::of_plan("compare", review, &mapping, to).findings(),
@@ -228,7 +228,7 @@ struct Compared<'a> {
     risk: Risks,
     destroyed: Vec<Destroyed>,
     #[serde(flatten)]
-    space: Option<SpaceChange>,
+    space: Option<RoomChange>,
     /// Those of a rebalance with the new rules.
     #[serde(skip)]
     findings: Vec<Note>,
@@ -285,7 +285,7 @@ impl Compared<'_> {
             if plan.is_empty() { "no move".to_owned() } else { plural(plan.moves(), "move") };
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
-        let space = self.space.map(SpaceChange::line).unwrap_or_default();
+        let space = self.space.and_then(RoomChange::line).unwrap_or_default();
         format!("{first}\nthe change costs {moves}{removals}\n{space}")
     }
 
