@@ -1,6 +1,6 @@
 //! The highest load for a weight: where it is, and how it compares with the other loads.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::CheckReport;
@@ -47,14 +47,26 @@ pub struct HighestLoad {
     pub services: Vec<ServiceIndex>,
     /// Their coarsest domains in words, such as `site paris`. `None` if all services are about as full.
     pub place: Option<String>,
-    /// The number of domains in `place`.
-    pub(crate) domains: usize,
+    /// The domains in `place`, by level and location.
+    pub(crate) domains: Vec<FullDomain>,
+}
+
+/// A domain whose services are about as full as the fullest.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct FullDomain {
+    /// Such as `site paris`.
+    pub(crate) name: String,
+    pub(crate) level: Level,
+    /// Its fullest service, and the load of this service for a weight.
+    pub(crate) service: ServiceIndex,
+    pub(crate) load: Ratio,
 }
 
 impl fmt::Debug for HighestLoad {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => HighestLoad {
-            service, lowest, bases, unit, ratio, services: Brief(services), place, domains,
+            service, lowest, bases, unit, ratio, services: Brief(services), place,
+            domains: Brief(domains),
         }}
     }
 }
@@ -91,10 +103,13 @@ impl HighestLoad {
             .iter()
             .partition(|&&(other, load)| per_weight(&(other, load + rounding)) >= least);
 
-        let services: BTreeSet<_> = fullest.iter().map(|&(service, _)| service).collect();
+        let fullest: BTreeMap<_, _> = fullest
+            .iter()
+            .map(|&(service, load)| (service, per_weight(&(service, load))))
+            .collect();
         let outside = others.iter().map(|&(service, _)| service).collect();
-        let names =
-            if others.is_empty() { Vec::new() } else { place_names(topology, &services, &outside) };
+        let domains =
+            if others.is_empty() { Vec::new() } else { full_domains(topology, &fullest, &outside) };
 
         let listed = topology.services().iter().filter(|service| !service.is_imagined());
         let unit = listed.map(Service::unscaled_weight).min().map_or(1, DecimalWeight::magnitude);
@@ -104,45 +119,51 @@ impl HighestLoad {
             bases: topology.at(service).unscaled_weight().share_of(load, unit),
             unit,
             ratio: Ratio::new(load * weight(lowest), lowest_load * weight(service)),
-            services: services.into_iter().collect(),
-            place: listed_names(&names),
-            domains: names.len(),
+            services: fullest.into_keys().collect(),
+            place: FullDomain::listed(&domains),
+            domains,
         })
     }
 }
 
-/// Names the coarsest domains that have some of these services, and none of those `outside`.
-fn place_names(
+/// The coarsest domains that have some of the `fullest` services, and none of those `outside`.
+fn full_domains(
     topology: &Topology,
-    services: &BTreeSet<ServiceIndex>,
+    fullest: &BTreeMap<ServiceIndex, Ratio>,
     outside: &BTreeSet<ServiceIndex>,
-) -> Vec<String> {
-    let mut left = services.clone();
-    let mut names = Vec::new();
+) -> Vec<FullDomain> {
+    let mut left = fullest.clone();
+    let mut domains = Vec::new();
     for level in Level::ALL {
         for domain in topology.domains(level).iter().filter(|domain| domain.name() != "-") {
             let members = topology.members(domain);
-            let is_place = members.iter().any(|member| left.contains(member))
-                && !members.iter().any(|member| outside.contains(member));
-            if is_place {
-                names.push(format!("{level} {}", Shown(domain.name())));
-                for member in members {
-                    left.remove(member);
-                }
+            if members.iter().any(|member| outside.contains(member)) {
+                continue;
+            }
+            let loads = members.iter().filter_map(|member| left.remove_entry(member));
+            if let Some((service, load)) = loads.max_by_key(|&(_, load)| load) {
+                let name = format!("{level} {}", Shown(domain.name()));
+                domains.push(FullDomain { name, level, service, load });
             }
         }
     }
-    let label = |service| Shown(service_label(topology.at(service).address())).to_string();
-    names.extend(left.into_iter().map(label));
-    names
+    for (service, load) in left {
+        let name = Shown(service_label(topology.at(service).address())).to_string();
+        domains.push(FullDomain { name, level: Level::Volume, service, load });
+    }
+    domains
 }
 
-fn listed_names(names: &[String]) -> Option<String> {
-    Some(match names {
-        [] => return None,
-        [name] => name.clone(),
-        [first, second] => format!("{first} and {second}"),
-        [first, second, third] => format!("{first}, {second} and {third}"),
-        [first, others @ ..] => format!("{first} and {}", plural(others.len() as u64, "other")),
-    })
+impl FullDomain {
+    /// Some domains in words. Of many, only the first has its name. `None` if there is no domain.
+    pub(crate) fn listed(domains: &[Self]) -> Option<String> {
+        let names: Vec<_> = domains.iter().map(|domain| domain.name.as_str()).collect();
+        Some(match names[..] {
+            [] => return None,
+            [name] => name.to_owned(),
+            [first, second] => format!("{first} and {second}"),
+            [first, second, third] => format!("{first}, {second} and {third}"),
+            [first, ..] => format!("{first} and {}", plural(names.len() as u64 - 1, "other")),
+        })
+    }
 }

@@ -52,6 +52,8 @@ use crate::cluster::{Rules, Tolerance};
 
 pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
 pub use highest::HighestLoad;
+
+pub(crate) use highest::FullDomain;
 pub use load::{DomainLoad, ServiceLoad};
 pub use report::{CheckReport, CheckSummary};
 pub use space::UsableSpace;

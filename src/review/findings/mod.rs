@@ -5,6 +5,7 @@ mod loads;
 mod locations;
 mod losses;
 mod notes;
+mod purchase;
 mod rules;
 mod shares;
 mod vital_site;

@@ -4,7 +4,8 @@ use std::num::NonZeroU16;
 
 use itertools::Itertools;
 
-use crate::check::{CheckReport, HighestLoad, ServiceLoad, UsableSpace};
+use super::purchase::best_purchase_first;
+use crate::check::{CheckReport, FullDomain, HighestLoad, ServiceLoad, UsableSpace};
 use crate::cluster::{Digits, Level, Ratio, Rules, Service, ServiceIndex, Topology};
 use crate::placement::Shares;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
@@ -30,7 +31,7 @@ struct Imbalance {
     space: UsableSpace,
     /// Like `highest`, without the shares that are low only because of a maximum load.
     unintended: HighestLoad,
-    /// Whether available services differ in weight, and equal weights would give the same shares.
+    /// Whether the shares don't follow the weights, and equal weights would give the same shares.
     ignores_weights: bool,
 }
 
@@ -56,7 +57,10 @@ impl Imbalance {
 
         let available = cluster.services().iter().filter(|service| service.is_available());
         let has_weights = !available.map(Service::weight).all_equal();
-        let ignores_weights = has_weights && !weights_have_effect(cluster, digits, rules, &shares);
+        // Equal loads on racks of equal weight follow the weights, although they don't depend on them.
+        let ignores_weights = has_weights
+            && highest.place.is_some()
+            && !weights_have_effect(cluster, digits, rules, &shares);
         Some(Self { shares, highest, space, unintended, ignores_weights })
     }
 
@@ -182,8 +186,9 @@ pub(super) fn unequal_loads(
         Some(space) if current.is_reached_by(check, cluster) => format!("{space} usable"),
         _ => format!("{} usable at fair shares", current.space),
     };
-    let fullest = highest.place.as_ref().map(|place| {
-        let fills = if highest.domains == 1 { "fills" } else { "fill" };
+    let domains = best_purchase_first(&highest.domains, cluster, digits, rules);
+    let fullest = FullDomain::listed(&domains).map(|place| {
+        let fills = if domains.len() == 1 { "fills" } else { "fill" };
         format!("{place} {fills} up first, with {usable}{}", current.space.assumption())
     });
     let ignored = current.ignores_weights.then_some("weights have no effect");

@@ -7,7 +7,7 @@ use rand::{RngExt, SeedableRng};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::notation::short_json;
+use crate::notation::{digits, short_json};
 
 /// A list of hosts with one disk each. The sites take turns.
 fn list(key: &str, sizes: &[impl Serialize], num_sites: usize) -> String {
@@ -84,6 +84,30 @@ fn a_service_at_its_maximum_load_can_fill_up_first() {
     let note = &review.find(Concern::Weight).unwrap().text;
     assert!(note.contains("site s1 fills up first, with 36.4% of the space usable"), "{note}");
     assert!(note.contains("the maximum loads give"), "{note}");
+}
+
+/// The room after a bootstrap of hosts with equal disks, by their numbers in each rack.
+fn room_and_note(hosts: &[usize]) -> (f64, Option<String>) {
+    let locations = hosts
+        .iter()
+        .enumerate()
+        .flat_map(|(rack, &count)| (0..count).map(move |host| format!("r{rack}.h{host}.d")));
+    let list: Value =
+        locations.map(|at| json!({"address": at, "location": at, "weight": 4})).collect();
+    let mut rules = rules(json!({"min_dist": 3}));
+    rules.digits = Some(digits(3));
+    let review = rules.bootstrap(&list.to_string()).unwrap();
+    let space = review.safety.check_after.usable_space(&review.topology).unwrap();
+    (space.room.to_f64(), review.find(Concern::Unequal).map(|note| note.text.clone()))
+}
+
+/// The last rack has a replica of each base, and the first one nearly has.
+#[test]
+fn the_first_place_that_a_note_names_gains_most_from_a_disk() {
+    let hosts = [4, 2, 2, 9];
+    let note = room_and_note(&hosts).1.unwrap();
+    assert!(note.starts_with("rack r1, rack r0 and rack r2 fill up first"), "{note}");
+    assert!(room_and_note(&[4, 3, 2, 9]).0 > 1.1 * room_and_note(&[5, 2, 2, 9]).0);
 }
 
 #[test]
