@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use itertools::Itertools;
 use serde_json::Value;
 
 use super::assumptions::Cluster;
@@ -214,22 +215,63 @@ c:1,c,960,64,64 GB,25,25
 }
 
 #[test]
-fn the_name_of_a_column_tells_disks_from_memory_and_networks() {
+fn the_name_of_a_column_tells_disk_sizes_from_other_amounts() {
     let is_offered = |column: &str| {
         let list = format!("address,host,{column}\na:1,a,10\nb:1,b,10\nc:1,c,25\n");
         Cluster::new(&list, "").text("check", 0).contains("--weight-from")
     };
-    for disk in ["Net TB", "NetApp GB", "IBM SSD GB", "Portable TB", "Plattenspeicher GB"] {
+    for disk in [
+        "Net TB",
+        "Usable TB",
+        "Total GB",
+        "NetApp GB",
+        "IBM SSD GB",
+        "Portable TB",
+        "Plattenspeicher GB",
+    ] {
         assert!(is_offered(disk), "{disk}");
     }
     for memory in ["TotalRAM GB", "NVRAM (GiB)", "PhysicalMemory GB", "Hauptspeicher GB"] {
         assert!(!is_offered(memory), "{memory}");
+    }
+    for part in ["Used GB", "Avail (GiB)", "FreeSpace GB", "In use TB", "Belegt GB", "Libre (Go)"] {
+        assert!(!is_offered(part), "{part}");
     }
     for network in
         ["Net Gb", "Net (Gb)", "Network Gb", "Interface Gb", "MgmtNetwork Gb", "NICs Gb", "IB Gb"]
     {
         assert!(!is_offered(network), "{network}");
     }
+}
+
+#[test]
+fn an_error_names_the_size_that_differs_from_its_column() {
+    let refusal = |sizes: [&str; 3]| {
+        let [a, b, c] = sizes;
+        let list = format!("address,host,size\na:1,a,{a}\nb:1,b,{b}\nc:1,c,{c}\n");
+        let command = "bootstrap --services - --digits 1 --weight-from size";
+        complaint(meta0(command).write_stdin(list), 2)
+    };
+    for bare in ["4", "0.000"] {
+        let error = refusal(["3.5 TB", "3.5 TB", bare]);
+        assert!(
+            error.contains(&format!("line 4 of the list has {bare} without a unit")),
+            "{error}"
+        );
+    }
+    let error = refusal(["3.5", "4 TB", "3.5"]);
+    assert!(error.contains("service b:1 has the value \"4 TB\""), "{error}");
+}
+
+#[test]
+fn weights_have_no_effect_only_if_the_loads_do_not_follow_them() {
+    let check = |small_disks: usize| {
+        let rows = (0..small_disks).map(|host| format!("s{host}:1,y,s{host},4\n")).join("");
+        let list = format!("address,rack,host,tb\na:1,x,a,8\nb:1,x,b,8\n{rows}");
+        Cluster::new(&list, "--level rack --min-dist 2 --weight-from tb").text("check --all", 0)
+    };
+    assert!(check(2).contains("weights have no effect"));
+    assert!(!check(4).contains("weights have no effect"));
 }
 
 #[test]

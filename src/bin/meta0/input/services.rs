@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use meta0::parts::{ServiceList, ServiceListError};
+use meta0::parts::{InputError, ServiceList, ServiceListError};
 use meta0::review::Drawback;
 use meta0::{Location, MissingLocation, Service, Topology};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::rows::{self, List, ListOptions, RowsError, Unit};
+use super::rows::{self, BareSize, List, ListOptions, RowsError, Unit};
 use super::{FileKind, Input};
 use crate::cluster::planned::Locations;
 use crate::cluster::warnings::location_warnings;
@@ -30,6 +30,8 @@ pub(crate) struct Cluster {
     pub(crate) size_columns: Vec<String>,
     /// The unit of the column of --weight-from, if it has sizes with units.
     pub(crate) unit: Option<Unit>,
+    /// A number that lacks the unit which the others in this column have.
+    pub(crate) bare_weight: Option<BareSize>,
     /// The services with the sizes of the list and the rules file, if --weight may resize some.
     pub(crate) unresized: Option<Topology>,
     /// A note about names of the rules file that the list lacks.
@@ -50,11 +52,27 @@ impl Cluster {
             list: "[]".to_owned(),
             size_columns: Vec::new(),
             unit: None,
+            bare_weight: None,
             unresized: None,
             obsolete: None,
             added: Vec::new(),
             warnings: Vec::new(),
         }
+    }
+
+    /// An error about the rules, with its cause in the list. A number without a unit could have any, so
+    /// no size of its column is converted, and the library rejects the first valid one.
+    pub(crate) fn with_cause(&self, mut error: InputError) -> InputError {
+        if let Some(BareSize { line, cell }) = &self.bare_weight
+            && error.key.contains("weight_from")
+        {
+            let line = grouped(*line);
+            error.reason =
+                format!("line {line} of the list has {cell} without a unit, unlike other lines");
+            error.hint =
+                Some("write the size of this disk with its unit, even if it is down".into());
+        }
+        error
     }
 
     /// The notes for those `drawbacks` that are about the locations of this cluster.
@@ -121,6 +139,7 @@ impl Input {
             list: list.json,
             size_columns: list.size_columns,
             unit: list.unit,
+            bare_weight: list.bare_weight,
             unresized: None,
             obsolete: None,
             added: Vec::new(),

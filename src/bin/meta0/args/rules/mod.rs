@@ -332,7 +332,8 @@ impl RuleArgs {
         }
         let naming = Naming { cluster: &cluster.topology, mapping };
         let weighed = naming.weigh(&self.to_file_for(naming), &cluster.list, None);
-        let weighed = weighed.map_err(|mut error| {
+        let weighed = weighed.map_err(|error| {
+            let mut error = cluster.with_cause(error);
             // The library names the key of a rules file, but the user may have typed an option.
             error.key = match error.key.strip_prefix("weight_from") {
                 Some(tag) => format!("--weight-from{tag}"),

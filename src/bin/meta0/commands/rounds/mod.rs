@@ -89,7 +89,8 @@ pub(crate) fn prepare(
     dead: Dead,
 ) -> Result<(Scenario, Vec<NamedRound>), InputError> {
     let (mut scenario, rounds) =
-        Scenario::of_files(rules, files, &cluster.topology, &cluster.list, mapping)?;
+        Scenario::of_files(rules, files, &cluster.topology, &cluster.list, mapping)
+            .map_err(|error| cluster.with_cause(error))?;
     if dead == Dead::Recreate {
         scenario = scenario.recreate_dead_bases();
     }

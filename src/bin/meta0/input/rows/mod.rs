@@ -34,6 +34,7 @@ use self::header::is_header_of_empty_list;
 pub(super) use self::lines::RowsError;
 use self::lines::{Line, Row, is_comment};
 use self::names::Meaning;
+pub(super) use self::numbers::BareSize;
 use self::numbers::Numbers;
 use self::sections::Section;
 use self::syntax::Splitter;
@@ -60,6 +61,8 @@ pub(super) struct List {
     pub(super) size_columns: Vec<String>,
     /// The unit of the column of `--weight-from`, if it has sizes with units.
     pub(super) unit: Option<Unit>,
+    /// A number that lacks the unit which the others in this column have.
+    pub(super) bare_weight: Option<BareSize>,
 }
 
 /// Reads the rows of a text. `None` if it is neither a table nor CSV. The JSON can have
@@ -95,6 +98,7 @@ pub(super) fn read(
     list.unit = numbers.unit_of_weights();
     let unit_text = list.unit.map(|unit| format!("the unit of --weight is {}", unit.name()));
     list.notes.extend(unit_text.map(|text| Note::fact("weights", text)));
+    list.bare_weight = numbers.bare_weight();
     list.size_columns = numbers.size_columns();
     Ok(Some(list))
 }

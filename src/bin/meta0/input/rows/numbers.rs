@@ -1,6 +1,7 @@
 //! Numbers as spreadsheets write them. `1.920` and `1,920` have two readings, so the other numbers
 //! of their column decide.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use super::address::is_digits;
@@ -26,6 +27,13 @@ impl Readings {
     }
 }
 
+/// A number without a unit, in a column of sizes.
+#[derive(Debug, Clone)]
+pub(crate) struct BareSize {
+    pub(crate) line: usize,
+    pub(crate) cell: String,
+}
+
 /// What the numbers of a column show.
 #[derive(Default)]
 struct Evidence {
@@ -37,13 +45,16 @@ struct Evidence {
     smallest_unclear: Option<u64>,
     /// The common unit of the numbers that have one.
     unit: Option<Unit>,
-    has_bare_number: bool,
+    with_unit: usize,
+    without_unit: usize,
+    /// The first number without a unit.
+    bare: Option<BareSize>,
     /// Up to two different numbers with their units.
     samples: Vec<(String, Option<Unit>)>,
 }
 
 impl Evidence {
-    fn add(&mut self, cell: &str) {
+    fn add(&mut self, cell: &str, line: usize) {
         let (cell, unit) = Unit::split(cell);
         let Readings { with_point, with_comma } = Readings::of(cell);
         let Some(number) = with_point.as_ref().or(with_comma.as_ref()) else { return };
@@ -51,9 +62,12 @@ impl Evidence {
             self.samples.push((number.clone(), unit));
             self.samples.dedup();
         }
-        match unit {
-            Some(unit) => self.unit = Some(unit.common(self.unit.unwrap_or(unit))),
-            None => self.has_bare_number = true,
+        if let Some(unit) = unit {
+            self.unit = Some(unit.common(self.unit.unwrap_or(unit)));
+            self.with_unit += 1;
+        } else {
+            self.bare.get_or_insert_with(|| BareSize { line, cell: shortened(cell).to_owned() });
+            self.without_unit += 1;
         }
         self.needs_point |= with_comma.is_none();
         self.needs_comma |= with_point.is_none();
@@ -77,14 +91,21 @@ const NO_DISK_TERMS: &str = "ram mem mém arbeitsspeicher hauptspeicher dimm ddr
                              netw netz réseau ethernet infiniband sfp interface fabric link bandw \
                              bandbr passante speed throughput traffic b/s";
 
-/// Further terms for a network. They count only as whole words, since other words contain them.
-const NO_DISK_WORDS: &str = "nic nics eth lan vlan wan ib fc port ports bond bonding bw";
+/// Terms for the used and the free part of a disk, which most tools list beside its size.
+const PART_TERMS: &str = "used usage utiliz utilis occup consum alloc free avail remain belegt \
+                          benutzt genutzt frei verfüg libre dispo restant";
+
+/// Further terms for a network, and for these parts. They count only as whole words, since other
+/// words contain them.
+const NO_DISK_WORDS: &str =
+    "nic nics eth lan vlan wan ib fc port ports bond bonding bw use left rest";
 
 /// Whether a column with this normalized name can have the sizes of disks.
 fn may_be_disk(key: &str) -> bool {
     let parts = key.split(|letter: char| !letter.is_alphabetic());
     let words: Vec<_> = parts.filter(|part| !part.is_empty()).collect();
-    let has_term = NO_DISK_TERMS.split(' ').any(|term| key.contains(term));
+    let mut terms = NO_DISK_TERMS.split(' ').chain(PART_TERMS.split(' '));
+    let has_term = terms.any(|term| key.contains(term));
     let has_word = NO_DISK_WORDS.split(' ').any(|word| words.contains(&word));
     // `Net Gb` is the speed of a network, but `Net TB` is a net size.
     !has_term && !has_word && words != ["net", "gb"]
@@ -100,8 +121,10 @@ impl Numbers {
     pub(super) fn new(tables: &[(Columns<'_>, Vec<&Row<'_>>)], weight_from: Option<&str>) -> Self {
         let mut evidence: BTreeMap<_, Evidence> = BTreeMap::new();
         for (columns, rows) in tables {
-            for (key, cell) in rows.iter().flat_map(|row| columns.fields(row)) {
-                evidence.entry(key).or_default().add(cell);
+            for row in rows {
+                for (key, cell) in columns.fields(row) {
+                    evidence.entry(key).or_default().add(cell, row.line.number);
+                }
             }
         }
         let columns = evidence.into_iter().map(|(key, column)| (key.to_owned(), column)).collect();
@@ -111,12 +134,24 @@ impl Numbers {
     /// The unit of a column of sizes. A number without a unit could have any.
     fn unit_of(&self, key: &str) -> Option<Unit> {
         let column = self.columns.get(key)?;
-        column.unit.filter(|_| !column.has_bare_number && Meaning::of(key).is_none())
+        column.unit.filter(|_| column.bare.is_none() && Meaning::of(key).is_none())
     }
 
     /// The unit of the weights, if their column has units.
     pub(super) fn unit_of_weights(&self) -> Option<Unit> {
         self.unit_of(self.weight_from.as_ref()?)
+    }
+
+    /// The first weight without a unit, unless such weights are the usual ones in their column.
+    pub(super) fn bare_weight(&self) -> Option<BareSize> {
+        let key = self.weight_from.as_ref()?;
+        let column = self.columns.get(key)?;
+        let is_usual = match column.without_unit.cmp(&column.with_unit) {
+            Ordering::Less => false,
+            Ordering::Equal => Unit::in_name(key).is_some(),
+            Ordering::Greater => true,
+        };
+        if is_usual { None } else { column.bare.clone() }
     }
 
     /// Whether some row has a cell in the column `weight`.
