@@ -19,6 +19,9 @@
 //!     let options = BootstrapOptions::new(rules);
 //!     let mapping = PrefixMapping::bootstrap(&racks(3)?, digits, &options)?;
 //!
+//!     // The JSON that `meta0_force` takes. Upload only this first mapping.
+//!     assert!(mapping.to_json().starts_with(r#"{"0000":["10.0."#));
+//!
 //!     // A fourth rack joins, and gets a quarter of the replicas.
 //!     let cluster = racks(4)?;
 //!     let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules))?;
@@ -31,9 +34,8 @@
 //!     let plan = mapping.decommission(&cluster, ["10.0.1.1:6110"], &options)?;
 //!     assert_eq!(plan.moves(), 12_288);
 //!
-//!     // The JSON that `meta0_force` takes.
-//!     let json = mapping.apply(&plan)?.to_json();
-//!     assert!(json.starts_with(r#"{"0000":["10.0."#));
+//!     // The plan file for `meta0 plan run`, which copies the data.
+//!     assert!(plan.to_json().contains("meta0-plan/1"));
 //!     Ok(())
 //! }
 //!

@@ -113,21 +113,21 @@ impl FromStr for BreachKind {
 /// let services = ["a", "b", "c"].map(|name| Service::new(name, "paris.r.h.d".parse().unwrap()));
 /// let topology = Topology::new(services)?.with(Service::new("d", "rome.r.h.d".parse()?))?;
 /// let mut mapping = PrefixMapping::new(Digits::try_from(1)?);
-/// mapping.assign_services(mapping.digits().base(10).ok_or("no such base")?, ["a", "d"])?;
+/// mapping.assign_services(mapping.digits().base(10).unwrap(), ["a", "d"])?;
 ///
 /// let rules = Rules::new(2)?.at_most(Level::Site, 1)?;
-/// let base = mapping.digits().base(7).ok_or("no such base")?;
+/// let base = mapping.digits().base(7).unwrap();
 /// mapping.assign_services(base, ["a", "b"])?;
 /// let report = mapping.check(&topology, &CheckOptions::new(rules));
 /// let breach = &report.examples(BreachKind::Crowded)[0];
 /// assert_eq!(breach.base(), base);
-/// let BrokenRule::Crowded(over) = breach.rule() else { return Err("another rule".into()) };
+/// let BrokenRule::Crowded(over) = breach.rule() else { panic!("another rule") };
 /// assert_eq!((over.level, &*over.domain, over.cap), (Level::Site, "paris", 1));
 /// assert_eq!(
 ///     serde_json::to_string(breach)?,
 ///     r#"{"base":"7000","kind":"crowded","level":"site","domain":"paris","cap":1,"services":["a","b"]}"#
 /// );
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Breach {

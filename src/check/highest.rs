@@ -24,10 +24,10 @@ const EQUAL: u64 = 95;
 /// let mapping = PrefixMapping::bootstrap(&cluster, 2.try_into()?, &BootstrapOptions::new(rules))?;
 ///
 /// let report = mapping.check(&cluster, &CheckOptions::new(rules));
-/// let highest = report.highest_load(&cluster).ok_or("no load")?;
+/// let highest = report.highest_load(&cluster).unwrap();
 /// assert_eq!((highest.bases, highest.ratio), (Ratio::whole(256), Ratio::whole(4)));
 /// assert_eq!(highest.place.as_deref(), Some("site b"));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]

@@ -91,7 +91,7 @@ impl CheckOptions {
     ///
     /// assert_eq!(mapping.check(&cluster, &CheckOptions::new(rules)).breaches(), 0);
     /// assert_eq!(mapping.check(&cluster, &CheckOptions::new(Rules::new(2)?)).breaches(), 16);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn new(rules: Rules) -> Self {
         Self { rules, tolerance: Tolerance::ZERO, examples: 5 }
@@ -106,12 +106,12 @@ impl CheckOptions {
     /// ```
     #[doc = crate::util::example!(mapping)]
     ///
-    /// let cluster = cluster.with_weight_named(["s2", "s3", "s4"], 3.try_into()?)?;
-    /// let cluster = cluster.with_weight("s1", 4.try_into()?)?;
+    /// let cluster = cluster.with_weight_named(["s2", "s3", "s4"], 3.try_into().unwrap())?;
+    /// let cluster = cluster.with_weight("s1", 4.try_into().unwrap())?;
     /// let options = CheckOptions::new(rules.cluster_level());
     /// assert!(!mapping.check(&cluster, &options).is_clean());
     /// assert!(mapping.check(&cluster, &options.tolerance("20%".parse()?)).is_clean());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
         self.tolerance = tolerance;
@@ -134,7 +134,7 @@ impl CheckOptions {
     /// let options = CheckOptions::new(rules);
     /// assert_eq!(mapping.check(&cluster, &options).examples(Unavailable).len(), 5);
     /// assert_eq!(mapping.check(&cluster, &options.examples(100)).examples(Unavailable).len(), 12);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn examples(mut self, examples: usize) -> Self {
         self.examples = examples;

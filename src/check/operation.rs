@@ -28,7 +28,7 @@ impl PrefixMapping {
     /// let report = mapping.check(&cluster.with_down_named(["s4"])?, &CheckOptions::new(rules));
     /// assert_eq!(report.count(BreachKind::Unavailable), 12);
     /// assert_eq!(report.tolerated(Level::Host), Some(0));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "check_replicas")]
     #[must_use]
@@ -61,7 +61,7 @@ impl PrefixMapping {
     /// let spread = mapping.spread(&cluster, Rules::new(2)?);
     /// assert_eq!(spread.crowded().len(), 1);
     /// assert_eq!(spread.confined(Level::Rack), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
@@ -97,7 +97,7 @@ impl PrefixMapping {
     /// let close = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, digits)?;
     /// assert_eq!(close.bases_more_crowded_than(&apart, &cluster, Rules::new(2)?).len(), 1);
     /// assert_eq!(apart.bases_more_crowded_than(&close, &cluster, Rules::new(2)?).len(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn bases_more_crowded_than(

@@ -59,7 +59,7 @@ use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 ///     Service::new("b", "h2.d1".parse()?),
 /// ])?;
 /// let mut mapping = PrefixMapping::new(Digits::try_from(0)?);
-/// mapping.assign_services(mapping.digits().base(0).ok_or("no such base")?, ["a", "dead"])?;
+/// mapping.assign_services(mapping.digits().base(0).unwrap(), ["a", "dead"])?;
 ///
 /// let options = CheckOptions::new(Rules::new(2)?).examples(1);
 /// let report = mapping.check(&topology, &options);
@@ -86,9 +86,9 @@ use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 ///
 /// // With one service, no mapping can satisfy the rules. The report says why.
 /// let report = mapping.check(&topology.without_named(["h2"])?, &options);
-/// let proof = report.unsatisfiable().ok_or("two services are left")?;
+/// let proof = report.unsatisfiable().unwrap();
 /// assert_eq!((proof.wanted, proof.capacity), (2, 1));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct CheckReport {
@@ -162,7 +162,7 @@ impl CheckReport {
     /// let options = CheckOptions::new(rules);
     /// assert!(mapping.check(&cluster, &options).is_clean());
     /// assert!(!mapping.check(&cluster.with(host(5))?, &options).is_clean());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn is_clean(&self) -> bool {
@@ -181,9 +181,9 @@ impl CheckReport {
     #[doc = crate::util::example!(mapping)]
     ///
     /// let report = mapping.check(&cluster.with_down_named(["s3", "s4"])?, &CheckOptions::new(rules));
-    /// let proof = report.unsatisfiable().ok_or("the rules can be satisfied")?;
+    /// let proof = report.unsatisfiable().unwrap();
     /// assert_eq!((proof.wanted, proof.capacity), (3, 2));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn unsatisfiable(&self) -> Option<&Unsatisfiable> {
@@ -202,7 +202,7 @@ impl CheckReport {
     ///
     /// let only_s4 = cluster.with_down_named(["s1", "s2", "s3"])?;
     /// assert_eq!(mapping.check(&only_s4, &CheckOptions::new(rules)).dead(), 4);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn dead(&self) -> u64 {
@@ -220,7 +220,7 @@ impl CheckReport {
     ///
     /// let report = mapping.check(&cluster.with_down_named(["s3", "s4"])?, &CheckOptions::new(rules));
     /// assert_eq!(report.without_quorum(), 8);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn without_quorum(&self) -> u64 {
@@ -239,7 +239,7 @@ impl CheckReport {
     /// let options = CheckOptions::new(rules);
     /// assert!(mapping.check(&cluster.with(host(5))?, &options).is_valid());
     /// assert!(!mapping.check(&cluster.with_down_named(["s4"])?, &options).is_valid());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn is_valid(&self) -> bool {
@@ -260,7 +260,7 @@ impl CheckReport {
     /// let report = mapping.check(&cluster.without_named(["s4"])?, &CheckOptions::new(rules));
     /// assert_eq!(report.count(BreachKind::Unknown), 12);
     /// assert_eq!(report.count(BreachKind::Short), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn count(&self, kind: BreachKind) -> u64 {
@@ -308,7 +308,7 @@ impl CheckReport {
     /// let report = mapping.check(&cluster, &CheckOptions::new(Rules::new(3)?));
     /// let breach = &report.examples(BreachKind::Short)[0];
     /// assert_eq!(breach.to_string(), "base 0000 has 2 of 3 replicas, on s1 and s2");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn examples(&self, kind: BreachKind) -> &[Breach] {
@@ -329,7 +329,7 @@ impl CheckReport {
     ///
     /// let report = mapping.check(&Topology::new((1..=6).map(host))?, &CheckOptions::new(rules));
     /// assert_eq!(report.outside_band(), Some(4 * 4 + 2 * 8));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn outside_band(&self) -> Option<u64> {
@@ -363,7 +363,7 @@ impl CheckReport {
     /// let report = mapping.check(&cluster, &CheckOptions::new(Rules::new(3)?));
     /// assert_eq!(report.tolerated(Level::Host), Some(1));
     /// assert_eq!(report.tolerated(Level::Rack), Some(0));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn tolerated(&self, level: Level) -> Option<u32> {
@@ -385,7 +385,7 @@ impl CheckReport {
     /// let last = &report.loads()[4];
     /// assert_eq!((last.name(), last.load()), ("s5", 0));
     /// assert_eq!(last.band(), Some(Band { floor: 9, ceil: 10 }));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn loads(&self) -> &[ServiceLoad] {
@@ -411,7 +411,7 @@ impl CheckReport {
     /// let racks = report.domain_loads(Level::Rack).iter();
     /// let loads: Vec<_> = racks.map(|rack| (rack.name(), rack.load())).collect();
     /// assert_eq!(loads, [("rack1", 2), ("rack2", 1), ("rack3", 0)]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn domain_loads(&self, level: Level) -> &[DomainLoad] {

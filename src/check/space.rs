@@ -21,18 +21,18 @@ use crate::util::{grouped, padded, serialize_object};
 /// ```
 /// use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, Rules, Service, Topology};
 ///
-/// let small = Service::new("a", "host1.disk".parse()?).with_weight(2.try_into()?);
-/// let large = Service::new("b", "host2.disk".parse()?).with_weight(8.try_into()?);
+/// let small = Service::new("a", "host1.disk".parse()?).with_weight(2.try_into().unwrap());
+/// let large = Service::new("b", "host2.disk".parse()?).with_weight(8.try_into().unwrap());
 /// let cluster = Topology::new([small, large])?.with_weight_unit("TB");
 /// let rules = Rules::new(2)?;
 /// let mapping = PrefixMapping::bootstrap(&cluster, 2.try_into()?, &BootstrapOptions::new(rules))?;
 ///
 /// // Each disk has all bases, so the large one holds no more than the small one.
 /// let report = mapping.check(&cluster, &CheckOptions::new(rules));
-/// let space = report.usable_space(&cluster).ok_or("no load")?;
+/// let space = report.usable_space(&cluster).unwrap();
 /// assert_eq!(space.to_string(), "4 of 10 TB");
 /// assert_eq!(space.summary(None), "room for 2 TB of data; 4 of 10 TB usable");
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]

@@ -46,7 +46,7 @@ use crate::util::{Brief, MappingIndex, Place, debug_struct, serialize_object};
 /// let after = mapping.apply(&plan)?;
 /// assert_eq!((plan.moves(), after.spread(&sites, rules).confined(Level::Site)), (16, 0));
 /// assert_eq!(mapping.bases_more_crowded_than(&after, &sites, rules).len(), 16);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct Spread {

@@ -22,7 +22,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
     /// assert_eq!(mapping.bases_at_risk(&cluster, Level::Host, 1).count(), 0);
     /// assert_eq!(mapping.bases_at_risk(&cluster, Level::Rack, 1).count(), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn bases_at_risk<'a>(
         &'a self,

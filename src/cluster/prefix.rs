@@ -286,7 +286,7 @@ pub const fn count_prefixes(digits: Digits) -> usize {
 ///
 /// let prefixes = generate_prefixes(Digits::try_from(2)?).map(|prefix| prefix.to_string());
 /// assert!(prefixes.take(3).eq(["0000", "0100", "0200"]));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 pub fn generate_prefixes(
     digits: Digits,

@@ -51,7 +51,7 @@ use crate::util::{Shown, Uncompared, padded};
 ///     r#"{"address":"10.0.0.1:6001","id":"meta1-a","location":"paris.rack1.host1.disk1","score":100,"up":false}"#
 /// );
 /// assert_eq!(serde_json::from_str::<Service>(&json)?, down);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[doc(alias = "node")]
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -324,7 +324,7 @@ impl Service {
     ///
     /// let refused = Shares::new(&topology.without_named(["a"])?, digits, rules).unwrap_err();
     /// assert_eq!(refused.max_load, Some(128));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "capacity")]
     #[must_use]
@@ -435,13 +435,13 @@ impl fmt::Display for Service {
 ///
 /// let service = |name: &str| Service::new(name, format!("host-{name}.d0").parse().unwrap());
 /// let topology = Topology::new(["a", "b", "c"].map(service))?;
-/// let b = topology.find("b").ok_or("no such service")?;
+/// let b = topology.find("b").unwrap();
 /// assert_eq!((b.index(), topology.service(b).map(Service::address)), (1, Some("b")));
 ///
 /// let smaller = topology.without_named(["a"])?;
 /// assert_eq!(smaller.service(b).map(Service::address), Some("c")); // not "b"
 /// assert_eq!(smaller.without_named(["b"])?.services()[0].address(), "c");
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ServiceIndex(u16);

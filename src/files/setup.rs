@@ -102,7 +102,7 @@ impl RulesFile {
     /// assert_eq!(setup.topology.services()[1].weight().get(), 3);
     /// let plan = setup.review(&meta0::review::Wish::rebalance())?.plan;
     /// assert_eq!((plan.moves(), plan.namespace()), (1, Some("PROD")));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
         let cluster = self.read_cluster(services)?;

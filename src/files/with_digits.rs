@@ -24,7 +24,7 @@
 //!     r#"{"name":"OPENIO","mapping":{"digits":1,"bases":{"0000":["a"],"1000":["b"]}}}"#
 //! );
 //! assert_eq!(serde_json::from_str::<Namespace>(&json)?.mapping, mapping);
-//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! # Ok::<(), meta0::AnyError>(())
 //! ```
 
 use std::borrow::Cow;

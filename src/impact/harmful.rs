@@ -38,7 +38,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
     /// let two_hosts = WorstOptions::new(Level::Host, 2);
     /// assert_eq!(mapping.count_harmful_losses(&cluster, &two_hosts), Some(3));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn count_harmful_losses(&self, topology: &Topology, options: &WorstOptions) -> Option<u64> {

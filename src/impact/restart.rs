@@ -116,7 +116,7 @@ impl PrefixMapping {
     /// let rounds: Vec<Vec<_>> = restart.rounds().map(Iterator::collect).collect();
     /// assert_eq!(rounds.len(), 3);
     /// assert!(rounds.contains(&vec!["rack1.host1", "rack1.host2"]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn rolling_restart(

@@ -151,7 +151,7 @@ impl fmt::Display for DomainsLost {
 /// assert_eq!(losses.best()[0].to_string(), "c and d: 0");
 /// // Hosts a and c share one base, and so do b and c.
 /// assert_eq!(losses.distribution(), [(0, 1), (1, 2), (15, 2), (16, 1)]);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorstLosses {
@@ -261,7 +261,7 @@ impl PrefixMapping {
     ///
     /// let losses = mapping.worst_losses(&cluster, &WorstOptions::new(Level::Host, 2));
     /// assert_eq!(losses.worst()[0].hurt(), 8);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn worst_losses(&self, topology: &Topology, options: &WorstOptions) -> WorstLosses {

@@ -40,7 +40,7 @@ impl PrefixMapping {
     /// let mut mapping = PrefixMapping::from_json(r#"{"00AF": ["a", "b"]}"#, Digits::MAX)?;
     /// mapping.assign_services(Base::parse("00AF", Digits::MAX)?, ["d", "c"])?;
     /// assert_eq!(mapping.to_json(), r#"{"00AF":["c","d"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn assign_services(
         &mut self,
@@ -69,7 +69,7 @@ impl PrefixMapping {
     /// mapping.assign_missing(base, ["a", "b"])?;
     /// assert!(mapping.assign_missing(base, ["c", "d"]).is_err());
     /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn assign_missing(
         &mut self,
@@ -100,7 +100,7 @@ impl PrefixMapping {
     /// let mut mapping = PrefixMapping::from_json(r#"{"00AF": ["a", "c"]}"#, Digits::MAX)?;
     /// mapping.add_service(Base::parse("00AF", Digits::MAX)?, "b")?;
     /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b","c"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn add_service(&mut self, base: Base, name: impl AsRef<str>) -> Result<(), AssignError> {
         let mut services: Vec<_> = self.services_of(base).map(str::to_owned).collect();

@@ -30,7 +30,7 @@ impl PrefixMapping {
     /// let changed = PrefixMapping::from_json(r#"{"0000": ["a", "c"]}"#, digits)?;
     /// assert_eq!(mapping.digest(), reordered.digest());
     /// assert_ne!(mapping.digest(), changed.digest());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn digest(&self) -> u64 {

@@ -25,7 +25,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::new(Digits::try_from(1)?);
     /// assert_eq!(mapping.missing_bases().count(), 16);
     /// assert_eq!(mapping.to_json(), "{}");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn new(digits: Digits) -> Self {
         Self {
@@ -64,7 +64,7 @@ impl PrefixMapping {
     /// ];
     /// let mapping = PrefixMapping::from_rows(Digits::MAX, rows)?;
     /// assert_eq!(mapping.to_json(), r#"{"0001":["a","b"],"00AF":["a","c"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn from_rows<N>(
         digits: Digits,
@@ -104,7 +104,7 @@ impl PrefixMapping {
     /// // Without the filter, all other bases lose their services.
     /// mapping.try_extend(part.iter())?;
     /// assert_eq!(mapping.to_json(), r#"{"0001":["c"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn try_extend<N>(
         &mut self,

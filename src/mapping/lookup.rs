@@ -21,7 +21,7 @@ impl PrefixMapping {
     ///
     /// let mapping = PrefixMapping::new(Digits::try_from(2)?);
     /// assert_eq!(Base::of("AF3C".parse()?, mapping.digits()).to_string(), "AF");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn digits(&self) -> Digits {
@@ -39,7 +39,7 @@ impl PrefixMapping {
     ///
     /// assert_eq!(PrefixMapping::new(Digits::try_from(2)?).num_bases(), 256);
     /// assert_eq!(PrefixMapping::new(Digits::MAX).num_bases(), 65_536);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn num_bases(&self) -> usize {
@@ -60,7 +60,7 @@ impl PrefixMapping {
     /// let text = r#"{"0000": ["c", "a"], "1000": ["a", "b"]}"#;
     /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
     /// assert_eq!(mapping.names().collect::<Vec<_>>(), ["a", "b", "c"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn names(&self) -> impl DoubleEndedIterator<Item = &str> + ExactSizeIterator + Clone {
         self.names.iter().map(AsRef::as_ref)
@@ -82,7 +82,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
     /// let base = Base::of("1F3C".parse()?, mapping.digits());
     /// assert_eq!(mapping.services_of(base).collect::<Vec<_>>(), ["a", "c"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     #[inline]
@@ -107,7 +107,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
     /// let bases: Vec<_> = mapping.managed_bases("a").map(|base| base.to_string()).collect();
     /// assert_eq!(bases, ["0", "F"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "get_managed_bases")]
     pub fn managed_bases(&self, name: &str) -> impl DoubleEndedIterator<Item = Base> + Clone {
@@ -130,7 +130,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
     /// let loads: Vec<_> = mapping.count_bases_by_service().collect();
     /// assert_eq!(loads, [("a", 2), ("b", 1), ("c", 1)]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "count_pfx_by_svc")]
     pub fn count_bases_by_service(
@@ -154,7 +154,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(text, Digits::try_from(1)?)?;
     /// let missing: String = mapping.missing_bases().map(|base| base.to_string()).collect();
     /// assert_eq!(missing, "23456789ABCDEF");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn missing_bases(&self) -> impl DoubleEndedIterator<Item = Base> + Clone {
         // Empty cells come last, so the first cell decides. A table of width 0 has no first cell.
@@ -178,7 +178,7 @@ impl PrefixMapping {
     /// let rows: Vec<Vec<_>> = mapping.iter().map(|(_base, services)| services.collect()).collect();
     /// assert_eq!(rows.len(), 16);
     /// assert_eq!(rows[..3], [vec![], vec!["a", "b"], vec![]]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn iter(&self) -> Rows<'_> {
@@ -204,7 +204,7 @@ impl PrefixMapping {
     /// let misread = PrefixMapping::from_json(mapping.to_json(), Digits::try_from(2)?)?;
     /// assert_eq!(misread.coarser_digits(), Some(digits));
     /// assert_eq!(mapping.coarser_digits(), None);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn coarser_digits(&self) -> Option<Digits> {

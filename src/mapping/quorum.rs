@@ -92,7 +92,7 @@ impl PrefixMapping {
     ///
     /// let only_s4 = cluster.with_down_named(["s1", "s2", "s3"])?;
     /// assert_eq!(mapping.dead_bases(&only_s4).len(), 4);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn dead_bases(&self, topology: &Topology) -> Vec<Base> {
@@ -112,7 +112,7 @@ impl PrefixMapping {
     ///
     /// assert_eq!(mapping.bases_without_quorum(&cluster.with_down_named(["s1"])?).len(), 0);
     /// assert_eq!(mapping.bases_without_quorum(&cluster.with_down_named(["s1", "s2"])?).len(), 8);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn bases_without_quorum(&self, topology: &Topology) -> Vec<Base> {
@@ -135,7 +135,7 @@ impl PrefixMapping {
     /// let only_s4 = cluster.with_down_named(["s1", "s2", "s3"])?;
     /// let to_revive = mapping.bases_to_revive(&only_s4);
     /// assert_eq!(to_revive, mapping.managed_bases("s4").collect::<Vec<_>>());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn bases_to_revive(&self, topology: &Topology) -> Vec<Base> {
@@ -161,7 +161,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(text, Digits::try_from(0)?)?;
     /// assert_eq!(mapping.stuck_bases(&cluster.with_down_named(["s1", "s2"])?).len(), 0);
     /// assert_eq!(mapping.stuck_bases(&cluster.with_down_named(["s1", "s2", "s3"])?).len(), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn stuck_bases(&self, topology: &Topology) -> Vec<Base> {

@@ -34,7 +34,7 @@ impl PrefixMapping {
     /// let cluster = Topology::new([service])?;
     /// let mapping = PrefixMapping::from_json(r#"{"0000": ["meta1-a", "other"]}"#, Digits::MAX)?;
     /// assert_eq!(mapping.resolve(&cluster).to_json(), r#"{"0000":["10.0.0.1:6110","other"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn resolve(&self, topology: &Topology) -> Self {
         self.resolved(topology).into_owned()
@@ -57,7 +57,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(r#"{"0000": ["meta1-a"]}"#, Digits::try_from(0)?)?;
     /// let resolved = mapping.resolve(&cluster);
     /// assert_eq!(resolved.replaced_names().collect::<Vec<_>>(), [("meta1-a", "10.0.0.1:6110")]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn replaced_names(&self) -> impl ExactSizeIterator<Item = (&str, &str)> + Clone {
         self.replaced.iter().map(|(name, address)| (&**name, &**address))

@@ -46,7 +46,7 @@ impl PrefixMapping {
     /// let plan = mapping.decommission(&cluster, ["host4"], &DecommissionOptions::new(rules))?;
     /// assert_eq!(plan.moves(), 12);
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s4").count(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "evacuate")]
     pub fn decommission(
@@ -88,7 +88,7 @@ impl PrefixMapping {
     /// let plan = mapping
     ///     .decommission_with(&six_hosts, ["s4"], &options, |freed| Some(freed.candidates().len() - 1))?;
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s6").count(), 12);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn decommission_with(
         &self,
@@ -275,7 +275,7 @@ impl fmt::Debug for Stuck {
 ///     Service::new("c", "h2.d2".parse()?),
 /// ])?;
 /// let mut mapping = PrefixMapping::new(Digits::try_from(1)?);
-/// let base = mapping.digits().base(10).ok_or("no such base")?;
+/// let base = mapping.digits().base(10).unwrap();
 /// mapping.assign_services(base, ["a", "b"])?;
 ///
 /// // `c` is on the same host as `b`, which stays.
@@ -284,7 +284,7 @@ impl fmt::Debug for Stuck {
 /// let DecommissionError::NowhereToGo { stuck } = &refused else { return Err(refused.into()) };
 /// assert_eq!((stuck[0].freed, stuck[0].room, &stuck[0].bases[..]), (1, 0, &[base][..]));
 /// assert_eq!(stuck[0].beside, ["b"]);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]

@@ -30,7 +30,7 @@ impl PrefixMapping {
     /// let plan = mapping.readdress([("10.0.0.2:6110", "10.9.0.2:6110")])?;
     /// assert_eq!(mapping.apply(&plan)?.to_json(), r#"{"0000":["10.0.0.1:6110","10.9.0.2:6110"]}"#);
     /// assert!(!plan.has_copies());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn readdress<O: Into<String>, N: Into<String>>(
         &self,

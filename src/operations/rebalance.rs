@@ -53,7 +53,7 @@ impl PrefixMapping {
     /// let plan = mapping.rebalance(&six_hosts, &RebalanceOptions::new(rules))?;
     /// assert_eq!(plan.moves(), 16);
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s6").count(), 8);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn rebalance(
         &self,

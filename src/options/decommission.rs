@@ -82,7 +82,7 @@ impl FromStr for Strategy {
 ///     .drain(["10.0.0.9:6001"])
 ///     .strategy(Strategy::FewestBases);
 /// assert_eq!(options.get_bases().map(<[Base]>::len), Some(2));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -112,15 +112,20 @@ impl DecommissionOptions {
     ///
     /// # Examples
     ///
-    /// The rules say what becomes of the freed replicas. If 2 replicas are enough, none is copied:
+    /// The rules say where the freed replicas may go. With one replica in each rack, the other host
+    /// of `rack1` gets all of them:
     ///
     /// ```
-    #[doc = crate::util::example!(mapping)]
+    #[doc = crate::util::example!(racks)]
+    /// let on_racks = Rules::new(3)?.min_dist(MinDist::RACK);
+    /// let digits = Digits::try_from(1)?; // 16 bases, of which each host gets 8
+    /// let mapping = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(on_racks))?;
     ///
-    /// let decommission = |rules| mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules));
-    /// assert_eq!(decommission(rules)?.moves(), 12);
-    /// assert_eq!(decommission(Rules::new(2)?)?.moves(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// let plan = mapping.decommission(&cluster, ["s1"], &DecommissionOptions::new(on_racks))?;
+    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s2").count(), 16);
+    /// let plan = mapping.decommission(&cluster, ["s1"], &DecommissionOptions::new(Rules::new(3)?))?;
+    /// assert!(mapping.apply(&plan)?.managed_bases("s2").count() <= 10);
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn new(rules: Rules) -> Self {
@@ -150,7 +155,7 @@ impl DecommissionOptions {
     /// let lax = mapping.decommission(&six_hosts, ["s4"], &options.tolerance("50%".parse()?))?;
     /// assert!(!exact.verify(&mapping, &six_hosts)?.report().unwrap().is_clean());
     /// assert!(lax.verify(&mapping, &six_hosts)?.report().unwrap().is_clean());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
@@ -174,7 +179,7 @@ impl DecommissionOptions {
     /// assert_eq!(mapping.decommission(&cluster, ["s4"], &options)?.moves(), 12);
     /// let options = options.bases(mapping.managed_bases("s4").take(2));
     /// assert_eq!(mapping.decommission(&cluster, ["s4"], &options)?.moves(), 2);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
@@ -201,7 +206,7 @@ impl DecommissionOptions {
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 12);
     /// let plan = decommission(DecommissionOptions::new(rules).drain(["s5"]))?;
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn drain(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
@@ -217,18 +222,25 @@ impl DecommissionOptions {
     ///
     /// # Examples
     ///
-    /// Two new hosts share the 12 freed replicas. If one is held, the other gets all:
+    /// A held host gets none of the freed replicas. Those that it has stay valid, unlike those of a
+    /// drained host:
     ///
     /// ```
-    #[doc = crate::util::example!(mapping)]
+    #[doc = crate::util::example!(hosts)]
+    /// let rules = Rules::new(1)?;
+    /// let digits = Digits::try_from(1)?; // 16 bases, of which each host gets 4
+    /// let mapping = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules))?;
     ///
-    /// let six_hosts = Topology::new((1..=6).map(host))?;
-    /// let decommission = |options| mapping.decommission(&six_hosts, ["s4"], &options);
-    /// let plan = decommission(DecommissionOptions::new(rules))?;
-    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 6);
-    /// let plan = decommission(DecommissionOptions::new(rules).hold(["s6"]))?;
-    /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 12);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// // The load of `s1` after the plan, and whether all bases are valid.
+    /// let result = |options| -> Result<_, AnyError> {
+    ///     let plan = mapping.decommission(&cluster, ["s4"], &options)?;
+    ///     let check = mapping.apply(&plan)?.check(&plan.target(&cluster), &CheckOptions::new(rules));
+    ///     Ok((check.loads()[0].load(), check.is_valid()))
+    /// };
+    /// assert!(result(DecommissionOptions::new(rules))?.0 > 4);
+    /// assert_eq!(result(DecommissionOptions::new(rules).hold(["s1"]))?, (4, true));
+    /// assert_eq!(result(DecommissionOptions::new(rules).drain(["s1"]))?, (4, false));
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
@@ -246,13 +258,13 @@ impl DecommissionOptions {
     /// ```
     #[doc = crate::util::example!(mapping)]
     ///
-    /// let cluster = cluster.with(host(5))?.with_weight_named(["s1", "s2", "s3"], 5.try_into()?)?;
+    /// let cluster = cluster.with(host(5))?.with_weight_named(["s1", "s2", "s3"], 5.try_into().unwrap())?;
     /// let options = DecommissionOptions::new(rules.cluster_level());
     /// let plan = mapping.decommission(&cluster, ["s4"], &options)?;
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 3);
     /// let plan = mapping.decommission(&cluster, ["s4"], &options.strategy(Strategy::FewestBases))?;
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s5").count(), 12);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn strategy(mut self, strategy: Strategy) -> Self {

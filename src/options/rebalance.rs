@@ -48,7 +48,7 @@ use crate::util::{Brief, debug_struct};
 /// let json = r#"{"rules": {"replicas": 3}, "drain": ["paris"], "hold_bases": ["0A"]}"#;
 /// let options: RebalanceOptions = serde_json::from_str(json)?;
 /// assert_eq!(options.get_hold_bases()[0].digits(), Digits::try_from(2)?);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 ///
 /// [`Plan::shortfall`]: crate::Plan::shortfall
@@ -92,7 +92,7 @@ impl RebalanceOptions {
     ///
     /// assert_eq!(mapping.rebalance(&cluster, &RebalanceOptions::new(rules))?.moves(), 0);
     /// assert_eq!(mapping.rebalance(&cluster, &RebalanceOptions::new(Rules::new(4)?))?.moves(), 16);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn new(rules: Rules) -> Self {
@@ -111,7 +111,7 @@ impl RebalanceOptions {
     /// let options = RebalanceOptions::new(rules).max_moves(5);
     /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 0);
     /// assert_eq!(mapping.rebalance(&cluster, &options.rules(Rules::new(4)?))?.moves(), 5);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn rules(mut self, rules: Rules) -> Self {
@@ -133,7 +133,7 @@ impl RebalanceOptions {
     /// let options = RebalanceOptions::new(rules);
     /// assert_eq!(mapping.rebalance(&six_hosts, &options)?.moves(), 16);
     /// assert_eq!(mapping.rebalance(&six_hosts, &options.tolerance("50%".parse()?))?.moves(), 8);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
@@ -157,7 +157,7 @@ impl RebalanceOptions {
     /// let options = RebalanceOptions::new(rules);
     /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 0);
     /// assert_eq!(mapping.rebalance(&cluster, &options.drain(["host4"]))?.moves(), 12);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "evacuate")]
     #[must_use]
@@ -192,7 +192,7 @@ impl RebalanceOptions {
     /// let options = RebalanceOptions::new(rules);
     /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 12);
     /// assert_eq!(mapping.rebalance(&cluster, &options.hold(["host4"]))?.moves(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
@@ -216,7 +216,7 @@ impl RebalanceOptions {
     /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 12);
     /// let options = options.hold_bases(mapping.managed_bases("s4").take(2));
     /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 10);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn hold_bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
@@ -257,7 +257,7 @@ impl RebalanceOptions {
     /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 12);
     /// let plan = mapping.rebalance(&cluster, &options.max_moves(5))?;
     /// assert_eq!((plan.moves(), plan.shortfall().map(|left| left.moves())), (5, Some(7)));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn max_moves(mut self, most: usize) -> Self {
@@ -281,7 +281,7 @@ impl RebalanceOptions {
     /// let options = RebalanceOptions::new(Rules::new(5)?);
     /// assert_eq!(mapping.rebalance(&five_hosts, &options)?.moves(), 32);
     /// assert_eq!(mapping.rebalance(&five_hosts, &options.max_moves_per_base(1))?.moves(), 16);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn max_moves_per_base(mut self, most: usize) -> Self {

@@ -38,7 +38,7 @@ use crate::util::Shown;
 /// let remedies: Vec<_> = topology.remedies(rules).iter().map(Remedy::to_string).collect();
 /// assert_eq!(remedies, ["a minimum distance of 2", "2 replicas", "1 more rack"]);
 /// assert!(topology.remedies(rules.min_dist("2".parse()?)).is_empty());
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]

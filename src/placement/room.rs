@@ -161,7 +161,7 @@ const SHOWN: usize = 12;
 ///     "a base can have at most 4 replicas, not 5: at_most site=2 allows 2 in each of 2 sites (site0, site1)"
 /// );
 /// assert_eq!(refused.domains[1].to_string(), "2 in site site1");
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -35,7 +35,7 @@ impl PrefixMapping {
     /// assert_eq!(mapping.managed_bases("s4").count(), 12);
     /// assert_eq!(after.managed_bases("s4").count(), 0);
     /// assert!(after.apply(&plan).is_err());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     ///
     /// So the compiler warns if you drop the result:
@@ -69,7 +69,7 @@ impl PrefixMapping {
     /// let plan = old.diff(&new)?;
     /// assert_eq!(old.apply_waves(&plan, 1)?.to_json(), r#"{"0000":["b","c"]}"#);
     /// assert_eq!(old.apply_waves(&plan, 2)?, new);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn apply_waves(&self, plan: &Plan, waves: usize) -> Result<Self, ApplyError> {
         let mapping = plan.accept(self)?;
@@ -133,7 +133,7 @@ impl Plan {
     /// let plan = mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules))?;
     /// let after = mapping.apply(&plan)?;
     /// assert_eq!(after.apply(&plan.inverse())?, mapping);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn inverse(&self) -> Self {
         let reversed = |change: &RawChange<PlanIndex>| RawChange {

@@ -20,7 +20,7 @@ impl Plan {
     /// let plan = mapping.decommission(&cluster, ["s2"], &DecommissionOptions::new(Rules::new(3)?))?;
     /// let changes: Vec<_> = plan.changes().map(|change| (change.from, change.to)).collect();
     /// assert_eq!(changes, [(Some("s2"), Some("s4"))]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn changes(
@@ -41,7 +41,7 @@ impl Plan {
     /// let options = RebalanceOptions::new(rules);
     /// assert!(mapping.rebalance(&cluster, &options)?.is_empty());
     /// assert!(!mapping.rebalance(&cluster.with(host(5))?, &options)?.is_empty());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn is_empty(&self) -> bool {
@@ -59,7 +59,7 @@ impl Plan {
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(Rules::new(4)?))?;
     /// assert_eq!(plan.moves(), 16);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn moves(&self) -> usize {
@@ -77,7 +77,7 @@ impl Plan {
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(Rules::new(2)?))?;
     /// assert_eq!((plan.removals(), plan.moves()), (16, 0));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn removals(&self) -> usize {
@@ -117,7 +117,7 @@ impl Plan {
     ///
     /// let plan = mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules))?;
     /// assert!(plan.changed_bases().eq(mapping.managed_bases("s4")));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn changed_bases(
@@ -144,7 +144,7 @@ impl Plan {
     /// let plan = old.diff(&new)?;
     /// let racks = plan.count_changes_between(|name| &name[..2]);
     /// assert_eq!(racks, [(None, Some("r2"), 1), (Some("r1"), Some("r2"), 2)]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn count_changes_between<'a, C: Ord + Copy>(

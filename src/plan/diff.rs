@@ -46,7 +46,7 @@ impl PrefixMapping {
     /// let new = PrefixMapping::from_json(r#"{"0000": ["b", "d"], "1000": ["a", "b"]}"#, digits)?;
     /// let changes: Vec<_> = old.diff(&new)?.changes().map(|change| change.to_string()).collect();
     /// assert_eq!(changes, ["0000: a -> d", "1000: c -> -"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn diff(&self, other: &Self) -> Result<Plan, DiffError> {
         self.diff_in_order(other, |_, _| {})
@@ -74,7 +74,7 @@ impl PrefixMapping {
     /// let plan = old.diff_on(&new, &cluster.with_down_named(["s2"])?)?;
     /// let leavers: Vec<_> = plan.changes().filter_map(|change| change.from).collect();
     /// assert_eq!(leavers, ["s2", "s1"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn diff_on(&self, other: &Self, topology: &Topology) -> Result<Plan, DiffError> {
         let plan = self.diff_in_order(other, |names, changes| {

@@ -31,7 +31,7 @@ impl Plan {
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["host4"]))?;
     /// assert_eq!(plan.drained().collect::<Vec<_>>(), ["s4"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn drained(&self) -> impl ExactSizeIterator<Item = &str> + Clone {
         let drained: &[String] = match self.goal() {
@@ -66,9 +66,9 @@ impl Plan {
     #[doc = crate::util::example!(mapping)]
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
-    /// let left = plan.shortfall().ok_or("nothing is left")?;
+    /// let left = plan.shortfall().unwrap();
     /// assert_eq!(left.report().breaches(), 7);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn shortfall(&self) -> Option<&Shortfall> {
@@ -87,7 +87,7 @@ impl Plan {
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]))?;
     /// assert!(plan.is_minimal());
     /// assert!(!mapping.diff(&mapping.apply(&plan)?)?.is_minimal());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn is_minimal(&self) -> bool {
@@ -108,7 +108,7 @@ impl Plan {
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
     /// assert_eq!((plan.moves(), plan.lower_bound()), (5, Some(12)));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn lower_bound(&self) -> Option<usize> {

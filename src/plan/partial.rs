@@ -17,6 +17,9 @@ use crate::util::{Brief, BriefText, PlanIndex, debug_struct, distinct_sorted};
 ///
 /// meta0 keeps the services of a base that gets an empty list. So an object can't remove the last
 /// replica of a base. [`unsaid`](Partial::unsaid) lists these bases.
+///
+/// **An upload copies no data.** A service that it adds to a base starts without the file of this base,
+/// and writes can be lost. To change a namespace that is in use, carry the plan out with [`run`](crate::run).
 #[derive(Clone, PartialEq, Eq, Default)]
 pub struct Partial {
     json: Option<String>,
@@ -95,32 +98,24 @@ pub struct WavePartial {
 impl Plan {
     /// Returns the object that writes the plan to meta0: the changed bases with their new services.
     ///
+    /// **An upload copies no data.** A service that it adds to a base starts without the file of this base,
+    /// and writes can be lost. To change a namespace that is in use, carry the plan out with [`run`](crate::run).
+    ///
     /// # Errors
     ///
     /// [`ApplyError`] when the plan was made for another mapping.
     ///
     /// # Examples
     ///
+    /// The object leaves out the base that stays as it is:
+    ///
     /// ```
     /// use meta0::{Digits, PrefixMapping};
     ///
-    /// let old = PrefixMapping::from_json(r#"{"0000": ["a", "b"]}"#, Digits::MAX)?;
-    /// let new = PrefixMapping::from_json(r#"{"0000": ["c", "d"], "0001": ["a", "b"]}"#, Digits::MAX)?;
-    /// let plan = old.diff(&new)?;
-    /// let partial = plan.partial(&old)?;
-    /// assert_eq!(partial.json(), Some(r#"{"0000":["c","d"],"0001":["a","b"]}"#));
-    /// assert!(partial.unsaid().is_empty());
-    /// assert_eq!(old.diff(&old)?.partial(&old)?.json(), None);
-    ///
-    /// // The second base was missing, which no object can express.
-    /// let rollback = plan.rollback(&old)?;
-    /// assert_eq!(rollback.json(), Some(r#"{"0000":["a","b"]}"#));
-    /// assert_eq!(rollback.unsaid(), [new.digits().base(1).ok_or("no such base")?]);
-    ///
-    /// let waves: Vec<_> = plan.wave_partials(&old)?.collect();
-    /// assert_eq!(waves[0].forward.json(), Some(r#"{"0000":["b","c"],"0001":["a"]}"#));
-    /// assert_eq!((&waves[1].forward, &waves[1].rollback), (&plan.partial(&old)?, &waves[0].forward));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// let old = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": ["b"]}"#, Digits::MAX)?;
+    /// let new = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": ["c"]}"#, Digits::MAX)?;
+    /// assert_eq!(old.diff(&new)?.partial(&old)?.json(), Some(r#"{"0001":["c"]}"#));
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn partial(&self, mapping: &PrefixMapping) -> Result<Partial, ApplyError> {
         let after = mapping.apply(self)?;
@@ -128,17 +123,33 @@ impl Plan {
     }
 
     /// Returns the object that undoes [`Plan::partial`]: the same bases with their services before
-    /// the plan.
+    /// the plan. It [copies no data](Partial) back.
     ///
     /// # Errors
     ///
     /// [`ApplyError`] when the plan was made for another mapping.
+    ///
+    /// # Examples
+    ///
+    /// The second base was missing before the plan, which no object can express:
+    ///
+    /// ```
+    /// use meta0::{Base, Digits, PrefixMapping};
+    ///
+    /// let old = PrefixMapping::from_json(r#"{"0000": ["a"]}"#, Digits::MAX)?;
+    /// let new = PrefixMapping::from_json(r#"{"0000": ["b"], "0001": ["b"]}"#, Digits::MAX)?;
+    /// let rollback = old.diff(&new)?.rollback(&old)?;
+    /// assert_eq!(rollback.json(), Some(r#"{"0000":["a"]}"#));
+    /// assert_eq!(rollback.unsaid(), [Base::parse("0001", Digits::MAX)?]);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
     pub fn rollback(&self, mapping: &PrefixMapping) -> Result<Partial, ApplyError> {
         let before = self.accept(mapping)?;
         Ok(partial(&before, self.changed_bases()))
     }
 
     /// Returns the objects that write each wave to meta0 and undo it, in the order of the waves.
+    /// They [copy no data](Partial).
     ///
     /// For all waves together, takes as long as one [`PrefixMapping::apply`], and writes the base
     /// of each change twice.

@@ -85,9 +85,9 @@ impl Plan {
     ///     "2 of 3 changes done: wave 2 of 2 has made 0 of 1 change"
     /// );
     ///
-    /// now.assign_services(digits.base(0).ok_or("no such base")?, ["d"])?;
+    /// now.assign_services(digits.base(0).unwrap(), ["d"])?;
     /// assert_eq!(plan.progress(&now).foreign().len(), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn progress(&self, now: &PrefixMapping) -> Progress {

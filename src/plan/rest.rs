@@ -203,7 +203,7 @@ impl Plan {
     /// assert_eq!(plan.own_rest(&now, None)?.1, left_out[1..]);
     /// assert_eq!(plan.own_rest(&now, Some(&today))?.1, left_out[1..]);
     /// assert!(plan.own_undo(&now, Some(&today))?.0.is_empty());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn rest_on(
         &self,

@@ -181,7 +181,7 @@ impl Plan {
     /// let plan = old.diff(&new)?;
     /// assert_eq!(plan.cross_site_copies(&old, &cluster), 0);
     /// assert_eq!(plan.cross_site_copies(&old, &cluster.with_up("a1", false)?), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn cross_site_copies(&self, mapping: &PrefixMapping, topology: &Topology) -> usize {

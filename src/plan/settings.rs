@@ -119,19 +119,19 @@ impl Plan {
     /// let listed = Topology::new((1..=9).map(service))?;
     /// let mapping = PrefixMapping::bootstrap(&listed, digits, &BootstrapOptions::new(rules))?;
     ///
-    /// let weighted = listed.with_weight("s1", "2".parse()?)?;
+    /// let weighted = listed.with_weight("s1", 2.try_into().unwrap())?;
     /// let plan = mapping.rebalance(&weighted, &RebalanceOptions::new(rules).drain(["s9"]))?;
     /// assert!(plan.weights().map(|(name, weight)| (name, weight.get())).eq([("s1", 2)]));
     /// assert_eq!(*plan.weigh(&listed), weighted);
     /// assert!(plan.verify(&mapping, &listed)?.is_minimal());
-    /// assert!(plan.verify(&mapping, &listed.with_weight("s2", "2".parse()?)?).is_err());
+    /// assert!(plan.verify(&mapping, &listed.with_weight("s2", 2.try_into().unwrap())?).is_err());
     ///
     /// // The target has these weights, and the drained service is unavailable there.
     /// let after = mapping.apply(&plan)?;
     /// let options = CheckOptions::new(rules);
     /// assert!(after.check(&plan.target(&listed), &options).is_clean());
     /// assert!(!after.check(&listed, &options).is_clean());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn weigh<'a>(&self, topology: &'a Topology) -> Cow<'a, Topology> {

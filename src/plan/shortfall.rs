@@ -74,10 +74,10 @@ impl Shortfall {
     #[doc = crate::util::example!(mapping)]
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
-    /// let budget = plan.shortfall().and_then(|left| left.budget()).ok_or("no limit")?;
+    /// let budget = plan.shortfall().and_then(|left| left.budget()).unwrap();
     /// assert_eq!((budget.to_mend_before(), budget.to_mend()), (12, 7));
     /// assert!(budget.is_best());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn budget(&self) -> Option<&Budget> {

@@ -49,7 +49,7 @@ impl Plan {
     /// // `a` is up again. An undo would copy the new database over the old one.
     /// let (undo, left_out) = plan.undo_on(&new, &cluster)?;
     /// assert!(undo.is_empty() && plan.starting_empty().eq(left_out));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn starting_on(mut self, mapping: &PrefixMapping, topology: &Topology) -> Self {
         self.starting_empty.clear();

@@ -30,9 +30,9 @@ impl Plan {
     /// let plain = plan(Rules::new(2)?)?;
     /// let apart = plan(Rules::new(2)?.at_most(Level::Host, 1)?)?;
     ///
-    /// let safer = plain.with_changes_of(&apart, &mapping, &cluster).ok_or("it costs more")?;
+    /// let safer = plain.with_changes_of(&apart, &mapping, &cluster).unwrap();
     /// assert!(safer.changes().eq(apart.changes()) && safer.goal() == plain.goal());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn with_changes_of(

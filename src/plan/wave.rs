@@ -108,7 +108,7 @@ impl Plan {
     /// assert!(plan.waves().map(|wave| wave.len()).eq([10, 6]));
     /// let plan = plan.max_per_wave(4);
     /// assert!(plan.waves().map(|wave| wave.len()).eq([4, 4, 2, 4, 2]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn waves(&self) -> impl DoubleEndedIterator<Item = Wave<'_>> + ExactSizeIterator + Clone {
@@ -169,15 +169,15 @@ impl Plan {
     /// let digits = Digits::try_from(1)?;
     /// let rows = digits.bases().map(|base| (base, ["a", "dead", "b"]));
     /// let mut mapping = PrefixMapping::from_rows(digits, rows)?;
-    /// let last = digits.bases().next_back().ok_or("no base")?;
+    /// let last = digits.bases().next_back().unwrap();
     /// mapping.assign_services(last, ["a", "dead", "gone"])?;
     ///
     /// let options = meta0::RebalanceOptions::new(meta0::Rules::new(3)?);
     /// let plan = mapping.rebalance(&cluster, &options)?;
     /// let waves = plan.clone().max_per_live_service(4, &mapping, &cluster);
-    /// let first = waves.wave(0).ok_or("no wave")?;
+    /// let first = waves.wave(0).unwrap();
     /// assert!(first.changes().any(|change| change.base == last));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn max_per_live_service(
         self,

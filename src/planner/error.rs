@@ -19,7 +19,7 @@ use crate::util::{Shown, Written};
 /// let options = RebalanceOptions::new(Rules::new(1)?).drain(["b"]);
 /// let refused = mapping.rebalance(&topology, &options).unwrap_err();
 /// assert_eq!(refused, RebalanceError::UnknownService { service: "b".to_owned() });
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]

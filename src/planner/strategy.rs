@@ -68,7 +68,7 @@ impl<'a> Candidate<'a> {
 /// let options = DecommissionOptions::new(Rules::new(2)?);
 /// let plan = mapping.decommission_with(&topology, ["a"], &options, same_site)?;
 /// assert_eq!(plan.changes().next().and_then(|change| change.to), Some("c"));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 ///
 /// [`decommission_with`]: crate::PrefixMapping::decommission_with

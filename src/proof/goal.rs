@@ -28,7 +28,7 @@ use crate::options::{DecommissionOptions, RebalanceOptions};
 /// let goal = Goal::Decommission { services, options: DecommissionOptions::new(rules) };
 /// assert!(goal.drained_names().eq(["10.0.0.9:6001"]));
 /// assert!(goal.may_miss_bands());
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]

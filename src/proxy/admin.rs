@@ -22,7 +22,7 @@ use super::route::{Database, Form, Query, Route};
 /// use meta0::proxy::{AdminRequest, Answer, Database, Request};
 /// use meta0::Digits;
 ///
-/// let base = Digits::try_from(2)?.base(0xAF).ok_or("no such base")?;
+/// let base = Digits::try_from(2)?.base(0xAF).unwrap();
 /// let database = Database::from(base).on(["10.0.0.1:6001"]);
 /// let request = Request::from(AdminRequest::ElectionStatus(database));
 /// assert!(request.path("OPENIO").starts_with("/v3.0/OPENIO/admin/status?type=meta1&cid=AF00"));
@@ -35,7 +35,7 @@ use super::route::{Database, Form, Query, Route};
 ///                 "meta1": {"count": 0, "max": 99, "ttl": 0}}"#;
 /// let answer = Request::from(AdminRequest::ProxyGetCacheStatus).answer(200, body);
 /// assert!(matches!(answer, Answer::Caches { high, .. } if high.count == 7));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[doc(alias("AdminClient", "admin", "cache_client", "forwarder"))]
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -18,7 +18,7 @@ use crate::mapping::PrefixMapping;
 /// let body = br#"[{"addr": "10.0.0.1:6001", "score": 80, "tags": {"tag.loc": "r1.h1.d1"}}]"#;
 /// let Answer::Services(services) = request.answer(200, body) else { panic!("services") };
 /// assert_eq!(Topology::new(services)?.available(), 1);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[doc(alias = "Meta0Client")]
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -24,7 +24,7 @@ use crate::mapping::PrefixMapping;
 /// use meta0::proxy::{Answer, Request};
 /// use meta0::Digits;
 ///
-/// let base = Digits::try_from(2)?.base(0xAF).ok_or("no such base")?;
+/// let base = Digits::try_from(2)?.base(0xAF).unwrap();
 /// let request = Request::Status { base, services: vec!["10.0.0.1:6001".to_owned()] };
 /// assert_eq!(request.method(), "POST");
 /// assert!(request.path("OPENIO").starts_with("/v3.0/OPENIO/admin/status?type=meta1&cid=AF00"));
@@ -32,7 +32,7 @@ use crate::mapping::PrefixMapping;
 /// let body = br#"{"10.0.0.1:6001": {"status": {"status": 303, "message": "10.0.0.2:6001"}}}"#;
 /// let Answer::Peers(peers) = request.answer(200, body) else { panic!("a list of peers") };
 /// assert_eq!(peers["10.0.0.1:6001"].status, 303);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]

@@ -43,11 +43,11 @@ impl Answer {
     ///
     /// let request = Request::from(AdminRequest::ProxyGetLiveConfig);
     /// let answer = request.answer(200, br#"{"ns.meta1_digits": "2"}"#).into_result()?;
-    /// assert_eq!(answer.properties().ok_or("no settings")?["ns.meta1_digits"], "2");
+    /// assert_eq!(answer.properties().unwrap()["ns.meta1_digits"], "2");
     ///
     /// let busy = request.answer(503, br#"{"status": 503, "message": "busy"}"#);
     /// assert_eq!(busy.into_result().unwrap_err().status(), Some(503));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn into_result(self) -> Result<Self, AnswerError> {
         match self {

@@ -80,7 +80,7 @@ impl PrefixMapping {
     /// let comparison = mapping.compare_rules(&cluster, &three, &four)?;
     /// assert_eq!(comparison.from().map(|outlook| outlook.plan().moves()), Some(0));
     /// assert_eq!(comparison.to().plan().moves(), 16);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn compare_rules(
         &self,
@@ -102,16 +102,21 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
-    /// With twice the weight, `s1` would get the 4 bases that it lacks:
+    /// `s1` gets a disk of five times the size. The old weights need no move. With the new ones, it
+    /// grows from 4 to 10 bases:
     ///
     /// ```
-    #[doc = crate::util::example!(mapping)]
+    #[doc = crate::util::example!(hosts)]
+    /// let rules = Rules::new(1)?.cluster_level();
+    /// let digits = Digits::try_from(1)?; // 16 bases, of which each host gets 4
+    /// let mapping = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules))?;
     ///
-    /// let options = RebalanceOptions::new(rules.cluster_level());
-    /// let weighted = cluster.with_weight("s1", 2.try_into()?)?;
-    /// let comparison = mapping.compare_rules_and_weights(&cluster, &options, &weighted, &options)?;
-    /// assert_eq!(comparison.to().plan().moves(), 4);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// let options = RebalanceOptions::new(rules);
+    /// let resized = cluster.with_weight("s1", 5.try_into().unwrap())?;
+    /// let comparison = mapping.compare_rules_and_weights(&cluster, &options, &resized, &options)?;
+    /// assert_eq!(comparison.from().unwrap().plan().moves(), 0);
+    /// assert_eq!(comparison.to().plan().moves(), 6);
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn compare_rules_and_weights(
         &self,

@@ -93,7 +93,7 @@ impl PrefixMapping {
     /// let curve = mapping.rebalance_curve(&six_hosts, &RebalanceOptions::new(rules))?;
     /// assert_eq!(curve.moves(), 16);
     /// assert_eq!(curve.after(10).misplaced(), 6);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn rebalance_curve(
         &self,

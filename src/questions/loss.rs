@@ -151,7 +151,7 @@ impl fmt::Display for WeakenedBase {
 /// let moves = loss.plan().map(|plan| plan.moves());
 /// assert_eq!(moves, Some(loss.bases().len()));
 /// assert_eq!(loss.after().and_then(|after| after.tolerated(Level::Host)), Some(1));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct Loss {
@@ -304,7 +304,7 @@ impl PrefixMapping {
     /// let loss = mapping.lose(&cluster, &cluster.select("host4"), &LossOptions::new(rules))?;
     /// assert_eq!(loss.hurt(Harm::WithoutQuorum), 0);
     /// assert_eq!(loss.plan().map(Plan::moves), Some(12));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "simulate")]
     pub fn lose(

@@ -214,7 +214,7 @@ impl PrefixMapping {
     /// let ways = mapping.ways_to_outlive(&cluster, Level::Host, 2, &RebalanceOptions::new(rules))?;
     /// assert_eq!(ways[0].outlook().rules().replicas(), 5);
     /// assert_eq!(ways[0].additions()[0].to_string(), "1 more host");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn ways_to_outlive(
         &self,

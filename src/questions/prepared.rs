@@ -38,7 +38,7 @@ use crate::proof::Goal;
 ///     moves.push((plan.moves(), service.address()));
 /// }
 /// assert_eq!(moves.iter().max(), Some(&(110, "s6")));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 pub struct Prepared<'a> {
     mapping: &'a PrefixMapping,
@@ -70,7 +70,7 @@ impl PrefixMapping {
     ///     let plan = prepared.rebalance(&cluster, &RebalanceOptions::new(rules).drain([name]))?;
     ///     assert_eq!(plan.moves(), 12);
     /// }
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn prepare(&self, topology: &Topology, rules: Rules) -> Prepared<'_> {

@@ -29,7 +29,7 @@
 //! assert!(others.is_empty());
 //! let review = rules.apply(services, &mapping)?.review(&Wish::rebalance())?;
 //! assert_eq!(review.approved_plan()?.moves(), 8);
-//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! # Ok::<(), meta0::AnyError>(())
 //! ```
 //!
 //! The [guide](crate::guide::guards) has a planning service.

@@ -62,7 +62,7 @@ pub(crate) use object::{AtMost, LoadLevel, RulesObject};
 /// let json = r#"{"replicas":5,"min_dist":2,"level":"rack","degradation":1,"at_most":{}}"#;
 /// assert_eq!(serde_json::to_string(&rules)?, json);
 /// assert_eq!(serde_json::from_str::<Rules>(r#"{"at_most": {"host": 3}}"#)?, Rules::new(3)?);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 ///
 /// Rules can be a constant:
@@ -114,7 +114,7 @@ impl Rules {
     /// let options = BootstrapOptions::new(Rules::new(2)?);
     /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &options)?;
     /// assert_eq!(mapping.managed_bases("s1").count(), 8);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn new(replicas: u16) -> Result<Self, RulesError> {
         match NonZeroU16::new(replicas) {
@@ -136,7 +136,7 @@ impl Rules {
     /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
     /// assert!(is_valid(Rules::new(3)?));
     /// assert!(!is_valid(Rules::new(3)?.min_dist(MinDist::RACK)));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn min_dist(mut self, min_dist: MinDist) -> Self {
@@ -163,7 +163,7 @@ impl Rules {
     /// let bootstrap = |rules| PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules));
     /// assert_eq!(bootstrap(Rules::new(3)?)?.managed_bases("s5").count(), 12);
     /// assert_eq!(bootstrap(Rules::new(3)?.level(Level::Rack))?.managed_bases("s5").count(), 16);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn level(mut self, level: Level) -> Self {
@@ -185,12 +185,12 @@ impl Rules {
     /// ```
     #[doc = crate::util::example!(hosts)]
     ///
-    /// let cluster = cluster.with_weight("s1", 5.try_into()?)?;
+    /// let cluster = cluster.with_weight("s1", 5.try_into().unwrap())?;
     /// let digits = Digits::try_from(1)?;
     /// let bootstrap = |rules| PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules));
     /// assert_eq!(bootstrap(Rules::new(1)?)?.managed_bases("s1").count(), 4);
     /// assert_eq!(bootstrap(Rules::new(1)?.cluster_level())?.managed_bases("s1").count(), 10);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn cluster_level(mut self) -> Self {
@@ -219,7 +219,7 @@ impl Rules {
     /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
     /// assert!(is_valid(Rules::new(3)?));
     /// assert!(!is_valid(Rules::new(3)?.spread(true)));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn spread(mut self, spread: bool) -> Self {
@@ -247,7 +247,7 @@ impl Rules {
     /// assert_eq!(rules.degradation(1)?.cap(Level::Rack), 2);
     /// assert_eq!(rules.degradation(2)?.cap(Level::Rack), 1);
     /// assert!(rules.degradation(3).is_err());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn degradation(mut self, degradation: u16) -> Result<Self, RulesError> {
         if degradation > self.spare_replicas() {
@@ -277,7 +277,7 @@ impl Rules {
     /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
     /// assert!(is_valid(Rules::new(2)?));
     /// assert!(!is_valid(Rules::new(2)?.at_most(Level::Rack, 1)?));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn at_most(mut self, level: Level, cap: u16) -> Result<Self, RulesError> {
         if cap == 0 {
@@ -305,7 +305,7 @@ impl Rules {
     /// let rules = Rules::new(3)?.at_most(Level::Site, 2)?;
     /// assert_eq!(rules.with_replicas(5)?, Rules::new(5)?.at_most(Level::Site, 2)?);
     /// assert_eq!(rules.with_replicas(2)?, Rules::new(2)?);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn with_replicas(self, replicas: u16) -> Result<Self, RulesError> {
         let Some(replicas) = NonZeroU16::new(replicas) else { return Err(RulesError::NoReplicas) };
@@ -354,7 +354,7 @@ impl Rules {
     ///
     /// let rules = rules.tolerating(Level::Site, 1)?.tolerating(Level::Host, 2)?;
     /// assert_eq!((rules.cap(Level::Site), rules.cap(Level::Host)), (2, 1));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn tolerating(self, level: Level, losses: u16) -> Result<Self, RulesError> {
         if self.tolerated(level) >= losses {
@@ -383,7 +383,7 @@ impl Rules {
     /// let rules = Rules::new(5)?.min_dist(MinDist::HOST).at_most(Level::Site, 2)?;
     /// assert_eq!(rules.tolerated(Level::Site), 1);
     /// assert_eq!(rules.tolerated(Level::Host), 2);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn tolerated(self, level: Level) -> u16 {
@@ -475,7 +475,7 @@ impl Rules {
     /// assert_eq!(Rules::new(3)?.quorum(), 2);
     /// assert_eq!(Rules::new(4)?.quorum(), 3);
     /// assert_eq!(Rules::new(5)?.quorum(), 3);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn quorum(self) -> u16 {
@@ -506,7 +506,7 @@ impl Rules {
     /// assert_eq!(rules.degradation_cap(), None);
     /// assert_eq!(rules.degradation(1)?.degradation_cap(), Some(3));
     /// assert_eq!(rules.degradation(2)?.degradation_cap(), Some(1));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn degradation_cap(self) -> Option<u16> {
@@ -531,7 +531,7 @@ impl Rules {
     /// assert_eq!(rules.cap(Level::Host), 2);
     /// assert_eq!(rules.min_dist(MinDist::HOST).cap(Level::Host), 1);
     /// assert_eq!(rules.cap(Level::Site), 3);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn cap(self, level: Level) -> u16 {

@@ -24,7 +24,7 @@ impl Topology {
     /// let drained = cluster.drained(&cluster.select("rack1"));
     /// assert_eq!(drained.available(), 4);
     /// assert!(drained.services().iter().all(Service::is_up));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "evacuate")]
     #[must_use]
@@ -68,7 +68,7 @@ impl Topology {
     /// let cluster = cluster.with_down_named(["rack2"])?;
     /// let down = cluster.services().iter().filter(|service| !service.is_up());
     /// assert_eq!(down.map(Service::address).collect::<Vec<_>>(), ["s3", "s4"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn with_down_named(
         &self,
@@ -93,7 +93,7 @@ impl Topology {
     /// let cluster = cluster.without_named(["rack1", "s6"])?;
     /// let addresses: Vec<_> = cluster.services().iter().map(Service::address).collect();
     /// assert_eq!(addresses, ["s3", "s4", "s5"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn without_named(
         &self,
@@ -152,7 +152,7 @@ impl Topology {
     ///
     /// let larger = cluster.with(host(5))?;
     /// assert_eq!((cluster.available(), larger.available()), (4, 5));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn with(&self, service: Service) -> Result<Self, TopologyError> {
         self.with_services(self.services.iter().cloned().chain([service]))
@@ -205,7 +205,7 @@ impl Topology {
     ///
     /// let cluster = cluster.with_score("s4", 0)?;
     /// assert_eq!(mapping.rebalance(&cluster, &RebalanceOptions::new(rules))?.moves(), 12);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn with_score(&self, name: &str, score: i64) -> Result<Self, TopologyError> {
         self.edited(name, |service| service.with_score(score))
@@ -239,7 +239,7 @@ impl Topology {
     /// let locked = open.with_put_locked("s5", true)?;
     /// assert_eq!(mapping.rebalance(&open, &RebalanceOptions::new(rules))?.moves(), 9);
     /// assert_eq!(mapping.rebalance(&locked, &RebalanceOptions::new(rules))?.moves(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn with_put_locked(&self, name: &str, put_locked: bool) -> Result<Self, TopologyError> {
         self.edited(name, |service| service.with_put_locked(put_locked))
@@ -327,11 +327,11 @@ impl Topology {
     /// use meta0::{Digits, Level, Rules, Service, Topology};
     ///
     /// let service = |n: u8| Service::new(format!("s{n}"), format!("h{n}.d0").parse().unwrap());
-    /// let topology = Topology::new((0..3).map(service))?.with_weight_named(["h0"], "2".parse()?)?;
+    /// let topology = Topology::new((0..3).map(service))?.with_weight_named(["h0"], 2.try_into().unwrap())?;
     /// assert!(topology.services().iter().map(|service| service.weight().get()).eq([2, 1, 1]));
     /// let shares = Shares::new(&topology, Digits::try_from(2)?, Rules::new(1)?.level(Level::Site))?;
     /// assert!(shares.services().iter().map(|share| share.floor()).eq([128, 64, 64]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn with_weight_named(
         &self,

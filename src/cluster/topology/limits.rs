@@ -40,12 +40,12 @@ impl Topology {
     ///
     /// let location = |n: usize| format!("{}.r.h{n}.d", ["main", "backup"][n % 2]).parse().unwrap();
     /// let topology = Topology::new((0..8).map(|n| Service::new(format!("s{n}"), location(n))))?;
-    /// let topology = topology.with_at_most([("main", "2".parse()?), ("backup", "1".parse()?)])?;
+    /// let topology = topology.with_at_most([("main", 2.try_into().unwrap()), ("backup", 1.try_into().unwrap())])?;
     /// assert!(topology.at_most().map(|(name, cap)| (name, cap.get())).eq([("backup", 1), ("main", 2)]));
     ///
     /// let shares = Shares::new(&topology, Digits::try_from(2)?, Rules::new(3)?)?;
     /// assert!(shares.domain_bands(Level::Site).map(|band| band.ceil).eq([256, 512]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn with_at_most(
         &self,

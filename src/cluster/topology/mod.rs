@@ -46,7 +46,7 @@ pub(crate) use planned::{JoiningRules, service_label};
 /// assert_eq!(topology.services()[0].address(), "10.0.0.1:6001");
 /// assert_eq!(topology.domains(Level::Site).len(), 1);
 /// assert_eq!(topology.domains(Level::Host)[1].name(), "paris.rack2.host1");
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone)]
 pub struct Topology {
@@ -157,7 +157,7 @@ impl Topology {
     ///     Service::new("10.0.0.2:6110", "paris.rack1.host2.disk1".parse()?),
     /// ])?;
     /// assert_eq!(cluster.domains(Level::Host).len(), 2);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn new(services: impl IntoIterator<Item = Service>) -> Result<Self, TopologyError> {
         Self::from_vec(services.into_iter().collect())
@@ -203,7 +203,7 @@ impl Topology {
     /// ])?;
     /// let addresses: Vec<_> = cluster.services().iter().map(Service::address).collect();
     /// assert_eq!(addresses, ["a", "b"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn services(&self) -> &[Service] {
@@ -260,7 +260,7 @@ impl Topology {
     /// let racks: Vec<_> = cluster.domains(Level::Rack).iter().map(Domain::name).collect();
     /// assert_eq!(racks, ["rack1", "rack2", "rack3"]);
     /// assert_eq!(cluster.domains(Level::Host)[2].name(), "rack2.host3");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn domains(&self, level: Level) -> &[Domain] {
@@ -311,7 +311,7 @@ impl Topology {
     /// let members = cluster.members(&cluster.domains(Level::Rack)[1]);
     /// let services = members.iter().filter_map(|&index| cluster.service(index));
     /// assert_eq!(services.map(Service::address).collect::<Vec<_>>(), ["s3", "s4"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn members(&self, domain: &Domain) -> &[ServiceIndex] {
@@ -327,10 +327,10 @@ impl Topology {
     /// ```
     #[doc = crate::util::example!(racks)]
     ///
-    /// let service = cluster.find("s3").and_then(|index| cluster.service(index)).ok_or("not found")?;
+    /// let service = cluster.find("s3").and_then(|index| cluster.service(index)).unwrap();
     /// assert_eq!(service.location().to_string(), "rack2.host3.disk");
     /// assert_eq!(cluster.find("rack2"), None);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn find(&self, name: &str) -> Option<ServiceIndex> {
@@ -416,7 +416,7 @@ impl Topology {
     /// assert_eq!(cluster.select("rack1").len(), 2);
     /// assert_eq!(cluster.select("rack1.host1").len(), 1);
     /// assert_eq!(cluster.select("host1").len(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn select(&self, name: &str) -> Vec<ServiceIndex> {
@@ -443,7 +443,7 @@ impl Topology {
     ///
     /// assert_eq!(cluster.select_all(["rack1", "s2", "s3"])?.len(), 3);
     /// assert!(cluster.select_all(["rack1", "rack7"]).is_err());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn select_all(
         &self,
@@ -487,7 +487,7 @@ impl Topology {
     #[doc = crate::util::example!(hosts)]
     ///
     /// assert_eq!(cluster.with_up("s1", false)?.with_score("s2", 0)?.available(), 2);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn available(&self) -> usize {

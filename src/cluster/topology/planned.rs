@@ -89,7 +89,7 @@ impl Topology {
     /// let names = larger.services()[1..].iter().map(Service::address);
     /// assert!(names.eq(["imagined:rack1.host2.disk0", "imagined:rack1.host2.disk0/2"]));
     /// assert!(larger.services()[1].is_imagined() && !larger.services()[0].is_imagined());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn imagine(
         &self,

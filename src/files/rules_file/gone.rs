@@ -30,7 +30,7 @@ impl RulesFile {
     ///
     /// file.remove_names(&gone);
     /// assert_eq!(file.drained, ["r1.stor-b"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn gone(&self, naming: Naming<'_>) -> Vec<String> {

@@ -154,7 +154,7 @@ impl RulesFile {
     /// let file: RulesFile = serde_json::from_str(r#"{"at_most": {"site": 2, "backup": 1}}"#)?;
     /// let capped = file.cap(&topology)?;
     /// assert!(capped.at_most().map(|(name, cap)| (name, cap.get())).eq([("backup", 1), ("main", 2)]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn cap(&self, topology: &Topology) -> Result<Topology, InputError> {
         let rules = self.rules().map_err(|error| InputError::of(&error))?;

@@ -53,7 +53,7 @@ use crate::util::{Shown, read_whole};
 /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b", "c"]}"#, file.digits())?;
 /// let error = mapping.rebalance(&topology, &file.options()?).unwrap_err();
 /// assert!(error.to_string().contains("a base can have at most 2 replicas, not 3"), "{error}");
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "Keys", into = "Keys")]

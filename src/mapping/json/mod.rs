@@ -69,7 +69,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::from_json(r#"{"AF00": ["a", "b"], "AF01": ["b", "a"]}"#, digits)?;
     /// let services: Vec<_> = mapping.services_of(Base::parse("AF", digits)?).collect();
     /// assert_eq!(services, ["a", "b"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     ///
     /// An error has its place in the text:
@@ -80,7 +80,7 @@ impl PrefixMapping {
     /// let error = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": 7}"#, Digits::MAX).unwrap_err();
     /// assert_eq!(error.key(), Some("0001"));
     /// assert_eq!(error.offset(), Some(24));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "load_json")]
     pub fn from_json(text: impl AsRef<[u8]>, digits: Digits) -> Result<Self, JsonError> {
@@ -93,6 +93,9 @@ impl PrefixMapping {
     /// It has no newline, not even at the end, since meta0 rejects a body with any control
     /// character. Missing bases are left out, so meta0 keeps their services.
     ///
+    /// **Upload only a first mapping**, since an upload copies no data. To change a namespace that is
+    /// in use, carry a plan out with [`run`](crate::run).
+    ///
     /// # Examples
     ///
     /// Prefixes are written in upper case, and services in ascending order:
@@ -102,7 +105,7 @@ impl PrefixMapping {
     ///
     /// let mapping = PrefixMapping::from_json(r#"{"00af": ["b", "a"]}"#, Digits::MAX)?;
     /// assert_eq!(mapping.to_json(), r#"{"00AF":["a","b"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn to_json(&self) -> String {
@@ -133,7 +136,7 @@ impl PrefixMapping {
     ///
     /// let mapping = PrefixMapping::from_json_resolved(text, digits, &cluster)?;
     /// assert_eq!(mapping.names().collect::<Vec<_>>(), ["10.0.0.1:6110"]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn from_json_resolved(
         text: impl AsRef<[u8]>,
@@ -162,7 +165,7 @@ impl PrefixMapping {
     /// let input = std::io::Cursor::new(r#"{"0000": ["a", "b"], "1000": ["a", "c"]}"#);
     /// let mapping = PrefixMapping::read_json(input, Digits::try_from(1)?)?;
     /// assert_eq!(mapping.managed_bases("a").count(), 2);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn read_json(input: impl io::Read, digits: Digits) -> Result<Self, JsonError> {
         stream::read(input, PIECE_SIZE)?.into_mapping(digits, None)
@@ -186,7 +189,7 @@ impl PrefixMapping {
     /// let input = std::io::Cursor::new(r#"{"0000": ["meta1-a"]}"#);
     /// let mapping = PrefixMapping::read_json_resolved(input, Digits::MAX, &cluster)?;
     /// assert_eq!(mapping.to_json(), r#"{"0000":["10.0.0.1:6110"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn read_json_resolved(
         input: impl io::Read,
@@ -211,7 +214,7 @@ impl PrefixMapping {
     /// let text = r#"{"0000": ["a", "b"], "0001": ["a", "c"]}"#;
     /// let mapping = PrefixMapping::from_json(text, Digits::MAX)?;
     /// assert_eq!(mapping.to_json_of(mapping.managed_bases("c")), r#"{"0001":["a","c"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn to_json_of(&self, bases: impl IntoIterator<Item = Base>) -> String {
@@ -235,7 +238,7 @@ impl PrefixMapping {
     /// let mut bytes = Vec::new();
     /// mapping.write_json(&mut bytes)?;
     /// assert_eq!(bytes, br#"{"0000":["a","b"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn write_json(&self, out: impl io::Write) -> io::Result<()> {
         self.write_json_of_sorted(self.digits().bases(), out)
@@ -258,7 +261,7 @@ impl PrefixMapping {
     /// let mut bytes = Vec::new();
     /// mapping.write_json_of([Base::parse("0001", Digits::MAX)?], &mut bytes)?;
     /// assert_eq!(bytes, br#"{"0001":["b"]}"#);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn write_json_of(
         &self,

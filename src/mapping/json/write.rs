@@ -187,7 +187,7 @@ const HEX_PAIRS: [u16; 256] = {
 /// let by_prefix: BTreeMap<Prefix, Vec<String>> = serde_json::from_str(&json)?;
 /// let rows = by_prefix.into_iter().map(|(prefix, row)| (Base::of(prefix, digits), row));
 /// assert_eq!(PrefixMapping::from_rows(digits, rows)?, mapping);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 impl Serialize for PrefixMapping {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -92,7 +92,7 @@ impl BootstrapOptions {
     /// let options = BootstrapOptions::new(Rules::new(4)?);
     /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &options)?;
     /// assert_eq!(mapping.managed_bases("s1").count(), 16);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn new(rules: Rules) -> Self {
         Self { rules, seed: 0 }
@@ -111,7 +111,7 @@ impl BootstrapOptions {
     /// let other = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules).seed(7))?;
     /// assert_ne!(other, mapping);
     /// assert!(other.count_bases_by_service().eq(mapping.count_bases_by_service()));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn seed(mut self, seed: u64) -> Self {
         self.seed = seed;
@@ -160,7 +160,7 @@ impl PrefixMapping {
     /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &options)?;
     /// let loads: Vec<_> = mapping.count_bases_by_service().collect();
     /// assert_eq!(loads, [("s1", 12), ("s2", 12), ("s3", 12), ("s4", 12)]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "placement")]
     pub fn bootstrap(

@@ -84,7 +84,7 @@ impl PrefixMapping {
     /// let plan = mapping.replace(&five_hosts, "s4", "s5", &RebalanceOptions::new(rules))?;
     /// let after = mapping.apply(&plan)?;
     /// assert!(after.managed_bases("s5").eq(mapping.managed_bases("s4")));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn replace(
         &self,
@@ -129,7 +129,7 @@ impl PrefixMapping {
     /// let plan = mapping.replace_pairs(&six_hosts, [("s1", "s5"), ("s2", "s6")], &options)?;
     /// assert_eq!(plan.moves(), 2 * 12);
     /// assert!(mapping.apply(&plan)?.managed_bases("s6").eq(mapping.managed_bases("s2")));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn replace_pairs<O: AsRef<str>, N: AsRef<str>>(
         &self,

@@ -56,7 +56,7 @@ use crate::util::{Brief, debug_struct, each_brief};
 /// let bands: Vec<_> = shares.tolerance("25%".parse()?).service_bands().collect();
 /// assert_eq!(bands.iter().map(ToString::to_string).collect::<Vec<_>>(), ["6..10", "6..10", "12..20"]);
 /// assert_eq!([5, 6, 13].map(|load| bands[0].distance(load)), [1, 0, 3]);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct Shares {

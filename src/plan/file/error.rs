@@ -26,7 +26,7 @@ use crate::util::{Shown, byte_offset};
 /// assert_eq!(error.path(), "moves");
 /// assert_eq!(error.offset(), text.find("1,\"removals\""));
 /// assert_eq!(error.to_string(), "moves at byte 123: expected 0, the number in the waves");
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, thiserror::Error)]
 #[error("{}{message}", self.position())]

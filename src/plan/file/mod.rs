@@ -54,7 +54,7 @@ impl Plan {
     /// use meta0::{Digits, Plan, PrefixMapping};
     ///
     /// let mut old = PrefixMapping::new(Digits::try_from(2)?);
-    /// let base = old.digits().base(0xAF).ok_or("no such base")?;
+    /// let base = old.digits().base(0xAF).unwrap();
     /// old.assign_services(base, ["a", "b"])?;
     /// let mut new = old.clone();
     /// new.assign_services(base, ["b", "c"])?;
@@ -76,7 +76,7 @@ impl Plan {
     /// assert_eq!(old.apply(&plan)?, new);
     /// assert_eq!(plan, old.diff(&new)?);
     /// assert_eq!(serde_json::to_value(plan.summary())?["waves"], serde_json::json!([1]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn to_json(&self) -> String {
@@ -164,7 +164,7 @@ impl Plan {
     /// let text = mapping.decommission(&cluster, ["s4"], &DecommissionOptions::new(rules))?.to_json();
     /// let plan = Plan::from_json(text)?;
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s4").count(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn from_json(text: impl AsRef<[u8]>) -> Result<Self, PlanFileError> {
         let text = Text::new(text.as_ref())?;

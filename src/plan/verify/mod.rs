@@ -140,7 +140,7 @@ impl Plan {
     /// let plan = mapping.rebalance(&five_hosts, &RebalanceOptions::new(rules))?;
     /// assert_eq!(plan.verify(&mapping, &five_hosts)?.lower_bound(), Some(9));
     /// assert!(plan.verify(&mapping, &five_hosts.with(host(6))?).is_err());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn verify(
         &self,

@@ -110,11 +110,11 @@ const MAX_NUMBER: i64 = 1 << 60;
 /// let options = RebalanceOptions::new(rules);
 /// let plan = mapping.rebalance(&cluster(12)?, &options)?;
 ///
-/// let certificate = plan.certificate().ok_or("a rebalance has a certificate")?;
+/// let certificate = plan.certificate().unwrap();
 /// let bound = certificate.lower_bound(&mapping, &cluster(12)?, &Goal::Rebalance(options))?;
 /// assert_eq!(bound, 192);
 /// assert_eq!(plan.moves(), 192);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]

@@ -40,14 +40,14 @@ use crate::util::{Brief, debug_struct, serialize_object};
 ///
 /// let base = mapping.explain_base(&topology, Base::parse("0", digits)?, &options)?;
 /// assert_eq!((base.up(), base.quorum(), base.is_sound()), (2, 2, true));
-/// let [b, d] = base.alternatives() else { return Err("two services are not its own".into()) };
+/// let [b, d] = base.alternatives() else { panic!("two services are not its own") };
 /// assert_eq!(b.to_string(), "b: at most 1 in host host1; at least 2 moves");
 /// assert_eq!(d.obstacle(), Some(&Obstacle::Closed(ServiceState::Unavailable)));
 ///
 /// // With a tolerance, `b` can hold one base more, and `a` one less.
 /// let base = mapping.explain_base(&topology, base.base(), &options.tolerance("1/8".parse()?))?;
 /// assert_eq!(base.alternatives()[0].cost(), &Cost::OneMove { instead_of: Some("a".to_owned()) });
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct ExplainedBase {
@@ -134,7 +134,7 @@ impl PrefixMapping {
     /// let other = &explained.alternatives()[0];
     /// assert_eq!(other.address(), "s4");
     /// assert_eq!(other.obstacle(), Some(&Obstacle::Closed(ServiceState::Held)));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn explain_base(
         &self,

@@ -46,7 +46,7 @@ const SHOWN_PARTNERS: usize = 8;
 /// );
 /// // Every base is on s4, so all bases of each other service are also on s4.
 /// assert!(load.partners().iter().all(|partner| partner.bases() == 12));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, Serialize)]
 pub struct ExplainedLoad {
@@ -187,7 +187,7 @@ impl PrefixMapping {
     /// let explained = mapping.explain_load(&six_hosts, "host1", &RebalanceOptions::new(rules))?;
     /// assert_eq!(explained.load(), 12);
     /// assert_eq!(explained.share().floor(), 8);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn explain_load(
         &self,

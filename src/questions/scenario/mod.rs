@@ -62,7 +62,7 @@ use crate::review::{Drawback, Review, Verdict, Wish};
 /// assert!(growth.is_minimal() && growth.report().is_clean());
 /// // Then the cluster can survive the loss of any host.
 /// assert_eq!(growth.report().tolerated(Level::Host), Some(1));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[must_use]
 #[doc(alias = "simulate")]

@@ -35,7 +35,7 @@ impl PrefixMapping {
     /// let (kept, _) = mapping.keep_tolerance(&cluster, rules, Level::Rack, Harm::WithoutQuorum)?;
     /// assert_eq!(rules.cap(Level::Rack), 3);
     /// assert_eq!(kept.cap(Level::Rack), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn keep_tolerance(
         &self,

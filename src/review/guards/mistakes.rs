@@ -115,7 +115,7 @@ impl PrefixMapping {
     /// assert_eq!(mapping.mistakes(&cluster, &RebalanceOptions::new(rules)), []);
     /// let mistakes = mapping.mistakes(&cluster, &RebalanceOptions::new(Rules::new(2)?));
     /// assert!(matches!(mistakes[..], [Mistake::OtherReplicas { replicas: 3, bases: 16, .. }]));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn mistakes(&self, topology: &Topology, options: &RebalanceOptions) -> Vec<Mistake> {

@@ -48,7 +48,7 @@ const EXAMPLES: usize = 3;
 /// let (rules, capped) = mapping.keep_tolerance(&grown, rules, Level::Site, Harm::WithoutQuorum)?;
 /// let options = RebalanceOptions::new(rules);
 /// assert!(mapping.rebalance(&capped, &options)?.safety(&mapping, &capped, &options)?.is_kept());
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]

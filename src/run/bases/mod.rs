@@ -63,13 +63,13 @@ use crate::proxy::{Answer, Step};
 ///         // This proxy is down.
 ///         Next::Send(call) => run.answer(&call, Answer::none("connection refused")),
 ///         Next::Wait(time) => now += time,
-///         Next::Confirm(preview) if preview.has_risks() => return Err(preview.to_string().into()),
+///         Next::Confirm(preview) if preview.has_risks() => panic!("ask a person: {preview}"),
 ///         Next::Confirm(preview) => println!("{preview}"),
 ///         Next::Done(result) => break result,
 ///     }
 /// };
 /// assert!(matches!(result, Err(RunError::Proxy { proxy: 0, .. })));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 pub struct Run {
     machine: Machine<Bases>,
@@ -148,12 +148,12 @@ impl Run {
     ///             };
     ///             run.answer(&call, call.request().answer(200, body.as_bytes()));
     ///         }
-    ///         Next::Confirm(preview) => break preview.audit.ok_or("no audit")?,
+    ///         Next::Confirm(preview) => break preview.audit.unwrap(),
     ///         next => panic!("{next:?}"),
     ///     }
     /// };
     /// assert_eq!(audit.stray["c:1"].len(), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn audit(

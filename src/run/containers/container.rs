@@ -22,7 +22,7 @@ use crate::proxy::{ContainerId, Reference};
 /// let id = "97ca".repeat(16) + ".1";
 /// assert_eq!(id.parse::<Container>()?.to_string(), id.to_uppercase());
 /// assert!("photos".parse::<Container>().is_err());
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[doc(alias("get_cid_and_seq", "string_from_item"))]
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -71,7 +71,7 @@ pub use operation::Operation;
 ///     }
 /// };
 /// assert_eq!((outcomes, report.left), (vec![ContainerOutcome::Unknown], 1));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[doc(alias = "Meta2Database")]
 pub struct Maintenance(Machine<Containers>);

@@ -88,7 +88,7 @@ impl ScenarioFile {
     /// }"#)?;
     /// let outcomes = file.play(|path| std::fs::read_to_string(path))?;
     /// assert_eq!(outcomes[0].moves(), 192);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn play(
         &self,

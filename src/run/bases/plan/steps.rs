@@ -55,7 +55,7 @@ impl Plan {
     ///     r#"{"system":{"sys.meta0.copy":"","sys.peers":"b,c,d"}}"#,
     ///     r#"{"00AF":["b","c","d"]}"#,
     /// ]));
-    /// let copy = steps.iter().find(|step| step.kind() == StepKind::Copy).ok_or("no copy")?;
+    /// let copy = steps.iter().find(|step| step.kind() == StepKind::Copy).unwrap();
     /// assert_eq!(copy.route(), "/v3.0/NS/admin/copy");
     /// assert_eq!(copy.alternatives(), ["b", "c"]);
     ///
@@ -63,7 +63,7 @@ impl Plan {
     /// let (base, reason) = &plan.bases_without_steps(&old, &cluster.with_up("d", false)?)?[0];
     /// assert_eq!(base.to_string(), "00AF");
     /// assert_eq!(*reason, WithoutSteps::Down { service: "d".to_owned() });
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn steps<'a>(
         &'a self,
@@ -103,9 +103,9 @@ impl Plan {
     /// plan.write_json_with_steps(&mut file, plan.steps(&old, &cluster, "OPENIO")?)?;
     /// assert!(plan.verify_steps(&file, &old, &cluster).is_ok());
     ///
-    /// let forged = String::from_utf8(file)?.replace(r#"\"to\":\"s2\""#, r#"\"to\":\"s3\""#);
+    /// let forged = String::from_utf8_lossy(&file).replace(r#"\"to\":\"s2\""#, r#"\"to\":\"s3\""#);
     /// assert_eq!(plan.verify_steps(&forged, &old, &cluster).unwrap_err().path(), "steps[7].body");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn verify_steps(
         &self,
