@@ -127,7 +127,10 @@ fn a_name_is_removed_as_it_was_given_to_a_decommission() {
         let hint = report.lines().find(|line| line.contains("stores the drain")).unwrap();
         run(hint.split('`').nth(1).unwrap().strip_prefix("meta0 ").unwrap());
         assert_ne!(run("rules --rules r"), rules);
-        run(&format!("rules --rules r --remove {name} -o r"));
+        let drained: Value = serde_json::from_str(&run("rules --rules r")).unwrap();
+        let mut remove = meta0(&format!("rules --rules r --remove {name} -o r"));
+        let note = complaint(remove.current_dir(&folder), 0);
+        assert!(note.contains(drained["drained"][0].as_str().unwrap()), "{name}: {note}");
         assert_eq!(run("rules --rules r"), rules, "{name}");
     }
 }

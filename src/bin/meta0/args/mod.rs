@@ -33,7 +33,9 @@ pub(crate) use self::input::{ClusterArgs, InputArgs, ServicesArgs, missing_input
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
 };
-pub(crate) use self::rules::{RuleArgs, RulesSource, default_rules_file, longer_name_note};
+pub(crate) use self::rules::{
+    RuleArgs, RulesSource, default_rules_file, longer_name_note, removed_note,
+};
 pub(crate) use self::target::TargetArgs;
 pub(crate) use self::weight::{Weight, weight};
 use crate::input::Input;

@@ -4,7 +4,7 @@ use clap::{Args, ValueHint};
 use meta0::files::RulesFile;
 use serde_json::{Value, json};
 
-use crate::args::{Hidden, RuleArgs, ServicesArgs, longer_name_note, name, order};
+use crate::args::{Hidden, RuleArgs, ServicesArgs, longer_name_note, name, order, removed_note};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::live::Proxy;
@@ -66,6 +66,7 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     }
     notes.extend(args.unstored_note());
     if let Some(loaded) = &args.rules.loaded {
+        notes.extend(removed_note(&loaded.removed, &args.remove));
         notes.extend(longer_name_note(&loaded.untyped, &args.remove));
     }
 

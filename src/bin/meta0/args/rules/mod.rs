@@ -17,7 +17,7 @@ use meta0::{
     RebalanceOptions, Rules, Tolerance, Topology,
 };
 
-pub(crate) use self::removal::longer_name_note;
+pub(crate) use self::removal::{longer_name_note, removed_note};
 pub(crate) use self::rules_file::{RulesSource, default_rules_file};
 use crate::args::{
     Caps, LoadLevel, Weight, at_most, file, load_level, max_load, name, replicas, weight, whole,

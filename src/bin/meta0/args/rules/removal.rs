@@ -12,25 +12,32 @@ use crate::input::Input;
 use crate::text::note::Note;
 use crate::text::words::{first_names, repeated_option};
 
-/// The rules of a file without some services, locations and bases. Fails if it lacks one of them.
-pub(super) fn without(
-    mut rules: RulesFile,
+/// Takes some services, locations and bases out of the rules of a file, and returns their stored
+/// names. Fails if the file lacks one of them.
+pub(super) fn remove(
+    rules: &mut RulesFile,
     file: &Input,
     typed_names: &[String],
-) -> Result<RulesFile, Failure> {
+) -> Result<Vec<String>, Failure> {
     let mut removed = Vec::new();
     for typed in typed_names {
-        if has_any_name(&rules, slice::from_ref(typed)) {
+        if has_any_name(rules, slice::from_ref(typed)) {
             removed.push(typed.clone());
             continue;
         }
         for name in expanded(typed) {
-            removed.extend(stored_as(&name, &rules, file)?);
+            removed.extend(stored_as(&name, rules, file)?);
         }
     }
     rules.remove_names(&removed);
     rules.held_bases.retain(|base| !removed.contains(base));
-    Ok(rules)
+    Ok(removed)
+}
+
+/// A note with the `removed` names of a file, unless the user has typed them so.
+pub(crate) fn removed_note(removed: &[String], typed: &[String]) -> Option<Note> {
+    let text = format!("removed from the rules: {}", first_names(removed));
+    (removed != typed).then(|| Note::new("removed", text))
 }
 
 /// A note if the new rules still have a location that ends with a removed name. The old rules had

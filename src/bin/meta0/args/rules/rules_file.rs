@@ -10,7 +10,7 @@ use meta0::parts::Naming;
 use serde::Serialize;
 
 use super::RuleArgs;
-use super::removal::{has_any_name, without};
+use super::removal::{has_any_name, remove};
 use crate::args::Weight;
 use crate::args::gone::gone_note;
 use crate::args::{Caps, LoadLevel};
@@ -35,6 +35,9 @@ pub(crate) struct RulesSource {
     /// The file without the services and locations that the command line names too.
     #[serde(skip)]
     pub(crate) untyped: RulesFile,
+    /// The names that `--remove` has taken out of the file, as it had them.
+    #[serde(skip)]
+    pub(crate) removed: Vec<String>,
     /// The holds of the file, and those of the command line.
     #[serde(skip)]
     pub(crate) held: Vec<String>,
@@ -96,7 +99,8 @@ impl RuleArgs {
     /// Adds the rules of a file. An option overrides the same key of the file. Services and bases
     /// are added to those of the file, except the `removed` ones.
     fn add_file(&mut self, file: &Input, removed: &[String]) -> Result<(), Failure> {
-        let loaded = without(file.read_object(FileKind::RULES)?, file, removed)?;
+        let mut loaded = file.read_object(FileKind::RULES)?;
+        let removed = remove(&mut loaded, file, removed)?;
 
         // After the merge, typed names can't be told from those of the file.
         let mut untyped = loaded.clone();
@@ -123,6 +127,7 @@ impl RuleArgs {
             overridden: merge.overridden,
             origins,
             untyped,
+            removed,
             held,
             typed_holds,
             has_rules_for_held,
