@@ -1,10 +1,12 @@
 //! A controller that follows the guide gets through ordinary events without a person.
 
-use meta0::files::Setup;
+use itertools::Itertools;
+use meta0::files::{RulesFile, Setup};
 use meta0::review::{Concern, Objection, Review, Verdict, Wish};
-use meta0::{BootstrapOptions, Level, Plan, PrefixMapping, RebalanceOptions};
+use meta0::{BootstrapOptions, Plan, PrefixMapping, RebalanceOptions};
 use rand::RngExt;
 use rand::seq::{IndexedRandom, index};
+use serde_json::json;
 
 use super::cases;
 use crate::domains::put_locked;
@@ -54,7 +56,10 @@ const RECOMMENDED: [(&str, &[&[usize]]); 5] = [
     ("--level cluster --min-dist 2", &[&[1]]),
     ("--level rack --min-dist 2 --at-most rack=2", &[&[2]]),
     ("--level cluster --min-dist 3", &[&[3], &[4], &[5]]),
-    ("--level cluster --min-dist 2 --at-most main=2,backup=1", &[&[1, 1], &[2, 1], &[4, 2]]),
+    (
+        "--level cluster --min-dist 2 --at-most main=2,backup=1,rack=1",
+        &[&[1, 1], &[2, 1], &[2, 2], &[4, 2]],
+    ),
     ("--level cluster --min-dist 2 --at-most site=1", &[&[1, 1, 1], &[2, 2, 2]]),
 ];
 
@@ -67,9 +72,21 @@ fn the_manual_recommends_the_rules_that_are_tested() {
     assert_eq!(rules, RECOMMENDED.map(|(rules, _)| rules));
 }
 
+/// The rules of a row as it stands, with the sites of a generated cluster.
+fn rules_of_row(options: &str) -> RulesFile {
+    let mut file = json!({"digits": 2});
+    let options = options.replace("main", "s0").replace("backup", "s1");
+    for (option, value) in options.split(' ').tuples() {
+        let key = option.trim_start_matches("--").replace('-', "_");
+        let caps = value.split(',').filter_map(|cap| cap.split_once('='));
+        file[key] = if value.contains('=') { caps.collect() } else { json!(value) };
+    }
+    serde_json::from_value(file).unwrap()
+}
+
 #[test]
 fn a_controller_gets_through_a_growth_and_a_dead_host() {
-    for ((seed, mut rng), (_, shapes)) in cases(1_400).zip(RECOMMENDED.iter().cycle()) {
+    for ((seed, mut rng), (row, shapes)) in cases(1_400).zip(RECOMMENDED.iter().cycle()) {
         let racks = shapes.choose(&mut rng).unwrap();
         // A rack has to hold its replicas on different hosts, without the closed and the dead one.
         let least_hosts = match racks {
@@ -79,14 +96,12 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
         };
         let hosts_per_rack = rng.random_range(least_hosts..=least_hosts + 2);
         let mut cluster = Cluster::regular(racks, hosts_per_rack, rng.random_range(1..=3));
-        cluster.policy = Policy::Recommended;
-        let mut rules = cluster.rules();
-        // The manual recommends this cap for two sites too, if their racks suffice.
-        if matches!(racks, [(2..), _]) {
-            rules = rules.at_most(Level::Rack, 1).unwrap();
-        }
+        // The manual leaves this cap out if the main site has one rack.
+        let file = rules_of_row(if racks[0] == 1 { row.trim_end_matches(",rack=1") } else { row });
+        let rules = file.rules().unwrap();
         let first = BootstrapOptions::new(rules).seed(seed);
-        let mapping = PrefixMapping::bootstrap(&cluster.topology(), digits(2), &first).unwrap();
+        let capped = |cluster: &Cluster| file.weigh(&cluster.topology()).unwrap();
+        let mapping = PrefixMapping::bootstrap(&capped(&cluster), digits(2), &first).unwrap();
         let old_hosts = index::sample(&mut rng, racks.iter().sum::<usize>() * hosts_per_rack, 2);
         let closed = cluster.host(old_hosts.index(0));
         let dead = cluster.host(old_hosts.index(1));
@@ -94,9 +109,9 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
 
         let free = RebalanceOptions::new(rules);
         for (state, topology, options) in [
-            ("free", cluster.topology(), free.clone()),
-            ("locked", put_locked(cluster.topology(), &closed), free.clone()),
-            ("held", cluster.topology(), free.hold(&closed)),
+            ("free", capped(&cluster), free.clone()),
+            ("locked", put_locked(capped(&cluster), &closed), free.clone()),
+            ("held", capped(&cluster), free.hold(&closed)),
         ] {
             let case = format!("seed {seed}, {racks:?}, {closed:?} {state}");
             let mut setup = Setup::new(topology, mapping.clone(), options);
@@ -108,6 +123,20 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
             assert_eq!(left.count(), 0, "{case}");
         }
     }
+}
+
+#[test]
+fn a_host_returns_to_one_of_two_racks_without_a_warning_if_they_have_three_hosts() {
+    let rules = rules_of_row(RECOMMENDED[1].0).rules().unwrap();
+    let is_approved = |hosts_per_rack| {
+        let cluster = Cluster::regular(&[2], hosts_per_rack, 1);
+        let without_host = cluster.topology().without_named(cluster.host(0)).unwrap();
+        let first = BootstrapOptions::new(rules);
+        let mapping = PrefixMapping::bootstrap(&without_host, digits(2), &first).unwrap();
+        let setup = Setup::new(cluster.topology(), mapping, RebalanceOptions::new(rules));
+        setup.review(&Wish::rebalance()).unwrap().approved_plan().is_ok()
+    };
+    assert_eq!([2, 3].map(is_approved), [false, true]);
 }
 
 /// The review of a rebalance without the first host of two equal racks, which have no cap.
