@@ -41,6 +41,12 @@ pub(super) fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     }
     let kept = facts.kept(lead.content);
     if kept != lead.content.kept {
+        // The master takes no write without a majority that has its version. Clients can write as soon
+        // as it has one, so the directory names the files first.
+        if let Some(mut step) = view.catch_up(lead, &Peers::new()) {
+            step.actions.insert(0, Action::Keep(&kept - &lead.content.kept));
+            return Ok(step);
+        }
         return Ok(Step::of(vec![Action::StorePeers(StorePeers::again(facts)?)]));
     }
     outsiders.extend(&kept - row);

@@ -80,6 +80,13 @@ pub(in crate::run) enum Raise {
 }
 
 impl Memory {
+    /// Whether the directory names these kept copies. It doesn't name a file that a look has found.
+    pub(in crate::run) fn is_recorded(&self, services: &Peers) -> bool {
+        let was_found =
+            |service| self.newer.contains_key(service) || self.earlier.contains(service);
+        services.is_subset(&self.kept) && !services.iter().any(was_found)
+    }
+
     pub(super) fn can_raise(&self) -> bool {
         self.raise != Raise::Impossible
     }

@@ -44,7 +44,7 @@ pub(super) async fn act(
             raise(replicas, master).await?;
             memory.raise = Raise::Done;
         }
-        Action::Keep(services) if services.is_subset(&memory.kept) => {}
+        Action::Keep(services) if memory.is_recorded(&services) => {}
         Action::Keep(services) => {
             directory.keep(&services).await?;
             memory.kept.extend(services);

@@ -137,6 +137,29 @@ fn a_leaver_that_is_master_outside_the_row_is_made_to_leave() {
     }
 }
 
+/// `a` and `b` are dead. The survivor and the receiver each create an empty file, with other peers. The
+/// run makes the master newer, and no write succeeds until its only slave has caught up.
+#[test]
+fn an_unused_base_without_a_quorum_is_repaired_although_clients_ask_for_it() {
+    for release in Release::SUPPORTED {
+        let before = mapping(1, "");
+        let plan = before.diff(&mapping(1, "A: c d e")).unwrap();
+        let mut player = player(&before, plan, Settings { release, ..Settings::default() });
+        let base = player.stage.subjects[0].base;
+        let namespace = &mut player.stage.namespace;
+        for service in ["a:1", "b:1", "c:1"] {
+            namespace.delete_file(base, service);
+        }
+        namespace.stop("a:1");
+        namespace.stop("b:1");
+        player.writes = 100;
+
+        let report = run(&mut player, &options()).unwrap();
+        assert_eq!((report.done, report.stuck.len()), (2, 0), "{release:?}: {report}");
+        player.stage.namespace.write(0, base).unwrap();
+    }
+}
+
 /// Plays a run in which only `a` and `d` have the file, and `d` stops when `a` leaves. A client then makes
 /// `b` and `c` elect a master without write 1.
 fn after_an_election_without_files() -> (Player, RunReport) {

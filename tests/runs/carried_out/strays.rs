@@ -23,7 +23,7 @@ use super::player::Player;
 use super::schedule::{Incident, legs};
 use super::stage::Stage;
 use crate::depth;
-use crate::namespace::{Damage, Deletion, Id, Namespace, Release, Sequel, Set, Settings};
+use crate::namespace::{Damage, Deletion, Id, Namespace, Release, Request, Sequel, Set, Settings};
 
 /// The service `a`.
 const DEAD: Id = 0;
@@ -249,6 +249,23 @@ fn the_file_of_an_earlier_container_is_kept_and_not_called_newer() {
 fn no_copy_overwrites_a_newer_file() {
     Story::of_base(Loss::Older, Release::Master).assert_kept(Command::Back);
     Story::of_container(Loss::Older, Release::Master).assert_kept(Command::Back);
+}
+
+/// The database can't name the kept file before its slaves have caught up, and then clients write.
+#[test]
+fn a_newer_file_stays_kept_if_a_run_is_killed_while_the_slaves_catch_up() {
+    let mut story = Story::of_base(Loss::Older, Release::Master);
+    let (base, namespace) = (story.base, story.namespace());
+    let master = namespace.address(namespace.master(base).unwrap());
+    let query = format!("type=meta1&cid={}&service_id={master}&local=1", base.cid());
+    let path = &format!("/v3.0/NS/admin/vacuum?{query}");
+    namespace.request(Request { proxy: 0, method: "POST", path, body: "" });
+
+    let kill = (Moment::At("leave, status".to_owned()), Incident::Kill);
+    story.disturb(Command::Audit, &options(), &[kill]).unwrap();
+    assert_eq!(story.player.struck, 1);
+    story.write(10);
+    story.assert_kept(Command::Audit);
 }
 
 #[test]

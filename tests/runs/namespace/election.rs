@@ -4,6 +4,7 @@
 //! one is the candidate, and asks its peers for their versions. All others are its slaves, whether
 //! or not they are among its peers, and even while it has no majority.
 //!
+//! A service that doesn't know the first in the queue takes the row as its peers, if the row has both.
 //! A real service follows no master that is neither among its own peers nor in the row. Here, only a
 //! service without a file refuses such a master. A service with a file follows it, and so risks that file.
 
@@ -205,8 +206,8 @@ impl Namespace {
         false
     }
 
-    /// New slaves fetch the file of the first in the queue if they are behind. They keep their
-    /// cached peers, and are slaves even if the fetch fails.
+    /// New slaves fetch the file of the first in the queue if they are behind. They are slaves
+    /// even if the fetch fails.
     fn follow(&mut self, base: usize) {
         for slave in self.databases[base].queue.clone() {
             // A fetch that renames a file changes the queue.
@@ -215,6 +216,7 @@ impl Namespace {
             if slave == first || !queue.contains(&slave) || !self.accepts(base, slave, first) {
                 continue;
             }
+            self.learn_master(base, slave, first);
             let database = &mut self.databases[base];
             let member = database.member(slave);
             member.awaited_until = Duration::ZERO;
@@ -224,6 +226,19 @@ impl Namespace {
                     self.fetch(base, slave, None);
                 }
             }
+        }
+    }
+
+    /// A new slave whose peers lack the first in the queue asks meta0 again. Its file keeps the old
+    /// peers, so only this file shows that it differs from that of the master.
+    fn learn_master(&mut self, base: usize, slave: Id, first: Id) {
+        let member = self.databases[base].member(slave);
+        if member.is_slave || member.peers.has(first) || self.defects.without_proxy.has(slave) {
+            return;
+        }
+        let row = self.told_row(base);
+        if row.has(first) && row.has(slave) {
+            self.databases[base].member(slave).peers = row;
         }
     }
 

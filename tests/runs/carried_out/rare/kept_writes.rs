@@ -22,6 +22,6 @@ fn a_slave_that_keeps_a_rolled_back_write_loses_only_what_the_manual_says() {
             ["info, info, info, info, info, info, info, info, info", {"Down": 4}],
             ["same", {"Down": 0}], ["compare meta0", "Up"]], "scope": {"Wave": 2}}],
             "patience": 0, "release": "V5_2_3", "removes_kept": true, "replicas": 5,
-            "seed": 15, "state": {"Renumbered": [4, 1, 0, 5]}, "writes": 60}"#],
+            "seed": 19, "state": {"Renumbered": [4, 1, 0, 5]}, "writes": 60}"#],
     );
 }
