@@ -151,22 +151,22 @@ fn halfway() -> impl Strategy<Value = Schedule> {
 }
 
 #[test]
-fn bases_with_three_replicas_lose_nothing() {
+fn bases_with_three_replicas_lose_only_excused_writes() {
     holds(1500, with_restarts, healthy(&[3]));
 }
 
 #[test]
-fn bases_with_five_replicas_lose_nothing() {
+fn bases_with_five_replicas_lose_only_excused_writes() {
     holds(400, with_restarts, healthy(&[5]));
 }
 
 #[test]
-fn bases_with_two_replicas_lose_nothing() {
+fn bases_with_two_replicas_lose_only_excused_writes() {
     holds(400, with_restarts, healthy(&[2]));
 }
 
 #[test]
-fn bases_with_one_replica_lose_nothing() {
+fn bases_with_one_replica_lose_only_excused_writes() {
     holds(400, with_restarts, healthy(&[1]));
 }
 
@@ -176,7 +176,7 @@ fn bases_with_dead_services_lose_only_what_their_old_copies_keep() {
 }
 
 #[test]
-fn bases_with_new_addresses_lose_nothing() {
+fn bases_with_new_addresses_lose_only_excused_writes() {
     holds(400, with_restarts, renumbered());
 }
 
@@ -204,12 +204,12 @@ fn without_forks(excuse: Excuse) -> bool {
 }
 
 #[test]
-fn containers_lose_nothing() {
+fn containers_lose_only_excused_writes() {
     holds(1000, without_forks, healthy_containers());
 }
 
 #[test]
-fn containers_with_dead_services_lose_nothing() {
+fn containers_with_dead_services_lose_only_excused_writes() {
     holds(400, without_forks, containers_with_dead_services());
 }
 
@@ -252,7 +252,7 @@ fn all_of_bases() -> impl Strategy<Value = Schedule> {
 
 #[test]
 #[ignore = "takes many minutes"]
-fn many_schedules_of_containers_lose_nothing() {
+fn many_schedules_of_containers_lose_only_excused_writes() {
     let all = || prop_oneof![3 => healthy_containers(), 1 => containers_with_dead_services()];
     play_many(100_000, all).assert_only(without_forks);
 }
