@@ -243,6 +243,7 @@ fn a_repair_copies_between_sites_to_spare_the_fullest_disks() {
 }
 
 #[test]
+#[ignore = "only records figures, which `.ci/deep` compares"]
 fn the_peak_of_a_repair_is_compared_with_a_decommission_and_a_rebalance() {
     let mut too_full = 0;
     let mut needlessly = 0;
@@ -323,6 +324,7 @@ fn a_limited_growth_of_fixed_clusters_ends_near_the_optimum() {
 }
 
 #[test]
+#[ignore = "only records figures, which `.ci/deep` compares"]
 fn a_limited_growth_of_two_sites_is_compared_with_a_flow() {
     let mut too_full = 0;
     for (seed, rng) in cases(200) {

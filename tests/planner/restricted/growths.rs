@@ -106,6 +106,7 @@ fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
 }
 
 #[test]
+#[ignore = "only records figures, which `.ci/deep` compares"]
 fn the_fullest_service_beside_a_hold_is_compared_with_a_flow() {
     let mut too_full = 0;
     for growth in growths(400) {
@@ -116,6 +117,7 @@ fn the_fullest_service_beside_a_hold_is_compared_with_a_flow() {
 }
 
 #[test]
+#[ignore = "only records figures, which `.ci/deep` compares"]
 fn the_fullest_service_after_a_limited_plan_is_compared_with_a_flow() {
     let mut too_full = 0;
     for (index, growth) in growths(400).enumerate() {
