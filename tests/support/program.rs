@@ -99,6 +99,7 @@ pub(crate) fn meta0(arguments: &str) -> Command {
 
 /// Runs a command, and returns its standard error. Its standard output has to be empty, or the error
 /// as JSON.
+#[must_use = "many faults have the same status: check the cause"]
 #[track_caller]
 pub(crate) fn complaint(command: &mut Command, status: i32) -> String {
     let output = command.assert().code(status).get_output().clone();
@@ -109,6 +110,13 @@ pub(crate) fn complaint(command: &mut Command, status: i32) -> String {
         assert!(json["error"].is_object(), "{printed}");
     }
     String::from_utf8(output.stderr).unwrap()
+}
+
+/// Runs a command that fails, and asserts that its error names the `cause`.
+#[track_caller]
+pub(crate) fn assert_refused(command: &mut Command, status: i32, cause: &str) {
+    let error = complaint(command, status);
+    assert!(error.contains(cause), "{error}");
 }
 
 /// Runs a command, and returns its standard output. Its standard error has to be empty.

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::notation::filled;
-use crate::program::{answer, cluster_files, complaint, meta0};
+use crate::program::{answer, assert_refused, cluster_files, meta0};
 
 #[test]
 fn the_name_of_a_database_is_explained_as_its_base() {
@@ -19,5 +19,9 @@ fn the_name_of_a_database_is_explained_as_its_base() {
         assert_eq!(explain(name), base, "{name}");
     }
     assert_eq!(explain("cafe.meta1")["load"], 16);
-    complaint(command("5000.1").current_dir(&folder), 2);
+    assert_refused(
+        command("5000.1").current_dir(&folder),
+        2,
+        "no base, service or location is named",
+    );
 }

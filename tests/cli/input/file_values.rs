@@ -7,7 +7,7 @@ use meta0::questions::ScenarioFile;
 use meta0::{MissingLocation, read_services};
 use serde_json::{Value, json};
 
-use crate::program::{THREE, answer, complaint, folder_with, meta0, shorten};
+use crate::program::{THREE, answer, assert_refused, complaint, folder_with, meta0, shorten};
 
 fn rules() -> Value {
     json!({
@@ -162,7 +162,7 @@ fn unambiguous_values_are_read_in_options() {
     ] {
         assert_eq!(rules(other), rules(plain));
     }
-    complaint(&mut meta0("rules --replicas 2.5"), 2);
+    assert_refused(&mut meta0("rules --replicas 2.5"), 2, "expected a whole number");
     let list = |kind: &str| {
         let input = "--services @services-12.conscience.json --digits 2 --min-dist 2 \
                      --mapping @mapping-12-slices.digits2.json";

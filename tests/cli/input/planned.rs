@@ -6,7 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::notation::filled;
-use crate::program::{cluster_files, complaint, meta0};
+use crate::program::{assert_refused, cluster_files, meta0};
 
 fn report(folder: impl AsRef<Path>, command: &str) -> Value {
     let output = meta0(&format!("{command} --format json")).current_dir(folder).output().unwrap();
@@ -17,7 +17,11 @@ fn report(folder: impl AsRef<Path>, command: &str) -> Value {
 fn a_bootstrap_of_planned_services_needs_no_list() {
     let add = "--add dc.r1.h{1..3}.d1 --digits 1";
     assert_eq!(report(".", &format!("bootstrap {add} --min-dist 2"))["verdict"], "ok");
-    complaint(&mut meta0(&format!("check {add} --mapping @mapping-12-slices.digits2.json")), 2);
+    assert_refused(
+        &mut meta0(&format!("check {add} --mapping @mapping-12-slices.digits2.json")),
+        2,
+        "--services <FILE> is missing",
+    );
 }
 
 #[test]

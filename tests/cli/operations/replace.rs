@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::program::{answer, circle, cluster_files, complaint, meta0, services};
+use crate::program::{answer, assert_refused, circle, cluster_files, complaint, meta0, services};
 
 /// Four old hosts with 12 bases each, and four empty ones.
 fn cluster() -> (TempDir, String) {
@@ -55,8 +55,16 @@ fn each_pair_hands_over_its_replicas_and_its_weight() {
 #[test]
 fn wrong_pairs_and_impossible_plans_are_rejected() {
     let (folder, files) = cluster();
-    for arguments in ["ha hw hb", "ha hw hb hw", "a:1 w:1 --only --no-copy"] {
-        complaint(meta0(&format!("replace {arguments} {files}")).current_dir(&folder), 2);
+    for (arguments, cause) in [
+        ("ha hw hb", "are not pairs"),
+        ("ha hw hb hw", "is in two pairs"),
+        ("a:1 w:1 --only --no-copy", "cannot be used with"),
+    ] {
+        assert_refused(
+            meta0(&format!("replace {arguments} {files}")).current_dir(&folder),
+            2,
+            cause,
+        );
     }
     let (folder, files) =
         cluster_files("a:1=h1.v b:1=h2.v n:1=h2.w c:1=h3.v", &circle(1, "a b", 2));

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::depth;
 use crate::notation::{digits, mapping, short_json, topology};
 use crate::program::{
-    THREE, answer, circle, complaint, folder_with, list, meta0, names_in, services,
+    THREE, answer, assert_refused, circle, complaint, folder_with, list, meta0, names_in, services,
 };
 
 const DAMAGED: &str = "rebalance --digits 2 --min-dist 2 --missing place --unknown evacuate \
@@ -160,7 +160,11 @@ fn a_curve_says_what_each_budget_buys_and_writes_nothing() {
     assert_eq!(points.last().unwrap()["misplaced"], 0);
     let text = answer(&mut meta0(&format!("{DAMAGED} --curve")), 0);
     assert!(text.starts_with("269 moves "), "{text}");
-    complaint(&mut meta0(&format!("{DAMAGED} --curve --max-moves 9")), 2);
+    assert_refused(
+        &mut meta0(&format!("{DAMAGED} --curve --max-moves 9")),
+        2,
+        "cannot be used with",
+    );
 }
 
 #[test]

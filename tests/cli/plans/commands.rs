@@ -10,7 +10,9 @@ use tempfile::TempDir;
 
 use crate::depth;
 use crate::notation::digits;
-use crate::program::{THREE, answer, complaint, folder_with, meta0, names_in, shorten};
+use crate::program::{
+    THREE, answer, assert_refused, complaint, folder_with, meta0, names_in, shorten,
+};
 
 /// A diff of three bases, which goes in two waves.
 const OLD: &str = r#"{"0000": ["a:1", "b:1"], "1000": ["a:1", "b:1"], "2000": ["d:1"]}"#;
@@ -123,7 +125,11 @@ fn a_plan_is_verified() {
          result: every base is valid, every load is in its band\n\
          proven: no plan has fewer moves\n"
     );
-    complaint(verify("plan.json", "services.json").args(["--add", "r3.h.d"]), 2);
+    assert_refused(
+        verify("plan.json", "services.json").args(["--add", "r3.h.d"]),
+        2,
+        "with real services only",
+    );
     let text = complaint(&mut verify("plan.json", "three.json"), 1);
     assert!(
         text.starts_with("error: not verified: base ") && text.contains(" moves to d:1, "),
@@ -131,7 +137,7 @@ fn a_plan_is_verified() {
     );
     write(&folder, "other.json", "{}");
     let other = "verify plan.json --services services.json --mapping other.json";
-    complaint(&mut plan(&folder, other), 1);
+    assert_refused(&mut plan(&folder, other), 1, "is for another mapping");
     let honest: Value = serde_json::from_str(&read(&folder, "plan.json")).unwrap();
     let lie = |key: &str, value: Value| {
         let mut plan = honest.clone();

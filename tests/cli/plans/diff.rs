@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::program::{answer, complaint, folder_with, meta0};
+use crate::program::{answer, assert_refused, complaint, folder_with, meta0};
 
 const OLD: &str = r#"{"0000": ["a", "b"], "1000": ["a", "c"]}"#;
 const NEW: &str = r#"{"0000": ["b", "d"], "1000": ["c"]}"#;
@@ -130,7 +130,11 @@ fn ids_of_one_mapping_need_the_services() {
         let diff = format!("diff {files} --digits 0");
         let text = answer(meta0(&diff).current_dir(&folder), 0);
         assert!(text.contains(" has service IDs, such as meta1-a: "), "{text}");
-        complaint(meta0(&format!("{diff} --plan p.json")).current_dir(&folder), 2);
+        assert_refused(
+            meta0(&format!("{diff} --plan p.json")).current_dir(&folder),
+            2,
+            "has service IDs",
+        );
         let known = format!("{diff} --services s.json --plan p.json");
         let text = answer(meta0(&known).current_dir(&folder), 0);
         assert!(text.starts_with("the mappings are equal"), "{text}");

@@ -6,7 +6,7 @@ use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
 use crate::notation::{digits, filled, short_json, topology};
-use crate::program::{answer, cluster_files, complaint, folder_with, meta0};
+use crate::program::{answer, assert_refused, cluster_files, folder_with, meta0};
 
 const CLUSTER: &str = "--services @services-1000-some-ids.conscience.json \
                        --mapping @mapping-1000-too-close.digits3.json";
@@ -56,7 +56,11 @@ fn a_namespace_keeps_its_digits() {
     let (folder, _) = folder_with("old.json", r#"{"digits": 2}"#);
     fs::write(folder.path().join("new.json"), r#"{"digits": 3}"#).unwrap();
     let compare = "compare --from-rules old.json --rules new.json --services s --mapping m";
-    complaint(meta0(compare).current_dir(&folder), 2);
+    assert_refused(
+        meta0(compare).current_dir(&folder),
+        2,
+        "has 2 digits, but the new rules have 3",
+    );
 }
 
 #[test]
@@ -92,7 +96,7 @@ fn the_old_rules_are_those_in_force_unless_a_file_is_named() {
     assert_eq!(compare("old.json", "--rules new.json"), named);
     assert_eq!(compare("", "--rules old.json --replicas 4"), named);
     assert_eq!(compare("new.json", "--from-rules old.json"), named);
-    complaint(&mut command("--replicas 4"), 2);
+    assert_refused(&mut command("--replicas 4"), 2, "the old rules are missing");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::notation::{filled, short_json, topology};
-use crate::program::{answer, complaint, folder_with, meta0, shorten};
+use crate::program::{answer, assert_refused, complaint, folder_with, meta0, shorten};
 
 const INPUT: &str = "--services s.json --mapping m.json --rules r.json";
 
@@ -107,8 +107,12 @@ fn a_name_is_removed_from_all_keys_before_options_are_added() {
     assert_eq!(left, json!({"digits": 0, "drained": ["b", "c"], "weight": {"d": 3}}));
 
     let before = read();
-    complaint(&mut rules("--rules r.json --remove b --remove a -o r.json"), 2);
-    complaint(&mut rules("--remove b -o r.json"), 2);
+    assert_refused(
+        &mut rules("--rules r.json --remove b --remove a -o r.json"),
+        2,
+        "r.json doesn't name \"a\"",
+    );
+    assert_refused(&mut rules("--remove b -o r.json"), 2, "--remove needs a rules file");
     assert_eq!(read(), before);
 }
 

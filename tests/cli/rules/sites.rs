@@ -86,7 +86,12 @@ fn a_backup_site_that_becomes_vital_makes_a_cluster_less_safe() {
     let stopped = cluster.counts("backup").into_iter().filter(|&count| count > 1).count();
     let first = format!("OK, BUT the loss of rack backup.r would stop {stopped} bases");
     assert!(stopped > 0 && report.starts_with(&first), "{report}");
-    cluster.rebalance("--at-most site=2 --strict").assert().code(1);
+    let refused = cluster.rebalance("--at-most site=2 --strict").assert().code(1);
+    let output = refused.get_output();
+    assert!(
+        String::from_utf8_lossy(&output.stdout).contains("the loss of rack backup.r"),
+        "{output:?}"
+    );
     answer(&mut cluster.rebalance("--at-most site=2 --strict --keep-tolerance"), 0);
     assert_eq!(cluster.counts("backup"), [1; 256]);
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::notation::{digits, topology};
-use crate::program::{answer, cluster_files, complaint, meta0, services};
+use crate::program::{answer, assert_refused, cluster_files, meta0, services};
 
 const TWO_SITES: &str = "a=x.r.h1.v b=x.r.h2.v c=y.r.h3.v d=y.r.h4.v";
 
@@ -130,7 +130,7 @@ fn decimal_weights_count_the_same_from_a_list_an_option_and_a_file() {
     assert!(weighed.services().iter().map(|it| it.weight().get()).eq([1, 1, 2]));
     assert!(file.rules().unwrap().is_cluster_level());
     for weight in ["0.0", "-1", "1,5", "1e3", ".", "NaN"] {
-        complaint(&mut meta0(&format!("rules --weight a={weight}")), 2);
+        assert_refused(&mut meta0(&format!("rules --weight a={weight}")), 2, "its weight above 0");
     }
 }
 

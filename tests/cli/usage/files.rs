@@ -6,7 +6,9 @@ use std::process::Stdio;
 use serde_json::json;
 
 use crate::notation::{filled, topology};
-use crate::program::{THREE, answer, complaint, fixture, folder_with, meta0, names_in, program};
+use crate::program::{
+    THREE, answer, assert_refused, complaint, fixture, folder_with, meta0, names_in, program,
+};
 
 const BOOTSTRAP: &str = "bootstrap --services - --digits 1 --replicas 2 --min-dist 3";
 
@@ -49,12 +51,12 @@ fn a_seed_makes_the_mapping_and_nothing_else() {
 #[test]
 fn a_run_that_fails_leaves_the_file() {
     let (folder, path) = folder_with("mapping.json", "old");
-    for (arguments, status) in [
-        ("bootstrap --services - --digits 1 --min-dist 4 -o mapping.json", 1),
-        ("bootstrap --services nowhere.json -o mapping.json", 2),
-        ("bootstrap --services - --digits 7 -o mapping.json", 2),
+    for (arguments, status, cause) in [
+        ("bootstrap --services - --digits 1 --min-dist 4 -o mapping.json", 1, "can't be satisfied"),
+        ("bootstrap --services nowhere.json -o mapping.json", 2, "can't read nowhere.json"),
+        ("bootstrap --services - --digits 7 -o mapping.json", 2, "not a number of digits"),
     ] {
-        complaint(meta0(arguments).write_stdin(THREE).current_dir(&folder), status);
+        assert_refused(meta0(arguments).write_stdin(THREE).current_dir(&folder), status, cause);
         assert_eq!(fs::read_to_string(&path).unwrap(), "old", "{arguments}");
         assert_eq!(names_in(folder.path()), ["mapping.json"], "{arguments}");
     }

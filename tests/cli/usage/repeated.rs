@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::program::{COMMANDS, answer, complaint, meta0};
+use crate::program::{COMMANDS, answer, assert_refused, meta0};
 
 fn rules(options: &str) -> Value {
     serde_json::from_str(&answer(&mut meta0(&format!("rules {options}")), 0)).unwrap()
@@ -42,7 +42,9 @@ fn every_command_takes_a_flag_twice() {
 
 #[test]
 fn an_error_has_the_last_format() {
-    complaint(&mut meta0("check --format nagios --format text --unheard"), 2);
-    complaint(&mut meta0("check --format=json --format text --unheard"), 2);
-    meta0("check --format text --format nagios --unheard").assert().code(3);
+    assert_refused(&mut meta0("check --format nagios --format text --unheard"), 2, "'--unheard'");
+    assert_refused(&mut meta0("check --format=json --format text --unheard"), 2, "'--unheard'");
+    let monitored = meta0("check --format text --format nagios --unheard").assert().code(3);
+    let line = String::from_utf8_lossy(&monitored.get_output().stdout);
+    assert!(line.starts_with("META0 UNKNOWN - ") && line.contains("'--unheard'"), "{line}");
 }

@@ -1,6 +1,6 @@
 //! The command line: what goes where, and with which exit status.
 
-use crate::program::{THREE, answer, complaint, folder_with, meta0, not_found};
+use crate::program::{THREE, answer, assert_refused, complaint, folder_with, meta0, not_found};
 
 #[test]
 fn the_version_is_that_of_the_package() {
@@ -94,7 +94,11 @@ fn rules_that_cant_be_met_are_status_1() {
         "{text}"
     );
     let down = r#"[{"addr": "a:1", "score": 9, "tags": {"tag.loc": "h1.d1", "tag.up": false}}]"#;
-    complaint(meta0("bootstrap --services - --digits 1").write_stdin(down), 1);
+    assert_refused(
+        meta0("bootstrap --services - --digits 1").write_stdin(down),
+        1,
+        "1 service is down",
+    );
 }
 
 #[test]
@@ -207,7 +211,7 @@ fn a_mapping_that_is_no_text_is_named() {
 fn a_host_may_stand_for_a_location() {
     let services = r#"[{"addr": "10.0.0.1:1", "score": 1}, {"addr": "10.0.0.2:1", "score": 1}]"#;
     let arguments = "bootstrap --services - --digits 0 --replicas 2 --min-dist 2";
-    complaint(meta0(arguments).write_stdin(services), 2);
+    assert_refused(meta0(arguments).write_stdin(services), 2, "has no location");
     let mut command = meta0(&format!("{arguments} --location-from-address --all"));
     let report = answer(command.write_stdin(services), 0);
     assert!(report.contains("10.0.0.1:1  10-0-0-1.1     1"), "{report}");

@@ -26,7 +26,7 @@ use tempfile::TempDir;
 use crate::depth;
 use crate::namespace::{Fate, Namespace, PROXIES, Reply, Request, Server, Settings};
 use crate::notation::{base, digits, filled};
-use crate::program::{answer, complaint, isolated, meta0, names_in, program};
+use crate::program::{answer, assert_refused, complaint, isolated, meta0, names_in, program};
 use crate::terminal::{read_until, terminal};
 
 const LINK_TIME: Duration = Duration::from_millis(20);
@@ -288,7 +288,7 @@ fn waves_go_in_their_order() {
     let lab = Lab::growing();
     let text = complaint(&mut lab.run("--wave 2"), 2);
     assert!(text.contains("--wave 1"), "{text}");
-    complaint(&mut lab.run("--wave 4"), 2);
+    assert_refused(&mut lab.run("--wave 4"), 2, "wave 1 has to come first");
     lab.assert_no_changing_request();
 
     assert_eq!(lab.report("--wave 1", 0)["done"], 6);
@@ -336,7 +336,11 @@ fn a_changed_mapping_is_refused_unless_the_change_is_allowed_and_elsewhere() {
     let with = |rows| filled(1, &["a:1", "b:1", "c:1"], rows);
     let plan = |old, new| lab.write("plan.json", &with(old).diff(&with(new)).unwrap().to_json());
     plan("0: a:1 b:1 e:1", "0: a:1 b:1 d:1");
-    complaint(&mut lab.run("--namespace NS --allow-changed"), 2);
+    assert_refused(
+        &mut lab.run("--namespace NS --allow-changed"),
+        2,
+        "1 base of the plan may not be as planned",
+    );
     plan("1: a:1 b:1 e:1", "0: b:1 c:1 d:1 | 1: a:1 b:1 e:1");
     let text = complaint(&mut lab.run("--namespace NS"), 2);
     assert!(text.split("hint: ").nth(1).unwrap().contains("meta0 rebalance"), "{text}");
@@ -431,7 +435,7 @@ fn left_by_the_released_runner() -> Lab {
     lab.send("POST", &format!("admin/set_properties?{query}"), peers);
     lab.send("POST", &format!("admin/copy?{query}"), copy);
     lab.write_to_all_bases();
-    complaint(&mut lab.meta0(GROWTH), 2);
+    assert_refused(&mut lab.meta0(GROWTH), 2, "was interrupted in wave 1");
     lab
 }
 

@@ -8,7 +8,7 @@ use super::{GROWTH, LINK_TIME, Lab, before, moves_to_finish, plan_to_finish};
 use crate::cli::together::together;
 use crate::namespace::{Fate, Namespace, Release, Reply, Server, Settings};
 use crate::notation::{base, digits, filled};
-use crate::program::{answer, complaint, names_in};
+use crate::program::{answer, assert_refused, complaint, names_in};
 
 impl Lab {
     /// A command whose rules file, named by the environment, has the namespace and its proxies.
@@ -78,7 +78,7 @@ fn a_dump_fills_the_working_directory() {
     let dump = format!("dump . --namespace NS --proxy {}", lab.server.address(0));
     answer(lab.meta0(&dump).current_dir(&empty), 0);
     assert_eq!(names_in(empty.path()), ["mapping.json", "rules.json", "services.json"]);
-    complaint(lab.meta0(&dump).current_dir(&empty), 2);
+    assert_refused(lab.meta0(&dump).current_dir(&empty), 2, "is not empty");
 }
 
 #[test]
@@ -217,7 +217,7 @@ fn monitors_get_the_statuses_that_they_expect() {
         let lines = lab.stdout(&format!("check --format nagios {options}"), status);
         assert!(lines.starts_with(&format!("META0 {word} - ")), "{lines}");
     }
-    lab.live("check --format nagios --unheard-of").assert().code(3);
+    assert!(lab.stdout("check --format nagios --unheard-of", 3).contains("'--unheard-of'"));
     let metrics = lab.stdout("check --format prometheus --down a:1 --down b:1", 0);
     for sample in [
         r#"meta0_ok{oio_namespace="NS"} 0"#,

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::{Lab, moves_to_finish};
 use crate::namespace::{Fate, Reply};
 use crate::notation::{base, digits, filled};
-use crate::program::{complaint, names_in, program};
+use crate::program::{assert_refused, complaint, names_in, program};
 use crate::terminal::{read_until, terminal};
 
 /// Answers that no proxy gives, each with words that explain it.
@@ -114,7 +114,7 @@ fn a_run_names_a_dead_proxy_and_the_way_to_go_on() {
 fn an_error_page_does_not_make_a_service_look_down() {
     let lab = Lab::growing();
     lab.spoil(&[0, 1], "forward/info", Reply::page(400));
-    complaint(&mut lab.run(""), 2);
+    assert_refused(&mut lab.run(""), 2, "not an answer of OpenIO");
     lab.assert_no_changing_request();
 }
 
