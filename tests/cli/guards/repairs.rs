@@ -27,7 +27,8 @@ fn bootstrapped(hosts: &str) -> TempDir {
 #[track_caller]
 fn report(hosts: &str, command: &str, status: i32) -> String {
     let command = format!("{command} {INPUT} --mapping m.json");
-    answer(meta0(&command).current_dir(&bootstrapped(hosts)), status)
+    let folder = bootstrapped(hosts);
+    answer(meta0(&command).current_dir(&folder), status)
 }
 
 /// A rebalance with these options fails `--strict`, and warns of the loss of a rack.

@@ -93,7 +93,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let warnings = &cluster.location_warnings(&review.drawbacks);
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));
     let assessment = Assessment::of_mapping("bootstrap", review, subject, &args.rules);
-    let assessment = Assessment { notes, warnings, ..assessment };
+    let assessment = Assessment { warnings, notes, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;
 

@@ -66,7 +66,7 @@ impl Evidence {
             self.unit = Some(unit.common(self.unit.unwrap_or(unit)));
             self.with_unit += 1;
         } else {
-            self.bare.get_or_insert_with(|| BareSize { line, cell: shortened(cell).to_owned() });
+            self.bare.get_or_insert_with(|| BareSize { line, cell: shortened(cell) });
             self.without_unit += 1;
         }
         self.needs_point |= with_comma.is_none();
