@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
 use super::ratio::{Ratio, common_divisor, whole};
-use crate::util::{Shown, padded};
+use crate::util::{Scalar, Shown, padded};
 
 /// The maximum number of digits after the point.
 const DECIMALS: usize = 18;
@@ -171,7 +171,7 @@ impl Serialize for DecimalWeight {
 
 impl<'de> Deserialize<'de> for DecimalWeight {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let value = Value::deserialize(deserializer)?;
+        let Scalar(value) = Scalar::deserialize(deserializer)?;
         decimal_text(&value).parse().map_err(D::Error::custom)
     }
 }

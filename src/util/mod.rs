@@ -5,6 +5,7 @@ mod debug;
 #[cfg(test)]
 pub(crate) mod depth;
 mod example;
+mod excerpt;
 mod index;
 mod json;
 mod lists;
@@ -15,6 +16,7 @@ pub use text::WordError;
 
 pub(crate) use debug::{Brief, BriefMap, BriefText, debug_struct, each_brief};
 pub(crate) use example::example;
+pub(crate) use excerpt::{Excerpt, Scalar, USUAL_ROOM, excerpt};
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};

@@ -2,7 +2,21 @@
 
 use serde_json::{Map, Value};
 
-use crate::util::read_whole;
+use crate::util::{Excerpt, USUAL_ROOM, read_whole};
+
+/// The keys that are read. Those of tags and scores are in objects of their own.
+#[rustfmt::skip]
+pub(crate) const KEYS: [&str; 31] = [
+    "addr", "Addr", "Id", "address", "id", "Service Id", "location", "Location", "type", "Type",
+    "up", "Up", "score", "Score", "Scores", "Locks", "Slots", "weight", "Weight", "max_load",
+    "put_locked", "scores", "score.put", "score.get", "tags", "tag.loc", "tag.up", "tag.slots",
+    "tag.service_id", "tag.putlock", "tag.getlock",
+];
+
+/// Reads the keys of an entry that [`Fields`] needs.
+pub(super) fn entry_reader() -> Excerpt<impl Fn(&str) -> Option<usize>> {
+    Excerpt { room: USUAL_ROOM, room_of: |key: &str| KEYS.contains(&key).then_some(USUAL_ROOM) }
+}
 
 /// A service as it is in the list.
 #[derive(Debug, Clone, Copy)]
@@ -16,6 +30,7 @@ impl<'a> Fields<'a> {
 
     /// The conscience has tags and scores in objects of their own, under their full keys.
     fn value(self, key: &str) -> Option<&'a Value> {
+        debug_assert!(KEYS.contains(&key), "{key} is skipped in a large entry");
         if key.starts_with("tag.") {
             self.0.get("tags")?.get(key)
         } else if key.starts_with("score.") {

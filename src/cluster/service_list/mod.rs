@@ -13,12 +13,13 @@ use std::num::{NonZeroU16, NonZeroU32};
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde_json::Value;
 
-use self::fields::{Field, Fields, other_type};
+use self::fields::{Field, Fields, entry_reader, other_type};
 use super::location::Location;
 use super::service::Service;
 use crate::util::{Brief, LIMIT, byte_offset, debug_struct};
 
 pub use error::ServiceListError;
+pub(super) use fields::KEYS;
 
 /// What to do with a service that has no location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -120,10 +121,10 @@ impl<'de> Visitor<'de> for ListVisitor {
     fn visit_seq<A: SeqAccess<'de>>(self, mut entries: A) -> Result<ListResult, A::Error> {
         let mut list = ServiceList::default();
         let mut place = 0;
-        while let Some(entry) = entries.next_element::<Value>()? {
+        while let Some(entry) = entries.next_element_seed(entry_reader())? {
             if let Err(error) = list.add(place, &entry, self.without_location) {
                 // The rest is still read: invalid JSON in it is reported instead.
-                while entries.next_element::<Value>()?.is_some() {}
+                while entries.next_element_seed(entry_reader())?.is_some() {}
                 return Ok(Err(error));
             }
             if list.services.len() > LIMIT {

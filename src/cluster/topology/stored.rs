@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
 
-use serde::de::Error;
+use serde::de::{DeserializeSeed, Error};
 use serde::ser::SerializeSeq;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
@@ -13,7 +13,8 @@ use super::{JoiningRules, Topology};
 use crate::cluster::decimal_weight::DecimalWeight;
 use crate::cluster::location::Location;
 use crate::cluster::service::Service;
-use crate::util::Brief;
+use crate::cluster::service_list::KEYS;
+use crate::util::{Brief, Excerpt, USUAL_ROOM};
 
 /// The first service carries the rules, so that the list also reads as `Vec<Service>`.
 #[derive(Serialize)]
@@ -107,30 +108,44 @@ impl Serialize for Topology {
     }
 }
 
+/// An entry of a stored topology, in each meaning that its place can give it.
+struct Entry {
+    service: serde_json::Result<Service>,
+    own_rules: Option<serde_json::Result<Box<RulesEntry>>>,
+    carried_rules: Option<serde_json::Result<Box<RulesEntry>>>,
+}
+
+impl<'de> Deserialize<'de> for Entry {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let room_of = |key: &str| match key {
+            "at_most" | "joining" => Some(usize::MAX),
+            "topology" | "listed_score" | "own_weight" | "unscaled_weight" => Some(USUAL_ROOM),
+            _ => KEYS.contains(&key).then_some(USUAL_ROOM),
+        };
+        let entry = Excerpt { room: USUAL_ROOM, room_of }.deserialize(deserializer)?;
+        let rules_in = |value: &Value| (value["type"] == "rules").then(|| Box::deserialize(value));
+        Ok(Self {
+            service: Service::deserialize(&entry),
+            own_rules: rules_in(&entry),
+            carried_rules: rules_in(&entry["topology"]),
+        })
+    }
+}
+
 impl<'de> Deserialize<'de> for Topology {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let invalid =
             |place, error| D::Error::custom(format_args!("entry {place} of the topology: {error}"));
-        let mut entries = Vec::<Value>::deserialize(deserializer)?;
+        let mut entries = Vec::<Entry>::deserialize(deserializer)?;
         // An entry of their own is the form of 0.7.0, and of a topology without services.
-        let own_entry = entries.pop_if(|entry| entry["type"] == "rules");
-        let (place, stored) = match &own_entry {
-            Some(entry) => (entries.len(), Some(entry)),
-            None => (
-                0,
-                entries
-                    .first()
-                    .and_then(|first| first.get("topology"))
-                    .filter(|rules| rules["type"] == "rules"),
-            ),
+        let (place, stored) = match entries.pop_if(|entry| entry.own_rules.is_some()) {
+            Some(entry) => (entries.len(), entry.own_rules),
+            None => (0, entries.first_mut().and_then(|first| first.carried_rules.take())),
         };
-        let rules = match stored {
-            Some(rules) => RulesEntry::deserialize(rules).map_err(|error| invalid(place, error))?,
-            None => RulesEntry::default(),
-        };
+        let rules = stored.transpose().map_err(|error| invalid(place, error))?.unwrap_or_default();
         let mut services = Vec::with_capacity(entries.len());
         for (place, entry) in entries.into_iter().enumerate() {
-            services.push(Service::deserialize(entry).map_err(|error| invalid(place, error))?);
+            services.push(entry.service.map_err(|error| invalid(place, error))?);
         }
         Ok(rules.apply(Self::new(services).map_err(D::Error::custom)?))
     }

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use serde::de::DeserializeSeed;
+use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
 use super::values::unquoted;
 use crate::cluster::DecimalWeight;
-use crate::util::Shown;
+use crate::util::{Excerpt, Shown, USUAL_ROOM};
 
 /// A service as it is in the list.
 type Entry = Map<String, Value>;
@@ -15,6 +17,8 @@ type Entry = Map<String, Value>;
 /// A number for each service, by address. A value that isn't a number above 0 is an `Err` with its
 /// JSON.
 pub(super) type ListedNumbers = BTreeMap<String, Result<DecimalWeight, String>>;
+
+const ADDRESS_KEYS: [&str; 4] = ["addr", "Addr", "Id", "address"];
 
 /// A column that `openio cluster list` prints on request, with pairs such as `tag.capacity=4`.
 struct Column {
@@ -41,7 +45,7 @@ const COLUMNS: [Column; 2] = [
 /// Reads the numbers of all services that have a value for a tag.
 pub(super) fn read_numbers(list: &str, tag: &str) -> ListedNumbers {
     let mut numbers = BTreeMap::new();
-    for entry in read_entries(list) {
+    for entry in read_entries(list, tag) {
         let Some(address) = address_of(&entry) else { continue };
         let Some(value) = value_of(&entry, tag) else { continue };
         let number = read_number(&value).ok_or_else(|| value.to_string());
@@ -61,8 +65,7 @@ fn read_number(value: &Value) -> Option<DecimalWeight> {
 /// The hint for a tag that no service has: the option that lists it, or else the numbers that the
 /// first service has.
 pub(super) fn unlisted_tag_hint(list: &str, tag: &str) -> Option<String> {
-    let entries = read_entries(list);
-    let first = entries.first()?;
+    let first = &read_entries(list, tag).next()?;
 
     let is_from_command = first.contains_key("Addr") || first.contains_key("Id");
     for Column { name, key_prefix, option, otherwise } in COLUMNS {
@@ -81,14 +84,25 @@ pub(super) fn unlisted_tag_hint(list: &str, tag: &str) -> Option<String> {
     Some(format!("the list has these numbers: {}", Shown(&candidates)))
 }
 
-fn read_entries(list: &str) -> Vec<Entry> {
+/// The entries of a list, one at a time. A very large one has only the keys that lead to a tag.
+fn read_entries(list: &str, tag: &str) -> impl Iterator<Item = Entry> {
     // `read_services` reports the errors of a list.
-    serde_json::from_str(list.trim_start_matches('\u{FEFF}')).unwrap_or_default()
+    let texts: Vec<&RawValue> =
+        serde_json::from_str(list.trim_start_matches('\u{FEFF}')).unwrap_or_default();
+    let room_of = move |key: &str| {
+        let holds_tags = key == "tags" || COLUMNS.iter().any(|column| column.name == key);
+        let is_needed = holds_tags || ADDRESS_KEYS.contains(&key) || folded(key).eq(folded(tag));
+        is_needed.then_some(USUAL_ROOM)
+    };
+    let read = move |text| Excerpt { room: USUAL_ROOM, room_of }.deserialize(text);
+    texts.into_iter().filter_map(move |text| match read(text) {
+        Ok(Value::Object(entry)) => Some(entry),
+        _ => None,
+    })
 }
 
 fn address_of(entry: &Entry) -> Option<&str> {
-    let keys = ["addr", "Addr", "Id", "address"];
-    let address = keys.into_iter().find_map(|key| entry.get(key))?;
+    let address = ADDRESS_KEYS.into_iter().find_map(|key| entry.get(key))?;
     address.as_str().map(str::trim)
 }
 
@@ -99,7 +113,7 @@ fn numeric_tags(entry: &Entry) -> Vec<&str> {
         tags.extend(conscience_tags.keys().map(String::as_str));
     }
     tags.extend(entry.keys().map(String::as_str));
-    tags.extend(column_pairs(entry).map(|(key, _)| key));
+    tags.extend(column_pairs(entry).map(|(key, _)| key).take(USUAL_ROOM));
 
     tags.retain(|tag| !tag.eq_ignore_ascii_case("score") && has_number(entry, tag));
     tags

@@ -1,15 +1,15 @@
 //! Readers for the values of rules and scenario files, in the forms that people write.
 
 use std::collections::BTreeMap;
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::str::FromStr;
 
 use serde::Deserialize;
-use serde::de::{Deserializer, Error as _};
+use serde::de::{Deserializer, Error, SeqAccess, Visitor};
 use serde_json::Value;
 
 use crate::cluster::{DecimalWeight, Digits, Level, LoadLevel, MinDist};
-use crate::util::{Shown, distinct, read_whole};
+use crate::util::{Excerpt, Scalar, Shown, distinct, read_whole};
 
 /// A value as text, without quotes and without white space around it.
 pub(crate) fn unquoted(value: &Value) -> String {
@@ -24,7 +24,7 @@ pub(super) fn read_by_name<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, Value>, D::Error> {
     let mut values = BTreeMap::new();
-    for (name, value) in distinct::<_, String, Value>(deserializer)? {
+    for (name, Scalar(value)) in distinct::<_, String, _>(deserializer)? {
         // Names that differ only in white space have passed `distinct`.
         let name = name.trim();
         if values.insert(name.to_owned(), value).is_some() {
@@ -38,7 +38,7 @@ pub(super) fn read_by_name<'de, D: Deserializer<'de>>(
 pub(super) fn read_parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<T, D::Error> {
-    let value = Value::deserialize(deserializer)?;
+    let Scalar(value) = Scalar::deserialize(deserializer)?;
     unquoted(&value).parse().map_err(D::Error::custom)
 }
 
@@ -55,7 +55,7 @@ pub(crate) fn whole<'de, D: Deserializer<'de>, T: FromStr>(
     key: &str,
     range: &str,
 ) -> Result<Option<T>, D::Error> {
-    let text = match Value::deserialize(deserializer)? {
+    let text = match Scalar::deserialize(deserializer)?.0 {
         Value::Null => return Ok(None),
         value => unquoted(&value),
     };
@@ -84,7 +84,7 @@ pub(super) fn read_replicas<'de, D: Deserializer<'de>>(
 
 /// Reads true or false, which may be in quotes and in any letter case.
 pub(crate) fn truth<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
-    let Some(value) = Option::<Value>::deserialize(deserializer)? else { return Ok(None) };
+    let Some(Scalar(value)) = Option::deserialize(deserializer)? else { return Ok(None) };
     let text = unquoted(&value);
     match text.to_ascii_lowercase().as_str() {
         "true" => Ok(Some(true)),
@@ -113,13 +113,41 @@ pub(super) fn read_load_level<'de, D: Deserializer<'de>>(
     LoadLevel::deserialize(lower_case).map(Some).map_err(D::Error::custom)
 }
 
+/// Reads a list of texts. A single text is read as the texts that `split` makes of it.
+struct Texts {
+    split: fn(&str) -> Vec<String>,
+    expected: &'static str,
+}
+
+impl<'de> Visitor<'de> for Texts {
+    type Value = Vec<String>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.expected)
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<Self::Value, E> {
+        Ok((self.split)(text))
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Self::Value, A::Error> {
+        let mut texts = Vec::new();
+        while let Some(element) =
+            elements.next_element_seed(Excerpt { room: 0, room_of: |_: &str| None })?
+        {
+            let Value::String(text) = element else {
+                return Err(A::Error::custom(format_args!("expected {}", self.expected)));
+            };
+            texts.push(text);
+        }
+        Ok(texts)
+    }
+}
+
 /// Reads a list of texts, or a single one.
 pub(crate) fn texts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
-    match Value::deserialize(deserializer)? {
-        Value::String(text) => Ok(vec![text]),
-        list => Vec::deserialize(list)
-            .map_err(|_| D::Error::custom("expected a list of names, each in quotes")),
-    }
+    let split = |text: &str| vec![text.to_owned()];
+    deserializer.deserialize_any(Texts { split, expected: "a list of names, each in quotes" })
 }
 
 /// Like [`texts`], but trims each name.
@@ -131,10 +159,9 @@ pub(crate) fn names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<St
 pub(super) fn read_proxies<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Vec<String>, D::Error> {
-    match Value::deserialize(deserializer)? {
-        Value::String(text) => Ok(text.split(',').map(|proxy| proxy.trim().to_owned()).collect()),
-        list => names(list).map_err(|_| D::Error::custom("proxies: expected a list of HOST:PORT")),
-    }
+    let split = |text: &str| text.split(',').map(str::to_owned).collect();
+    let proxies = deserializer.deserialize_any(Texts { split, expected: "a list of HOST:PORT" })?;
+    Ok(proxies.iter().map(|proxy| proxy.trim().to_owned()).collect())
 }
 
 pub(super) fn read_weights<'de, D: Deserializer<'de>>(

@@ -247,8 +247,8 @@ impl Path {
         let mut path = Self::default();
         let mut value = document.trim_ascii();
         loop {
-            let mut children = children(value).into_iter();
-            let Some(child) = children.find(|child| has_byte(child.key) || has_byte(child.value))
+            let Some(child) =
+                find_child(value, |child| has_byte(child.key) || has_byte(child.value))
             else {
                 return (path, range_in(document, value).start);
             };
@@ -264,7 +264,7 @@ impl Path {
     pub(super) fn find<'a>(&self, document: &'a str) -> Option<&'a str> {
         let mut value = document.trim_ascii();
         for segment in &self.0 {
-            value = children(value).into_iter().find(|child| child.segment == *segment)?.value;
+            value = find_child(value, |child| child.segment == *segment)?.value;
         }
         Some(value)
     }
@@ -315,18 +315,20 @@ struct Child<'a> {
     value: &'a str,
 }
 
-/// The values of an object or array, up to the first syntax error.
-fn children(value: &str) -> Vec<Child<'_>> {
-    let mut found = Children(Vec::new());
-    // After an error, the children that were read so far are still useful.
-    let _ = serde_json::Deserializer::from_str(value).deserialize_any(&mut found);
-    found.0
+/// The first wanted value of an object or array, unless a syntax error comes before it.
+fn find_child<'a>(value: &'a str, is_wanted: impl Fn(&Child<'a>) -> bool) -> Option<Child<'a>> {
+    let mut search = Search { is_wanted, found: None };
+    // The reader fails if it ends before the last child.
+    let _ = serde_json::Deserializer::from_str(value).deserialize_any(&mut search);
+    search.found
 }
 
-/// Collects the children of a value.
-struct Children<'a>(Vec<Child<'a>>);
+struct Search<'a, F> {
+    is_wanted: F,
+    found: Option<Child<'a>>,
+}
 
-impl<'de> Visitor<'de> for &mut Children<'de> {
+impl<'de, F: Fn(&Child<'de>) -> bool> Visitor<'de> for &mut Search<'de, F> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -334,18 +336,25 @@ impl<'de> Visitor<'de> for &mut Children<'de> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
-        while let Some((key, value)) = entries.next_entry::<&RawValue, &RawValue>()? {
+        while self.found.is_none()
+            && let Some((key, value)) = entries.next_entry::<&RawValue, &RawValue>()?
+        {
             let name: String = serde_json::from_str(key.get()).unwrap_or_default();
             let segment = Segment::Key(name.into());
-            self.0.push(Child { segment, key: key.get(), value: value.get() });
+            self.found =
+                Some(Child { segment, key: key.get(), value: value.get() }).filter(&self.is_wanted);
         }
         Ok(())
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<(), A::Error> {
-        while let Some(value) = elements.next_element::<&RawValue>()? {
-            let segment = Segment::Index(self.0.len());
-            self.0.push(Child { segment, key: "", value: value.get() });
+        let mut index = 0;
+        while self.found.is_none()
+            && let Some(value) = elements.next_element::<&RawValue>()?
+        {
+            let child = Child { segment: Segment::Index(index), key: "", value: value.get() };
+            self.found = Some(child).filter(&self.is_wanted);
+            index += 1;
         }
         Ok(())
     }

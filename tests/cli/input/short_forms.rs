@@ -56,7 +56,10 @@ fn proxies_can_be_one_text() {
     assert_eq!(serde_json::from_str::<Value>(&rules).unwrap(), expected);
     fs::write(path, r#"{"proxies": 6006}"#).unwrap();
     let error = complaint(meta0("rules --rules r.json").current_dir(&folder), 2);
-    assert!(error.contains("proxies: expected a list of HOST:PORT"), "{error}");
+    assert!(
+        error.contains("proxies: ") && error.contains("expected a list of HOST:PORT"),
+        "{error}"
+    );
 }
 
 #[test]

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use crate::cluster::Level;
 use crate::files::{level_named, truth, unquoted, whole};
 use crate::questions::scenario::Outcome;
-use crate::util::{Shown, distinct, read_whole};
+use crate::util::{Scalar, Shown, distinct, excerpt, read_whole};
 
 /// The expected result of a [`RoundFile`](super::RoundFile).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,7 +104,7 @@ impl ExpectedNumber {
 
 /// Reads a range, or a single number as both of its ends.
 fn expected<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ExpectedNumber, D::Error> {
-    let value = Value::deserialize(deserializer)?;
+    let value = excerpt(deserializer, &[])?;
     match read_whole(&unquoted(&value)) {
         Some(number) => Ok(ExpectedNumber { at_least: Some(number), at_most: Some(number) }),
         None => ExpectedNumber::deserialize(value).map_err(D::Error::custom),
@@ -123,7 +122,7 @@ fn at_most<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D:
 /// Reads a number of domains for each level.
 fn tolerated<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<Level, u32>, D::Error> {
     let mut numbers = BTreeMap::new();
-    for (name, value) in distinct::<_, String, Value>(deserializer)? {
+    for (name, Scalar(value)) in distinct::<_, String, _>(deserializer)? {
         let level = match level_named(&name) {
             Some(level) => level,
             // The parser of exact names words the error.

@@ -2,12 +2,13 @@
 
 use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::expected::ExpectedOutcome;
 use crate::cluster::Location;
 use crate::files::{RulesFile, names, texts, truth, whole};
 use crate::questions::scenario::Round;
+use crate::util::excerpt;
 
 /// A round of a [`ScenarioFile`](super::ScenarioFile).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,7 +100,7 @@ pub enum RoundRebalance {
 fn rebalance<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<RoundRebalance>, D::Error> {
-    let value = Value::deserialize(deserializer)?;
+    let value = excerpt(deserializer, &["max_moves"])?;
     match truth(&value) {
         Ok(is_wanted) => Ok(is_wanted.map(RoundRebalance::All)),
         Err(_) => Option::deserialize(&value).map_err(D::Error::custom),
