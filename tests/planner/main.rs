@@ -13,6 +13,7 @@ mod cluster;
 mod debug;
 mod examples;
 mod mapping;
+mod odd_values;
 mod ordinary;
 mod placement;
 mod plan;

@@ -3,12 +3,13 @@
 //! Steps depend on the mapping and the services, so [`Plan::from_json`] can't check them.
 
 use serde::Deserialize;
-use serde_json::Value;
+use serde::de::DeserializeSeed;
 use serde_json::value::RawValue;
 
 use super::error::{Invalid, Path, PlanFileError, Text};
 use crate::plan::{ApplyError, Plan};
 use crate::proxy::{Step, StepKind};
+use crate::util::{Excerpt, excerpt};
 
 /// The maximum number of characters of a value in a message.
 const MAX_SHOWN_CHARS: usize = 200;
@@ -74,7 +75,7 @@ fn is_outdated(steps: &[&RawValue]) -> bool {
 
 /// The namespace in the route of a step, still encoded.
 fn namespace(step: &RawValue) -> Option<String> {
-    let step: Value = serde_json::from_str(step.get()).ok()?;
+    let step = excerpt(step, &["route"]).ok()?;
     let (_, after_version) = step["route"].as_str()?.split_once("/v3.0/")?;
     let namespace = after_version.split('/').next()?;
     Some(namespace.to_owned())
@@ -103,10 +104,16 @@ fn compare_lists(
 /// Rejects a step that differs from that of the plan.
 fn compare_step(found: &RawValue, wanted: &Step, path: Path) -> Result<(), Invalid> {
     // Comparing the texts is faster, and enough unless the file was reformatted.
-    if serde_json::to_string(wanted).is_ok_and(|text| text == found.get()) {
+    let text = serde_json::to_string(wanted).expect("a step is an object of texts");
+    if text == found.get() {
         return Ok(());
     }
-    let found: Value = serde_json::from_str(found.get()).expect("it was read as JSON");
+    // A step with more values than this text has bytes is another one.
+    let reader = Excerpt { room: text.len(), room_of: |_: &str| None };
+    // Some valid JSON has no value, such as `1e999`.
+    let Ok(found) = reader.deserialize(found) else {
+        return Err(wrong_step(path, "an object with the texts and numbers of a step"));
+    };
     let wanted = serde_json::to_value(wanted).expect("a step is an object of texts");
     if found == wanted {
         return Ok(());

@@ -239,7 +239,7 @@ fn unfinished_state(journal: &Path, plan: &Path) -> io::Result<Option<String>> {
         FORMAT if lines.next() == Some(BEGUN) => Some("is running or was interrupted".to_owned()),
         OLD_FORMAT => {
             let wave = interrupted_wave(&fs::read(plan)?, lines);
-            wave.map(|wave| format!("was interrupted in wave {}", wave + 1))
+            wave.map(|wave| format!("was interrupted in wave {}", wave.saturating_add(1)))
         }
         _ => None,
     })
