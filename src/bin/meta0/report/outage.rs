@@ -17,7 +17,7 @@ use crate::cluster::topology::take_domains;
 use crate::failure::advice::{SAME_INPUT, priced_hint, risk_lines};
 use crate::report::Checks;
 use crate::text::note::{Hint, Note};
-use crate::text::words::{first_names, joined_caps, plural, quoted, sorted_names};
+use crate::text::words::{first_names, joined_caps, plural, quoted, quoted_name, sorted_names};
 
 /// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]
@@ -119,8 +119,11 @@ pub(super) fn decommission_hint(checks: Checks<'_>, review: &Review) -> Option<H
     let mut listed = lost.clone().filter_map(ServiceLoad::service).collect();
     let domains = take_domains(checks.topology, &mut listed, |_| true, 2);
     let single = lost.filter(|load| load.service().is_none_or(|service| listed.contains(&service)));
-    let names =
-        domains.into_iter().map(quoted).chain(single.map(|load| quoted(load.name()))).join(" ");
+    let names = domains
+        .into_iter()
+        .map(quoted_name)
+        .chain(single.map(|load| quoted_name(load.name())))
+        .join(" ");
     (!names.is_empty()).then(|| {
         format!("`meta0 decommission {names}` replaces the lost replicas first, even if loads get worse{SAME_INPUT}").into()
     })

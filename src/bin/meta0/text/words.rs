@@ -179,6 +179,12 @@ pub(crate) fn quoted_path(path: &Path) -> String {
     }
 }
 
+/// Quotes the name of a service or location as an argument. A leading dash gets a blank, so that it
+/// doesn't look like an option. Names are trimmed, and unlike `--`, this lets options follow.
+pub(crate) fn quoted_name(name: &str) -> String {
+    if name.starts_with('-') { quoted(format!(" {name}")) } else { quoted(name) }
+}
+
 /// An option with its value, for a shell: `--drain "rack 1"`.
 pub(crate) fn quoted_option(option: &str, value: &str) -> String {
     let separator = if value.starts_with('-') { '=' } else { ' ' };
