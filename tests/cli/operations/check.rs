@@ -107,7 +107,7 @@ fn the_hints_for_put_locks_end_a_hold_on_the_same_service() {
         run("rules --replicas 2 --hold a --hold d:1 -o rules.json");
         let rebalance = format!("rebalance {files} --all --replicas 2");
         let typed = run(&format!("{rebalance} --hold a"));
-        assert!(typed.contains("of a:1: leave out --hold r.a; then run `openio"), "{typed}");
+        assert!(typed.contains("of a:1: leave out --hold a; then run `openio"), "{typed}");
         let both = run(&format!("{rebalance} --rules rules.json --hold a:1"));
         assert!(both.contains("leave out --hold a:1; `meta0 rules"), "{both}");
 

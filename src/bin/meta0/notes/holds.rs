@@ -1,11 +1,13 @@
 //! How to end the holds and put locks that keep loads uneven.
 
+use std::collections::BTreeSet;
+
 use itertools::Itertools;
 use meta0::Topology;
-use meta0::parts::Naming;
+use meta0::parts::{Naming, ServiceIndex};
 use meta0::review::{Drawback, Review};
 
-use crate::args::RulesSource;
+use crate::args::{RuleArgs, RulesSource};
 use crate::failure::advice::{priced_hint, unlock_command};
 use crate::text::note::Hint;
 use crate::text::words::{first_names, quoted, quoted_path, repeated_option};
@@ -17,9 +19,11 @@ pub(crate) fn stored_hold_hint(
     review: &Review,
     rules: &RulesSource,
 ) -> Option<Hint> {
+    let (typed, named) =
+        (BTreeSet::from_iter(&rules.typed_holds), BTreeSet::from_iter(&drawback.names));
     let mut stored = rules.held.clone();
-    stored.retain(|name| !rules.typed_holds.contains(name));
-    let ended = matching(&stored, &review.topology, |hold| drawback.names.contains(hold));
+    stored.retain(|name| !typed.contains(name));
+    let ended = matching(&stored, &review.topology, |hold| named.contains(hold));
     let step = ending_step(&ended, rules)?;
     // The advice has ended all holds, so its promise may be false beside one that stays.
     match review.advice_against(drawback) {
@@ -36,11 +40,12 @@ pub(crate) fn stored_hold_hint(
 pub(crate) fn lock_hints(
     drawback: &Drawback,
     review: &Review,
-    rules: Option<&RulesSource>,
+    rule_args: &RuleArgs,
 ) -> Vec<String> {
-    let cluster = &review.topology;
-    let holds = review.options.get_hold();
-    let is_held = |service: &String| holds.iter().any(|hold| covers(cluster, hold, service));
+    let (cluster, rules) = (&review.topology, rule_args.loaded.as_ref());
+    let covered = services_of(cluster, review.options.get_hold());
+    let is_held =
+        |name: &String| cluster.find(name).is_some_and(|service| covered.contains(&service));
     let (held, free): (Vec<_>, Vec<_>) = drawback.names.iter().cloned().partition(is_held);
 
     let mut hints = Vec::new();
@@ -49,9 +54,12 @@ pub(crate) fn lock_hints(
         hints.push(format!("unlock {names} with {}, and then rebalance", unlock_command(&free)));
     }
     if !held.is_empty() {
-        let is_cause = |hold: &String| held.iter().any(|service| covers(cluster, hold, service));
+        let kept = services_of(cluster, &held);
+        let is_cause =
+            |hold: &String| cluster.select(hold).iter().any(|service| kept.contains(service));
         let mut steps = Vec::new();
-        let typed = matching(rules.map_or(holds, |rules| &rules.typed_holds), cluster, is_cause);
+        let typed = rules.map_or(&rule_args.hold, |rules| &rules.typed_holds);
+        let typed = matching(typed, cluster, is_cause);
         if !typed.is_empty() {
             steps.push(format!("leave out {}", repeated_option("--hold", &typed)));
         }
@@ -68,9 +76,9 @@ pub(crate) fn lock_hints(
     hints
 }
 
-/// Whether the exact name of a hold stands for a service.
-fn covers(cluster: &Topology, hold: &str, service: &str) -> bool {
-    cluster.find(service).is_some_and(|index| cluster.select(hold).contains(&index))
+/// The services that some exact names stand for.
+fn services_of(cluster: &Topology, names: &[String]) -> BTreeSet<ServiceIndex> {
+    names.iter().flat_map(|name| cluster.select(name)).collect()
 }
 
 /// The holds, as the user spells them, for which `is_meant` accepts an exact name.

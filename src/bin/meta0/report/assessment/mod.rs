@@ -253,7 +253,7 @@ impl<'a> Assessment<'a> {
                     None => note,
                 }
             }
-            Concern::Lock => note.hints(lock_hints(drawback, review, rules)),
+            Concern::Lock => note.hints(lock_hints(drawback, review, rule_args)),
             // The note about a run names the command that finishes it.
             Concern::Running => self.run.clone().map_or(note, Note::warning),
             Concern::Refill => {
@@ -401,8 +401,12 @@ impl<'a> Assessment<'a> {
         let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
         let naming = Naming { cluster, mapping: Some(mapping) };
         let obsolete = self.rule_args.obsolete(naming);
-        let drained = self.rule_args.drain.iter().flat_map(|name| naming.expand(name));
-        let (unmatched, matched) = drained.partition(|name| obsolete.contains(name));
+        let is_obsolete = |name: &String| obsolete.binary_search(name).is_ok();
+        let names = |name: &String| {
+            if is_obsolete(name) { vec![name.clone()] } else { naming.expand(name) }
+        };
+        let (unmatched, matched) =
+            self.rule_args.drain.iter().flat_map(names).partition(is_obsolete);
         Drains { matched, unmatched }
     }
 }
