@@ -36,7 +36,7 @@ use serde::Serialize;
 
 use crate::cluster::{Level, MinDist, Rules, Topology};
 use crate::files::Setup;
-use crate::mapping::PrefixMapping;
+use crate::mapping::{PrefixMapping, TABLE_LIMIT};
 use crate::options::RebalanceOptions;
 use crate::placement::Addition;
 use crate::planner::RebalanceError;
@@ -243,7 +243,15 @@ impl PrefixMapping {
     ) -> Result<Vec<Way>, RebalanceError> {
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
-        let candidates = search(&topology.drained(&drained), options.get_rules(), failure);
+        let target = topology.drained(&drained);
+        // The search would try each lower number, before the plan for this one fails.
+        let (replicas, digits) = (usize::from(options.get_rules().replicas()), self.digits());
+        if replicas > TABLE_LIMIT / digits.count()
+            && usize::from(failure.losses) <= target.available()
+        {
+            return Err(RebalanceError::TooManyReplicas { replicas, digits });
+        }
+        let candidates = search(&target, options.get_rules(), failure);
 
         let mut ways = Vec::new();
         for Candidate { rules, must_save_moves, named_caps, .. } in candidates {
