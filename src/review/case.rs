@@ -122,7 +122,8 @@ impl Case<'_> {
 
     /// Replaces the wish by a rebalance that also drains the services `drained`.
     fn switch_to_rebalance(&mut self, drained: &[String]) {
-        self.options.drain.retain(|name| !drained.contains(name));
+        let named = BTreeSet::from_iter(drained);
+        self.options.drain.retain(|name| !named.contains(name));
         self.options.drain.extend_from_slice(drained);
         self.wish = Wish::rebalance().keep_tolerance(self.wish.keeps_tolerance);
 
@@ -170,7 +171,8 @@ impl Case<'_> {
             return None;
         }
         let mut names = self.wish.leaving().to_vec();
-        names.retain(|name| !self.options.drain.contains(name));
+        let drained = BTreeSet::from_iter(&self.options.drain);
+        names.retain(|name| !drained.contains(name));
         names.extend_from_slice(&self.options.drain);
         Some(Setting::Rebalance(names))
     }

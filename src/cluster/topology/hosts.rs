@@ -60,15 +60,20 @@ impl Topology {
     ) -> Vec<Location> {
         let listed = self.services().iter().filter(|service| !service.is_imagined());
         let volumes: Option<HashSet<_>> = listed.map(host_and_port).collect();
-        let Some(mut taken) = volumes else { return locations.into_iter().cloned().collect() };
+        let Some(taken) = volumes else { return locations.into_iter().cloned().collect() };
         let first_port = taken.iter().map(|&(_, port)| port).min().unwrap_or_default();
 
-        let mut placed = Vec::new();
-        for location in locations {
-            let on_host = take_free_port(location, first_port, &mut taken);
-            placed.push(on_host.unwrap_or_else(|| location.clone()));
-        }
-        placed
+        let mut untried_ports = HashMap::new();
+        let mut on_host = |location| {
+            let host = bare_name(location)?;
+            let ports = untried_ports.entry(host).or_insert(first_port..=u16::MAX);
+            let port = ports.find(|&port| !taken.contains(&(host, port)))?;
+            Location::new([host, &port.to_string()]).ok()
+        };
+        locations
+            .into_iter()
+            .map(|location| on_host(location).unwrap_or_else(|| location.clone()))
+            .collect()
     }
 }
 
@@ -93,19 +98,6 @@ fn with_ports_as_volumes(services: &[&Service]) -> Option<Vec<Service>> {
         relocated.push(service.clone().with_location(location));
     }
     Some(relocated)
-}
-
-/// Adds the first free port of a host to `taken`, and returns `HOST.PORT`. `None` if the location
-/// is no bare name, or if no port is free.
-fn take_free_port<'a>(
-    location: &'a Location,
-    first_port: u16,
-    taken: &mut HashSet<(&'a str, u16)>,
-) -> Option<Location> {
-    let host = bare_name(location)?;
-    let port = (first_port..=u16::MAX).find(|&port| !taken.contains(&(host, port)))?;
-    taken.insert((host, port));
-    Location::new([host, &port.to_string()]).ok()
 }
 
 /// The parts of a location `HOST.PORT`. `None` if the service has another kind of location.

@@ -24,6 +24,9 @@ pub use file::{
 pub use outcome::Outcome;
 pub use round::Round;
 
+use std::collections::BTreeSet;
+
+use itertools::Itertools;
 use thiserror::Error;
 
 use self::round::{Operation, owned};
@@ -73,7 +76,7 @@ pub struct Scenario {
     rules: Rules,
     tolerance: Tolerance,
     /// The addresses of the drained services, ascending.
-    drained: Vec<String>,
+    drained: BTreeSet<String>,
     /// The names of the held services. Each plan resolves them again, since services can join.
     held: Vec<String>,
     held_bases: Vec<Base>,
@@ -90,7 +93,7 @@ impl Scenario {
             mapping,
             rules,
             tolerance: Tolerance::ZERO,
-            drained: Vec::new(),
+            drained: BTreeSet::new(),
             held: Vec::new(),
             held_bases: Vec::new(),
             recreates_dead: false,
@@ -231,43 +234,35 @@ impl Scenario {
             self.topology = self.topology.imagine(round.imagined.iter().cloned())?;
         }
 
-        for name in &round.returns {
-            for address in self.addresses(name)? {
-                self.bring_back(&address);
-            }
-        }
-        for name in &round.losses {
-            for address in self.addresses(name)? {
-                self.topology = self.topology.with_up(&address, false)?;
-            }
-        }
-        self.drain(&round.drains)
-    }
-
-    /// Lets a service that is lost or drained get replicas again.
-    fn bring_back(&mut self, address: &str) {
-        self.drained.retain(|drained| drained != address);
-        let Some(index) = self.topology.find(address) else { return };
         // A service that was listed as down has the score 0, and needs another to get replicas.
-        let old_score = self.topology.at(index).score();
-        let score = if old_score > 0 { old_score } else { Service::DEFAULT_SCORE };
-        self.topology =
-            self.topology.with_each(&[index], |service| service.with_up(true).with_score(score));
+        let bring_back = |service: Service| {
+            let score = if service.score() > 0 { service.score() } else { Service::DEFAULT_SCORE };
+            service.with_up(true).with_score(score)
+        };
+        let returning = self.addresses_of(&round.returns)?;
+        self.drained.retain(|drained| !returning.contains(drained));
+        let listed = returning.iter().filter_map(|address| self.topology.find(address));
+        self.topology = self.topology.with_each(&listed.collect_vec(), bring_back);
+
+        let mut lost = Vec::new();
+        for name in self.addresses_of(&round.losses)? {
+            lost.push(self.topology.find(&name).ok_or(TopologyError::UnknownService { name })?);
+        }
+        self.topology = self.topology.with_down(&lost);
+        self.drain(&round.drains)
     }
 
     /// Marks services as drained, until a round lets them return.
     fn drain(&mut self, names: &[String]) -> Result<(), ScenarioError> {
-        for name in names {
-            for address in self.addresses(name)? {
-                // Names that only the mapping has are drained anyway.
-                if self.topology.find(&address).is_some() {
-                    self.drained.push(address);
-                }
-            }
-        }
-        self.drained.sort_unstable();
-        self.drained.dedup();
+        let mut addresses = self.addresses_of(names)?;
+        // Names that only the mapping has are drained anyway.
+        addresses.retain(|address| self.topology.find(address).is_some());
+        self.drained.extend(addresses);
         Ok(())
+    }
+
+    fn addresses_of(&self, names: &[String]) -> Result<BTreeSet<String>, ScenarioError> {
+        names.iter().map(|name| self.addresses(name)).flatten_ok().collect()
     }
 
     /// The addresses of the services that a name stands for. A name that only the mapping has
@@ -278,7 +273,7 @@ impl Scenario {
             let address_of = |service| self.topology.at(service).address().to_owned();
             return Ok(services.into_iter().map(address_of).collect());
         }
-        if self.mapping.names().any(|known| known == name) {
+        if self.mapping.has_name(name) {
             return Ok(vec![name.to_owned()]);
         }
         Err(ScenarioError::UnknownService { service: name.to_owned() })
@@ -309,7 +304,7 @@ impl Scenario {
     /// The current state, as the input of an operation.
     fn setup_for(&self, operation: &Operation) -> Setup {
         // A service that is drained or emptied is no longer held.
-        let emptied = self.known_addresses(operation.emptied());
+        let emptied = BTreeSet::from_iter(self.known_addresses(operation.emptied()));
         let mut held = self.known_addresses(&self.held);
         held.retain(|address| !self.drained.contains(address) && !emptied.contains(address));
 

@@ -1,6 +1,7 @@
 //! Valid input that looks like a mistake. A plan for a truncated dump, or with forgotten digits,
 //! can lose data.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::Serialize;
@@ -173,10 +174,9 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Option<Mistake> {
-        let is_drained_or_held = |name: &str| {
-            options.get_drain().iter().chain(options.get_hold()).any(|named| named == name)
-        };
-        let is_unknown = |name: &str| topology.find(name).is_none() && !is_drained_or_held(name);
+        let named = options.get_drain().iter().chain(options.get_hold());
+        let named: BTreeSet<_> = named.map(String::as_str).collect();
+        let is_unknown = |name: &str| topology.find(name).is_none() && !named.contains(name);
         // The usual input needs no pass over the table.
         if !self.names().any(is_unknown) {
             return None;

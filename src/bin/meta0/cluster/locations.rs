@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
+use std::ops::RangeInclusive;
 
 use meta0::reports::Remedy;
 use meta0::{Domain, Level, Location, Rules, Service, Topology};
@@ -16,8 +17,8 @@ use crate::text::words::{first_names, if_any, plural};
 /// A site needs this many hosts before a similar name counts as its misspelling.
 const MANY_HOSTS: usize = 3;
 
-/// Shorter names are similar by chance.
-const LONG_NAME: usize = 3;
+/// Shorter names are similar by chance. A comparison takes the square of the length.
+const NAME_LENGTHS: RangeInclusive<usize> = 3..=255;
 
 /// All likely mistakes in the locations, each with its remedy.
 pub(crate) fn location_mistakes(cluster: &Topology) -> Vec<Note> {
@@ -228,7 +229,8 @@ fn host_count(cluster: &Topology, site: &Domain) -> usize {
 fn is_misspelled(name: &str, other: &str) -> bool {
     let name = folded(name);
     let other = folded(other);
-    name.len().min(other.len()) >= LONG_NAME
+    [&name, &other].iter().all(|name| NAME_LENGTHS.contains(&name.len()))
+        && name.chars().count().abs_diff(other.chars().count()) <= 1
         && without_counters(&name) != without_counters(&other)
         && strsim::damerau_levenshtein(&name, &other) == 1
 }

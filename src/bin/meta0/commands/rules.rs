@@ -1,5 +1,7 @@
 //! `meta0 rules`: a rules file.
 
+use std::collections::HashSet;
+
 use clap::{Args, ValueHint};
 use meta0::files::RulesFile;
 use serde_json::{Value, json};
@@ -138,6 +140,7 @@ fn dropped_values(mut old: RulesFile, new: &RulesFile) -> Vec<String> {
     for (key, mut value) in old_values {
         match (&mut value, &new_values[&key]) {
             (Value::Array(entries), Value::Array(kept)) => {
+                let kept: HashSet<_> = kept.iter().collect();
                 entries.retain(|entry| !kept.contains(entry));
             }
             (Value::Object(entries), Value::Object(kept)) => {

@@ -1,5 +1,7 @@
 //! Notes about the list of services: their states and their locations.
 
+use std::collections::BTreeSet;
+
 use meta0::{CheckReport, Level, Rules, Service, Topology};
 
 use crate::args::no_effect::{GivenCaps, host_option_note, loose_rule_notes};
@@ -46,11 +48,12 @@ pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules
 /// A note about services that hold replicas and are missing from the list. Those in `expected` are
 /// left out, since the user named them.
 pub(crate) fn unknown_services_note(state: &CheckReport, expected: &[String]) -> Option<Note> {
+    let expected: BTreeSet<_> = expected.iter().map(String::as_str).collect();
     let mut names = Vec::new();
     let mut replicas = 0;
     for load in state.loads() {
         let is_unknown = load.service().is_none() && load.load() > 0;
-        if is_unknown && !expected.iter().any(|name| name == load.name()) {
+        if is_unknown && !expected.contains(load.name()) {
             names.push(load.name());
             replicas += load.load();
         }

@@ -1,11 +1,12 @@
 //! `--remove`: takes names out of a rules file. There is no list of services to look them up in.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::slice;
 
-use meta0::Topology;
+use itertools::Itertools;
 use meta0::files::RulesFile;
 use meta0::parts::Naming;
+use meta0::{Level, Topology};
 
 use crate::failure::Failure;
 use crate::input::Input;
@@ -19,18 +20,30 @@ pub(super) fn remove(
     file: &Input,
     typed_names: &[String],
 ) -> Result<Vec<String>, Failure> {
+    if typed_names.is_empty() {
+        return Ok(Vec::new());
+    }
+    let stored = service_names(rules);
+    let exact: BTreeSet<_> = listed_names(rules).chain(&stored).chain(&rules.held_bases).collect();
+    let spellings = stored.iter().flat_map(|name| spellings(name).map(move |short| (short, name)));
+    let by_spelling = spellings.into_group_map();
+    // Only `remove_names` looks into a pattern of thousands of names.
+    let mut large = RulesFile::default();
+    large.drained = stored.iter().filter(|name| name.contains('{')).cloned().collect();
+
     let mut removed = Vec::new();
     for typed in typed_names {
-        if has_any_name(rules, slice::from_ref(typed)) {
+        if exact.contains(typed) || has_any_name(&large, slice::from_ref(typed)) {
             removed.push(typed.clone());
             continue;
         }
         for name in expanded(typed) {
-            removed.extend(stored_as(&name, rules, file)?);
+            removed.extend(stored_as(&name, &stored, &by_spelling, file)?);
         }
     }
     rules.remove_names(&removed);
-    rules.held_bases.retain(|base| !removed.contains(base));
+    let bases = BTreeSet::from_iter(&removed);
+    rules.held_bases.retain(|base| !bases.contains(base));
     Ok(removed)
 }
 
@@ -43,9 +56,12 @@ pub(crate) fn removed_note(removed: &[String], typed: &[String]) -> Option<Note>
 /// A note if the new rules still have a location that ends with a removed name. The old rules had
 /// the name itself too, and the two need not mean the same.
 pub(crate) fn longer_name_note(rules: &RulesFile, removed: &[String]) -> Option<Note> {
-    let mut left = service_names(rules);
+    let removed = BTreeSet::from_iter(removed);
+    let ends: BTreeSet<_> = removed.iter().flat_map(|name| as_listed(name)).collect();
+    let mut left = if removed.is_empty() { BTreeSet::new() } else { service_names(rules) };
     left.retain(|location| {
-        !removed.contains(location) && removed.iter().any(|name| ends_with(location, name))
+        let is_longer = !is_address(location) && spellings(location).any(|end| ends.contains(end));
+        is_longer && !removed.contains(location)
     });
     if left.is_empty() {
         return None;
@@ -59,21 +75,26 @@ pub(crate) fn longer_name_note(rules: &RulesFile, removed: &[String]) -> Option<
 pub(super) fn has_any_name(rules: &RulesFile, names: &[String]) -> bool {
     let mut without = rules.clone();
     without.remove_names(names);
-    without != *rules || rules.held_bases.iter().any(|base| names.contains(base))
+    without != *rules
+        || !BTreeSet::from_iter(names).is_disjoint(&BTreeSet::from_iter(&rules.held_bases))
 }
 
 /// The names of a file that a name stands for. A hint stores exact names, such as `dc.r3.h6` for
 /// `h6`, and the addresses of all services for an IP address.
-fn stored_as(name: &str, rules: &RulesFile, file: &Input) -> Result<Vec<String>, Failure> {
-    let stored = service_names(rules);
+fn stored_as(
+    name: &str,
+    stored: &BTreeSet<String>,
+    by_spelling: &HashMap<&str, Vec<&String>>,
+    file: &Input,
+) -> Result<Vec<String>, Failure> {
     if stored.contains(name) {
         return Ok(vec![name.to_owned()]);
     }
-    let (mut found, others): (Vec<_>, Vec<_>) =
-        stored.iter().cloned().partition(|address| has_ip(address, name));
+    let spelled = |text: &str| by_spelling.get(text).into_iter().flatten().copied().cloned();
+    let mut found: Vec<_> = spelled(name).filter(|other| is_address(other)).collect();
     let end = name.strip_prefix("*.");
-    let locations = others.into_iter().filter(|location| ends_with(location, end.unwrap_or(name)));
-    let locations: Vec<_> = locations.collect();
+    let locations = as_listed(end.unwrap_or(name)).into_iter().flat_map(|end| spelled(&end));
+    let locations: BTreeSet<_> = locations.filter(|other| !is_address(other)).collect();
     if locations.len() > 1 && end.is_none() {
         let text = format!("--remove: {name:?} is the end of {}", first_names(&locations));
         return Err(Failure::new(text).hint("name one of them by all of its parts"));
@@ -87,15 +108,18 @@ fn stored_as(name: &str, rules: &RulesFile, file: &Input) -> Result<Vec<String>,
     if stored.is_empty() {
         return Err(failure.hint("spell the name as in the file"));
     }
-    Err(failure.hint(format!("spell the name as in the file, which has {}", first_names(&stored))))
+    Err(failure.hint(format!("spell the name as in the file, which has {}", first_names(stored))))
 }
 
 /// All names of services and locations in a file, without patterns.
 fn service_names(rules: &RulesFile) -> BTreeSet<String> {
+    listed_names(rules).flat_map(|name| expanded(name)).collect()
+}
+
+fn listed_names(rules: &RulesFile) -> impl Iterator<Item = &String> {
     let listed = rules.drained.iter().chain(&rules.held);
     let weighted = rules.weight.keys().chain(rules.decimal_weight.keys());
-    let limited = rules.max_load.keys().chain(rules.at_most_in.keys());
-    listed.chain(weighted).chain(limited).flat_map(|name| expanded(name)).collect()
+    listed.chain(weighted).chain(rules.max_load.keys()).chain(rules.at_most_in.keys())
 }
 
 /// The names of a pattern with braces, or else the name itself.
@@ -104,16 +128,18 @@ fn expanded(name: &str) -> Vec<String> {
     Naming { cluster, mapping: None }.expand(name)
 }
 
-fn has_ip(address: &str, ip: &str) -> bool {
-    address.rsplit_once(':').is_some_and(|(host, _)| host.trim_matches(['[', ']']) == ip)
+fn is_address(name: &str) -> bool {
+    name.contains(':')
 }
 
-/// Whether a location ends with these parts. A list turns the dots of a host into dashes.
-fn ends_with(location: &str, parts: &str) -> bool {
-    // The parts of an address are no domains.
-    if location.contains(':') {
-        return false;
-    }
-    let location = format!(".{location}");
-    [parts, &parts.replace('.', "-")].iter().any(|end| location.ends_with(&format!(".{end}")))
+/// The short names for a stored name: the IP address of an address, or each end of a location.
+fn spellings(name: &str) -> impl Iterator<Item = &str> {
+    let ip = name.rsplit_once(':').map(|(host, _)| host.trim_matches(['[', ']']));
+    let ends = name.rmatch_indices('.').take(Level::ALL.len()).map(|(dot, _)| &name[dot + 1..]);
+    ends.chain([name]).filter(move |_| ip.is_none()).chain(ip)
+}
+
+/// A name as it is typed, and as a list has it, with dashes for the dots of a host.
+fn as_listed(name: &str) -> [String; 2] {
+    [name.to_owned(), name.replace('.', "-")]
 }
