@@ -1,5 +1,5 @@
 //! The heap that each operation takes beyond its input and its output stays
-//! within the limit that its documentation gives.
+//! within the limit that its documentation gives. That of a reader follows the size of the job.
 #![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
 
 #[path = "../benches/case/mod.rs"]
@@ -16,9 +16,11 @@ use std::time::Duration;
 
 use case::Case;
 use itertools::Itertools;
+use meta0::files::RulesFile;
 use meta0::meta2::{Event, Maintenance, Operation};
+use meta0::questions::ScenarioFile;
 use meta0::run::{Call, RunOptions};
-use meta0::{Digits, Plan};
+use meta0::{Digits, MissingLocation, Plan, Topology, read_services};
 use serde_json::{Value, json};
 
 /// Bytes: for each 16 replicas of the table, each service (those that join or
@@ -172,4 +174,73 @@ fn the_heap_of_a_run_on_containers_does_not_grow_with_their_number() {
         heap.bytes_max
     });
     assert!(many < few + few / 10 && many < 4 << 20, "{few} and {many} bytes");
+}
+
+/// Three services. The first has further `fields`, each followed by a comma.
+fn list_with(fields: &str) -> String {
+    let rest = |host| format!(r#""address": "h{host}:1", "location": "h{host}.d", "size": 2}}"#);
+    format!("[{{{fields}{}, {{{}, {{{}]", rest(1), rest(2), rest(3))
+}
+
+/// Reads a file, and returns whether it is accepted.
+type Reader = fn(&str) -> bool;
+
+#[test]
+fn a_large_value_that_is_ignored_or_refused_takes_no_more_heap_than_its_file() {
+    let list: Reader = |text| read_services(text, MissingLocation::Refuse).is_ok();
+    let topology: Reader = |text| serde_json::from_str::<Topology>(text).is_ok();
+    let weights: Reader = |text| {
+        let rules = r#"{"digits": 0, "weight_from": "size"}"#;
+        serde_json::from_str::<RulesFile>(rules).unwrap().apply(text, "{}").is_ok()
+    };
+    let rules: Reader = |text| serde_json::from_str::<RulesFile>(text).is_ok();
+    let plan: Reader = |text| Plan::from_json(text).is_ok();
+    let scenario: Reader = |text| serde_json::from_str::<ScenarioFile>(text).is_ok();
+    let round = |keys: &str| format!(r#"{{"services": "s", "rounds": [{{{keys}}}]}}"#);
+    let cases = [
+        (list, list_with(r#""notes": LARGE,"#), true),
+        (list, list_with(r#""tags": {"notes": LARGE},"#), true),
+        (list, list_with(r#""score": LARGE,"#), false),
+        (list, "[0, LARGE]".to_owned(), false),
+        (topology, list_with(r#""notes": LARGE,"#), true),
+        (weights, list_with(r#""notes": LARGE,"#), true),
+        (rules, r#"{"replicas": [LARGE]}"#.to_owned(), false),
+        (rules, r#"{"drained": [LARGE]}"#.to_owned(), false),
+        (rules, r#"{"weight": {"h1": LARGE}}"#.to_owned(), false),
+        (plan, r#"{"format": "meta0-plan/1", "drained": [0, LARGE]}"#.to_owned(), false),
+        (scenario, round(r#""rebalance": {"notes": LARGE, "max_moves": 1}"#), true),
+        (scenario, round(r#""expect": {"clean": LARGE}"#), false),
+    ];
+    let objects = format!("[{}0]", r#"{"":0},"#.repeat(30_000));
+    let keys = format!("{{{}}}", (0..20_000).map(|key| format!(r#""k{key}":0"#)).join(","));
+    for (large, (read, form, is_valid)) in itertools::iproduct!([&objects, &keys], &cases) {
+        let usual = allocation_counter::measure(|| _ = read(&form.replace("LARGE", "0")));
+        let text = form.replace("LARGE", large);
+        let heap = allocation_counter::measure(|| assert_eq!(read(&text), *is_valid, "{form}"));
+        assert!(
+            heap.bytes_max <= usual.bytes_max + text.len() as u64,
+            "{form}: {} bytes",
+            heap.bytes_max
+        );
+    }
+}
+
+#[test]
+fn patterns_beyond_a_limit_are_not_expanded() {
+    let patterns = |count| (0..8).map(|rack| format!("r{rack}.h{{1..{count}}}")).collect_vec();
+    let cases = [
+        (json!({}), json!({"add": patterns(500_000)}), false),
+        (json!({}), json!({"add": patterns(60_000)}), false),
+        (json!({}), json!({"lose": patterns(500_000)}), false),
+        (json!({"drained": patterns(500_000)}), json!({}), true),
+    ];
+    for (mut rules, round, is_valid) in cases {
+        rules["digits"] = 0.into();
+        let file = json!({"services": "s", "rules": rules, "rounds": [round]}).to_string();
+        let scenario: ScenarioFile = serde_json::from_str(&file).unwrap();
+        let heap = allocation_counter::measure(|| {
+            assert_eq!(scenario.play(|_| Ok(list_with(""))).is_ok(), is_valid, "{file}");
+        });
+        assert!(heap.bytes_max < 1 << 20, "{file}: {} bytes", heap.bytes_max);
+    }
 }

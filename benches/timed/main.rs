@@ -8,6 +8,7 @@ mod case;
 mod fixture;
 mod growth;
 mod limited;
+mod names;
 mod operation;
 mod read_json;
 mod what_ifs;
@@ -38,6 +39,8 @@ fn main() {
         write_json::write,
         growth::growth,
         limited::limited,
+        names::names,
+        names::refusals,
     ] {
         benches(&mut criterion);
     }

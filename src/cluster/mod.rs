@@ -30,4 +30,4 @@ pub use topology::{Domain, Topology, TopologyError};
 pub(crate) use pattern::names_of;
 pub(crate) use rules::{AtMost, CapRule, LoadLevel, RuleSet, RulesObject};
 pub(crate) use service::weight;
-pub(crate) use topology::{JoiningRules, service_label, unknown_names};
+pub(crate) use topology::{JoiningRules, ip_of, service_label, unknown_names};

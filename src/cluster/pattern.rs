@@ -2,6 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use itertools::iproduct;
+
 use crate::cluster::input_error::InputError;
 use crate::cluster::location::{Level, Location};
 use crate::cluster::service::ServiceIndex;
@@ -22,6 +24,9 @@ const MAX_BYTES: usize = 1 << 27;
 /// The bytes that each text costs beside its letters, so that empty texts are bounded too.
 const BYTES_OF_A_TEXT: usize = 8;
 
+/// The maximum number of bytes that the expansion of one name writes, on average.
+const MAX_BYTES_OF_A_NAME: usize = 4096;
+
 impl Location {
     /// The locations of a pattern with ranges and lists in braces, as a shell expands it.
     ///
@@ -29,6 +34,7 @@ impl Location {
     ///
     /// [`InputError`] if this is no pattern of locations, or it has far more than a cluster can.
     /// Also if it has over 200 groups in or after each other, or locations of many kilobytes.
+    /// [`Location::count`] tells beforehand how large the result is.
     ///
     /// # Examples
     ///
@@ -37,29 +43,57 @@ impl Location {
     /// # Ok::<(), meta0::parts::InputError>(())
     /// ```
     pub fn expand(pattern: &str) -> Result<Vec<Self>, InputError> {
-        let texts = texts_of(pattern).map_err(|fault| match fault {
-            Fault::TooMany => InputError::new(fault),
-            _ => InputError::new(format!(
-                "{fault}: expected locations like par1.r09.h{{1..4}}.d{{1,2}}"
-            )),
-        })?;
-        let parse = |text: &String| {
-            let is_long = text.split('.').count() > Level::ALL.len();
-            let advice =
-                if is_long { ", with dashes for the dots in the name of a host" } else { "" };
-            text.parse::<Self>().map_err(|error| InputError::new(format!("{error}{advice}")))
-        };
-        texts.iter().map(parse).collect()
+        let count = Self::count(pattern)?;
+        Ok(first_locations(pattern, count)?.0)
+    }
+
+    /// The number of locations in a pattern. Its time follows the length of the pattern, so use it to
+    /// check that the patterns of a user fit into [one cluster](ServiceIndex::LIMIT).
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Location::expand`], except that only the first location has to be valid.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// assert_eq!(meta0::Location::count("par1.r{1..500}.h{1..1000}.d")?, 500_000);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    pub fn count(pattern: &str) -> Result<usize, InputError> {
+        Ok(first_locations(pattern, 1)?.1)
     }
 }
 
+/// The first locations of a pattern, up to `budget` of them, and the number of all.
+fn first_locations(pattern: &str, budget: usize) -> Result<(Vec<Location>, usize), InputError> {
+    let texts = texts_of(pattern, budget).map_err(|fault| match fault {
+        Fault::TooMany => InputError::new(fault),
+        _ => {
+            InputError::new(format!("{fault}: expected locations like par1.r09.h{{1..4}}.d{{1,2}}"))
+        }
+    })?;
+    let parse = |text: String| {
+        let is_long = text.split('.').count() > Level::ALL.len();
+        let advice = if is_long { ", with dashes for the dots in the name of a host" } else { "" };
+        text.parse().map_err(|error| InputError::new(format!("{error}{advice}")))
+    };
+    Ok((texts.first.into_iter().map(parse).collect::<Result<_, _>>()?, texts.count))
+}
+
 /// The names of services that a pattern stands for. Unlike locations, they can be addresses, and
-/// can begin with `*.`. `None` unless this is a valid pattern with braces.
-pub(crate) fn names_of(pattern: &str) -> Option<Vec<String>> {
-    let mut reader = Reader::new(pattern);
-    let names = reader.sequence(0).ok()?;
-    let is_pattern = reader.has_groups && reader.rest.is_empty() && !names.is_empty();
-    is_pattern.then_some(names)
+/// can begin with `*.`. `None` unless this is a valid pattern with braces, and has at most `limit` names.
+pub(crate) fn names_of(pattern: &str, limit: usize) -> Option<Vec<String>> {
+    if !pattern.contains('{') {
+        return None;
+    }
+    let mut reader = Reader::new(pattern, 0);
+    reader.bytes_left = MAX_BYTES.min(limit * MAX_BYTES_OF_A_NAME);
+    let count = reader.sequence(0).ok()?.count;
+    if !reader.has_groups || !reader.rest.is_empty() || !(1..=limit).contains(&count) {
+        return None;
+    }
+    Some(Reader::new(pattern, count).sequence(0).ok()?.first)
 }
 
 /// Why a pattern is refused.
@@ -85,43 +119,59 @@ enum Fault {
     TooMany,
 }
 
-/// The texts that a pattern stands for, with the last group varying fastest.
-fn texts_of(pattern: &str) -> Result<Vec<String>, Fault> {
+/// The texts that a part of a pattern stands for, with the last group varying fastest.
+struct Texts {
+    /// As many as the budget of the reader allows.
+    first: Vec<String>,
+    count: usize,
+    /// No text is longer.
+    longest: usize,
+}
+
+impl Texts {
+    fn one(text: String) -> Self {
+        Self { count: 1, longest: text.len(), first: vec![text] }
+    }
+}
+
+fn texts_of(pattern: &str, budget: usize) -> Result<Texts, Fault> {
     if pattern.parse::<SocketAddr>().is_ok() || pattern.parse::<IpAddr>().is_ok() {
         return Err(Fault::Address);
     }
-    let mut reader = Reader::new(pattern);
+    let mut reader = Reader::new(pattern, budget);
     let mut texts = reader.sequence(0)?;
     if reader.rest.starts_with('}') {
         return Err(Fault::Unopened);
     }
     if !reader.has_groups {
         // A plain location has no escapes, except for a comma.
-        texts = vec![pattern.replace(r"\,", ",")];
+        texts = Texts::one(pattern.replace(r"\,", ","));
     }
     // The reader stops early at a comma outside of braces.
     let is_other_syntax = |text: &String| text.contains([';', '[', ']', '*']);
-    if !reader.rest.is_empty() || texts.iter().any(is_other_syntax) {
+    if !reader.rest.is_empty() || texts.first.iter().any(is_other_syntax) {
         return Err(Fault::NoBraces);
     }
-    if texts.is_empty() { Err(Fault::Empty) } else { Ok(texts) }
+    if texts.count == 0 { Err(Fault::Empty) } else { Ok(texts) }
 }
 
-/// Expands a pattern while it reads it.
+/// Counts the texts of a pattern while it reads it, and writes the first of them.
 struct Reader<'a> {
     rest: &'a str,
+    /// The maximum number of texts that are written for each part of the pattern.
+    budget: usize,
     bytes_left: usize,
     has_groups: bool,
 }
 
 impl<'a> Reader<'a> {
-    const fn new(pattern: &'a str) -> Self {
-        Self { rest: pattern, bytes_left: MAX_BYTES, has_groups: false }
+    const fn new(pattern: &'a str, budget: usize) -> Self {
+        Self { rest: pattern, budget, bytes_left: MAX_BYTES, has_groups: false }
     }
 
     /// Reads letters and groups, up to a comma, a closing brace or the end.
-    fn sequence(&mut self, mut depth: usize) -> Result<Vec<String>, Fault> {
-        let mut texts = vec![self.letters()];
+    fn sequence(&mut self, mut depth: usize) -> Result<Texts, Fault> {
+        let mut texts = self.letters();
         while self.skip('{') {
             depth += 1;
             if depth > MAX_DEPTH {
@@ -131,19 +181,19 @@ impl<'a> Reader<'a> {
             let group = self.group(depth)?;
             texts = self.combine(texts, group)?;
             let letters = self.letters();
-            texts = self.combine(texts, vec![letters])?;
+            texts = self.combine(texts, letters)?;
         }
         Ok(texts)
     }
 
     /// Reads up to the next brace or comma. A backslash makes the next character a letter.
-    fn letters(&mut self) -> String {
+    fn letters(&mut self) -> Texts {
         let mut letters = String::new();
         let mut characters = self.rest.chars();
         loop {
             self.rest = characters.as_str();
             match characters.next() {
-                None | Some('{' | '}' | ',') => return letters,
+                None | Some('{' | '}' | ',') => return Texts::one(letters),
                 Some('\\') => letters.extend(characters.next()),
                 Some(letter) => letters.push(letter),
             }
@@ -151,7 +201,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a range or a list, after its opening brace.
-    fn group(&mut self, depth: usize) -> Result<Vec<String>, Fault> {
+    fn group(&mut self, depth: usize) -> Result<Texts, Fault> {
         let end = self.rest.find(['{', '}', ',']).ok_or(Fault::Unclosed)?;
         let (content, after) = self.rest.split_at(end);
         if let Some(rest) = after.strip_prefix('}') {
@@ -160,8 +210,12 @@ impl<'a> Reader<'a> {
         }
         let mut texts = self.sequence(depth)?;
         while self.skip(',') {
-            texts.extend(self.sequence(depth)?);
-            if texts.len() > MAX_TEXTS {
+            let next = self.sequence(depth)?;
+            texts.first.extend(next.first);
+            texts.first.truncate(self.budget);
+            texts.count += next.count;
+            texts.longest = texts.longest.max(next.longest);
+            if texts.count > MAX_TEXTS {
                 return Err(Fault::TooMany);
             }
         }
@@ -169,7 +223,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The numbers of `FIRST..LAST`. A leading zero pads all of them to the same width.
-    fn range(&mut self, content: &str) -> Result<Vec<String>, Fault> {
+    fn range(&mut self, content: &str) -> Result<Texts, Fault> {
         let is_number =
             |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         let (first, last) = match content.split_once("..") {
@@ -188,33 +242,29 @@ impl<'a> Reader<'a> {
         let last = parse(last)?;
         let count = last.checked_sub(first).map_or(0, |span| span.saturating_add(1));
         self.reserve(count, longest)?;
-        Ok((first..=last).map(|number| format!("{number:0width$}")).collect())
+        let numbers = (first..=last).take(self.budget).map(|number| format!("{number:0width$}"));
+        Ok(Texts { first: numbers.collect(), count, longest })
     }
 
     /// Each of the `heads`, followed by each of the `tails`.
-    fn combine(
-        &mut self,
-        mut heads: Vec<String>,
-        tails: Vec<String>,
-    ) -> Result<Vec<String>, Fault> {
-        if heads == [""] {
+    fn combine(&mut self, mut heads: Texts, tails: Texts) -> Result<Texts, Fault> {
+        if heads.count == 1 && heads.longest == 0 {
             return Ok(tails);
         }
-        if let [tail] = &tails[..] {
+        let count = heads.count.saturating_mul(tails.count);
+        let longest = if count == 0 { 0 } else { heads.longest + tails.longest };
+        self.reserve(count, if tails.count == 1 { tails.longest } else { longest })?;
+        if let [tail] = &tails.first[..] {
             // Most tails are single, and need no copy of the heads.
-            self.reserve(heads.len(), tail.len())?;
-            for head in &mut heads {
-                head.push_str(tail);
-            }
-            return Ok(heads);
+            heads.first.iter_mut().for_each(|head| head.push_str(tail));
+            return Ok(Texts { count, longest, ..heads });
         }
-        let longest = |texts: &[String]| texts.iter().map(String::len).max().unwrap_or(0);
-        self.reserve(heads.len().saturating_mul(tails.len()), longest(&heads) + longest(&tails))?;
-        let mut texts = Vec::new();
-        for head in &heads {
-            texts.extend(tails.iter().map(|tail| format!("{head}{tail}")));
-        }
-        Ok(texts)
+        let pairs = iproduct!(&heads.first, &tails.first).take(self.budget);
+        Ok(Texts {
+            first: pairs.map(|(head, tail)| format!("{head}{tail}")).collect(),
+            count,
+            longest,
+        })
     }
 
     /// Fails unless `count` texts of this length may still be written.

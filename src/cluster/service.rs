@@ -205,10 +205,9 @@ impl Service {
         Self { slots: Uncompared(slots.map(Arc::from)), ..self }
     }
 
-    /// Whether the list of services has it in this slot.
-    pub(crate) fn is_in_slot(&self, slot: &str) -> bool {
-        let Some(slots) = &self.slots.0 else { return false };
-        slots.split(',').any(|listed_slot| listed_slot.trim() == slot)
+    /// The slots that the list of services has for it.
+    pub(crate) fn slots(&self) -> impl Iterator<Item = &str> {
+        self.slots.0.iter().flat_map(|slots| slots.split(',')).map(str::trim)
     }
 
     /// The score of a drained service before it was drained.

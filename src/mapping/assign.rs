@@ -12,7 +12,7 @@
 
 use super::{PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits};
-use crate::util::{LIMIT, MappingIndex, Shown, renumbered};
+use crate::util::{LIMIT, Lookup, MappingIndex, Shown, renumbered};
 
 /// Up to this number of new names, one pass for each is faster than one pass for all.
 const FEW_NAMES: usize = 8;
@@ -148,6 +148,7 @@ impl PrefixMapping {
     /// Inserts new names, which are ascending. The order of the other names stays, and so does that
     /// of each row.
     pub(super) fn insert_names(&mut self, new_names: &[&str]) {
+        self.ips = Lookup::new();
         if new_names.len() > FEW_NAMES {
             self.insert_many_names(new_names);
             return;

@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 
 use super::{AssignError, Declined, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits};
-use crate::util::{LIMIT, MappingIndex, distinct_sorted};
+use crate::util::{LIMIT, Lookup, MappingIndex, distinct_sorted};
 
 /// # Build and edit
 impl PrefixMapping {
@@ -34,6 +34,7 @@ impl PrefixMapping {
             width: 0,
             table: Vec::new(),
             digest: OnceLock::new(),
+            ips: Lookup::new(),
             replaced: Vec::new(),
         }
     }

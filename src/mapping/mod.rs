@@ -22,12 +22,13 @@ mod naming;
 mod packed_name;
 mod rows;
 
+use std::net::IpAddr;
 use std::sync::OnceLock;
 use std::{fmt, mem};
 
 use self::rows::{are_rows_sorted, sort_rows, without_empty_cells};
-use crate::cluster::{Base, Digits};
-use crate::util::{Brief, MappingIndex, debug_struct, renumbered};
+use crate::cluster::{Base, Digits, ip_of};
+use crate::util::{Brief, Lookup, MappingIndex, debug_struct, renumbered};
 
 pub use assign::AssignError;
 pub use json::{JsonError, SyntaxError};
@@ -89,6 +90,8 @@ pub struct PrefixMapping {
     width: usize,
     table: Vec<MappingIndex>,
     digest: OnceLock<u64>,
+    /// The names by their IP addresses. It is emptied when names are added.
+    ips: Lookup<MappingIndex>,
     /// Old names that were replaced by addresses, with these addresses.
     replaced: Vec<Alias>,
 }
@@ -167,6 +170,13 @@ impl PrefixMapping {
 
     pub(crate) fn has_name(&self, name: &str) -> bool {
         self.index_of(name).is_some()
+    }
+
+    /// The names on an IP address, ascending.
+    pub(crate) fn on_ip(&self, ip: IpAddr) -> impl Iterator<Item = &str> {
+        let entries = || self.names().map(ip_of).zip(MappingIndex::all(self.names.len()));
+        let found = self.ips.find(Some(ip), entries).map(|index| self.name(index));
+        found.filter(move |name| ip_of(name) == Some(ip))
     }
 
     /// The index of a name, if the mapping has this name.

@@ -1,7 +1,8 @@
 //! Finds services by the names that people give them.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, SocketAddr};
+
+use itertools::Itertools;
 
 use super::PrefixMapping;
 use crate::cluster::{
@@ -18,11 +19,13 @@ const MAX_LISTED_SERVICES: usize = 4;
 /// The minimum length of a name in which a typo is suspected.
 const MIN_LENGTH_FOR_TYPOS: usize = 4;
 
+/// The maximum length of such a name. A comparison takes the square of the length.
+const MAX_LENGTH_FOR_TYPOS: usize = 255;
+
 /// The maximum number of suggested locations. If more are similar, none is suggested.
 const MAX_SUGGESTIONS: usize = 3;
 
-/// A pattern can stand for as many names as the cluster has services, and this many more. Each name
-/// costs a search of the cluster.
+/// A pattern can stand for as many names as the cluster has services, and this many more.
 const MAX_SURPLUS_NAMES: usize = 1000;
 
 /// Finds services by the names that the command line, rules files and scenario files accept.
@@ -31,6 +34,9 @@ const MAX_SURPLUS_NAMES: usize = 1000;
 /// IP address, the end of one location (`r01`), the end of all (`*.d2`), or a slot (`meta1-ssd`).
 /// Braces stand for [several names](Naming::expand): `h{1..4}`. The host `h1-example-net` is also
 /// found as `h1.example.net`.
+///
+/// The first name that is not exact builds an index of the cluster. Each name then takes
+/// `O(log(services))`, and the time to copy its result.
 ///
 /// # Examples
 ///
@@ -56,14 +62,14 @@ pub struct Naming<'a> {
 }
 
 impl<'a> Naming<'a> {
-    /// Converts names to exact ones. An error gets `key`, which can be empty.
+    /// Converts names to exact ones. A repeated name counts once. An error gets `key`, which can be empty.
     ///
     /// # Errors
     ///
     /// [`InputError`] if a name is unknown or ambiguous.
     pub fn all(self, key: &str, names: &[String]) -> Result<Vec<String>, InputError> {
         let mut exact_names = Vec::new();
-        for name in names.iter().flat_map(|name| self.expand(name)) {
+        for name in names.iter().unique().flat_map(|name| self.expand(name)) {
             let found = self.find_plain(&name).map_err(|error| error.under(key))?;
             if found.is_empty() {
                 return Err(self.unknown_name_error(&name).under(key));
@@ -80,8 +86,7 @@ impl<'a> Naming<'a> {
     /// for over 1,000 names more than the cluster has services.
     #[must_use]
     pub fn expand(self, name: &str) -> Vec<String> {
-        if let Some(names) = names_of(name)
-            && names.len() <= self.cluster.services().len() + MAX_SURPLUS_NAMES
+        if let Some(names) = names_of(name, self.cluster.services().len() + MAX_SURPLUS_NAMES)
             && self.find_plain(name).is_ok_and(|found| found.is_empty())
         {
             return names;
@@ -114,7 +119,7 @@ impl<'a> Naming<'a> {
         let suffix = format!(".{lower_name}");
         let has_suffix =
             |location: &&str| format!(".{}", location.to_lowercase()).ends_with(&suffix);
-        let mut similar: Vec<_> = self.locations().filter(has_suffix).collect();
+        let mut similar: Vec<_> = self.locations_like(name).filter(has_suffix).collect();
 
         if similar.is_empty() {
             // Another serial number or letter is not a typo: `r01` doesn't suggest `r02`, nor
@@ -124,7 +129,8 @@ impl<'a> Naming<'a> {
             similar = self.locations_within_typo(name).filter(has_same_serials).collect();
         }
         if similar.is_empty() {
-            let hosts = self.cluster.domains(Level::Host).iter().map(Domain::name);
+            let hosts = self.cluster.domains_like(name.split('.').next().unwrap_or(name));
+            let hosts = hosts.filter(|domain| domain.level() == Level::Host).map(Domain::name);
             similar =
                 hosts.filter(|host| differs_by_domain(&host.to_lowercase(), &lower_name)).collect();
         }
@@ -134,13 +140,12 @@ impl<'a> Naming<'a> {
 
     /// The locations with the same digits as a name, and nearly the same letters.
     fn locations_within_typo(self, name: &str) -> impl Iterator<Item = &'a str> {
+        let is_checked = (MIN_LENGTH_FOR_TYPOS..=MAX_LENGTH_FOR_TYPOS).contains(&name.len());
+        let domains = is_checked.then(|| self.cluster.domains_with_digits_of(name));
+        let locations = domains.into_iter().flatten().map(Domain::name);
         let lower_name = name.to_lowercase();
         let max_edits = 1 + name.len() / 10;
-        self.locations().filter(move |location| {
-            name.len() >= MIN_LENGTH_FOR_TYPOS
-                && digits_in(location).eq(digits_in(name))
-                && strsim::damerau_levenshtein(&location.to_lowercase(), &lower_name) <= max_edits
-        })
+        locations.filter(move |location| is_near(&location.to_lowercase(), &lower_name, max_edits))
     }
 
     /// The services of the cluster that the names stand for, in ascending order, without
@@ -173,8 +178,12 @@ impl<'a> Naming<'a> {
     /// Whether a name is unknown, and doesn't look like a misspelled one.
     #[must_use]
     pub fn is_gone(self, name: &str) -> bool {
-        let is_unknown = self.find(name).is_ok_and(|found| found.is_empty());
-        is_unknown && self.locations_within_typo(name).next().is_none()
+        self.is_unknown(name) && self.locations_within_typo(name).next().is_none()
+    }
+
+    /// Whether a name stands for nothing. An ambiguous name is known.
+    pub(crate) fn is_unknown(self, name: &str) -> bool {
+        self.find(name).is_ok_and(|found| found.is_empty())
     }
 
     /// Converts a name to a single exact one. An unknown name stays as it is.
@@ -200,13 +209,14 @@ impl<'a> Naming<'a> {
 
     /// The finest location that has these services and no others.
     fn location_of_exactly(self, services: &BTreeSet<ServiceIndex>) -> Option<&'a str> {
+        let &first = services.first()?;
         let has_same_services = |location: &&str| {
             let members: BTreeSet<_> = self.cluster.in_location(location).into_iter().collect();
             members == *services
         };
-        // Several locations match if a host is alone in its rack, for example. The last one is the
-        // finest.
-        self.locations().filter(has_same_services).last()
+        let domain = |level| &self.cluster.domains(level)[self.cluster.domain_at(level, first)];
+        // Several locations match if a host is alone in its rack, for example.
+        Level::ALL.into_iter().map(|level| domain(level).name()).rfind(has_same_services)
     }
 
     /// Converts a name to exact ones. Returns none for an unknown name, and for a pattern with one.
@@ -254,8 +264,8 @@ impl<'a> Naming<'a> {
     /// The location that ends with a name as a list with a column for each level has it.
     pub(crate) fn locations_as_listed(self, name: &str) -> Result<Vec<String>, InputError> {
         let suffix = name.strip_prefix("*.").unwrap_or(name);
-        let domains =
-            [Level::Host, Level::Volume].into_iter().flat_map(|level| self.cluster.domains(level));
+        let domains = self.cluster.domains_like(suffix);
+        let domains = domains.filter(|domain| domain.level() >= Level::Host);
         let found = domains.filter(|domain| suffix.contains('.') && ends_as_listed(domain, suffix));
         unambiguous(name, found.map(Domain::name).collect())
     }
@@ -288,17 +298,10 @@ impl<'a> Naming<'a> {
 
     /// The services on an IP address, with any port.
     fn services_on_ip(self, name: &str) -> Vec<String> {
-        let Ok(ip) = name.parse::<IpAddr>() else { return Vec::new() };
-        let has_ip =
-            |address: &&str| address.parse().is_ok_and(|socket: SocketAddr| socket.ip() == ip);
-
-        let in_cluster = self.cluster.services().iter().map(Service::address);
-        let mut addresses: Vec<_> = in_cluster.filter(has_ip).map(str::to_owned).collect();
-        if let Some(mapping) = self.mapping {
-            let unknown = mapping.names().filter(|address| self.cluster.find(address).is_none());
-            addresses.extend(unknown.filter(has_ip).map(str::to_owned));
-        }
-        addresses
+        let Ok(ip) = name.parse() else { return Vec::new() };
+        let mapped = self.mapping.into_iter().flat_map(|mapping| mapping.on_ip(ip));
+        let unknown = mapped.filter(|address| self.cluster.find(address).is_none());
+        self.cluster.on_ip(ip).map(Service::address).chain(unknown).map(str::to_owned).collect()
     }
 
     /// The location that ends with a name. Fails if there are several, unless `*.` asks for all.
@@ -307,25 +310,23 @@ impl<'a> Naming<'a> {
         let has_suffix = |location: &&str| {
             location.strip_suffix(suffix).is_some_and(|coarser| coarser.ends_with('.'))
         };
-        unambiguous(name, self.locations().filter(has_suffix).collect())
+        unambiguous(name, self.locations_like(suffix).filter(has_suffix).collect())
     }
 
     /// The locations that are a name with blanks around it. Options and files trim their names, so
     /// they can't give such a location exactly.
     fn locations_with_blanks(self, name: &str) -> Vec<String> {
         let found: BTreeSet<_> =
-            self.locations().filter(|location| location.trim() == name).collect();
+            self.locations_like(name).filter(|location| location.trim() == name).collect();
         found.into_iter().map(str::to_owned).collect()
     }
 
     fn services_in_slot(self, slot: &str) -> Vec<String> {
-        let services = self.cluster.services().iter().filter(|service| service.is_in_slot(slot));
-        services.map(|service| service.address().to_owned()).collect()
+        self.cluster.in_slot(slot).map(|service| service.address().to_owned()).collect()
     }
 
-    /// The location of every domain, coarsest level first.
-    fn locations(self) -> impl Iterator<Item = &'a str> {
-        Level::ALL.into_iter().flat_map(move |level| self.cluster.domains(level)).map(Domain::name)
+    fn locations_like(self, name: &str) -> impl Iterator<Item = &'a str> {
+        self.cluster.domains_like(name).map(Domain::name)
     }
 }
 
@@ -356,6 +357,17 @@ fn ends_as_listed(domain: &Domain, name: &str) -> bool {
         }
     }
     false
+}
+
+/// Whether at most `max_edits` edits turn one text into the other.
+fn is_near(text: &str, other: &str, max_edits: usize) -> bool {
+    // An edit adds at most one letter, and removes at most one. So a count rules out most texts.
+    let mut surplus = [0_isize; 32];
+    for (letters, change) in [(text, 1), (other, -1)] {
+        letters.chars().for_each(|letter| surplus[letter as usize % surplus.len()] += change);
+    }
+    surplus.iter().map(|count| count.unsigned_abs()).sum::<usize>() <= 2 * max_edits
+        && strsim::damerau_levenshtein(text, other) <= max_edits
 }
 
 /// Whether a host and a name are the same, except that only one has a domain such as `example.net`.
@@ -390,8 +402,4 @@ fn serial_letter(part: &str) -> Option<&str> {
         [letter] if !letter.is_ascii_digit() => Some(ending),
         _ => None,
     }
-}
-
-fn digits_in(text: &str) -> impl Iterator<Item = char> {
-    text.chars().filter(char::is_ascii_digit)
 }

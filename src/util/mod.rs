@@ -9,6 +9,7 @@ mod excerpt;
 mod index;
 mod json;
 mod lists;
+mod lookup;
 mod text;
 mod uncompared;
 
@@ -20,6 +21,7 @@ pub(crate) use excerpt::{Excerpt, Scalar, USUAL_ROOM, excerpt};
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
+pub(crate) use lookup::Lookup;
 pub(crate) use text::{
     Listed, Shown, Written, first_few, grouped, padded, plural, read_whole, read_word,
 };

@@ -5,6 +5,7 @@ mod edit;
 mod error;
 mod hosts;
 mod limits;
+mod names;
 mod planned;
 mod stored;
 
@@ -14,6 +15,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use self::limits::NamedCaps;
+use self::names::NameIndex;
 use super::location::{Level, Location};
 use super::service::{Service, ServiceIndex};
 use crate::util::{Place, distinct_sorted};
@@ -22,6 +24,7 @@ pub use domain::Domain;
 pub use error::TopologyError;
 
 pub(crate) use error::unknown_names;
+pub(crate) use names::ip_of;
 pub(crate) use planned::{JoiningRules, service_label};
 
 /// The services of a cluster, by address and by location.
@@ -65,7 +68,7 @@ pub struct Topology {
 }
 
 /// The order of the services by location, and their domains.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug)]
 struct Places {
     by_location: Vec<ServiceIndex>,
     /// The place of each service in `by_location`.
@@ -76,6 +79,7 @@ struct Places {
     domains: [Vec<Domain>; 4],
     /// For each level and service, the index of its domain in `domains`.
     domain_of: [Vec<u16>; 4],
+    names: NameIndex,
 }
 
 impl Places {
@@ -99,6 +103,7 @@ impl Places {
             by_id,
             domains: [const { Vec::new() }; 4],
             domain_of: [const { Vec::new() }; 4],
+            names: NameIndex::new(),
         };
         for level in Level::ALL {
             places.fill_domains(services, level);
@@ -378,7 +383,7 @@ impl Topology {
     /// result.
     #[must_use]
     pub fn in_location(&self, tokens: &str) -> Vec<ServiceIndex> {
-        let wanted: Vec<_> = tokens.split('.').collect();
+        let wanted: Vec<_> = tokens.split('.').take(Level::ALL.len() + 1).collect();
         let mut found = Vec::new();
         // Shorter locations come first, and those of the same length are ascending by token. So the
         // matches of each length are one range.
@@ -466,9 +471,7 @@ impl Topology {
 
     /// The [put-locked](Service::is_put_locked) services, ascending by address.
     pub fn put_locked(&self) -> impl Iterator<Item = ServiceIndex> + '_ {
-        let services = self.services.iter().enumerate();
-        let locked = services.filter(|(_, service)| service.is_put_locked());
-        locked.map(|(index, _)| ServiceIndex::new(index))
+        self.numbered().filter(|(_, service)| service.is_put_locked()).map(|(index, _)| index)
     }
 
     /// Whether both topologies share their places and caps. Then they have the same services at the

@@ -3,9 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
+use itertools::Itertools;
+
 use super::limits::ALL_SERVICES;
 use super::{Naming, RulesFile};
 use crate::cluster::names_of;
+use crate::util::LIMIT;
+
+/// The maximum number of bytes in the unknown names that the patterns of one file are expanded to.
+const MAX_UNKNOWN_BYTES: usize = 1 << 16;
+
+/// No name of a service or a location has more parts, even with the dots of a host.
+const MAX_PARTS: usize = 16;
 
 impl RulesFile {
     /// The names in the file that the cluster no longer has, in ascending order. They have no
@@ -14,7 +23,8 @@ impl RulesFile {
     /// An unknown name in `drained` always counts: a host is drained before it leaves, and its name
     /// often resembles those of its neighbors. Another unknown name counts if it overlaps with such
     /// a name. Outside `at_most`, it also counts if it [doesn't look misspelled](Naming::is_gone).
-    /// Each name of a pattern counts by itself.
+    /// Each name of a pattern counts by itself. After thousands of such names, a pattern without any
+    /// known name counts as one.
     ///
     /// # Examples
     ///
@@ -35,37 +45,30 @@ impl RulesFile {
     #[must_use]
     pub fn gone(&self, naming: Naming<'_>) -> Vec<String> {
         let file = self.expanded(naming);
-        let is_unknown = |name: &str| naming.find(name).is_ok_and(|found| found.is_empty());
-        let retired: Vec<_> = file.drained.iter().filter(|name| is_unknown(name)).collect();
-        let overlaps_retired = |name: &str| retired.iter().any(|other| overlap(name, other));
-        let mut gone: BTreeSet<_> = retired.iter().copied().collect();
-
+        let retired = unknown(naming, &file.drained);
         let weighted = file.weight.keys().chain(file.decimal_weight.keys());
         let limited = file.max_load.keys().filter(|name| *name != ALL_SERVICES);
-        for name in file.held.iter().chain(weighted).chain(limited) {
-            if is_unknown(name) && (overlaps_retired(name) || naming.is_gone(name)) {
-                gone.insert(name);
-            }
-        }
-
+        let others = unknown(naming, file.held.iter().chain(weighted).chain(limited));
         // Any other name in `at_most` may be a misspelled level, whose cap must not be dropped.
-        for name in file.at_most_in.keys() {
-            if overlaps_retired(name) && is_unknown(name) {
-                gone.insert(name);
-            }
-        }
-        gone.into_iter().cloned().collect()
+        let capped = unknown(naming, file.at_most_in.keys());
+
+        let mut gone = overlapping(&(&others | &capped), &retired);
+        gone.extend(others.into_iter().filter(|name| naming.is_gone(name)).chain(retired));
+        gone.into_iter().map(str::to_owned).collect()
     }
 
     /// Removes names from `drained`, `held`, `weight`, `at_most` and `max_load`. They have to be
     /// spelled as in the file. A pattern that has one of the names is replaced by its other names.
     pub fn remove_names(&mut self, names: &[String]) {
+        if names.is_empty() {
+            return;
+        }
         let removed: BTreeSet<_> = names.iter().collect();
         self.replace_names(|name| {
             if removed.contains(name) {
                 return Vec::new();
             }
-            let parts = names_of(name).unwrap_or_default().into_iter();
+            let parts = names_of(name, 2 * LIMIT).unwrap_or_default().into_iter();
             let (hits, others): (Vec<_>, Vec<_>) = parts.partition(|part| removed.contains(part));
             if hits.is_empty() { vec![name.clone()] } else { others }
         });
@@ -74,21 +77,33 @@ impl RulesFile {
     /// The same rules, with the names of each pattern in its place.
     pub(super) fn expanded(&self, naming: Naming<'_>) -> Self {
         let mut file = self.clone();
-        file.replace_names(|name| naming.expand(name));
+        file.drained = file.drained.into_iter().unique().collect();
+        file.held = file.held.into_iter().unique().collect();
+        let mut unknown_bytes = 0;
+        file.replace_names(|pattern| {
+            let names = naming.expand(pattern);
+            if names.len() > 1 && names.iter().all(|name| naming.is_unknown(name)) {
+                unknown_bytes += names.iter().map(String::len).sum::<usize>();
+                if unknown_bytes > MAX_UNKNOWN_BYTES {
+                    return vec![pattern.clone()];
+                }
+            }
+            names
+        });
         file
     }
 
     /// Replaces each name by any number of names. A number that the file gives to a name itself
     /// overrides that of a pattern. Among caps, the smallest counts.
-    fn replace_names(&mut self, replace: impl Fn(&String) -> Vec<String>) {
-        self.drained = self.drained.iter().flat_map(&replace).collect();
-        self.held = self.held.iter().flat_map(&replace).collect();
+    fn replace_names(&mut self, mut replace: impl FnMut(&String) -> Vec<String>) {
+        self.drained = self.drained.iter().flat_map(&mut replace).collect();
+        self.held = self.held.iter().flat_map(&mut replace).collect();
 
         let weights = self.weight.keys().chain(self.decimal_weight.keys()).cloned().collect();
-        replace_keys(&mut self.weight, &weights, &replace);
-        replace_keys(&mut self.decimal_weight, &weights, &replace);
+        replace_keys(&mut self.weight, &weights, &mut replace);
+        replace_keys(&mut self.decimal_weight, &weights, &mut replace);
         let max_loads = self.max_load.keys().cloned().collect();
-        replace_keys(&mut self.max_load, &max_loads, &replace);
+        replace_keys(&mut self.max_load, &max_loads, &mut replace);
 
         for (old_name, cap) in mem::take(&mut self.at_most_in) {
             for name in replace(&old_name) {
@@ -103,7 +118,7 @@ impl RulesFile {
 fn replace_keys<T: Copy>(
     numbers: &mut BTreeMap<String, T>,
     stated: &BTreeSet<String>,
-    replace: impl Fn(&String) -> Vec<String>,
+    mut replace: impl FnMut(&String) -> Vec<String>,
 ) {
     for (old_name, number) in mem::take(numbers) {
         for name in replace(&old_name) {
@@ -114,10 +129,25 @@ fn replace_keys<T: Copy>(
     }
 }
 
-/// Whether one name has all parts of the other, as `r1.h1.d1` has those of `h1`.
-fn overlap(name: &str, other_name: &str) -> bool {
-    // With dots around them, only whole parts match: `h1` is not in `r1.h10`.
-    let parts = format!(".{name}.");
-    let other_parts = format!(".{other_name}.");
-    parts.contains(&other_parts) || other_parts.contains(&parts)
+fn unknown<'a>(
+    naming: Naming<'_>,
+    names: impl IntoIterator<Item = &'a String>,
+) -> BTreeSet<&'a str> {
+    names.into_iter().map(String::as_str).filter(|name| naming.is_unknown(name)).collect()
+}
+
+/// The `names` that have all parts of a `retired` name, or the reverse: `r1.h1.d1` has those of `h1`.
+fn overlapping<'a>(names: &BTreeSet<&'a str>, retired: &BTreeSet<&'a str>) -> BTreeSet<&'a str> {
+    let shorter = retired.iter().flat_map(|name| runs(name)).filter(|run| names.contains(run));
+    let longer = names.iter().copied().filter(|name| runs(name).any(|run| retired.contains(run)));
+    shorter.chain(longer).collect()
+}
+
+/// A name, and each run of its parts: `a.b` has `a`, `a.b` and `b`.
+fn runs(name: &str) -> impl Iterator<Item = &str> {
+    let ends = name.match_indices('.').take(MAX_PARTS).map(|(dot, _)| &name[dot + 1..]);
+    [name].into_iter().chain(ends).flat_map(|end| {
+        let starts = end.match_indices('.').take(MAX_PARTS).map(|(dot, _)| &end[..dot]);
+        starts.chain([end])
+    })
 }

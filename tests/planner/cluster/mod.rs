@@ -1,6 +1,7 @@
 //! Tests the input of the planner: services, locations, rules and options.
 
 mod guards;
+mod names;
 mod options;
 mod pattern;
 mod rules;

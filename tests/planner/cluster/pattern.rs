@@ -61,6 +61,13 @@ fn long_lists_and_large_clusters_are_expanded() {
     assert_eq!(count(&format!("h{{{padding}1..2}}")), 2);
 }
 
+#[test]
+fn a_branch_without_locations_is_left_out() {
+    let pattern = "h{{1..400000}{2..1},7}";
+    assert_eq!(Location::count(pattern).unwrap(), 1);
+    assert_eq!(Location::expand(pattern).unwrap(), ["h7".parse().unwrap()]);
+}
+
 /// A pattern, with the texts that it stands for.
 #[derive(Debug, Clone)]
 struct Expansion {
@@ -113,6 +120,7 @@ proptest! {
     fn a_pattern_gives_its_texts_in_the_order_of_a_shell(hosts in expansions()) {
         let expansion = Expansion::of_letters("rack.h".to_owned()).followed_by(&hosts);
         let locations = Location::expand(&expansion.pattern).unwrap();
+        prop_assert_eq!(Location::count(&expansion.pattern).unwrap(), expansion.texts.len());
         prop_assert_eq!(locations.iter().map(Location::to_string).collect_vec(), expansion.texts);
     }
 

@@ -14,7 +14,7 @@ use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
 use crate::cluster::added::added_text;
 use crate::cluster::locations::location_mistakes;
-use crate::cluster::planned::Locations;
+use crate::cluster::planned::{Added, parse_pattern};
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, FileKind, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
@@ -193,7 +193,7 @@ impl ClusterArgs {
     }
 
     /// Adds planned services, as --add does.
-    pub(crate) fn add(&mut self, planned: &[Locations]) {
+    pub(crate) fn add(&mut self, planned: &[String]) {
         self.what_if.add.extend_from_slice(planned);
     }
 
@@ -204,8 +204,9 @@ impl ClusterArgs {
         } else {
             self.services()?.read_cluster(rules.list_options())?
         };
-        let topology = self.what_if.apply(cluster.topology, rules)?;
-        let added = rules.as_planned(&topology, self.what_if.add.clone());
+        let added = rules.planned(&cluster.topology, &self.what_if.add);
+        let added = added.map_err(|error| error.prefixed("--add"))?;
+        let topology = self.what_if.apply(cluster.topology, &added)?;
         Ok(Cluster { topology, added, ..cluster })
     }
 
@@ -247,8 +248,8 @@ impl ClusterArgs {
 pub(crate) struct WhatIfArgs {
     /// Add a planned service at each location: "par1.r09.h{1..4}.d{1,2}". Can be repeated. No plan
     /// or mapping can be written, since planned services have no addresses
-    #[arg(long, value_name = "LOCATIONS")]
-    pub(crate) add: Vec<Locations>,
+    #[arg(long, value_name = "LOCATIONS", value_parser = parse_pattern)]
+    pub(crate) add: Vec<String>,
 
     /// Treat services as down. Can be repeated
     #[arg(long, value_name = "SERVICE", value_parser = name())]
@@ -256,10 +257,9 @@ pub(crate) struct WhatIfArgs {
 }
 
 impl WhatIfArgs {
-    fn apply(&self, mut cluster: Topology, rules: &RuleArgs) -> Result<Topology, Failure> {
-        if !self.add.is_empty() {
-            let typed = self.add.iter().flat_map(|added| &added.locations);
-            let locations = rules.planned_locations(&cluster, typed);
+    fn apply(&self, mut cluster: Topology, added: &[Added]) -> Result<Topology, Failure> {
+        if !added.is_empty() {
+            let locations = added.iter().flat_map(|added| &added.locations).cloned();
             cluster =
                 cluster.imagine(locations).map_err(|error| Failure::because("--add", &error))?;
         }

@@ -2,8 +2,6 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::fmt;
-use std::str::FromStr;
 
 use meta0::{Level, Location, Service, Topology};
 
@@ -14,26 +12,16 @@ use crate::text::words::quoted;
 /// The volume that a hint offers if the host has the volume of the neighbour already.
 const NEW_VOLUME: &str = "new";
 
-/// Locations from a pattern with braces, such as `par1.r09.h{1..4}`. Prints as the pattern.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Locations {
-    pattern: String,
+/// A pattern with braces, such as `par1.r09.h{1..4}`, and the locations of its planned services.
+#[derive(Debug, Clone)]
+pub(crate) struct Added {
+    pub(crate) pattern: String,
     pub(crate) locations: Vec<Location>,
 }
 
-impl fmt::Display for Locations {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.pattern)
-    }
-}
-
-impl FromStr for Locations {
-    type Err = String;
-
-    fn from_str(pattern: &str) -> Result<Self, String> {
-        let locations = Location::expand(pattern).map_err(|error| error.reason)?;
-        Ok(Self { pattern: pattern.to_owned(), locations })
-    }
+/// Checks the pattern of an argument. It is expanded later, if all patterns together are not too large.
+pub(crate) fn parse_pattern(pattern: &str) -> Result<String, String> {
+    Location::count(pattern).map(|_| pattern.to_owned()).map_err(|error| error.reason)
 }
 
 /// The note about a `short` location, and the `pattern` that has made it. `cluster` has the planned

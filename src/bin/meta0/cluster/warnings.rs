@@ -6,7 +6,7 @@ use meta0::review::{Concern, Drawback};
 use meta0::{Location, Service, Topology};
 
 use super::locations::location_note;
-use super::planned::{Locations, short_location_note};
+use super::planned::{Added, short_location_note};
 use super::topology::{domain_level, find_service, part_count};
 use crate::text::note::{Hint, Note};
 
@@ -34,7 +34,7 @@ impl<'a> Slip<'a> {
 pub(crate) fn location_warnings(
     drawbacks: &[Drawback],
     cluster: &Topology,
-    added: &[Locations],
+    added: &[Added],
 ) -> Vec<Note> {
     let mut notes = Vec::new();
     for warning in drawbacks.iter().filter(|drawback| drawback.concern == Concern::Location) {
@@ -59,13 +59,13 @@ pub(crate) fn location_warnings(
 
 /// A note for each pattern that has a `short` location. A list can have planned services too, which
 /// no pattern has made.
-fn short_notes(short: &BTreeSet<&Location>, cluster: &Topology, added: &[Locations]) -> Vec<Note> {
+fn short_notes(short: &BTreeSet<&Location>, cluster: &Topology, added: &[Added]) -> Vec<Note> {
     let mut notes = Vec::new();
-    for pattern in added {
-        if let Some(location) = shortest(&pattern.locations)
+    for Added { pattern, locations } in added {
+        if let Some(location) = shortest(locations)
             && short.contains(location)
         {
-            notes.push(short_location_note(cluster, location, Some(&pattern.to_string())));
+            notes.push(short_location_note(cluster, location, Some(pattern)));
         }
     }
     if notes.is_empty()

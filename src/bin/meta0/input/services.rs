@@ -6,11 +6,11 @@ use meta0::parts::{InputError, ServiceList, ServiceListError};
 use meta0::review::Drawback;
 use meta0::{Location, MissingLocation, Service, Topology};
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::value::RawValue;
 
 use super::rows::{self, BareSize, List, ListOptions, RowsError, Unit};
 use super::{FileKind, Input};
-use crate::cluster::planned::Locations;
+use crate::cluster::planned::Added;
 use crate::cluster::warnings::location_warnings;
 use crate::failure::{Failure, Kind};
 use crate::text::note::Note;
@@ -37,7 +37,7 @@ pub(crate) struct Cluster {
     /// A note about names of the rules file that the list lacks.
     pub(crate) obsolete: Option<Note>,
     /// The patterns of the planned services.
-    pub(crate) added: Vec<Locations>,
+    pub(crate) added: Vec<Added>,
     /// For a question: what looks like a mistake in its input.
     pub(crate) warnings: Vec<Note>,
 }
@@ -94,16 +94,22 @@ impl Input {
     /// locations can be invalid.
     pub(crate) fn read_states(&self) -> Result<BTreeMap<String, bool>, Failure> {
         #[derive(Deserialize)]
-        struct Entry {
+        struct Entry<'a> {
             addr: String,
-            #[serde(default)]
-            tags: Value,
+            #[serde(borrow)]
+            tags: Option<&'a RawValue>,
+        }
+        #[derive(Deserialize)]
+        struct Tags {
+            #[serde(rename = "tag.up")]
+            is_up: bool,
         }
 
         let text = self.read(FileKind::SERVICES)?;
-        let entries: Vec<Entry> =
+        let entries: Vec<Entry<'_>> =
             serde_json::from_str(&text).map_err(|error| self.failure(&error))?;
-        Ok(entries.into_iter().map(|entry| (entry.addr, entry.tags["tag.up"] != false)).collect())
+        let is_up = |tags| Tags::deserialize(tags).map_or(true, |tags| tags.is_up);
+        Ok(entries.into_iter().map(|entry| (entry.addr, entry.tags.is_none_or(is_up))).collect())
     }
 
     pub(crate) fn read_cluster(&self, options: ListOptions<'_>) -> Result<Cluster, Failure> {

@@ -1,4 +1,5 @@
 //! Reads from a namespace through the proxies that answer. One that hangs costs a few seconds.
+#![expect(clippy::result_large_err, reason = "there is one answer for each proxy")]
 
 use std::collections::BTreeMap;
 use std::sync::mpsc::{self, Sender};

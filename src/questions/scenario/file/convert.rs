@@ -5,12 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::concat;
+
 use super::round::RoundFile;
 use crate::cluster::{Base, Digits, InputError, Location, Service, Topology};
 use crate::files::RulesFile;
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::BootstrapOptions;
 use crate::questions::scenario::{Round, Scenario};
+use crate::util::LIMIT;
 
 impl Scenario {
     /// The scenario and the rounds that [`ScenarioFile::play`](super::ScenarioFile::play) plays,
@@ -102,12 +105,14 @@ impl Scenario {
         let mut rounds = Vec::new();
         for (place, (file, new_services)) in files.iter().zip(joining).enumerate() {
             let new_services: Vec<_> = new_services.into_iter().flatten().collect();
-            let services: Vec<_> =
-                cluster.services().iter().chain(&new_services).cloned().collect();
+            if !new_services.is_empty() {
+                let services = cluster.services().iter().chain(&new_services).cloned();
+                cluster = Topology::new(services).map_err(InputError::new)?;
+            }
 
             // Each round drains those of its new services that the rules name. In the first round,
             // all services count as new.
-            let arrivals = if place == 0 { &services } else { &new_services };
+            let arrivals = if place == 0 { cluster.services() } else { &new_services };
             let to_drain: Vec<_> = arrivals
                 .iter()
                 .map(Service::address)
@@ -115,7 +120,6 @@ impl Scenario {
                 .map(str::to_owned)
                 .collect();
 
-            cluster = Topology::new(services).map_err(InputError::new)?;
             let naming = Naming { cluster: &cluster, mapping: Some(self.mapping()) };
             let round = resolve_round(file, naming, &mut rules)
                 .map_err(|error| error.under(&file.title(place)))?;
@@ -144,17 +148,29 @@ fn addresses(
 
 /// The locations of the services that join in each round.
 fn joining_locations(rounds: &[RoundFile]) -> Result<Vec<Vec<Location>>, InputError> {
-    let mut joins = Vec::new();
-    for (place, round) in rounds.iter().enumerate() {
-        let mut locations = Vec::new();
-        for pattern in &round.add {
-            let expanded = Location::expand(pattern)
-                .map_err(|error| error.under("add").under(&round.title(place)))?;
-            locations.extend(expanded);
+    let mut count = 0;
+    read_patterns(rounds, |pattern| {
+        count += Location::count(pattern)?;
+        if count > LIMIT {
+            return Err(InputError::new(format!(
+                "too many locations: a cluster has at most {LIMIT} services"
+            )));
         }
-        joins.push(locations);
-    }
-    Ok(joins)
+        Ok(())
+    })?;
+    Ok(read_patterns(rounds, Location::expand)?.into_iter().map(concat).collect())
+}
+
+/// What `read` makes of each pattern that each round adds.
+fn read_patterns<T>(
+    rounds: &[RoundFile],
+    mut read: impl FnMut(&str) -> Result<T, InputError>,
+) -> Result<Vec<Vec<T>>, InputError> {
+    let of_round = |(place, round): (usize, &RoundFile)| {
+        let results: Result<_, _> = round.add.iter().map(|pattern| read(pattern)).collect();
+        results.map_err(|error| error.under("add").under(&round.title(place)))
+    };
+    rounds.iter().enumerate().map(of_round).collect()
 }
 
 /// Replaces each bare name of a host by the location of a new service on this host.

@@ -10,20 +10,22 @@ use std::num::NonZeroU32;
 
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
+use itertools::Itertools;
 use meta0::files::{Degradation, Setup};
-use meta0::parts::Naming;
+use meta0::parts::{Naming, ServiceIndex};
 use meta0::{
     Base, Digits, Level, Location, MinDist, MissingLocation, Plan, PrefixMapping, RebalanceError,
     RebalanceOptions, Rules, Tolerance, Topology,
 };
 
 pub(crate) use self::removal::{longer_name_note, removed_note};
+use self::rules_file::current_names;
 pub(crate) use self::rules_file::{RulesSource, default_rules_file};
 use crate::args::{
     Caps, LoadLevel, Weight, at_most, file, load_level, max_load, name, replicas, weight, whole,
 };
 use crate::cluster::lookup::Lookup;
-use crate::cluster::planned::Locations;
+use crate::cluster::planned::Added;
 use crate::cluster::topology::with_changed;
 use crate::failure::Failure;
 use crate::input::weights::blank_weight_note;
@@ -168,28 +170,34 @@ impl RuleArgs {
         }
     }
 
-    /// The locations of planned services, read as those of the listed services are.
-    pub(crate) fn planned_locations<'a>(
+    /// The planned services of some patterns. Their locations are read as those of the listed services.
+    pub(crate) fn planned(
         &self,
         cluster: &Topology,
-        typed: impl IntoIterator<Item = &'a Location>,
-    ) -> Vec<Location> {
-        match self.missing_location() {
-            MissingLocation::UseHost => cluster.planned_on_hosts(typed),
-            _ => typed.into_iter().cloned().collect(),
+        patterns: &[String],
+    ) -> Result<Vec<Added>, Failure> {
+        let counts: Vec<_> =
+            patterns.iter().map(|pattern| Location::count(pattern)).collect::<Result<_, _>>()?;
+        let limit = ServiceIndex::LIMIT;
+        if counts.iter().sum::<usize>() > limit {
+            return Err(Failure::new(format!(
+                "too many locations: a cluster has at most {limit} services"
+            )));
         }
-    }
-
-    /// Some patterns, each with its [planned locations](Self::planned_locations).
-    pub(crate) fn as_planned(
-        &self,
-        cluster: &Topology,
-        mut added: Vec<Locations>,
-    ) -> Vec<Locations> {
-        for pattern in &mut added {
-            pattern.locations = self.planned_locations(cluster, &pattern.locations);
+        let mut all: Vec<_> = patterns
+            .iter()
+            .map(|pattern| Location::expand(pattern))
+            .flatten_ok()
+            .collect::<Result<_, _>>()?;
+        if !all.is_empty() && self.missing_location() == MissingLocation::UseHost {
+            all = cluster.planned_on_hosts(&all);
         }
-        added
+        let mut all = all.into_iter();
+        let added = |(pattern, count): (&String, usize)| Added {
+            pattern: pattern.clone(),
+            locations: all.by_ref().take(count).collect(),
+        };
+        Ok(patterns.iter().zip(counts).map(added).collect())
     }
 
     /// Whether the weights are statistics, which the conscience lists only on request.
@@ -214,10 +222,13 @@ impl RuleArgs {
         option: &'static str,
         names: &[String],
     ) -> Result<Vec<String>, Failure> {
-        let obsolete = self.obsolete(naming);
-        let mut names: Vec<_> = names.iter().flat_map(|name| naming.expand(name)).collect();
-        names.retain(|name| !obsolete.contains(name));
-        Ok(naming.all(&self.origin(option), &names)?)
+        let obsolete = if names.is_empty() { Vec::new() } else { self.obsolete(naming) };
+        let origin = self.origin(option);
+        let current = names.iter().unique().flat_map(|name| current_names(name, &obsolete, naming));
+        Ok(current
+            .map(|name| naming.all(&origin, &[name]))
+            .flatten_ok()
+            .collect::<Result<_, _>>()?)
     }
 
     /// The bases of `--hold-base`, in ascending order.

@@ -242,7 +242,8 @@ impl RuleArgs {
         }
     }
 
-    /// The names that are in the rules file only, and no longer in the cluster. They are ignored.
+    /// The names that are in the rules file only, and no longer in the cluster, in ascending order.
+    /// They are ignored.
     pub(crate) fn obsolete(&self, naming: Naming<'_>) -> Vec<String> {
         self.loaded.as_ref().map(|loaded| loaded.untyped.gone(naming)).unwrap_or_default()
     }
@@ -299,22 +300,46 @@ impl RuleArgs {
         // A service can have one number by ID and one by address. The last counts, but a file has
         // no order, so both get the same key.
         let mut rules = self.clone();
-        rules.weight = with_plain_names(&self.weight, naming);
-        rules.max_load = with_plain_names(&self.max_load, naming);
+        let obsolete = self.obsolete(naming);
+        rules.weight = with_plain_names(&self.weight, &obsolete, naming);
+        rules.max_load = with_plain_names(&self.max_load, &obsolete, naming);
 
         let mut file = rules.to_file();
-        file.remove_names(&self.obsolete(naming));
+        file.remove_names(&obsolete);
         file
     }
 }
 
+/// The names that a pattern stands for, without the `obsolete` ones, which ascend.
+pub(super) fn current_names(
+    pattern: &String,
+    obsolete: &[String],
+    naming: Naming<'_>,
+) -> Vec<String> {
+    let is_current = |name: &String| obsolete.binary_search(name).is_err();
+    let mut names = if is_current(pattern) { naming.expand(pattern) } else { Vec::new() };
+    names.retain(is_current);
+    names
+}
+
 /// The numbers of an option in their order, with patterns expanded, and addresses in place of IDs.
-fn with_plain_names<T: Copy>(numbers: &[(String, T)], naming: Naming<'_>) -> Vec<(String, T)> {
+/// They end with the first unknown name of a pattern, which is an error.
+fn with_plain_names<T: Copy>(
+    numbers: &[(String, T)],
+    obsolete: &[String],
+    naming: Naming<'_>,
+) -> Vec<(String, T)> {
     let mut plain = Vec::new();
     for (pattern, number) in numbers {
-        for mut name in naming.expand(pattern) {
+        for mut name in current_names(pattern, obsolete, naming) {
+            let is_unknown = name != *pattern
+                && name != "*"
+                && naming.find(&name).is_ok_and(|found| found.is_empty());
             replace_by_address(&mut name, naming.cluster);
             plain.push((name, *number));
+            if is_unknown {
+                return plain;
+            }
         }
     }
     plain

@@ -1,12 +1,14 @@
 //! `meta0 replace`: moves replicas from old services to new ones.
 
+use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
 
 use clap::Args;
+use itertools::Itertools;
+use meta0::Topology;
 use meta0::operations::ReaddressError;
-use meta0::parts::Naming;
+use meta0::parts::{Naming, ServiceIndex};
 use meta0::review::Wish;
-use meta0::{PrefixMapping, Topology};
 
 use crate::args::{InputArgs, PlanArgs, name, order};
 use crate::cluster::lookup::Lookup;
@@ -105,7 +107,8 @@ fn expanded(pairs: &[Pair], naming: Naming<'_>) -> Vec<Pair> {
     for pair in pairs {
         let old = naming.expand(&pair.old);
         let new = naming.expand(&pair.new);
-        if old.len() == new.len() {
+        // No cluster has more services, so the other pairs need no names for their error.
+        if old.len() == new.len() && expanded.len() <= ServiceIndex::LIMIT {
             expanded.extend(old.into_iter().zip(new).map(|(old, new)| Pair { old, new }));
         } else {
             expanded.push(pair.clone());
@@ -147,9 +150,11 @@ fn readdress(args: &ReplaceArgs, named: &[Pair]) -> Result<Verdict, Failure> {
     let (cluster, before) = args.input.read()?;
     let topology = &cluster.topology;
 
+    let sockets = before.names().filter_map(|name| name.parse::<SocketAddr>().ok());
+    let by_ip = sockets.into_group_map_by(SocketAddr::ip);
     let mut pairs = Vec::new();
     for pair in expanded(named, Naming { cluster: topology, mapping: Some(&before) }) {
-        pairs.extend(address_pairs(&before, &pair.old, &pair.new)?);
+        pairs.extend(address_pairs(&by_ip, &pair.old, &pair.new)?);
     }
     reject_absent(&pairs, topology)?;
     let warnings: Vec<_> =
@@ -207,7 +212,11 @@ fn still_up_note(pairs: &[Pair], cluster: &Topology) -> Option<Note> {
 
 /// The pairs of addresses that two arguments stand for. Two IP addresses stand for all services on
 /// the old one.
-fn address_pairs(mapping: &PrefixMapping, old: &str, new: &str) -> Result<Vec<Pair>, Failure> {
+fn address_pairs(
+    by_ip: &HashMap<IpAddr, Vec<SocketAddr>>,
+    old: &str,
+    new: &str,
+) -> Result<Vec<Pair>, Failure> {
     let Ok(old_ip) = old.parse::<IpAddr>() else {
         return Ok(vec![Pair { old: old.to_owned(), new: new.to_owned() }]);
     };
@@ -216,18 +225,13 @@ fn address_pairs(mapping: &PrefixMapping, old: &str, new: &str) -> Result<Vec<Pa
             .hint("name two IP addresses, or two addresses with ports")
     })?;
 
-    let mut pairs = Vec::new();
-    for name in mapping.names() {
-        if let Ok(old_address) = name.parse::<SocketAddr>()
-            && old_address.ip() == old_ip
-        {
-            let new_address = SocketAddr::new(new_ip, old_address.port());
-            pairs.push(Pair { old: old_address.to_string(), new: new_address.to_string() });
-        }
-    }
-    if pairs.is_empty() {
+    let Some(addresses) = by_ip.get(&old_ip) else {
         return Err(Failure::new(format!("no base is on {old}"))
             .hint("name addresses that are in the mapping"));
-    }
-    Ok(pairs)
+    };
+    let pair = |old: &SocketAddr| Pair {
+        old: old.to_string(),
+        new: SocketAddr::new(new_ip, old.port()).to_string(),
+    };
+    Ok(addresses.iter().map(pair).collect())
 }

@@ -10,7 +10,6 @@ use meta0::{Plan, PrefixMapping, RebalanceOptions, Topology};
 use serde::Serialize;
 
 use crate::args::{ClusterArgs, FormatArgs};
-use crate::cluster::planned::Locations;
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
 use crate::notes::plan::plain_note;
@@ -54,7 +53,7 @@ fn show_weights(option: Arg) -> Arg {
     }
 }
 
-fn reject_added(_: &str) -> Result<Locations, &'static str> {
+fn reject_added(_: &str) -> Result<String, &'static str> {
     Err("a plan is verified with real services only")
 }
 

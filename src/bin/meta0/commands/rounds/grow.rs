@@ -6,7 +6,7 @@ use meta0::parts::Naming;
 use meta0::questions::{RoundFile, RoundRebalance};
 
 use crate::args::{InputArgs, PageArgs, ReportArgs, order};
-use crate::cluster::planned::Locations;
+use crate::cluster::planned::parse_pattern;
 use crate::commands::rounds::{Source, play, prepare};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
@@ -25,8 +25,8 @@ Example: add a rack, then a second one:
 #[command(mut_args(|option| order(option, "INPUT html format")))]
 pub(crate) struct GrowArgs {
     /// Locations of the new services of one step: par1.r09.h{1..4}.d{1,2}
-    #[arg(required = true, value_name = "LOCATIONS")]
-    steps: Vec<Locations>,
+    #[arg(required = true, value_name = "LOCATIONS", value_parser = parse_pattern)]
+    steps: Vec<String>,
 
     #[command(flatten)]
     input: InputArgs,
@@ -74,10 +74,10 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
 }
 
 /// A round that rebalances the mapping as it is, and then a round for each step.
-fn round_files(steps: &[Locations]) -> Vec<RoundFile> {
+fn round_files(steps: &[String]) -> Vec<RoundFile> {
     let mut rounds = vec![rebalance_round("now".to_owned(), Vec::new())];
     for step in steps {
-        rounds.push(rebalance_round(format!("+ {step}"), vec![step.to_string()]));
+        rounds.push(rebalance_round(format!("+ {step}"), vec![step.clone()]));
     }
     rounds
 }

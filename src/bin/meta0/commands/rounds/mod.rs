@@ -16,7 +16,6 @@ use serde::Serialize;
 
 use crate::args::{Dead, PageArgs, ReportArgs};
 use crate::cluster::added::added_text;
-use crate::cluster::planned::Locations;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
 use crate::input::{Cluster, Placement};
@@ -39,7 +38,7 @@ pub(crate) struct NamedRound {
 #[derive(Clone, Copy)]
 pub(crate) enum Source<'a> {
     /// The steps of `grow`. A round without a step comes before them.
-    Steps(&'a [Locations]),
+    Steps(&'a [String]),
     /// The file of `scenario`.
     File,
 }
@@ -68,7 +67,7 @@ impl Source<'_> {
                     services with --add"
                 .to_owned();
         };
-        let added = repeated_option("--add", steps[..place].iter().map(Locations::to_string));
+        let added = repeated_option("--add", &steps[..place]);
         let command = format!("meta0 rebalance {added}");
         format!("`{}` plans this state at once, with hints{KEEP_OPTIONS}", command.trim_end())
     }
@@ -246,7 +245,7 @@ impl PlayedRounds {
         }
         let last_check = self.rounds.last().map(|last| last.outcome.report());
         report.facts.extend(Fact::list("added", added_text(topology, last_check)));
-        report.sections.push(self.section());
+        report.sections.push(self.section(page));
         report.cluster = self
             .rounds
             .last()
@@ -373,7 +372,7 @@ impl PlayedRounds {
         )
     }
 
-    fn section(&self) -> Section {
+    fn section(&self, page: &PageArgs) -> Section {
         let explanation = "Each picture shows the cluster after a round. The colours are explained \
             below. A complete plan has at least as many moves as the column minimum shows. The \
             columns from sites to volumes show how many can fail after the round without stopping \
@@ -385,7 +384,8 @@ impl PlayedRounds {
 
         let mut section =
             Section::new("Rounds", explanation).table("Rounds", table).text(self.text());
-        for PlayedRound { name, outcome, .. } in &self.rounds {
+        for PlayedRound { name, outcome, .. } in self.rounds.iter().filter(|_| page.is_requested())
+        {
             let caption = format!("{name}: {}", plural(outcome.moves(), "move"));
             section = section.figure(Some(caption), &Miniature::new(outcome.report()));
         }

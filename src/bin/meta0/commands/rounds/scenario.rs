@@ -12,7 +12,6 @@ use meta0::review::Drawback;
 use crate::args::{
     ConfirmArgs, Hidden, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
 };
-use crate::cluster::planned::Locations;
 use crate::cluster::warnings::location_warnings;
 use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
 use crate::failure::Failure;
@@ -92,7 +91,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     played.add_room(before, end, scenario.rules());
 
     let slips = Drawback::of_locations(scenario.topology(), &[]);
-    let added = rules.as_planned(scenario.topology(), added);
+    let added = rules.planned(scenario.topology(), &added)?;
     warnings.splice(..0, location_warnings(&slips, scenario.topology(), &added));
     // The rules can name services that join in a round.
     let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
@@ -144,8 +143,8 @@ struct Story {
     warnings: Vec<Note>,
     /// The list of services, without the rules.
     listed: Cluster,
-    /// The locations that the rounds add.
-    added: Vec<Locations>,
+    /// The patterns that the rounds add.
+    added: Vec<String>,
 }
 
 /// The input for one `key` of a scenario. A path is relative to the folder of the scenario.
@@ -195,8 +194,6 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
         let setup = rules.setup(scenario.topology().clone(), scenario.mapping().clone())?;
         warnings = args.confirm.inspect(&setup);
     }
-    // `prepare` has rejected invalid patterns.
-    let patterns = file.rounds.iter().flat_map(|round| &round.add);
-    let added = patterns.filter_map(|pattern| pattern.parse().ok()).collect();
+    let added = file.rounds.into_iter().flat_map(|round| round.add).collect();
     Ok(Story { scenario, rounds, rules, warnings, listed: cluster, added })
 }

@@ -1,0 +1,33 @@
+//! An index that is built when it is first asked.
+
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
+use std::sync::{Arc, OnceLock};
+
+use super::distinct_sorted;
+
+/// Items by the hashes of their keys. It stores no key, so the caller checks each item that it finds.
+/// Clones share the items.
+#[derive(Debug, Clone)]
+pub(crate) struct Lookup<T>(OnceLock<Arc<Vec<(u64, T)>>>);
+
+impl<T: Copy + Ord> Lookup<T> {
+    pub(crate) const fn new() -> Self {
+        Self(OnceLock::new())
+    }
+
+    /// The items that may have a key, ascending and each once. `entries` lists all items with their
+    /// keys, and has to be the same in each call.
+    pub(crate) fn find<K: Hash, I: Iterator<Item = (K, T)>>(
+        &self,
+        key: K,
+        entries: impl FnOnce() -> I,
+    ) -> impl Iterator<Item = T> {
+        let hash = |key: K| BuildHasherDefault::<DefaultHasher>::new().hash_one(key);
+        let all = self.0.get_or_init(|| {
+            Arc::new(distinct_sorted(entries().map(|(key, item)| (hash(key), item))))
+        });
+        let wanted = hash(key);
+        let from_first = &all[all.partition_point(|&(other, _)| other < wanted)..];
+        from_first.iter().take_while(move |&&(other, _)| other == wanted).map(|&(_, item)| item)
+    }
+}
