@@ -19,7 +19,7 @@
 //!     let options = BootstrapOptions::new(rules);
 //!     let mapping = PrefixMapping::bootstrap(&racks(3)?, digits, &options)?;
 //!
-//!     // The JSON that `meta0_force` takes. Upload only this first mapping.
+//!     // The JSON that `meta0_force` takes. It copies no data, so upload only this first mapping.
 //!     assert!(mapping.to_json().starts_with(r#"{"0000":["10.0."#));
 //!
 //!     // A fourth rack joins, and gets a quarter of the replicas.

@@ -3,7 +3,7 @@
 //! A base names its kept copies and the receiver of a copy itself, but that needs a master. A base
 //! that is restored or starts empty gets its master only after the link. If the run were killed
 //! before that election, a later run or an audit would take the old copies for stray ones, and miss
-//! a copy on its way.
+//! a copy on its way. A master whose slaves are behind can't name its kept copies either.
 
 use std::collections::{BTreeMap, BTreeSet};
 
