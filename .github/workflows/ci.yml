@@ -54,7 +54,7 @@ jobs:
       - run: cargo semver-checks --default-features --release-type minor --baseline-rev "$BASE"
         env:
           # The commit of the last release.
-          BASE: 6ff5f493e823bff6997b28a40c6100340f3976f1
+          BASE: efad95c74a7fd787d2e45b3ac690c6496b6d8d5d
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
