@@ -5,7 +5,7 @@ use std::fmt;
 use serde::de::{
     Deserialize, DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor,
 };
-use serde_json::{Map, Value};
+use serde_json::{Map, Number, Value};
 
 /// Reads the first values in a value, and skips the others.
 #[derive(Clone, Copy)]
@@ -131,6 +131,8 @@ impl<'de, F: Fn(&str) -> Option<usize>> Visitor<'de> for Part<'_, F> {
                 entries.next_value::<IgnoredAny>()?;
             }
         }
-        Ok(kept.into())
+        // If another crate turns on `arbitrary_precision`, a decimal arrives as an object with one key.
+        let number = if kept.len() == 1 { Number::deserialize(&kept).ok() } else { None };
+        Ok(number.map_or(Value::Object(kept), Value::Number))
     }
 }
