@@ -10,7 +10,7 @@ use std::path::Path;
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::review::{Review, Verdict, Wish};
+use meta0::review::{Concern, Drawback, Relevance, Review, Verdict, Wish};
 use meta0::{PrefixMapping, RebalanceOptions, Rules, Topology};
 use serde_json::{Value, json};
 
@@ -209,10 +209,11 @@ fn assert_compare_agrees(files: &Files<'_>, rebalance: &Review) {
     let answer = files.report("compare --from-rules r.json");
     assert_same_result(&answer["from"], rebalance);
     assert_same_result(&answer["to"], rebalance);
-    // The first word also counts the notes on locations, which only the program has.
-    let is_doubt = |note: &Value| note["severity"] == "warning" && note["about"] == "location";
-    let is_doubtful = answer["notes"].as_array().into_iter().flatten().any(is_doubt);
-    let is_ok = rebalance.verdict == Verdict::Ok && !is_doubtful;
+    // The first word also counts the larger loss that a repair may cause.
+    let is_named = |drawback: &Drawback| {
+        drawback.concern == Concern::LargerLoss && drawback.relevance == Relevance::Main
+    };
+    let is_ok = rebalance.verdict == Verdict::Ok && !rebalance.drawbacks.iter().any(is_named);
     assert_eq!(answer["finding"] == "ok", is_ok, "{}", answer["notes"]);
 }
 

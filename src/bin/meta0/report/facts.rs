@@ -2,13 +2,15 @@
 
 use meta0::Base;
 use meta0::plans::Shortfall;
-use meta0::reports::{BreachKind, UsableSpace};
+use meta0::reports::{BreachKind, Spread, UsableSpace};
 use meta0::review::Review;
 
 use crate::args::RuleArgs;
 use crate::cluster::added::added_text;
 use crate::report::copies::Copies;
-use crate::report::sentences::{kept_data, rules_lines, survived_losses, weights_text};
+use crate::report::sentences::{
+    divided_levels, kept_data, rules_lines, survived_losses, weights_text,
+};
 use crate::report::{Checks, Fact, Medium};
 use crate::text::words::{agree, first_bases, first_names, grouped, if_any, plural};
 
@@ -114,7 +116,13 @@ impl Facts<'_> {
     fn kept_data(&self) -> Vec<Fact> {
         let Checks { topology, before, state } = self.checks;
         let safety = &self.review.safety;
-        let lines = kept_data(&safety.spread_after, state, topology);
+        let mut lines = kept_data(&safety.spread_after, state, topology);
+        let is_safe =
+            |spread: &Spread| divided_levels(topology).all(|level| spread.confined(level) == 0);
+        if before.is_some() && is_safe(&safety.spread_before) && !is_safe(&safety.spread_after) {
+            lines[0] += ", none before";
+            return fact_with_change("data", lines, None);
+        }
         let lines_before = before
             .is_some()
             .then(|| kept_data(&safety.spread_before, &safety.check_before, topology));

@@ -93,7 +93,7 @@ fn join_into_lines(phrases: Vec<String>) -> Vec<String> {
 }
 
 /// The levels whose losses are worth a word. Each base is in the only site of a cluster anyway.
-fn divided_levels(topology: &Topology) -> impl Iterator<Item = Level> {
+pub(super) fn divided_levels(topology: &Topology) -> impl Iterator<Item = Level> {
     named_levels(topology)
         .filter(|&level| level == Level::Volume || topology.domains(level).len() > 1)
 }
