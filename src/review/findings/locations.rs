@@ -87,6 +87,11 @@ fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Drawback>
 /// Domains whose names differ only in letter case, quotes or blanks around them. If they are one
 /// domain, a base can have more replicas in it than the rules allow.
 fn two_spellings(cluster: &Topology) -> Option<Drawback> {
+    // Most clusters have only names that are folded already.
+    let is_plain = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'-' | b'_');
+    if cluster.domains(Level::Volume).iter().all(|volume| volume.name().bytes().all(is_plain)) {
+        return None;
+    }
     let mut siblings = BTreeMap::<_, Vec<_>>::new();
     for domain in Level::ALL.into_iter().flat_map(|level| cluster.domains(level)) {
         let name = domain.name();
