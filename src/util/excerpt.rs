@@ -132,7 +132,8 @@ impl<'de, F: Fn(&str) -> Option<usize>> Visitor<'de> for Part<'_, F> {
             }
         }
         // If another crate turns on `arbitrary_precision`, a decimal arrives as an object with one key.
-        let number = if kept.len() == 1 { Number::deserialize(&kept).ok() } else { None };
+        let may_be_number = kept.len() == 1 && kept.keys().all(|key| key.starts_with('$'));
+        let number = if may_be_number { Number::deserialize(&kept).ok() } else { None };
         Ok(number.map_or(Value::Object(kept), Value::Number))
     }
 }
