@@ -83,7 +83,7 @@ impl<'a> Naming<'a> {
     /// [`Location::expand`](crate::Location::expand). They need not exist.
     ///
     /// A name stays as it is if it matches as it is typed, if it is no valid pattern, or if it stands
-    /// for over 1,000 names more than the cluster has services.
+    /// for over 1,000 names more than the cluster has services, or for megabytes of long names.
     #[must_use]
     pub fn expand(self, name: &str) -> Vec<String> {
         if let Some(names) = names_of(name, self.cluster.services().len() + MAX_SURPLUS_NAMES)

@@ -58,7 +58,8 @@ impl RulesFile {
     }
 
     /// Removes names from `drained`, `held`, `weight`, `at_most` and `max_load`. They have to be
-    /// spelled as in the file. A pattern that has one of the names is replaced by its other names.
+    /// spelled as in the file. A pattern that has one of the names is replaced by its other names,
+    /// unless it has far more than a cluster can.
     pub fn remove_names(&mut self, names: &[String]) {
         if names.is_empty() {
             return;

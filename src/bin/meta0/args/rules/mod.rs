@@ -184,11 +184,10 @@ impl RuleArgs {
                 "too many locations: a cluster has at most {limit} services"
             )));
         }
-        let mut all: Vec<_> = patterns
-            .iter()
-            .map(|pattern| Location::expand(pattern))
-            .flatten_ok()
-            .collect::<Result<_, _>>()?;
+        let mut all = Vec::new();
+        for pattern in patterns {
+            all.extend(Location::expand(pattern)?);
+        }
         if !all.is_empty() && self.missing_location() == MissingLocation::UseHost {
             all = cluster.planned_on_hosts(&all);
         }
@@ -224,11 +223,11 @@ impl RuleArgs {
     ) -> Result<Vec<String>, Failure> {
         let obsolete = if names.is_empty() { Vec::new() } else { self.obsolete(naming) };
         let origin = self.origin(option);
-        let current = names.iter().unique().flat_map(|name| current_names(name, &obsolete, naming));
-        Ok(current
-            .map(|name| naming.all(&origin, &[name]))
-            .flatten_ok()
-            .collect::<Result<_, _>>()?)
+        let mut exact_names = Vec::new();
+        for name in names.iter().unique().flat_map(|name| current_names(name, &obsolete, naming)) {
+            exact_names.extend(naming.all(&origin, &[name])?);
+        }
+        Ok(exact_names)
     }
 
     /// The bases of `--hold-base`, in ascending order.
