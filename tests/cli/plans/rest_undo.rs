@@ -87,6 +87,20 @@ fn a_wave_that_was_interrupted_comes_first() {
     }
 }
 
+#[test]
+fn the_highest_number_of_an_interrupted_wave_does_not_overflow() {
+    let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &["a:1", "b:1"], "");
+    let path = folder.path().join("p.json");
+    let steps = format!(r#""steps":[{{"wave":{}}}]"#, usize::MAX);
+    let plan = fs::read_to_string(&path).unwrap().replace(r#""steps":[]"#, &steps);
+    fs::write(&path, &plan).unwrap();
+    let digest = Sha256::digest(&plan).0.map(|byte| format!("{byte:02x}")).concat();
+    fs::write(path.with_extension("json.journal"), format!("meta0-journal/1 {digest}\nbegun 0\n"))
+        .unwrap();
+    let report = answer(meta0("plan status p.json --mapping m.json").current_dir(&folder), 1);
+    assert!(report.contains(&format!("interrupted in wave {}", usize::MAX)), "{report}");
+}
+
 /// The base is still on the drained service when somebody else moves its other replica beside the
 /// service that the plan gives it.
 #[test]
