@@ -83,3 +83,17 @@ fn a_pattern_keeps_its_known_names_after_thousands_of_unknown_ones() {
     file.remove_names(&gone);
     assert_eq!(file.drained, ["r.h500"]);
 }
+
+#[test]
+fn an_unknown_name_gets_the_location_that_it_resembles() {
+    let cluster = &topology("a=r.h1-example-net.d b=r.h2.d c=r.store3.d");
+    let naming = Naming { cluster, mapping: None };
+    for (name, location) in [
+        ("h1", "r.h1-example-net"),
+        ("H2", "r.h2"),
+        ("h2.example.net", "r.h2"),
+        ("r.sotre3", "r.store3"),
+    ] {
+        assert_eq!(*naming.all("", &[name.to_owned()]).unwrap_err().similar, [location], "{name}");
+    }
+}
