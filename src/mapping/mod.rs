@@ -174,9 +174,11 @@ impl PrefixMapping {
 
     /// The names on an IP address, ascending.
     pub(crate) fn on_ip(&self, ip: IpAddr) -> impl Iterator<Item = &str> {
-        let entries = || self.names().map(ip_of).zip(MappingIndex::all(self.names.len()));
-        let found = self.ips.find(Some(ip), entries).map(|index| self.name(index));
-        found.filter(move |name| ip_of(name) == Some(ip))
+        let found = self.ips.find(&Some(ip), |add| {
+            MappingIndex::all(self.names.len())
+                .for_each(|index| add(&ip_of(self.name(index)), index));
+        });
+        found.map(|index| self.name(index)).filter(move |name| ip_of(name) == Some(ip))
     }
 
     /// The index of a name, if the mapping has this name.

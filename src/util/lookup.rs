@@ -15,16 +15,18 @@ impl<T: Copy + Ord> Lookup<T> {
         Self(OnceLock::new())
     }
 
-    /// The items that may have a key, ascending and each once. `entries` lists all items with their
-    /// keys, and has to be the same in each call.
-    pub(crate) fn find<K: Hash, I: Iterator<Item = (K, T)>>(
+    /// The items that may have a key, ascending and each once. `fill` adds all items with their keys,
+    /// and has to do the same in each call.
+    pub(crate) fn find<K: Hash + ?Sized, F: FnOnce(&mut dyn FnMut(&K, T))>(
         &self,
-        key: K,
-        entries: impl FnOnce() -> I,
-    ) -> impl Iterator<Item = T> {
-        let hash = |key: K| BuildHasherDefault::<DefaultHasher>::new().hash_one(key);
+        key: &K,
+        fill: F,
+    ) -> impl Iterator<Item = T> + use<'_, T, K, F> {
+        let hash = |key: &K| BuildHasherDefault::<DefaultHasher>::new().hash_one(key);
         let all = self.0.get_or_init(|| {
-            Arc::new(distinct_sorted(entries().map(|(key, item)| (hash(key), item))))
+            let mut entries = Vec::new();
+            fill(&mut |key, item| entries.push((hash(key), item)));
+            Arc::new(distinct_sorted(entries))
         });
         let wanted = hash(key);
         let from_first = &all[all.partition_point(|&(other, _)| other < wanted)..];

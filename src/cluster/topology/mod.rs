@@ -387,7 +387,8 @@ impl Topology {
         let mut found = Vec::new();
         // Shorter locations come first, and those of the same length are ascending by token. So the
         // matches of each length are one range.
-        for length in wanted.len()..=Level::ALL.len() {
+        let shortest = self.by_place().next().map_or(0, |first| first.location().tokens().count());
+        for length in wanted.len().max(shortest)..=Level::ALL.len() {
             let order = |service: &ServiceIndex| {
                 compare_to_range(self.services[service.index()].location(), length, &wanted)
             };

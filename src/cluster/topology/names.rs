@@ -2,6 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use itertools::Itertools;
+
 use super::{Domain, Topology};
 use crate::cluster::location::{Level, Location};
 use crate::cluster::service::{Service, ServiceIndex};
@@ -33,18 +35,23 @@ impl NameIndex {
 impl Topology {
     /// The services on an IP address, ascending by address.
     pub(crate) fn on_ip(&self, ip: IpAddr) -> impl Iterator<Item = &Service> {
-        let entries = || self.numbered().map(|(index, service)| (ip_of(service.address()), index));
-        let found = self.places.names.ips.find(Some(ip), entries).map(|index| self.at(index));
+        let found = self.places.names.ips.find(&Some(ip), |add| {
+            for (index, service) in self.numbered() {
+                add(&ip_of(service.address()), index);
+            }
+        });
+        let found = found.map(|index| self.at(index));
         found.filter(move |service| ip_of(service.address()) == Some(ip))
     }
 
     /// The services in a slot, ascending by address.
     pub(crate) fn in_slot<'a>(&'a self, slot: &'a str) -> impl Iterator<Item = &'a Service> {
-        let entries = || {
-            let services = self.numbered();
-            services.flat_map(|(index, service)| service.slots().map(move |slot| (slot, index)))
-        };
-        let found = self.places.names.slots.find(slot, entries).map(|index| self.at(index));
+        let found = self.places.names.slots.find(slot, |add| {
+            for (index, service) in self.numbered() {
+                service.slots().for_each(|slot| add(slot, index));
+            }
+        });
+        let found = found.map(|index| self.at(index));
         found.filter(move |service| service.slots().any(|other| other == slot))
     }
 
@@ -53,40 +60,48 @@ impl Topology {
     /// The name is an end of their location, or the start of their last part up to a dash. Letter case,
     /// blanks around it, dashes in place of dots, and [`Location::ONLY_RACK`] make no difference.
     pub(crate) fn domains_like(&self, name: &str) -> impl Iterator<Item = &Domain> {
-        let key = |text: &str| text.trim().to_lowercase().replace('.', "-");
-        let keys = move |name: &str| {
-            let without_rack = name.replacen(&format!(".{}.", Location::ONLY_RACK), ".", 1);
-            let ends = name.match_indices('.').map(|(dot, _)| &name[dot + 1..]);
-            let last = name.rsplit('.').next().unwrap_or(name);
-            let starts = last.match_indices('-').take(MAX_DASHES).map(|(dash, _)| &last[..dash]);
-            ends.chain(starts).chain([name, &without_rack]).map(key).collect()
-        };
-        self.find_domains(&self.places.names.ends, key(name), keys)
+        let key = name.trim().to_lowercase().replace('.', "-");
+        self.find_domains(&self.places.names.ends, &key, |name, add| {
+            let name = name.to_lowercase();
+            let dashed = name.replace('.', "-");
+            add(dashed.trim());
+            let mut last = name.as_str();
+            for (dot, _) in name.match_indices('.') {
+                add(dashed[dot + 1..].trim());
+                last = &name[dot + 1..];
+            }
+            for (dash, _) in last.match_indices('-').take(MAX_DASHES) {
+                add(last[..dash].trim());
+            }
+            if let Some((site, Location::ONLY_RACK, rest)) = name.splitn(3, '.').collect_tuple() {
+                add(format!("{site}-{}", rest.replace('.', "-")).trim());
+            }
+        })
     }
 
     /// The domains whose names have the digits of this name, coarsest first.
     pub(crate) fn domains_with_digits_of(&self, name: &str) -> impl Iterator<Item = &Domain> {
         let digits = |name: &str| name.chars().filter(char::is_ascii_digit).collect::<String>();
         let wanted = digits(name);
-        let found = self.find_domains(&self.places.names.digits, wanted.clone(), move |name| {
-            vec![digits(name)]
-        });
+        let found = self
+            .find_domains(&self.places.names.digits, &wanted, move |name, add| add(&digits(name)));
         found.filter(move |domain| digits(domain.name()) == wanted)
     }
 
-    /// Looks a key up in an index that has each domain under the `keys` of its name.
-    fn find_domains<'a>(
+    /// Looks a key up in an index of the domains. `add_keys` adds the keys for the name of one domain.
+    fn find_domains<'a, F: Fn(&str, &mut dyn FnMut(&str))>(
         &'a self,
         index: &'a Lookup<(Level, usize)>,
-        key: String,
-        keys: impl Fn(&str) -> Vec<String> + Copy,
-    ) -> impl Iterator<Item = &'a Domain> {
-        let of_level = move |level| {
-            self.domains(level).iter().enumerate().flat_map(move |(place, domain)| {
-                keys(domain.name()).into_iter().map(move |key| (key, (level, place)))
-            })
-        };
-        let found = index.find(key, move || Level::ALL.into_iter().flat_map(of_level));
+        key: &str,
+        add_keys: F,
+    ) -> impl Iterator<Item = &'a Domain> + use<'a, F> {
+        let found = index.find(key, move |add| {
+            for level in Level::ALL {
+                for (place, domain) in self.domains(level).iter().enumerate() {
+                    add_keys(domain.name(), &mut |key| add(key, (level, place)));
+                }
+            }
+        });
         found.map(|(level, place)| &self.domains(level)[place])
     }
 

@@ -400,13 +400,14 @@ impl<'a> Assessment<'a> {
     fn drains(&self) -> Drains {
         let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
         let naming = Naming { cluster, mapping: Some(mapping) };
-        let obsolete = self.rule_args.obsolete(naming);
+        let drained = &self.rule_args.drain;
+        let obsolete =
+            if drained.is_empty() { Vec::new() } else { self.rule_args.obsolete(naming) };
         let is_obsolete = |name: &String| obsolete.binary_search(name).is_ok();
         let names = |name: &String| {
             if is_obsolete(name) { vec![name.clone()] } else { naming.expand(name) }
         };
-        let (unmatched, matched) =
-            self.rule_args.drain.iter().flat_map(names).partition(is_obsolete);
+        let (unmatched, matched) = drained.iter().flat_map(names).partition(is_obsolete);
         Drains { matched, unmatched }
     }
 }
