@@ -214,7 +214,20 @@ fn assert_compare_agrees(files: &Files<'_>, rebalance: &Review) {
         drawback.concern == Concern::LargerLoss && drawback.relevance == Relevance::Main
     };
     let is_ok = rebalance.verdict == Verdict::Ok && !rebalance.drawbacks.iter().any(is_named);
-    assert_eq!(answer["finding"] == "ok", is_ok, "{}", answer["notes"]);
+    // A question also warns of locations that a plan only has a note about.
+    let doubts = location_texts(&answer, "warning");
+    if is_ok && !doubts.is_empty() {
+        let notes = location_texts(&files.report("rebalance"), "note");
+        assert!(doubts.iter().all(|doubt| notes.contains(doubt)), "{doubts:?}, {notes:?}");
+    }
+    assert_eq!(answer["finding"] == "ok", is_ok && doubts.is_empty(), "{}", answer["notes"]);
+}
+
+/// The texts of the findings about locations that have this severity.
+fn location_texts(answer: &Value, severity: &str) -> Vec<Value> {
+    let notes = answer["notes"].as_array().into_iter().flatten();
+    let found = notes.filter(|note| note["about"] == "location" && note["severity"] == severity);
+    found.map(|note| note["text"].clone()).collect()
 }
 
 /// The first round of `grow` has the result and the verdict of the rebalance.
