@@ -41,7 +41,8 @@ use crate::util::WordError;
 ///     Ok(mapping.rebalance(&topology, &RebalanceOptions::new(Rules::new(1)?))?.moves())
 /// }
 ///
-/// assert_eq!(moves(r#"{"0000": ["b"]}"#)?, 1);
+/// assert_eq!(moves(r#"{"0000": ["a"]}"#)?, 0);
+/// assert!(matches!(moves(r#"{"0000": ["b"]}"#), Err(AnyError::Rebalance(_))));
 /// assert!(matches!(moves("[]"), Err(AnyError::Json(_))));
 /// # Ok::<(), AnyError>(())
 /// ```

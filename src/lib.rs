@@ -5,8 +5,8 @@
 //!
 //! ```
 //! use meta0::{
-//!     AnyError, BootstrapOptions, CheckOptions, DecommissionOptions, Digits, Level,
-//!     PrefixMapping, RebalanceOptions, Rules, Service, Topology, generate_prefixes,
+//!     AnyError, BootstrapOptions, CheckOptions, DecommissionOptions, Digits, PrefixMapping,
+//!     RebalanceOptions, Rules, Service, Topology, generate_prefixes,
 //! };
 //!
 //! fn main() -> Result<(), AnyError> {
@@ -14,8 +14,8 @@
 //!     let digits = Digits::MAX;
 //!     assert_eq!(generate_prefixes(digits).len(), 65_536);
 //!
-//!     // Each base gets 3 replicas, and keeps its quorum if one rack fails.
-//!     let rules = Rules::new(3)?.level(Level::Rack).degradation(1)?;
+//!     // Each base gets 3 replicas, in different racks.
+//!     let rules = Rules::new(3)?;
 //!     let options = BootstrapOptions::new(rules);
 //!     let mapping = PrefixMapping::bootstrap(&racks(3)?, digits, &options)?;
 //!
@@ -120,7 +120,7 @@ pub use cluster::{
 pub use mapping::PrefixMapping;
 pub use operations::bootstrap::{BootstrapError, BootstrapOptions};
 pub use operations::decommission::DecommissionError;
-pub use options::{DecommissionOptions, RebalanceOptions, Strategy};
+pub use options::{DeadBases, DecommissionOptions, MissingBases, RebalanceOptions, Strategy};
 pub use plan::{Change, Plan};
 pub use planner::RebalanceError;
 

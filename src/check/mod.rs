@@ -64,7 +64,7 @@ pub(crate) use tolerated::withstands;
 /// The options of a check: the rules, the tolerance, and the number of examples.
 ///
 /// Each rule is checked with its own cap: the minimum distance, the
-/// [degradation](Rules::degradation_cap), and the direct caps of [levels](Rules::get_at_most) and
+/// [degradation](Rules::degradation_cap), and the direct caps of [levels](Rules::in_force) and
 /// [domains](crate::Topology::at_most). With [`Rules::spread`], the even caps replace the direct
 /// caps. A base that breaks several rules counts once for each [kind](BreachKind).
 ///

@@ -6,7 +6,7 @@ use super::report::CheckReport;
 use super::spread::{CappedServices, Spread};
 use crate::cluster::{Base, Rules, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::Shares;
+use crate::placement::{Held, Shares};
 
 /// # Check
 impl PrefixMapping {
@@ -43,9 +43,12 @@ impl PrefixMapping {
         options: &CheckOptions,
         hold: &[String],
     ) -> CheckReport {
-        let shares = Shares::of_mapping(self, topology, (options.rules, options.tolerance), hold);
-        let findings = Inspection::new(self, topology, options).run(shares.as_ref().ok());
-        CheckReport::new(topology, self.num_bases() as u64, shares, findings)
+        let fixed = Held::new(self, topology, hold, &[]);
+        let rules = fixed.rules_in_force(options.rules);
+        let shares = Shares::beside(&fixed, rules, options.tolerance);
+        let options = CheckOptions { rules, ..*options };
+        let findings = Inspection::new(self, topology, &options).run(shares.as_ref().ok());
+        CheckReport::new(topology, rules, self.num_bases() as u64, shares, findings)
     }
 
     /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
@@ -75,8 +78,7 @@ impl PrefixMapping {
         rules: Rules,
         hold: &[String],
     ) -> Spread {
-        let shares = Shares::of_mapping(self, topology, (rules, Tolerance::ZERO), hold);
-        CappedServices::even(topology, rules, shares.ok()).spread(self)
+        self.even_caps(topology, rules, hold).spread(self)
     }
 
     /// The bases that have more replicas in a domain than its even cap, and than they have in
@@ -117,7 +119,17 @@ impl PrefixMapping {
         rules: Rules,
         hold: &[String],
     ) -> Vec<Base> {
-        let shares = Shares::of_mapping(self, topology, (rules, Tolerance::ZERO), hold);
-        CappedServices::even(topology, rules, shares.ok()).more_crowded(self, other)
+        self.even_caps(topology, rules, hold).more_crowded(self, other)
+    }
+
+    fn even_caps<'a>(
+        &self,
+        topology: &'a Topology,
+        rules: Rules,
+        hold: &[String],
+    ) -> CappedServices<'a> {
+        let fixed = Held::new(self, topology, hold, &[]);
+        let rules = fixed.rules_in_force(rules);
+        CappedServices::even(topology, rules, Shares::beside(&fixed, rules, Tolerance::ZERO).ok())
     }
 }

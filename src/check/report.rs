@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use super::breach::{Breach, BreachKind, Breaches};
 use super::inspection::{Findings, UnknownName};
 use super::load::{DomainLoad, ServiceLoad};
-use crate::cluster::{Level, ServiceIndex, Topology};
+use crate::cluster::{Level, Rules, ServiceIndex, Topology};
 use crate::placement::{Band, Shares, Unsatisfiable};
 use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 
@@ -46,7 +46,7 @@ use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 /// - `unavailable`: the service is down, is drained or has score 0.
 /// - `too_close`: two replicas are closer than `min_dist`.
 /// - `degradation`, `crowded`: a domain has more replicas of the base than `degradation` allows; or
-///   than `at_most` or `spread` allows.
+///   than a default cap, `at_most` or `spread` allows.
 ///
 /// # Examples
 ///
@@ -92,6 +92,7 @@ use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct CheckReport {
+    rules: Rules,
     /// The number of bases, with the missing ones.
     pub(super) bases: u64,
     breaches: Breaches,
@@ -107,7 +108,7 @@ pub struct CheckReport {
 impl fmt::Debug for CheckReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => CheckReport {
-            bases, breaches, tolerated, loads: Brief(loads.iter()), outside_band,
+            rules, bases, breaches, tolerated, loads: Brief(loads.iter()), outside_band,
             domain_loads: each_brief(domain_loads), domains_outside_band, unsatisfiable,
         }}
     }
@@ -116,6 +117,7 @@ impl fmt::Debug for CheckReport {
 impl CheckReport {
     pub(super) fn new(
         topology: &Topology,
+        rules: Rules,
         bases: u64,
         shares: Result<Shares, Unsatisfiable>,
         findings: Findings,
@@ -136,6 +138,7 @@ impl CheckReport {
         }
 
         Self {
+            rules,
             bases,
             breaches,
             tolerated: tolerated.0,
@@ -145,6 +148,24 @@ impl CheckReport {
             domains_outside_band,
             unsatisfiable: shares.err(),
         }
+    }
+
+    /// The rules that were [in force](Rules::in_force): those of the options, with the default caps.
+    ///
+    /// # Examples
+    ///
+    /// Four hosts allow a different one for each replica:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let report = mapping.check(&cluster, &CheckOptions::new(rules));
+    /// assert_eq!(report.rules().cap(Level::Host), 1);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub const fn rules(&self) -> Rules {
+        self.rules
     }
 
     /// Whether the mapping is valid and balanced: no base breaks a rule, and the load of every

@@ -2,20 +2,18 @@
 
 use super::CheckOptions;
 use super::inspection::Inspection;
-use crate::cluster::{Rules, Tolerance, Topology};
-use crate::mapping::PrefixMapping;
+use crate::cluster::{Rules, Tolerance};
 use crate::placement::{Held, ShareKind, Shares, Unsatisfiable};
 
 impl Shares {
-    /// The shares of a check in which the services in `hold` count like put-locked ones.
-    pub(crate) fn of_mapping(
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        (rules, tolerance): (Rules, Tolerance),
-        hold: &[String],
+    /// The shares of a check in which some services count with their loads. The rules are those in force.
+    pub(super) fn beside(
+        held: &Held<'_>,
+        rules: Rules,
+        tolerance: Tolerance,
     ) -> Result<Self, Unsatisfiable> {
-        let plain = Self::new(topology, mapping.digits(), rules)?.tolerance(tolerance);
-        Ok(plain.choose(&Held::new(mapping, topology, hold, &[]), rules, None))
+        let plain = Self::new(held.topology, held.mapping.digits(), rules)?.tolerance(tolerance);
+        Ok(plain.choose(held, rules, None))
     }
 
     /// Turns plain shares into those that apply. `stored` is the kind that a plan was made for.

@@ -40,9 +40,8 @@ use crate::util::{Brief, MappingIndex, Place, debug_struct, serialize_object};
 /// let spread = mapping.spread(&sites, rules);
 /// assert_eq!((spread.crowded().len(), spread.confined(Level::Site)), (16, 16));
 ///
-/// // Only the rule `spread` spends moves on this.
-/// assert!(mapping.rebalance(&sites, &RebalanceOptions::new(rules))?.is_empty());
-/// let plan = mapping.rebalance(&sites, &RebalanceOptions::new(rules.spread(true)))?;
+/// // A rebalance gives each base one replica in each site.
+/// let plan = mapping.rebalance(&sites, &RebalanceOptions::new(rules))?;
 /// let after = mapping.apply(&plan)?;
 /// assert_eq!((plan.moves(), after.spread(&sites, rules).confined(Level::Site)), (16, 0));
 /// assert_eq!(mapping.bases_more_crowded_than(&after, &sites, rules).len(), 16);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::rules_file::RulesFile;
 use crate::cluster::{InputError, Topology};
 use crate::mapping::{Naming, PrefixMapping};
-use crate::options::RebalanceOptions;
+use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 use crate::run::RunMark;
 
 /// All that a plan needs. [`Setup::review`] makes the plan, and judges it.
@@ -54,7 +54,8 @@ pub struct Setup {
     /// The mapping, with addresses in place of service IDs.
     pub mapping: PrefixMapping,
     /// The options. For the plain operations, a new setup also holds the bases that OpenIO can't
-    /// move: dead and [stuck](PrefixMapping::stuck_bases) ones. A review doesn't depend on this.
+    /// move: [stuck](PrefixMapping::stuck_bases) ones, and dead and missing ones unless an option lets
+    /// them start empty. A review doesn't depend on this.
     pub options: RebalanceOptions,
     /// The names in the file that the cluster no longer has. They have no effect.
     pub gone: Vec<String>,
@@ -67,8 +68,6 @@ pub struct Setup {
     /// Whether the digits were chosen. If they are only the default, a mapping that fits any digits
     /// is a [`Mistake`](crate::review::Mistake).
     pub states_digits: bool,
-    /// See [`Setup::recreate_dead_bases`].
-    recreates_dead: bool,
     pub(crate) run: Option<SeenRun>,
 }
 
@@ -82,6 +81,8 @@ pub(crate) struct SeenRun {
 impl RulesFile {
     /// Applies all keys of the file to the JSON of a list of services and of a mapping.
     /// [`Setup::review`] then has the plan that `meta0 rebalance --rules` makes.
+    ///
+    /// Digits, replicas and weights that the file doesn't state come from these inputs.
     ///
     /// # Errors
     ///
@@ -105,9 +106,10 @@ impl RulesFile {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
-        let cluster = self.read_cluster(services)?;
-        let mapping = self.read_mapping(mapping, &cluster)?;
-        self.setup(&cluster, services, mapping)
+        let mut file = self.clone();
+        let cluster = file.read_cluster(services)?;
+        let mapping = file.read_mapping(mapping, &cluster)?;
+        file.setup(&cluster, services, mapping)
     }
 
     /// Applies the file to inputs that are already read. `list` is the JSON that `cluster` was read
@@ -122,7 +124,7 @@ impl RulesFile {
 
         // Names that have left the cluster are removed first, since unknown names are errors below.
         let gone = self.gone(naming);
-        let mut file = self.clone();
+        let mut file = self.completed_by(&mapping);
         file.remove_names(&gone);
         file.drained = naming.all("drained", &file.drained)?;
         file.held = naming.all("held", &file.held)?;
@@ -132,8 +134,8 @@ impl RulesFile {
         Ok(Setup {
             gone,
             namespace: file.namespace,
-            states_replicas: file.replicas.is_some(),
-            states_digits: file.digits.is_some(),
+            states_replicas: self.replicas.is_some(),
+            states_digits: self.digits.is_some(),
             ..Setup::new(topology, mapping, options)
         })
     }
@@ -152,20 +154,10 @@ impl Setup {
             namespace: None,
             states_replicas: true,
             states_digits: true,
-            recreates_dead: false,
             run: None,
         };
         setup.options = setup.current_options();
         setup
-    }
-
-    /// Lets dead bases start empty on other services, unless they are held by name. Their data is
-    /// then lost. By default, they keep their services.
-    #[must_use]
-    pub fn recreate_dead_bases(mut self) -> Self {
-        self.recreates_dead = true;
-        self.options = self.current_options();
-        self
     }
 
     /// Adds the mark of a run that the namespace has. `now` is the time in seconds since 1970. A
@@ -179,7 +171,14 @@ impl Setup {
     /// The options that also hold the bases which OpenIO can't move in the current topology.
     pub(crate) fn current_options(&self) -> RebalanceOptions {
         let mut immovable = BTreeSet::from_iter(self.mapping.immovable_bases(&self.topology));
-        if self.recreates_dead {
+        if self.options.missing == MissingBases::Refuse {
+            let missing: Vec<_> = self.mapping.missing_bases().collect();
+            // A mapping without any base has no data to give up.
+            if missing.len() < self.mapping.num_bases() {
+                immovable.extend(missing);
+            }
+        }
+        if self.options.dead == DeadBases::Recreate {
             for base in self.mapping.dead_bases(&self.topology) {
                 immovable.remove(&base);
             }

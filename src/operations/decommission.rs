@@ -28,13 +28,11 @@ impl PrefixMapping {
     /// Other replicas stay, even on unavailable services. So a host can be emptied while another
     /// site is down, and bases can remain invalid.
     ///
-    /// **[Dead bases](Self::dead_bases) start empty** on their new services, since nothing can be
-    /// copied. If their old services may return, [name only the other bases](DecommissionOptions::bases).
-    ///
     /// # Errors
     ///
     /// [`DecommissionError`], with bases and reasons, if no service can take a freed replica. Also
     /// if the remaining services can't satisfy the rules, or if a name is unknown or ambiguous.
+    /// And if [dead bases](DecommissionOptions::dead) would start empty, until an option says what to do.
     ///
     /// # Examples
     ///
@@ -117,7 +115,8 @@ impl PrefixMapping {
         let solution = solve(&task, survey)?;
         // Only the optimal strategy yields a certificate.
         let proof = solution.complete.is_some().then(|| task.prove(&solution));
-        Ok(task.plan(solution.changes, proof))
+        task.keeping_data(task.plan(solution.changes, proof))
+            .map_err(DecommissionError::from_rebalance)
     }
 
     /// Resolves the names of a decommission. Fails if the remaining services can't satisfy the
@@ -367,6 +366,14 @@ pub enum DecommissionError {
         /// The base of the freed replica.
         base: Base,
     },
+    /// The plan would start dead bases empty. [`DecommissionOptions::dead`] says what to do.
+    #[error("{}", RebalanceError::DeadBases { count: *count, first: *first })]
+    DeadBases {
+        /// The number of these bases.
+        count: usize,
+        /// The first of them.
+        first: Base,
+    },
 }
 
 impl fmt::Debug for DecommissionError {
@@ -386,6 +393,7 @@ impl fmt::Debug for DecommissionError {
             }
             Self::TooManyNames { count } => debug_struct!(f, TooManyNames { count }),
             Self::Stranded { base } => debug_struct!(f, Stranded { base }),
+            Self::DeadBases { count, first } => debug_struct!(f, DeadBases { count, first }),
         }
     }
 }
@@ -404,6 +412,8 @@ impl DecommissionError {
                 Self::TooManyReplicas { replicas, digits }
             }
             RebalanceError::TooManyNames { count } => Self::TooManyNames { count },
+            RebalanceError::DeadBases { count, first } => Self::DeadBases { count, first },
+            RebalanceError::MissingBases { .. } => unreachable!("a missing base frees no replica"),
             RebalanceError::HeldAndDrained { .. } => {
                 unreachable!("a decommission doesn't hold the services that it drains")
             }

@@ -31,16 +31,16 @@ impl PrefixMapping {
     /// No wave makes a base break a rule that it kept. The plan names services
     /// [by address](Self::resolve).
     ///
-    /// - **A site that is down** can leave too little room for the rules.
-    ///   [Hold](RebalanceOptions::hold) it, so that the other sites share only the remaining replicas.
-    /// - **[Dead bases](Self::dead_bases)** start empty on new services. If their old services may
-    ///   return, [hold these bases](RebalanceOptions::hold_bases).
+    /// The replicas of a site or rack that is down move to the others, and the
+    /// [default caps](crate::Rules::in_force) loosen if they have to. If it will return,
+    /// [hold](RebalanceOptions::hold) it.
     ///
     /// # Errors
     ///
     /// [`RebalanceError`] if the topology can't satisfy the rules or its maximum loads, if an
     /// option names an unknown service or has an ambiguous name, or if a service is both held and
-    /// drained.
+    /// drained. Also if the plan would start [dead](RebalanceOptions::dead) or
+    /// [missing](RebalanceOptions::missing) bases empty, until an option says what to do.
     ///
     /// # Examples
     ///
@@ -61,7 +61,7 @@ impl PrefixMapping {
         options: &RebalanceOptions,
     ) -> Result<Plan, RebalanceError> {
         let task = Task::new(self, topology, Goal::Rebalance(options.clone()))?;
-        Ok(task.rebalance())
+        task.keeping_data(task.rebalance())
     }
 }
 

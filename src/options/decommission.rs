@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use super::data::{DeadBases, is_default};
 use crate::cluster::{Base, Rules, Tolerance, short_names};
 use crate::util::{Brief, WordError, debug_struct, read_word};
 
@@ -68,7 +69,7 @@ impl FromStr for Strategy {
 /// down, a base may get an extra replica, to keep its quorum or the wanted number of replicas up.
 ///
 /// With serde, the options have the same form as [`RebalanceOptions`](crate::RebalanceOptions),
-/// with the keys `rules`, `tolerance`, `bases`, `drain`, `hold` and `strategy`.
+/// with the keys `rules`, `tolerance`, `bases`, `drain`, `hold`, `strategy` and `dead`.
 ///
 /// # Examples
 ///
@@ -95,13 +96,15 @@ pub struct DecommissionOptions {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) hold: Vec<String>,
     pub(crate) strategy: Strategy,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) dead: DeadBases,
 }
 
 impl fmt::Debug for DecommissionOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => DecommissionOptions {
             rules, tolerance, bases: bases.as_ref().map(Brief), drain: Brief(drain),
-            hold: Brief(hold), strategy,
+            hold: Brief(hold), strategy, dead,
         }}
     }
 }
@@ -117,13 +120,14 @@ impl DecommissionOptions {
     ///
     /// ```
     #[doc = crate::util::example!(racks)]
-    /// let on_racks = Rules::new(3)?.min_dist(MinDist::RACK);
+    /// let rules = Rules::new(3)?;
     /// let digits = Digits::try_from(1)?; // 16 bases, of which each host gets 8
-    /// let mapping = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(on_racks))?;
+    /// let mapping = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules))?;
     ///
-    /// let plan = mapping.decommission(&cluster, ["s1"], &DecommissionOptions::new(on_racks))?;
+    /// let plan = mapping.decommission(&cluster, ["s1"], &DecommissionOptions::new(rules))?;
     /// assert_eq!(mapping.apply(&plan)?.managed_bases("s2").count(), 16);
-    /// let plan = mapping.decommission(&cluster, ["s1"], &DecommissionOptions::new(Rules::new(3)?))?;
+    /// let looser = DecommissionOptions::new(rules.at_most(Level::Rack, 2)?);
+    /// let plan = mapping.decommission(&cluster, ["s1"], &looser)?;
     /// assert!(mapping.apply(&plan)?.managed_bases("s2").count() <= 10);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
@@ -136,6 +140,7 @@ impl DecommissionOptions {
             drain: Vec::new(),
             hold: Vec::new(),
             strategy: Strategy::Optimal,
+            dead: DeadBases::Refuse,
         }
     }
 
@@ -269,6 +274,30 @@ impl DecommissionOptions {
     #[must_use]
     pub const fn strategy(mut self, strategy: Strategy) -> Self {
         self.strategy = strategy;
+        self
+    }
+
+    /// Sets what happens to the dead bases of the services. Defaults to [`DeadBases::Refuse`].
+    ///
+    /// # Examples
+    ///
+    /// The only replica of 4 bases is down:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let rules = Rules::new(1)?;
+    /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &BootstrapOptions::new(rules))?;
+    /// let cluster = cluster.with_down_named(["s1"])?;
+    /// let empty = |dead| mapping.decommission(&cluster, ["s1"], &DecommissionOptions::new(rules).dead(dead));
+    /// assert!(matches!(empty(DeadBases::Refuse), Err(DecommissionError::DeadBases { .. })));
+    /// assert_eq!(empty(DeadBases::Leave)?.moves(), 0);
+    /// assert_eq!(empty(DeadBases::Recreate)?.starting_empty().len(), 4);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub const fn dead(mut self, dead: DeadBases) -> Self {
+        self.dead = dead;
         self
     }
 

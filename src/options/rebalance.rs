@@ -5,6 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::data::{DeadBases, MissingBases, is_default};
 use crate::cluster::{Base, Rules, Tolerance, short_names};
 use crate::util::{Brief, debug_struct};
 
@@ -25,7 +26,7 @@ use crate::util::{Brief, debug_struct};
 /// [`Plan::shortfall`] lists what is left, with the reasons.
 ///
 /// With serde, the options are an object with a key for each setter: `rules`, `tolerance`, `drain`,
-/// `hold`, `hold_bases`, `max_moves` and `max_moves_per_base`. Absent keys have their defaults, and
+/// `hold`, `hold_bases`, `max_moves`, `max_moves_per_base`, `dead` and `missing`. Absent keys have their defaults, and
 /// unknown keys are an error. Bases have their short names, such as `"0A"` for a base of 2 digits.
 /// The options of a [`Setup`](crate::files::Setup) can also have the key `immovable_bases`: the held
 /// bases that the caller hasn't asked to hold.
@@ -65,6 +66,10 @@ pub struct RebalanceOptions {
     pub(crate) max_moves: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) max_moves_per_base: Option<usize>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) dead: DeadBases,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) missing: MissingBases,
     /// Those of `hold_bases` that are held only because OpenIO couldn't move them when a setup was
     /// made. A review finds such bases again, since the services can have changed.
     #[serde(with = "short_names", skip_serializing_if = "Vec::is_empty")]
@@ -75,7 +80,7 @@ impl fmt::Debug for RebalanceOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => RebalanceOptions {
             rules, tolerance, drain: Brief(drain), hold: Brief(hold), hold_bases: Brief(hold_bases),
-            max_moves, max_moves_per_base, immovable_bases: Brief(immovable_bases),
+            max_moves, max_moves_per_base, dead, missing, immovable_bases: Brief(immovable_bases),
         }}
     }
 }
@@ -286,6 +291,52 @@ impl RebalanceOptions {
     #[must_use]
     pub const fn max_moves_per_base(mut self, most: usize) -> Self {
         self.max_moves_per_base = Some(most);
+        self
+    }
+
+    /// Sets what happens to dead bases. Defaults to [`DeadBases::Refuse`].
+    ///
+    /// # Examples
+    ///
+    /// The only replica of 4 bases is down:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let rules = Rules::new(1)?;
+    /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &BootstrapOptions::new(rules))?;
+    /// let cluster = cluster.with_down_named(["s1"])?;
+    /// let rebalance = |dead| mapping.rebalance(&cluster, &RebalanceOptions::new(rules).dead(dead));
+    /// assert!(matches!(rebalance(DeadBases::Refuse), Err(RebalanceError::DeadBases { .. })));
+    /// assert_eq!(rebalance(DeadBases::Leave)?.moves(), 0);
+    /// assert_eq!(rebalance(DeadBases::Recreate)?.starting_empty().len(), 4);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub const fn dead(mut self, dead: DeadBases) -> Self {
+        self.dead = dead;
+        self
+    }
+
+    /// Sets what happens to the bases that the mapping lacks. Defaults to [`MissingBases::Refuse`].
+    ///
+    /// # Examples
+    ///
+    /// A dump ends after the first of 16 bases:
+    ///
+    /// ```
+    #[doc = crate::util::example!(hosts)]
+    ///
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(1)?)?;
+    /// let options = RebalanceOptions::new(Rules::new(3)?);
+    /// let refused = mapping.rebalance(&cluster, &options);
+    /// assert!(matches!(refused, Err(RebalanceError::MissingBases { .. })));
+    /// assert_eq!(mapping.rebalance(&cluster, &options.missing(MissingBases::Place))?.moves(), 45);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub const fn missing(mut self, missing: MissingBases) -> Self {
+        self.missing = missing;
         self
     }
 

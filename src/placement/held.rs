@@ -4,6 +4,7 @@
 //! can give a site two replicas of some bases, which stay there when the hold ends. So the even caps
 //! of the cluster without the hold [limit the shares](Held::capped_shares).
 
+use super::default_caps::Fixed;
 use super::filling::fair_shares;
 use super::room::Room;
 use super::share::{HeldShares, ShareKind, Shares, sum_by_domain};
@@ -61,6 +62,13 @@ impl<'a> Held<'a> {
 
     pub(crate) const fn is_empty(&self) -> bool {
         self.services.is_empty() && self.unknown == 0
+    }
+
+    /// [`Rules::in_force`], if these services count with their loads.
+    pub(crate) fn rules_in_force(&self, rules: Rules) -> Rules {
+        let loads = self.services.iter().map(|&service| (service, self.load(service))).collect();
+        let fixed = Fixed { loads, unlisted: self.unknown, ..Fixed::default() };
+        rules.in_force_beside(self.topology, self.mapping.digits(), &fixed)
     }
 
     /// Whether the loads of all services and domains are in their bands.

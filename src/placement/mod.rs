@@ -3,6 +3,7 @@
 mod addition;
 mod band;
 mod caps;
+mod default_caps;
 mod filling;
 mod hardware;
 mod held;
@@ -19,6 +20,7 @@ pub use room::{FullDomain, Unsatisfiable};
 pub use share::Shares;
 
 pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
+pub(crate) use default_caps::Fixed;
 pub(crate) use held::Held;
 pub(crate) use room::Room;
 pub(crate) use share::ShareKind;

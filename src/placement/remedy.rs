@@ -198,7 +198,7 @@ struct Step {
 fn higher_at_most(rules: Rules, level: Level) -> Vec<Step> {
     let Some(old_cap) = rules.get_at_most(level) else { return Vec::new() };
     let mut steps = Vec::new();
-    for cap in old_cap + 1..=rules.replicas() {
+    for cap in (old_cap..rules.replicas()).map(|cap| cap + 1) {
         if let Ok(looser) = rules.at_most(level, cap) {
             steps.push(Step { rules: looser, remedy: Remedy::AtMost { level, cap } });
         }

@@ -12,7 +12,6 @@ mod wave;
 mod goal;
 mod settings;
 mod starting_empty;
-mod substitute;
 mod urgency;
 mod verify;
 

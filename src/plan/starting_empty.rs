@@ -19,6 +19,11 @@ impl Plan {
         self.starting_empty.iter().map(|&base| self.base(base))
     }
 
+    /// Whether some base gains a replica without losing one.
+    pub(crate) fn has_additions(&self) -> bool {
+        self.changes.iter().any(|change| change.from.is_none())
+    }
+
     pub(super) fn starts_empty(&self, base: u16) -> bool {
         self.starting_empty.binary_search(&base).is_ok()
     }

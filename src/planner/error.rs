@@ -5,7 +5,7 @@ use std::fmt;
 use crate::cluster::{Base, Digits, ServiceIndex, unknown_names};
 use crate::mapping::{write_other_digits, write_too_many_replicas};
 use crate::placement::Unsatisfiable;
-use crate::util::{Shown, Written};
+use crate::util::{Shown, Written, plural};
 
 /// The reason why there is no plan.
 ///
@@ -72,6 +72,32 @@ pub enum RebalanceError {
     TooManyNames {
         /// The number of names.
         count: usize,
+    },
+    /// The plan would start dead bases empty. [`RebalanceOptions::dead`](crate::RebalanceOptions::dead)
+    /// says what to do.
+    #[error(
+        "{} would start empty, since no replica is up (the first is {}): start the services, or set \
+         the option `dead`",
+        plural(*count as u64, "base"), first.first_prefix()
+    )]
+    DeadBases {
+        /// The number of these bases.
+        count: usize,
+        /// The first of them.
+        first: Base,
+    },
+    /// The plan would place bases that the mapping lacks.
+    /// [`RebalanceOptions::missing`](crate::RebalanceOptions::missing) says what to do.
+    #[error(
+        "{} that the mapping lacks would start empty (the first is {}): dump the mapping again, or \
+         set the option `missing`",
+        plural(*count as u64, "base"), first.first_prefix()
+    )]
+    MissingBases {
+        /// The number of these bases.
+        count: usize,
+        /// The first of them.
+        first: Base,
     },
 }
 

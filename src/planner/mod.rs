@@ -32,6 +32,7 @@
 //! | crowded base | exceeds an even cap |
 
 mod caps;
+mod data;
 mod error;
 mod flow;
 mod limited;

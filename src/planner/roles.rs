@@ -1,5 +1,7 @@
 //! The role of each replica and base in a plan, from the services and bases that the goal names.
 
+use std::collections::BTreeSet;
+
 use super::error::RebalanceError;
 use super::names::{Selection, TaskIndices};
 use crate::cluster::{Base, Digits, Service, Topology};
@@ -179,6 +181,31 @@ impl NamedServices {
             flags[topology.place(service).index()] = false;
         }
         flags
+    }
+}
+
+/// The goal that leaves dead bases as they are.
+pub(super) fn sparing_dead_bases(
+    goal: Goal,
+    mapping: &PrefixMapping,
+    topology: &Topology,
+) -> Result<Goal, RebalanceError> {
+    let mut dead = mapping.dead_bases(topology);
+    match goal {
+        Goal::Rebalance(options) => Ok(Goal::Rebalance(options.hold_bases(dead))),
+        Goal::Decommission { services, mut options } => {
+            let leaving = Selection::new(mapping, topology, &services)?;
+            let names = BTreeSet::from_iter(leaving.names(mapping, topology));
+            let is_freed =
+                |base: &Base| mapping.services_of(*base).any(|name| names.contains(name));
+            dead.retain(is_freed);
+            // The services keep the dead bases, but still lose their shares.
+            if options.bases.is_none() && !dead.is_empty() {
+                options.drain.extend_from_slice(&services);
+            }
+            let options = options.sparing(&dead, mapping.digits().bases().filter(is_freed));
+            Ok(Goal::Decommission { services, options })
+        }
     }
 }
 

@@ -65,7 +65,9 @@ impl<'a> Candidate<'a> {
 ///     let site = topology.service(topology.find(freed.leaving()[0])?)?.location().token(Level::Site);
 ///     candidates.iter().position(|candidate| candidate.service().location().token(Level::Site) == site)
 /// };
-/// let options = DecommissionOptions::new(Rules::new(2)?);
+/// // The default caps would leave no choice.
+/// let rules = Rules::new(2)?.at_most(Level::Site, 2)?.at_most(Level::Rack, 2)?;
+/// let options = DecommissionOptions::new(rules);
 /// let plan = mapping.decommission_with(&topology, ["a"], &options, same_site)?;
 /// assert_eq!(plan.changes().next().and_then(|change| change.to), Some("c"));
 /// # Ok::<(), meta0::AnyError>(())

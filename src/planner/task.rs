@@ -2,14 +2,16 @@
 //! each service and base.
 
 use std::borrow::Cow;
+use std::mem;
 
 use super::caps::{Caps, Floors};
 use super::error::RebalanceError;
 use super::names::TaskIndices;
-use super::roles::{NamedServices, Roles};
+use super::roles::{NamedServices, Roles, sparing_dead_bases};
 use super::survey::{Intact, Survey};
 use crate::cluster::{Level, Rules, ServiceIndex, Topology};
 use crate::mapping::{Alias, PrefixMapping, RawChange, TABLE_LIMIT, distinct};
+use crate::options::{DeadBases, MissingBases};
 use crate::placement::{DomainCaps, Shares, Unsatisfiable};
 use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::proof::{Counts, Goal, Role, Terms};
@@ -37,8 +39,11 @@ pub(crate) struct Task<'a> {
     /// The topology, with drained services unavailable.
     pub(crate) topology: Cow<'a, Topology>,
     /// The goal. Each name in it is an address, or a name that only the mapping has. Names and
-    /// bases ascend, without repeats.
+    /// bases ascend, without repeats. Its rules are those in force.
     pub(crate) goal: Goal,
+    /// What the caller has decided. The goal doesn't say it, but holds the dead bases that are left.
+    pub(super) dead: DeadBases,
+    pub(super) missing: MissingBases,
     pub(crate) shares: Shares,
     pub(crate) ids: TaskIndices,
     pub(crate) roles: Roles,
@@ -87,16 +92,28 @@ impl<'a> Task<'a> {
     fn prepare(
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
-        goal: Goal,
+        mut goal: Goal,
     ) -> Result<Self, RebalanceError> {
         let (mapping, places) = mapping.located(topology);
+        let (dead, missing) = match &mut goal {
+            Goal::Rebalance(options) => {
+                (mem::take(&mut options.dead), mem::take(&mut options.missing))
+            }
+            Goal::Decommission { options, .. } => {
+                (mem::take(&mut options.dead), MissingBases::Refuse)
+            }
+        };
+        if dead == DeadBases::Leave {
+            goal = sparing_dead_bases(goal, &mapping, topology)?;
+        }
         let aliases = mapping.replaced_in(topology);
         let mut named = NamedServices::new(&mapping, topology, &goal)?;
         let topology = named.drained.drained(topology);
         if let Goal::Rebalance(_) = goal {
             named.held.add_services(topology.put_locked());
         }
-        let goal = named.resolve(goal, &mapping, &topology);
+        let goal =
+            named.resolve(goal, &mapping, &topology).in_force((&mapping, &places), &topology);
         let shares =
             goal.shares(&mapping, &topology, None).map_err(RebalanceError::Unsatisfiable)?;
 
@@ -124,6 +141,8 @@ impl<'a> Task<'a> {
             waiting: waiting_bases(&mapping, &ids, &roles, &caps),
             floors,
             goal,
+            dead,
+            missing,
             mapping,
             places,
             aliases,
@@ -168,11 +187,11 @@ impl<'a> Task<'a> {
 
     /// Results that other plans for this mapping can reuse. This task must not drain or hold
     /// anything.
-    pub(crate) fn baseline(&self, rules: Rules) -> Baseline {
+    pub(crate) fn baseline(&self) -> Baseline {
         let Self { mapping, roles, caps, .. } = self;
         Baseline {
             topology: self.topology.clone().into_owned(),
-            rules,
+            rules: self.goal.rules(),
             intact: Intact::new(self.survey(), mapping, &roles.own_place, caps),
             sums: mapping.sums(),
         }

@@ -5,6 +5,7 @@
 
 mod certificate;
 mod goal;
+mod in_force;
 
 pub use certificate::{Budget, Certificate, CertificateError};
 pub use goal::Goal;

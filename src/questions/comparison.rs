@@ -37,8 +37,6 @@ use crate::util::serialize_object;
 /// with the keys `now`, a report, and `from`, `to` and `anew`, each an [`Outlook`] or null.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Comparison {
-    #[serde(skip)]
-    rules: Rules,
     now: CheckReport,
     from: Option<Outlook>,
     to: Outlook,
@@ -129,7 +127,6 @@ impl PrefixMapping {
         let new = Outlook::new(self, to_topology, to)?;
         let old = unless_unsatisfiable(old)?;
         Ok(Comparison {
-            rules: from.rules,
             now: check(self, from_topology, from),
             anew: new.after_bootstrap(self, to_topology),
             from: old,
@@ -167,7 +164,6 @@ impl Setup {
         let from = unless_unsatisfiable(old)?;
         let to = Outlook::reviewed(new);
         Ok(Comparison {
-            rules: self.options.rules,
             now: check(&self.mapping, &self.topology, &self.options),
             anew: to.after_bootstrap(&self.mapping, &new.topology),
             from,
@@ -205,11 +201,12 @@ impl Comparison {
         self.anew.as_ref()
     }
 
-    /// The old rules and the new ones. [`Rules::tolerated`] returns the losses that they guarantee
-    /// to survive.
+    /// The old rules and the new ones, as they are [in force](Rules::in_force). [`Rules::tolerated`]
+    /// returns the losses that they guarantee to survive.
     #[must_use]
-    pub const fn rules(&self) -> [Rules; 2] {
-        [self.rules, self.to.rules]
+    pub fn rules(&self) -> [Rules; 2] {
+        [self.from.as_ref().map_or(&self.now, Outlook::report), &self.to.report]
+            .map(CheckReport::rules)
     }
 }
 
@@ -217,8 +214,7 @@ impl fmt::Display for Comparison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.to.plan)?;
         for level in Level::ALL {
-            let before = self.rules.tolerated(level);
-            let after = self.to.rules.tolerated(level);
+            let [before, after] = self.rules().map(|rules| rules.tolerated(level));
             if before != after {
                 let plural = if after == 1 { "" } else { "s" };
                 write!(f, "; survives the loss of {after} {level}{plural} instead of {before}")?;
@@ -270,7 +266,7 @@ impl Outlook {
         Some(Self { rules, plan, report, warnings: Vec::new() })
     }
 
-    /// The rules.
+    /// The rules as they are stated. The [report](CheckReport::rules) has those in force.
     #[must_use]
     pub const fn rules(&self) -> Rules {
         self.rules

@@ -9,7 +9,7 @@ use crate::check::{CheckOptions, CheckReport};
 use crate::cluster::{Base, Rules, ServiceIndex, Tolerance, Topology, short_names};
 use crate::impact::Harm;
 use crate::mapping::{PrefixMapping, distinct};
-use crate::options::RebalanceOptions;
+use crate::options::{DeadBases, RebalanceOptions};
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::questions::comparison::Outlook;
@@ -322,8 +322,11 @@ impl PrefixMapping {
         let takeover = if is_temporary || meanwhile.unsatisfiable().is_some() {
             None
         } else {
-            let held_bases = options.hold_bases.iter().copied();
-            let repair = RebalanceOptions::new(rules).tolerance(tolerance).hold_bases(held_bases);
+            let held_bases = options.hold_bases.iter().copied().chain(mapping.missing_bases());
+            let repair = RebalanceOptions::new(rules)
+                .tolerance(tolerance)
+                .hold_bases(held_bases)
+                .dead(DeadBases::Leave);
             Some(Outlook::new(&mapping, &degraded, &repair)?)
         };
 

@@ -10,7 +10,7 @@
 //! 1. If a base has too few replicas to survive the loss, it gets `2 * losses + 1`. With one
 //!    replica in each domain, this leaves a quorum.
 //! 2. A cap guarantees that every base keeps its quorum ([`Rules::tolerating`]). If the cluster can
-//!    satisfy it, this is one way.
+//!    satisfy it, this is one way. The way states this cap only if the default caps don't do as much.
 //! 3. With more replicas, a domain can hold more of a base, which may save more moves than the new
 //!    replicas need: a rack can hold one of 4 replicas, and two of 5. The next higher cap is tried.
 //!    A still higher cap is not tried: it needs `2 * losses` more replicas, and saves at most one move in
@@ -19,9 +19,7 @@
 //! 4. If the cluster can't satisfy the cap of step 2, fewer replicas are tried too, and each
 //!    [remedy](Topology::remedies) with which bases still survive the loss. With fewer or more
 //!    replicas, fewer new services may be enough: 4 replicas need four sites to survive the loss of
-//!    one, and 3 or 5 replicas need three. If step 1 has added replicas, the caps may grow with
-//!    them: one of 3 replicas in a site becomes two of 5, which survives the loss of a site too.
-//!    On request, so may the caps of named domains.
+//!    one, and 3 or 5 replicas need three. On request, the caps of named domains grow with the replicas of step 1.
 //! 5. If the replicas of a way don't fit under the maximum loads, it gets new hosts that make room.
 //! 6. The cost of each way is that of a rebalance with its rules, on the cluster with its new
 //!    services. If these fit into several places, the safest place is taken.
@@ -38,7 +36,7 @@ use crate::cluster::{Level, MinDist, Rules, Topology};
 use crate::files::Setup;
 use crate::mapping::{PrefixMapping, TABLE_LIMIT};
 use crate::options::RebalanceOptions;
-use crate::placement::Addition;
+use crate::placement::{Addition, Held};
 use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
@@ -82,7 +80,7 @@ impl Way {
     /// Whether a domain may hold more of a base than a cap of the `old` rules allows.
     fn raises_cap_of(&self, old: Rules) -> bool {
         let mut capped = Level::ALL.into_iter().filter(|&level| old.cap(level) < old.replicas());
-        capped.any(|level| self.outlook.rules().cap(level) > old.cap(level))
+        capped.any(|level| self.outlook.report().rules().cap(level) > old.cap(level))
     }
 
     /// Whether the result survives fewer losses. A weaker state between two waves doesn't count.
@@ -271,6 +269,7 @@ impl PrefixMapping {
                 }
 
                 let Some(larger) = topology.with_additions(&additions) else { continue };
+                let rules = self.fewest_rules(&larger, rules, options, failure);
                 let outlook = match plan(&larger, &options.clone().rules(rules)) {
                     Ok(outlook) => outlook,
                     Err(RebalanceError::Unsatisfiable(_)) => continue,
@@ -295,6 +294,24 @@ impl PrefixMapping {
             (is_weaker, way.cost(), way.risk())
         });
         Ok(ways)
+    }
+
+    /// The `rules` of a candidate without its cap for the failure, if the default cap is enough.
+    fn fewest_rules(
+        &self,
+        topology: &Topology,
+        rules: Rules,
+        options: &RebalanceOptions,
+        failure: Failure,
+    ) -> Rules {
+        if rules.get_at_most(failure.level) == options.rules.get_at_most(failure.level) {
+            return rules;
+        }
+        let drained: Vec<_> = options.drain.iter().flat_map(|name| topology.select(name)).collect();
+        let default = rules.default_cap(failure.level);
+        let in_force = Held::new(self, &topology.drained(&drained), &options.hold, &[])
+            .rules_in_force(default);
+        if in_force.tolerated(failure.level) >= failure.losses { default } else { rules }
     }
 
     /// Whether every base keeps its quorum after a plan and a failure. Bases that have no quorum
@@ -389,7 +406,7 @@ fn candidates(topology: &Topology, rules: Rules, failure: Failure) -> Vec<Candid
     if !topology.can_keep(requested) {
         let fewer_replicas: Vec<_> =
             (min_replicas..requested.replicas()).rev().filter_map(safe_rules).collect();
-        let choices = Choices { current: rules, requested, fewer_replicas, more_replicas };
+        let choices = Choices { requested, fewer_replicas, more_replicas };
         return choices.for_small_cluster(topology, failure);
     }
 
@@ -404,8 +421,6 @@ fn candidates(topology: &Topology, rules: Rules, failure: Failure) -> Vec<Candid
 
 /// Rules with which every base survives the loss, for different numbers of replicas.
 struct Choices {
-    /// The rules before the change.
-    current: Rules,
     /// The rules of steps 1 and 2.
     requested: Rules,
     /// The rules for each lower number of replicas, descending.
@@ -442,49 +457,24 @@ impl Choices {
         candidates
     }
 
-    /// The requested rules with higher caps, which the cluster can satisfy.
+    /// The requested rules with one looser rule, which the cluster can satisfy. If that is never enough,
+    /// the same with default caps in place of all stated ones.
     fn looser(&self, topology: &Topology, failure: Failure) -> Vec<Rules> {
-        let remedies = topology.looser(self.requested).into_iter();
-        let mut looser: Vec<_> = remedies.map(|(rules, _)| rules).collect();
-        looser.retain(|rules| rules.tolerated(failure.level) >= failure.losses);
-
-        let keeps_guarantees = |rules: &Rules| {
-            let keeps = |level| rules.tolerated(level) >= self.current.tolerated(level);
-            Level::ALL.into_iter().all(keeps)
+        // A looser rule may have implied the cap for the failure.
+        let safe = |rules: Rules| {
+            failure.safe_rules(rules, rules.replicas()).filter(|&safe| topology.can_keep(safe))
         };
-        if !looser.iter().any(keeps_guarantees)
-            && let Some(grown) = self.with_grown_caps(topology, failure)
-        {
-            return vec![grown];
+        let remedies = topology.looser(self.requested).into_iter();
+        let looser: Vec<_> = remedies.filter_map(|(rules, _)| safe(rules)).collect();
+        if !looser.is_empty() {
+            return looser;
         }
-        looser
-    }
-
-    /// Lets the caps grow with the replicas, the coarsest first, until the cluster can satisfy them.
-    /// They still guarantee all that the current rules do.
-    fn with_grown_caps(&self, topology: &Topology, failure: Failure) -> Option<Rules> {
-        let current = self.current;
-        let mut rules = self.requested;
-        for level in Level::ALL.into_iter().take_while(|&level| level < failure.level) {
-            let scaled = u32::from(current.cap(level)) * u32::from(rules.replicas());
-            let cap = u16::try_from(scaled.div_ceil(current.replicas().into())).ok()?;
-            if cap <= rules.cap(level) {
-                continue;
-            }
-            // A minimum distance is a cap of 1, which has to give way to the higher cap.
-            if rules.get_min_dist().level() == level {
-                rules = rules.min_dist(MinDist::new(rules.get_min_dist().get() - 1)?);
-            }
-            rules = rules.at_most(level, cap).ok()?;
-            for level in Level::ALL {
-                rules = rules.tolerating(level, current.tolerated(level)).ok()?;
-            }
-            let safe = rules.tolerating(failure.level, failure.losses).ok()?;
-            if topology.can_keep(safe) {
-                return Some(safe);
-            }
-        }
-        None
+        let limiting = Level::ALL
+            .into_iter()
+            .filter(|&level| self.requested.cap(level) < self.requested.replicas());
+        Vec::from_iter(safe(
+            limiting.fold(self.requested.min_dist(MinDist::VOLUME), Rules::default_cap),
+        ))
     }
 }
 

@@ -37,7 +37,7 @@ use crate::proof::Goal;
 ///     assert_eq!(plan, mapping.rebalance(&topology, &options)?);
 ///     moves.push((plan.moves(), service.address()));
 /// }
-/// assert_eq!(moves.iter().max(), Some(&(110, "s6")));
+/// assert_eq!(moves.iter().max(), Some(&(152, "s5")));
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 pub struct Prepared<'a> {
@@ -78,7 +78,7 @@ impl PrefixMapping {
         let baseline = match Task::new(self, topology, goal) {
             // A baseline judges each base on its own. This isn't possible with held services, and
             // put-locked ones are held.
-            Ok(task) if task.roles.fixed_place.is_empty() => Some(task.baseline(rules)),
+            Ok(task) if task.roles.fixed_place.is_empty() => Some(task.baseline()),
             _ => None,
         };
         Prepared { mapping: self, baseline }
@@ -90,7 +90,7 @@ impl Prepared<'_> {
     ///
     /// It takes less time if all of these are true:
     ///
-    /// - the rules are those of [`PrefixMapping::prepare`];
+    /// - the rules [in force](Rules::in_force) are those of [`PrefixMapping::prepare`];
     /// - the topology is the same, or was made from it by [`Topology::drained`] or
     ///   [`Topology::with_down`];
     /// - the rules are without [`Rules::spread`], and no service or base is held;
@@ -111,6 +111,6 @@ impl Prepared<'_> {
             Some(baseline) => task.with_baseline(baseline),
             None => task,
         };
-        Ok(task.rebalance())
+        task.keeping_data(task.rebalance())
     }
 }

@@ -10,11 +10,12 @@ use super::guards::Exposure;
 use super::setting::Setting;
 use super::wish::{Operation, Wish};
 use crate::check::{CheckReport, ServiceLoad};
-use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
+use crate::cluster::{Base, Level, Rules, Service, ServiceIndex, Topology};
 use crate::files::SeenRun;
 use crate::mapping::PrefixMapping;
 use crate::operations::ReplaceError;
 use crate::options::{RebalanceOptions, Strategy};
+use crate::placement::Held;
 use crate::plan::Plan;
 
 /// The input of a review. All its names of services are exact.
@@ -44,7 +45,7 @@ pub(super) struct Shared {
     pub(super) run: Option<SeenRun>,
     /// The effects of losses before any plan.
     pub(super) exposure: OnceCell<Exposure>,
-    /// The plans so far. The search for a safer plan and the advice ask for the same plans.
+    /// The plans so far. Several findings and their advice ask for the same plans.
     pub(super) plans: RefCell<Vec<CachedPlan>>,
 }
 
@@ -82,11 +83,12 @@ impl Case<'_> {
             Setting::Rebalance(drained) => self.switch_to_rebalance(drained),
             Setting::Hold(names) => options.hold.extend_from_slice(names),
             Setting::NoHold => options.hold.clear(),
-            Setting::AtMost(levels, domains) => self.replace_caps(levels, domains)?,
+            Setting::Drain(names) => options.drain.extend_from_slice(names),
+            Setting::AtMost(levels, domains) => self.set_caps(levels, domains)?,
             Setting::Spread(spread) => *rules = rules.spread(*spread),
             Setting::MinDist(min_dist) => *rules = rules.min_dist(*min_dist),
-            Setting::Level(Some(level)) => *rules = rules.level(*level),
-            Setting::Level(None) => *rules = rules.cluster_level(),
+
+            Setting::ClusterLevel => *rules = rules.cluster_level(),
             Setting::Degradation(lost) => *rules = rules.degradation(*lost).ok()?,
             Setting::Replicas(replicas) => {
                 *rules = rules.with_replicas(*replicas).ok()?;
@@ -135,19 +137,24 @@ impl Case<'_> {
         }
     }
 
-    /// Replaces all caps of levels and of single domains. `None` if a cap is invalid.
-    fn replace_caps(
+    /// Sets some caps of levels and of single domains. `None` if a cap is invalid.
+    fn set_caps(
         &mut self,
-        levels: &BTreeMap<Level, u16>,
+        levels: &BTreeMap<Level, Option<u16>>,
         domains: &BTreeMap<String, u16>,
     ) -> Option<()> {
-        for level in Level::ALL {
-            // A cap above the number of replicas removes the cap of the level.
-            let cap = levels.get(&level).copied().unwrap_or(u16::MAX);
-            self.options.rules = self.options.rules.at_most(level, cap).ok()?;
+        let rules = &mut self.options.rules;
+        for (&level, &cap) in levels {
+            *rules = match cap {
+                Some(cap) => rules.at_most(level, cap).ok()?,
+                None => rules.default_cap(level),
+            };
         }
-        let caps = domains.iter().filter_map(|(name, &cap)| Some((name, NonZeroU16::new(cap)?)));
-        self.topology = self.topology.with_at_most(caps).ok()?.into();
+        let mut caps = self.topology.named_caps().clone();
+        for (name, &cap) in domains {
+            caps.insert(name.as_str().into(), NonZeroU16::new(cap)?);
+        }
+        self.topology = (*self.topology).clone().with_named_caps(caps).into();
         Some(())
     }
 
@@ -156,9 +163,10 @@ impl Case<'_> {
         self.shared.exposure.get_or_init(|| Exposure::new(self.mapping, &self.topology))
     }
 
-    /// The caps of this case, as a setting.
-    pub(super) fn caps(&self) -> Setting {
-        Setting::caps(self.options.rules, &self.topology)
+    /// Some rules with the default caps of this case.
+    pub(super) fn in_force(&self, rules: Rules) -> Rules {
+        Held::new(self.mapping, &self.open_topology(), &self.options.hold, &[])
+            .rules_in_force(rules)
     }
 
     /// The rebalance that empties the same services, unless the wish repairs and balances anyway.

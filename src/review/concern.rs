@@ -21,13 +21,8 @@ pub enum Concern {
     Evacuation,
     /// A loss stops bases after the plan, and none before.
     QuorumLoss,
-    /// A loss stops more bases after the plan than before. If it stopped bases already, this is
-    /// only a note in two cases:
-    ///
-    /// - It stops a single base more.
-    /// - It stops no more bases than now, and the plan is a plain repair: it leaves fewer replicas
-    ///   down, and empties no service that is up. This note is the [main](super::Relevance::Main)
-    ///   drawback, unless there is a warning or a preventable loss of data.
+    /// A loss stops more bases after the plan than before. This is a warning if it stops more than twice
+    /// as many. With two racks or sites, each base depends on one of them, so the number follows the loads.
     LargerLoss,
     /// A run can't change some bases until a peer is up again.
     Waiting,
@@ -45,20 +40,17 @@ pub enum Concern {
     Absent,
     /// The cluster survives less between two waves than before and after the plan.
     Waves,
-    /// A loss destroys bases, and no warning names it.
+    /// Default caps of sites or racks cost more than half of the room for data, and the plan is a
+    /// bootstrap or lowers the room.
+    Room,
+    /// A stated cap is looser than the default, and lets a loss harm bases.
+    LooseCap,
+    /// A loss destroys bases, and no other drawback names it.
     DataAtRisk,
-    /// The rules let the loss of one host harm bases.
-    VitalHost,
-    /// The loss of a site stops bases, and more moves would prevent this.
-    VitalSite,
-    /// A new mapping survives fewer losses than its replicas allow.
-    Degradation,
     /// The worst loss of one domain, if no other drawback names it.
     WorstLoss,
     /// The limits on moves allow no move.
     Limit,
-    /// A check fails, but passes with other rules.
-    OtherRules,
     /// Problems are left, or there is no plan.
     Unfinished,
     /// Bases are crowded, and were so before the plan.
@@ -73,7 +65,9 @@ pub enum Concern {
     Pair,
     /// A replacement has moves that only serve the balance.
     Balance,
-    /// The next rebalance fills emptied services again, unless they are drained.
+    /// A decommission fills a host without any replica, which an earlier one may have emptied.
+    EmptyHost,
+    /// The next plan fills emptied services again, unless they are drained.
     Refill,
     /// The rules file has names that match no service: [`Setup::gone`](crate::files::Setup::gone).
     Gone,
@@ -88,11 +82,7 @@ pub enum Concern {
     /// an empty service of the list, this is a warning only if the plan gives it its first replicas,
     /// and no replica is down.
     OddWeight,
-    /// Locations look like a slip. The [names](super::Drawback::names) tell three cases apart:
-    ///
-    /// - Domains differ only in their spelling. The names are these domains.
-    /// - The locations of planned services lack a part. The names are these services.
-    /// - Planned services are drained. There are no names.
+    /// Locations look like a slip: [`Drawback::slip`](super::Drawback::slip) has the kind.
     Location,
 }
 
@@ -117,13 +107,11 @@ impl Concern {
             Self::Crowding => "crowding",
             Self::Absent => "absent",
             Self::Waves => "waves",
+            Self::Room => "room",
+            Self::LooseCap => "loose_cap",
             Self::DataAtRisk => "data_at_risk",
-            Self::VitalHost => "vital_host",
-            Self::VitalSite => "vital_site",
-            Self::Degradation => "degradation",
             Self::WorstLoss => "worst_loss",
             Self::Limit => "limit",
-            Self::OtherRules => "other_rules",
             Self::Unfinished => "unfinished",
             Self::Crowded => "crowded",
             Self::Load => "load",
@@ -131,6 +119,7 @@ impl Concern {
             Self::Weight => "weight",
             Self::Pair => "pair",
             Self::Balance => "balance",
+            Self::EmptyHost => "empty_host",
             Self::Refill => "drain",
             Self::Gone => "gone",
             Self::Peak => "peak",

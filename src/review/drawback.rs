@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::concern::Concern;
 use super::guards::{Exposure, is_within};
 use super::setting::Setting;
+use super::slip::Slip;
 use crate::cluster::{Base, Level};
 use crate::impact::Harm;
 use crate::util::{first_few, plural};
@@ -39,6 +40,9 @@ pub struct Drawback {
     /// What may help, the best first. A review plans these, and keeps none here. Serde skips them.
     #[serde(skip)]
     pub proposals: Vec<Proposal>,
+    /// What is wrong with the locations, if it is about them. Serde skips it.
+    #[serde(skip)]
+    pub slip: Option<Slip>,
     /// The loss that harms the bases, if it is about one.
     #[serde(skip)]
     pub(super) loss: Option<LossKind>,
@@ -48,9 +52,6 @@ pub struct Drawback {
     /// Whether the plan has neither caused it nor made it worse.
     #[serde(skip)]
     pub(super) is_unchanged: bool,
-    /// Whether it is a note only because a warning would hold up a repair.
-    #[serde(skip)]
-    pub(super) is_excused: bool,
 }
 
 /// How much a [`Drawback`] matters beside the others of its review. The most relevant sorts first.
@@ -90,18 +91,11 @@ pub struct Proposal {
     pub settings: Vec<Setting>,
     /// The promise, as the rest of a sentence about the settings.
     pub effect: String,
-    /// For losses, the coarsest level for which the promise holds.
-    pub level: Level,
 }
 
 impl Proposal {
     pub(super) fn new(settings: impl Into<Vec<Setting>>, effect: impl Into<String>) -> Self {
-        Self { settings: settings.into(), effect: effect.into(), level: Level::Site }
-    }
-
-    /// The same proposal for the losses of a level.
-    pub(super) fn at(self, level: Level) -> Self {
-        Self { level, ..self }
+        Self { settings: settings.into(), effect: effect.into() }
     }
 }
 
@@ -147,6 +141,14 @@ impl Drawback {
         is_part && is_as_small && is_as_harmful && bases >= other.bases
     }
 
+    /// Whether this is about a loss that harms no base in another state.
+    pub(super) fn is_harmless_in(&self, state: &Exposure) -> bool {
+        self.loss.is_some_and(|loss| match loss.domains {
+            1 => state.harmed(loss.level, loss.harm, self.domain()) == 0,
+            domains => state.tolerated(loss.level) >= Some(domains),
+        })
+    }
+
     /// The lost domain of a loss. `None` stands for any domain of its level.
     pub(super) fn domain(&self) -> Option<&str> {
         self.names.first().map(String::as_str)
@@ -157,18 +159,15 @@ impl Drawback {
         self.concern == other.concern && self.loss == other.loss && self.names == other.names
     }
 
-    /// Whether no report may hide it: a warning, or the loss for which a repair is excused.
+    /// Whether no report may hide it: a warning, or a larger loss.
     pub(crate) const fn is_serious(&self) -> bool {
-        self.is_warning || self.is_excused
+        self.is_warning || matches!(self.concern, Concern::LargerLoss)
     }
 
-    pub(super) fn destroys_bases(&self) -> bool {
+    /// Whether this is about a loss that destroys data.
+    #[must_use]
+    pub fn destroys_bases(&self) -> bool {
         self.loss.is_some_and(|loss| loss.harm == Harm::Dead)
-    }
-
-    /// Whether this is the note that weights have no effect. The others about weights name services.
-    pub(super) const fn ignores_weights(&self) -> bool {
-        matches!(self.concern, Concern::Weight) && self.names.is_empty()
     }
 
     pub(super) fn note(concern: Concern, text: impl Into<String>) -> Self {
@@ -181,10 +180,10 @@ impl Drawback {
             text: text.into(),
             obstacle: None,
             proposals: Vec::new(),
+            slip: None,
             loss: None,
             fact_length: None,
             is_unchanged: false,
-            is_excused: false,
         }
     }
 

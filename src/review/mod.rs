@@ -1,8 +1,8 @@
 //! The final plan for a [`Wish`], with its verdict, its drawbacks and advice.
 //!
 //! [`Setup::review`](crate::files::Setup::review) is what every command of the program plans with.
-//! Unlike the plain operations, it leaves out the bases that OpenIO can't change, and takes a safer
-//! plan if that costs nothing. [`Review::approved_plan`] then answers whether a program may carry
+//! Unlike the plain operations, it leaves out the bases that OpenIO can't change.
+//! [`Review::approved_plan`] then answers whether a program may carry
 //! the plan out without asking a person.
 //!
 //! # Examples
@@ -15,16 +15,16 @@
 //!     {"address": "a", "location": "r1.h1.d"}, {"address": "b", "location": "r1.h2.d"},
 //!     {"address": "c", "location": "r2.h1.d"}, {"address": "d", "location": "r2.h2.d"},
 //!     {"address": "e", "location": "r3.h1.d"}, {"address": "f", "location": "r3.h2.d"}]"#;
-//! let mut rules: RulesFile = serde_json::from_str(r#"{"digits": 1, "min_dist": 2}"#)?;
+//! let mut rules: RulesFile = serde_json::from_str(r#"{"digits": 1, "at_most": {"rack": 2}}"#)?;
 //! let mapping = rules.bootstrap(services)?.after.to_json();
 //!
-//! // Without one host, the other racks get two replicas of some bases.
+//! // Without one host, this cap gives the other racks two replicas of some bases.
 //! rules.drained.push("r1.h1".into());
 //! let review = rules.apply(services, &mapping)?.review(&Wish::rebalance())?;
 //! assert_eq!((review.verdict, review.drawbacks[0].concern), (Verdict::OkBut, Concern::QuorumLoss));
 //! assert!(review.approved_plan().is_err());
 //!
-//! // The advice is a cap of one replica in a rack.
+//! // The advice is the default cap, of one replica in a rack.
 //! let others = rules.follow(&review.advice[0]);
 //! assert!(others.is_empty());
 //! let review = rules.apply(services, &mapping)?.review(&Wish::rebalance())?;
@@ -52,6 +52,7 @@ mod stored;
 mod concern;
 mod drawback;
 mod findings;
+mod slip;
 
 // What helps, and what a person needs to read.
 mod advice;
@@ -65,6 +66,7 @@ pub use concern::Concern;
 pub use drawback::{Drawback, Proposal, Relevance};
 pub use guards::{Confined, Mistake, Safety, ToleranceDrop, WorstLoss};
 pub use setting::Setting;
+pub use slip::Slip;
 pub use wish::Wish;
 
 use std::fmt;
@@ -73,10 +75,12 @@ use serde::{Serialize, Serializer};
 
 pub(crate) use self::guards::Exposure;
 use self::guards::State;
-use crate::cluster::{Base, Service, Topology};
+use crate::check::{ServiceLoad, UsableSpace};
+use crate::cluster::{Base, Rules, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::plan::Plan;
+use crate::proof::Goal;
 use crate::util::{Brief, serialize_object};
 
 /// A plan, and all that a person should know before it is carried out.
@@ -107,7 +111,8 @@ pub struct Review {
     /// The topology of the plan, with the caps of [`Wish::keep_tolerance`], and the weights that
     /// new services have inherited.
     pub topology: Topology,
-    /// The options of the plan, with these caps, the emptied services, and all bases that stay.
+    /// The options of the plan, with these caps, the emptied services, and all bases that stay. Their
+    /// rules lack the default caps, which [`Review::rules`] has.
     pub options: RebalanceOptions,
     /// The topology in which the emptied services are unavailable.
     target: Topology,
@@ -115,8 +120,6 @@ pub struct Review {
     exposure: Exposure,
     /// The bases to which no plan for this wish gives a master.
     immovable: Vec<Base>,
-    /// The number of bases of the plan that a run can't change now.
-    blocked: usize,
     /// Whether the plan takes locked services as unlocked.
     needs_unlocking: bool,
 }
@@ -143,6 +146,47 @@ impl Review {
     ///
     /// The first [`Objection`]. The fields of the review have all the others.
     pub fn approved_plan(&self) -> Result<&Plan, Objection> {
+        self.plan_despite(|_| false)
+    }
+
+    /// The plan for a controller that runs again and again: the [approved](Self::approved_plan) one,
+    /// or one that only leaves work for later. It is empty on a night with nothing to do.
+    ///
+    /// A limited plan leaves work, and so does a decommission after which the loads are uneven. Beside a
+    /// hold or a put lock, even an empty plan does.
+    ///
+    /// # Errors
+    ///
+    /// Any other [`Objection`]. Work that is left is one if the plan makes no progress, and some base is
+    /// invalid or a free service is outside its band.
+    ///
+    /// # Examples
+    ///
+    /// A fifth host is filled, with 5 moves a night:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let options = RebalanceOptions::new(rules).max_moves(5);
+    /// let setup = files::Setup::new(Topology::new((1..=5).map(host))?, mapping, options);
+    /// let review = setup.review(&review::Wish::rebalance())?;
+    /// assert!(review.approved_plan().is_err());
+    /// assert_eq!(review.next_step()?.moves(), 5);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    pub fn next_step(&self) -> Result<&Plan, Objection> {
+        let is_progress =
+            matches!(self.verdict, Verdict::Partly | Verdict::Done) && !self.plan.is_empty();
+        let is_idle = self.plan.is_empty() && self.is_clean();
+        self.plan_despite(|drawback| match drawback.concern {
+            Concern::Unfinished => is_progress || is_idle,
+            Concern::Lock => is_idle,
+            _ => false,
+        })
+    }
+
+    /// The plan, unless there is an objection other than the drawbacks that `is_accepted` accepts.
+    fn plan_despite(&self, is_accepted: impl Fn(&Drawback) -> bool) -> Result<&Plan, Objection> {
         if let Some(mistake) = self.mistakes.first() {
             return Err(Objection::Mistake(mistake.clone()));
         }
@@ -151,10 +195,17 @@ impl Review {
             return Err(Objection::OtherCluster);
         }
         // Remaining problems are only a note, but they rule out the verdict `Ok` too.
-        match self.warnings().next().or(self.find(Concern::Unfinished)) {
+        let mut objections = self.warnings().chain(self.find(Concern::Unfinished));
+        match objections.find(|drawback| !is_accepted(drawback)) {
             Some(drawback) => Err(Objection::Drawback(Box::new(drawback.clone()))),
             None => Ok(&self.plan),
         }
+    }
+
+    /// The rules that are [in force](Rules::in_force) for the plan.
+    #[must_use]
+    pub fn rules(&self) -> Rules {
+        self.plan.goal().map_or(self.safety.check_after.rules(), Goal::rules)
     }
 
     /// The worst drawback of a kind.
@@ -174,18 +225,6 @@ impl Review {
         own.or_else(|| self.advice.iter().find(|advice| advice.prevents_loss(drawback)))
     }
 
-    /// A loss of one domain that destroys bases, although a cap would prevent this. It is no warning,
-    /// since the plan doesn't cause it, so the verdict can be `Ok`.
-    #[must_use]
-    pub fn preventable_data_loss(&self) -> Option<&Drawback> {
-        let losses = self.drawbacks.iter().filter(|note| self.is_preventable_data_loss(note));
-        losses.min_by_key(|loss| loss.relevance)
-    }
-
-    fn is_preventable_data_loss(&self, note: &Drawback) -> bool {
-        !note.is_warning && note.destroys_bases() && self.advice_against(note).is_some()
-    }
-
     pub(crate) fn warnings(&self) -> impl Iterator<Item = &Drawback> {
         self.drawbacks.iter().filter(|drawback| drawback.is_warning)
     }
@@ -193,6 +232,26 @@ impl Review {
     /// The state after the plan.
     const fn state(&self) -> State<'_> {
         State { mapping: &self.after, topology: &self.target, exposure: &self.exposure }
+    }
+
+    /// The usable space before the plan.
+    fn present_space(&self) -> Option<UsableSpace> {
+        self.safety.check_before.usable_space(&self.topology)
+    }
+
+    /// The usable space after the plan. A check and a limited plan reach their loads later, so each of
+    /// their loads counts as the nearest one in its band.
+    fn final_space(&self) -> Option<UsableSpace> {
+        let Self { wish, plan, target, safety, .. } = self;
+        if !wish.is_check() && plan.shortfall().is_none_or(|left| left.moves() == 0) {
+            return safety.check_after.usable_space(target);
+        }
+        let in_band = |load: &ServiceLoad| {
+            let band = load.band().filter(|_| load.is_available())?;
+            Some((load.service()?, load.load().clamp(band.floor, band.ceil)))
+        };
+        let bases = plan.digits().count() as u64;
+        UsableSpace::new(target, bases, safety.check_after.loads().iter().filter_map(in_band))
     }
 
     /// Whether every base is valid after the plan, and every load is in its band.

@@ -5,7 +5,7 @@ use std::mem::discriminant;
 
 use serde::Serialize;
 
-use crate::cluster::{Level, MinDist, Rules, Topology};
+use crate::cluster::{Level, MinDist, Topology};
 use crate::placement::Addition;
 
 /// A change of one option, or of the cluster. Serializes under the name of the variant, such as
@@ -18,17 +18,19 @@ pub enum Setting {
     Rebalance(Vec<String>),
     /// Hold these services too.
     Hold(Vec<String>),
-    /// These caps of levels and of single domains, in place of all others.
-    AtMost(BTreeMap<Level, u16>, BTreeMap<String, u16>),
-    /// [`Rules::spread`].
+    /// Drain these services too.
+    Drain(Vec<String>),
+    /// These caps of levels and of single domains. The others stay. `None` is the default cap.
+    AtMost(BTreeMap<Level, Option<u16>>, BTreeMap<String, u16>),
+    /// [`Rules::spread`](crate::Rules::spread).
     Spread(bool),
-    /// [`Rules::min_dist`].
+    /// [`Rules::min_dist`](crate::Rules::min_dist).
     MinDist(MinDist),
-    /// [`Rules::level`]; `None` for the whole cluster.
-    Level(Option<Level>),
-    /// [`Rules::degradation`].
+    /// [`Rules::cluster_level`](crate::Rules::cluster_level).
+    ClusterLevel,
+    /// [`Rules::degradation`](crate::Rules::degradation).
     Degradation(u16),
-    /// [`Rules::with_replicas`].
+    /// [`Rules::with_replicas`](crate::Rules::with_replicas).
     Replicas(u16),
     /// Raise all lower maximum loads to this number.
     MaxLoad(u64),
@@ -55,16 +57,17 @@ pub enum Setting {
 }
 
 impl Setting {
-    /// The caps that some rules and a topology have.
-    pub(super) fn caps(rules: Rules, topology: &Topology) -> Self {
-        Self::AtMost(level_caps(rules), domain_caps(topology))
+    /// New caps for some levels.
+    pub(super) fn level_caps(caps: impl IntoIterator<Item = (Level, Option<u16>)>) -> Self {
+        Self::AtMost(caps.into_iter().collect(), BTreeMap::new())
     }
 
-    /// The same caps, with a new cap for one domain.
-    pub(super) fn caps_and(rules: Rules, topology: &Topology, domain: &str, cap: u16) -> Self {
-        let mut domains = domain_caps(topology);
-        domains.insert(domain.to_owned(), cap);
-        Self::AtMost(level_caps(rules), domains)
+    /// The caps of single domains that `new` has, and `old` doesn't. `None` if there are none.
+    pub(super) fn named_caps(old: &Topology, new: &Topology) -> Option<Self> {
+        let changed = new.at_most().filter(|(name, cap)| old.named_caps().get(*name) != Some(cap));
+        let caps: BTreeMap<_, _> =
+            changed.map(|(name, cap)| (name.to_owned(), cap.get())).collect();
+        (!caps.is_empty()).then(|| Self::AtMost(BTreeMap::new(), caps))
     }
 
     pub(super) const fn unlocks(&self) -> bool {
@@ -77,7 +80,7 @@ impl Setting {
     }
 
     /// Some settings followed by later ones. A later value replaces that of the same option, but
-    /// lists of services add up.
+    /// lists of services and of caps add up.
     pub(super) fn merged(earlier: &[Self], later: &[Self]) -> Vec<Self> {
         let mut merged = earlier.to_vec();
         for setting in later {
@@ -88,6 +91,10 @@ impl Setting {
                 | (Some(Self::UnlockScore(names)), Self::UnlockScore(more)) => {
                     names.extend_from_slice(more);
                 }
+                (Some(Self::AtMost(levels, domains)), Self::AtMost(more_levels, more_domains)) => {
+                    levels.extend(more_levels);
+                    domains.extend(more_domains.clone());
+                }
                 // Later additions are for the cluster that already has the earlier ones.
                 (None, _) | (Some(_), Self::Add(_)) => merged.push(setting.clone()),
                 (Some(existing), _) => existing.clone_from(setting),
@@ -95,12 +102,4 @@ impl Setting {
         }
         merged
     }
-}
-
-fn level_caps(rules: Rules) -> BTreeMap<Level, u16> {
-    Level::ALL.into_iter().filter_map(|level| Some((level, rules.get_at_most(level)?))).collect()
-}
-
-fn domain_caps(topology: &Topology) -> BTreeMap<String, u16> {
-    topology.at_most().map(|(name, cap)| (name.to_owned(), cap.get())).collect()
 }

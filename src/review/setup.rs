@@ -18,9 +18,10 @@ impl RulesFile {
     ///
     /// A [`Refusal`] if an input is invalid, or if the cluster can't satisfy the rules.
     pub fn bootstrap(&self, services: &str) -> Result<Review, Box<Refusal>> {
-        let cluster = self.read_cluster(services).map_err(Refusal::new)?;
+        let mut file = self.clone();
+        let cluster = file.read_cluster(services).map_err(Refusal::new)?;
         let empty = PrefixMapping::new(self.digits());
-        let setup = self.setup(&cluster, services, empty).map_err(Refusal::new)?;
+        let setup = file.setup(&cluster, services, empty).map_err(Refusal::new)?;
         setup.review(&Wish::bootstrap(0))
     }
 }
@@ -116,7 +117,7 @@ impl Setup {
     }
 
     /// A review without mistakes, advice, the warnings about locations, and the drawbacks that don't
-    /// affect plan or verdict. The wish must have exact names.
+    /// affect the verdict. The wish must have exact names.
     pub(crate) fn settle(&self, wish: &Wish) -> Result<Review, ReplaceError> {
         self.with_case(wish.clone(), |case| case.settle().map(Review::ranked))
     }

@@ -2,11 +2,11 @@
 
 use super::guards::Mistake;
 use super::{Concern, Objection, Review, Setting, Verdict, Wish};
-use crate::cluster::{Digits, Rules, Service, Topology};
+use crate::cluster::{Digits, Level, Rules, Service, Topology};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
-use crate::options::RebalanceOptions;
+use crate::options::{DeadBases, RebalanceOptions};
 
 /// Three racks with two hosts each. Each of the 16 bases has one replica in each rack.
 fn three_racks() -> Setup {
@@ -19,6 +19,13 @@ fn three_racks() -> Setup {
     let options = BootstrapOptions::new(rules);
     let mapping = PrefixMapping::bootstrap(&topology, Digits::new(1).unwrap(), &options).unwrap();
     Setup::new(topology, mapping, RebalanceOptions::new(rules))
+}
+
+/// The same, with a stated cap that lets a rack hold two replicas of a base.
+fn three_racks_with_loose_cap() -> Setup {
+    let mut setup = three_racks();
+    setup.options = setup.options.rules(Rules::default().at_most(Level::Rack, 2).unwrap());
+    setup
 }
 
 /// Takes the services of the first base down.
@@ -41,7 +48,7 @@ fn a_plan_without_a_warning_is_approved() {
 
 #[test]
 fn a_new_loss_is_a_warning_and_its_advice_removes_it() {
-    let mut setup = three_racks();
+    let mut setup = three_racks_with_loose_cap();
     setup.options = setup.options.drain(["s1"]);
     let review = setup.review(&Wish::rebalance()).unwrap();
     let worst = &review.drawbacks[0];
@@ -49,7 +56,7 @@ fn a_new_loss_is_a_warning_and_its_advice_removes_it() {
     assert_eq!(review.approved_plan(), Err(Objection::Drawback(Box::new(worst.clone()))));
 
     let advice = &review.advice[0];
-    assert_eq!(advice.drawback.as_ref(), Some(worst));
+    assert_eq!(advice.drawback.as_ref(), review.find(Concern::LooseCap));
     assert!(matches!(advice.proposal.settings[..], [Setting::AtMost(..)]));
     assert!(advice.risks.is_empty());
     assert!(advice.review.approved_plan().is_ok());
@@ -57,7 +64,8 @@ fn a_new_loss_is_a_warning_and_its_advice_removes_it() {
 
 #[test]
 fn the_worst_drawback_comes_first() {
-    let setup = with_dead_base(three_racks()).recreate_dead_bases();
+    let mut setup = with_dead_base(three_racks());
+    setup.options = setup.options.dead(DeadBases::Recreate);
     let review = setup.review(&Wish::rebalance()).unwrap();
     assert_eq!((review.verdict, concerns(&review)[0]), (Verdict::OkBut, Concern::EmptyStart));
     assert!(concerns(&review).is_sorted());
@@ -78,7 +86,7 @@ fn bases_are_held_only_while_they_are_dead() {
 
 #[test]
 fn advice_has_the_mistakes_of_its_input() {
-    let mut setup = three_racks();
+    let mut setup = three_racks_with_loose_cap();
     setup.topology = Topology::new(setup.topology.services()[1..].to_vec()).unwrap();
     let review = setup.review(&Wish::rebalance()).unwrap();
     assert!(!review.mistakes.is_empty());

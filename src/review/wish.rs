@@ -89,18 +89,14 @@ impl Wish {
         Self { strategy, ..self }
     }
 
-    /// Sets whether to add [caps](crate::PrefixMapping::keep_tolerance) with which every harmless
-    /// loss stays harmless. Defaults to false.
+    /// Sets whether to add caps with which every harmless loss stays harmless. If they don't fit, there
+    /// is no plan, where the default caps would loosen. Defaults to false.
     pub fn keep_tolerance(self, keeps_tolerance: bool) -> Self {
         Self { keeps_tolerance, ..self }
     }
 
     pub(super) const fn is_bootstrap(&self) -> bool {
         matches!(self.operation, Operation::Bootstrap { .. })
-    }
-
-    pub(super) const fn is_rebalance(&self) -> bool {
-        matches!(self.operation, Operation::Rebalance)
     }
 
     pub(super) const fn is_check(&self) -> bool {

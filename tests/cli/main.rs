@@ -24,3 +24,6 @@ mod program;
 #[cfg(unix)]
 #[path = "../support/terminal.rs"]
 mod terminal;
+
+/// States that sites, racks and hosts have no cap. Only then can loads come before safety.
+const NO_CAPS: &str = "--at-most site=3,rack=3,host=3";

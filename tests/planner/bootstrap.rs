@@ -20,8 +20,8 @@ use rand::seq::SliceRandom;
 use self::shape::Shape;
 use crate::bands::{self, Exact};
 use crate::instance::Cluster;
-use crate::placement::share::some_rules;
-use crate::{depth, domains, judge, notation};
+use crate::placement::share::{mostly_default, some_rules};
+use crate::{default_caps, depth, domains, judge, notation};
 
 #[track_caller]
 fn bootstrap(topology: &Topology, digits: Digits, rules: Rules, seed: u64) -> PrefixMapping {
@@ -36,7 +36,7 @@ proptest! {
     fn every_base_is_valid_and_spread_and_every_load_is_in_its_band(
         topology in topologies(),
         digits in any_digits(),
-        rules in some_rules(6),
+        rules in mostly_default(6),
         seed in any::<u64>(),
     ) {
         prop_assume!(bands::has_room(&topology, rules, 1));
@@ -64,7 +64,7 @@ proptest! {
         has_lock in prop::bool::weighted(0.3),
     ) {
         let rng = &mut StdRng::seed_from_u64(seed);
-        let cluster = Cluster::draw(rng, 3, 3);
+        let cluster = Cluster::draw(rng, 3, 3).mostly_default(rng);
         let locked = if has_lock { cluster.any_host(rng) } else { Vec::new() };
         let topology = domains::put_locked(cluster.topology(), &locked);
         let mapping = bootstrap(&topology, digits, cluster.rules(), seed);
@@ -76,6 +76,7 @@ proptest! {
 /// Panics unless a mapping is valid, balanced and spread, and leaves unavailable services empty.
 #[track_caller]
 fn assert_sound(mapping: &PrefixMapping, topology: &Topology, rules: Rules) {
+    let rules = default_caps::of_mapping(mapping, topology, rules);
     judge::assert_valid_and_balanced(mapping, topology, rules, Tolerance::default());
     assert_spread(mapping, topology, rules);
     for (service, load) in topology.services().iter().zip(judge::loads(mapping, topology)) {
@@ -123,7 +124,7 @@ proptest! {
 fn more_replicas_than_a_mapping_can_hold_are_rejected() {
     let topology = (0..4097).map(|index| format!("s{index:04}=h{index}")).join(" ");
     let topology = notation::topology(&topology);
-    let options = BootstrapOptions::new(Rules::new(4097).unwrap());
+    let options = BootstrapOptions::new(notation::rules(4097, 1));
     let error = PrefixMapping::bootstrap(&topology, Digits::MAX, &options).unwrap_err();
     assert_eq!(
         error.to_string(),

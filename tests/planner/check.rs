@@ -19,13 +19,13 @@ use self::inputs::{clusters, many_replicas, patterns};
 use crate::bands::Bands;
 use crate::instance::{Instance, Size, for_all_core, instances};
 use crate::judge::{Caps, Rule, Standing};
-use crate::placement::share::some_rules;
-use crate::{depth, domains};
+use crate::placement::share::mostly_default;
+use crate::{default_caps, depth, domains};
 
 /// Only these instances have the rule `spread`, caps of named domains and maximum loads.
 #[test]
 fn the_check_agrees_on_the_instances_of_the_planner() {
-    for_all_core(1_000, instances(Size::SMALL), |instance, seed| {
+    for_all_core(1_000, instances(Size::SMALL).mostly_default(), |instance, seed| {
         let examples = usize::try_from(seed % 3).unwrap();
         assert_agrees(&instance.topology, &instance.mapping, instance.rules, examples);
     });
@@ -37,7 +37,7 @@ proptest! {
     #[test]
     fn the_check_agrees_on_bases_with_arbitrary_names(
         cluster in clusters(),
-        rules in some_rules(10),
+        rules in mostly_default(10),
         digits in 0..=2_u8,
         damage in vec((0..256_usize, vec(any::<u16>(), 0..=12)), 0..20),
     ) {
@@ -58,7 +58,7 @@ proptest! {
     #[test]
     fn the_check_agrees_on_repeated_rows(
         cluster in clusters(),
-        rules in some_rules(10),
+        rules in mostly_default(10),
         patterns in vec(patterns(), 6),
         pattern_of_each_base in vec(0..6_usize, 16),
         examples in 0..3_usize,
@@ -123,9 +123,10 @@ fn assert_rule_is_broken(breach: &Breach, caps: &Caps<'_>) {
 /// Panics unless `check` finds the same as the recount, both before and after IDs are resolved.
 #[track_caller]
 fn assert_agrees(topology: &Topology, mapping: &PrefixMapping, rules: Rules, examples: usize) {
+    let options = CheckOptions::new(rules).examples(examples);
+    let rules = default_caps::of_mapping(mapping, topology, rules);
     let recount = Recount::new(mapping, topology, rules);
     let bands = Bands::new(topology, mapping.digits(), rules, Tolerance::default());
-    let options = CheckOptions::new(rules).examples(examples);
     for mapping in [&mapping.resolve(topology), mapping] {
         let report = mapping.check(topology, &options);
         recount.assert_same_breaches(&report, examples);

@@ -2,16 +2,21 @@
 
 mod strategies;
 
+use std::collections::BTreeSet;
+
 use itertools::Itertools;
 use meta0::{
     Base, BootstrapOptions, DecommissionError, DecommissionOptions, Digits, Plan, PrefixMapping,
-    RebalanceOptions, Rules, Tolerance, Topology,
+    Rules, Tolerance, Topology,
 };
 
+use crate::default_caps::{self, Staying};
 use crate::examples::vectors::vectors;
 use crate::instance::{Instance, Leavers, Size, for_all, for_all_core, satisfiable};
 use crate::judge::{self, Caps};
-use crate::notation::{base, digits, mapping, rules, show, topology};
+use crate::notation::{
+    self, base, decommissioning, digits, mapping, rebalancing, rules, show, topology,
+};
 use crate::oracle::{self, DecommissionCost};
 use crate::{bands, domains, figures};
 
@@ -39,7 +44,7 @@ impl<'a> Request<'a> {
     }
 
     fn options(&self) -> DecommissionOptions {
-        let options = DecommissionOptions::new(self.rules).tolerance(self.tolerance);
+        let options = decommissioning(self.rules).tolerance(self.tolerance);
         match self.bases {
             Some(bases) => options.bases(bases.iter().copied()),
             None => options,
@@ -48,6 +53,41 @@ impl<'a> Request<'a> {
 
     fn plan(&self) -> Result<Plan, DecommissionError> {
         self.mapping.decommission(self.topology, &self.services, &self.options())
+    }
+
+    /// The rules with their default caps: all replicas have room, and so has each freed base alone.
+    fn in_force(&self) -> Rules {
+        let mapping = self.mapping.resolve(self.topology);
+        let drained = if self.bases.is_none() { self.services.clone() } else { Vec::new() };
+        let remaining = domains::drained(self.topology, drained.clone());
+        let is_leaving = |name: &str| self.services.contains(&name);
+        let is_freed = |base: &Base| {
+            self.bases.is_none_or(|bases| bases.contains(base))
+                && mapping.services_of(*base).any(is_leaving)
+        };
+
+        let is_open =
+            |name: &str| domains::find(&remaining, name).is_some_and(domains::is_available);
+        let names = mapping.names().chain(self.services.iter().copied());
+        let closed =
+            names.filter(|name| !drained.contains(name) && (is_leaving(name) || !is_open(name)));
+        let closed = closed.collect_vec();
+        let staying = |bases: &[Base]| {
+            let keeps = |base: &Base, name| {
+                mapping.services_of(*base).contains(&name) && !(is_freed(base) && is_leaving(name))
+            };
+            let load = |name| bases.iter().filter(|base| keeps(base, name)).count();
+            closed.iter().map(|&name| (name.to_owned(), load(name))).collect::<Staying>()
+        };
+
+        let bases = mapping.digits().bases().collect_vec();
+        let of_all = staying(&bases);
+        let of_freed: BTreeSet<_> =
+            bases.into_iter().filter(is_freed).map(|base| staying(&[base])).collect();
+        default_caps::best(self.rules, |rules| {
+            default_caps::fits(&remaining, mapping.num_bases(), rules, &of_all)
+                && of_freed.iter().all(|row| default_caps::fits(&remaining, 1, rules, row))
+        })
     }
 
     /// The answer of the oracle. `None` if the decommission is impossible.
@@ -133,20 +173,25 @@ fn assert_matches_oracle(instance: Instance, seed: u64) {
     let leavers = instance.leavers(seed);
     let request = Request::drawn(&instance, &leavers);
     let plan = request.plan();
+    let request = Request { rules: request.in_force(), ..request };
     let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
     assert_eq!(cost, request.least_cost(), "{leavers:?}: {:?}", plan.err());
 }
 
 #[test]
 fn the_loads_are_as_close_to_their_bands_as_the_oracles() {
-    let small = satisfiable(Size::SMALL).every(3, Size::TINY);
+    let small = satisfiable(Size::SMALL).every(3, Size::TINY).mostly_default();
     for_all_core(4_000, small.only(has_changes), assert_matches_oracle);
-    for_all(100, satisfiable(Size::MIDDLE).only(has_changes), assert_matches_oracle);
+    for_all(
+        100,
+        satisfiable(Size::MIDDLE).mostly_default().only(has_changes),
+        assert_matches_oracle,
+    );
 }
 
 #[test]
 fn the_oracle_confirms_each_refusal_and_each_empty_plan() {
-    let small = satisfiable(Size::SMALL).every(3, Size::TINY);
+    let small = satisfiable(Size::SMALL).every(3, Size::TINY).mostly_default();
     let idle = small.only(|instance, seed| !has_changes(instance, seed));
     for_all(12_800, idle, assert_matches_oracle);
 }
@@ -155,9 +200,9 @@ fn the_oracle_confirms_each_refusal_and_each_empty_plan() {
 fn an_empty_list_of_bases_means_none() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let mapping = mapping(0, ": a b c");
-    let options = DecommissionOptions::new(Rules::default()).bases([]);
+    let options = decommissioning(notation::rules(3, 1)).bases([]);
     assert!(mapping.decommission(&topology, &["a"], &options).unwrap().is_empty());
-    let options = DecommissionOptions::new(Rules::default());
+    let options = decommissioning(notation::rules(3, 1));
     let plan = mapping.decommission(&topology, &["a"], &options).unwrap();
     assert_eq!(show(&mapping.apply(&plan).unwrap()), ": b c d");
 }
@@ -166,8 +211,8 @@ fn an_empty_list_of_bases_means_none() {
 fn only_the_named_bases_move() {
     let topology = topology("a=h1 b=h2");
     let mapping = mapping(1, "0: a | 1: a | 2: b");
-    let rules = Rules::new(1).unwrap();
-    let options = DecommissionOptions::new(rules).bases([base(digits(1), "1")]);
+    let rules = notation::rules(1, 1);
+    let options = decommissioning(rules).bases([base(digits(1), "1")]);
     let plan = mapping.decommission(&topology, &["a"], &options).unwrap();
     assert_eq!(show(&mapping.apply(&plan).unwrap()), "0: a | 1: b | 2: b");
 }
@@ -181,7 +226,7 @@ fn a_second_drain_never_refills_the_first() {
         let first = first.address();
         let second = second.address();
 
-        let options = DecommissionOptions::new(rules);
+        let options = decommissioning(rules);
         let Ok(plan) = mapping.decommission(&topology, &[first], &options) else { return };
         let after = mapping.apply(&plan).unwrap();
 
@@ -202,7 +247,7 @@ fn a_whole_rack_leaves_at_once() {
     let topology = topology(&(0..24).map(service).join(" "));
     let rules = rules(3, 3);
     let empty = PrefixMapping::new(digits(1));
-    let filling = empty.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
+    let filling = empty.rebalance(&topology, &rebalancing(rules)).unwrap();
     let rack = topology.in_location("r1");
     let request = Request {
         mapping: &empty.apply(&filling).unwrap(),
@@ -227,7 +272,7 @@ fn a_host_of_a_full_namespace_ends_empty_and_its_bases_stay_in_three_racks() {
     let before = PrefixMapping::bootstrap(&topology, Digits::MAX, &options).unwrap();
 
     let leavers = ["a00", "a01"];
-    let plan = before.decommission(&topology, leavers, &DecommissionOptions::new(rules)).unwrap();
+    let plan = before.decommission(&topology, leavers, &decommissioning(rules)).unwrap();
     let after = before.apply(&plan).unwrap();
 
     assert_eq!(plan.moves(), 2 * 8192);
@@ -246,7 +291,7 @@ fn a_host_of_a_full_namespace_ends_empty_and_its_bases_stay_in_three_racks() {
 fn an_id_names_the_service() {
     let topology = topology("a#x=h1 b#y=h2 c#z=h3 d=h4");
     let mapping = mapping(0, ": a y c");
-    let options = DecommissionOptions::new(Rules::default());
+    let options = decommissioning(notation::rules(3, 1));
     for name in ["b", "y"] {
         let plan = mapping.decommission(&topology, &[name], &options).unwrap();
         assert_eq!(show(&mapping.apply(&plan).unwrap()), ": a c d", "{name}");
@@ -257,7 +302,7 @@ fn an_id_names_the_service() {
 fn a_service_that_only_the_mapping_knows_is_decommissioned() {
     let topology = topology("a=h1 b=h2 c=h3");
     let mapping = mapping(0, ": a b dead");
-    let options = DecommissionOptions::new(Rules::default());
+    let options = decommissioning(notation::rules(3, 1));
     let plan = mapping.decommission(&topology, &["dead"], &options).unwrap();
     assert_eq!(show(&mapping.apply(&plan).unwrap()), ": a b c");
 }
@@ -265,7 +310,7 @@ fn a_service_that_only_the_mapping_knows_is_decommissioned() {
 #[test]
 fn a_replica_without_a_valid_place_is_an_error() {
     let topology = topology("a=h1.v1 b=h2.v1 c=h3.v1 d=h3.v2");
-    let options = DecommissionOptions::new(rules(3, 2));
+    let options = decommissioning(rules(3, 2));
     assert!(mapping(0, ": a b c").decommission(&topology, &["a"], &options).is_err());
     let plan = mapping(0, ": a b c").decommission(&topology, &["c"], &options).unwrap();
     assert_eq!(plan.moves(), 1);
@@ -275,7 +320,7 @@ fn a_replica_without_a_valid_place_is_an_error() {
 fn any_collection_of_strings_names_the_services() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5");
     let mapping = mapping(1, "0: a b c | 1: a b c");
-    let options = DecommissionOptions::new(Rules::default());
+    let options = decommissioning(notation::rules(3, 1));
     let plan = mapping.decommission(&topology, ["a"], &options).unwrap();
     assert_eq!(mapping.decommission(&topology, &["a".to_owned()], &options).unwrap(), plan);
     assert_eq!(mapping.decommission(&topology, vec!["a".to_owned()], &options).unwrap(), plan);
@@ -284,7 +329,7 @@ fn any_collection_of_strings_names_the_services() {
 
 #[test]
 fn repeated_options_add_up() {
-    let options = DecommissionOptions::new(Rules::default());
+    let options = decommissioning(notation::rules(3, 1));
     let zero = base(digits(1), "0");
     let one = base(digits(1), "1");
     assert_eq!(options.clone().bases([zero]).bases([one]), options.clone().bases([zero, one]));
@@ -300,7 +345,7 @@ fn repeated_options_add_up() {
 fn the_last_replica_that_is_up_is_moved_and_not_removed() {
     let topology = topology("a=h1.d b=h2.d!down c=h3.d!down d=h4.d e=h5.d");
     let before = mapping(0, ": a b c");
-    let options = DecommissionOptions::new(Rules::new(2).unwrap());
+    let options = decommissioning(notation::rules(2, 1));
     let plan = before.decommission(&topology, ["a"], &options).unwrap();
     assert_eq!(plan.moves(), 1);
     assert_eq!(plan.removals(), 0);

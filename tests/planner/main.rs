@@ -5,6 +5,7 @@
 mod bootstrap;
 mod check;
 mod decommission;
+mod defaults;
 mod rebalance;
 
 #[cfg(feature = "cli")]
@@ -35,4 +36,4 @@ mod notation;
 #[expect(dead_code, reason = "other test programs use the rest")]
 mod program;
 
-use self::judges::{bands, domains, exhaustive, judge, oracle};
+use self::judges::{bands, default_caps, domains, exhaustive, judge, oracle};

@@ -12,10 +12,10 @@ use rand::seq::SliceRandom;
 
 use crate::examples::vectors::vectors;
 use crate::instance::{Instance, Size, for_all, for_all_core, instances, satisfiable};
-use crate::notation::{digits, mapping, rules, show, topology, with_services};
+use crate::notation::{digits, mapping, rebalancing, rules, show, topology, with_services};
 use crate::oracle::{self, Restrictions};
 use crate::restricted::holds::compare_with_oracle;
-use crate::{depth, figures, judge};
+use crate::{default_caps, depth, figures, judge};
 
 /// Plans and applies a rebalance. Panics unless the result is valid and balanced, and the plan has
 /// a proof. The caller judges the number of moves.
@@ -31,9 +31,10 @@ fn rebalance_within(
     rules: Rules,
     tolerance: Tolerance,
 ) -> (Plan, PrefixMapping) {
-    let options = RebalanceOptions::new(rules).tolerance(tolerance);
+    let options = rebalancing(rules).tolerance(tolerance);
     let plan = mapping.rebalance(topology, &options).expect("satisfiable rules");
     let after = mapping.apply(&plan).expect("a plan for this mapping").resolve(topology);
+    let rules = default_caps::of_mapping(mapping, topology, rules);
     judge::assert_valid_and_balanced(&after, topology, rules, tolerance);
     let moves = judge::moves_between(&mapping.resolve(topology), &after);
     assert_eq!(plan.moves(), moves, "the plan counts its moves");
@@ -46,7 +47,7 @@ fn rebalance_within(
 fn the_vectors_take_their_fewest_moves() {
     for vector in vectors() {
         let Some(expected) = vector.expected else {
-            let options = RebalanceOptions::new(vector.rules);
+            let options = rebalancing(vector.rules);
             let refused = vector.mapping.rebalance(&vector.topology, &options);
             assert!(refused.is_err(), "{}", vector.name);
             continue;
@@ -61,20 +62,20 @@ fn moves_are_as_few_as_the_oracles() {
     let test = |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = instance;
         let (plan, _) = rebalance_within(&mapping, &topology, rules, tolerance);
+        let rules = default_caps::of_mapping(&mapping, &topology, rules);
         let least = oracle::least_moves(&mapping, &topology, rules, tolerance);
         assert_eq!(plan.moves() as u64, least);
     };
-    for_all_core(2_000, satisfiable(Size::TINY), test);
-    for_all_core(3_000, satisfiable(Size::SMALL), test);
-    for_all(100, satisfiable(Size::MIDDLE), test);
+    for_all_core(2_000, satisfiable(Size::TINY).mostly_default(), test);
+    for_all_core(3_000, satisfiable(Size::SMALL).mostly_default(), test);
+    for_all(100, satisfiable(Size::MIDDLE).mostly_default(), test);
 }
 
 #[test]
 fn loads_and_moves_beside_put_locks_are_as_good_as_the_oracles() {
     let has_plan = |instance: &Instance, _| {
         let Instance { topology, mapping, rules, .. } = instance.clone().with_put_locked();
-        topology != instance.topology
-            && mapping.rebalance(&topology, &RebalanceOptions::new(rules)).is_ok()
+        topology != instance.topology && mapping.rebalance(&topology, &rebalancing(rules)).is_ok()
     };
     let mut compared = 0;
     for_all_core(1_000, satisfiable(Size::SMALL).only(has_plan), |instance, _| {
@@ -89,16 +90,15 @@ fn loads_and_moves_beside_put_locks_are_as_good_as_the_oracles() {
 
 #[test]
 fn rules_that_cannot_be_satisfied_are_refused() {
-    for_all_core(2_000, instances(Size::SMALL), |instance, _| {
-        let plan =
-            instance.mapping.rebalance(&instance.topology, &RebalanceOptions::new(instance.rules));
+    for_all_core(2_000, instances(Size::SMALL).mostly_default(), |instance, _| {
+        let plan = instance.mapping.rebalance(&instance.topology, &rebalancing(instance.rules));
         assert_eq!(plan.is_ok(), instance.is_satisfiable());
     });
 }
 
 #[test]
 fn a_second_rebalance_moves_nothing() {
-    for_all_core(1_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all_core(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (_, after) = rebalance(&mapping, &topology, rules);
         let (again, same) = rebalance(&after, &topology, rules);
@@ -110,7 +110,7 @@ fn a_second_rebalance_moves_nothing() {
 
 #[test]
 fn shuffled_input_gives_the_same_plan() {
-    for_all_core(1_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all_core(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (plan, after) = rebalance(&mapping, &topology, rules);
         let (topology, mapping) = shuffled(&topology, &mapping, seed);
@@ -138,7 +138,7 @@ fn shuffled(topology: &Topology, mapping: &PrefixMapping, seed: u64) -> (Topolog
 
 #[test]
 fn no_base_leaves_a_service_to_come_back() {
-    for_all_core(1_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all_core(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let (plan, _) = rebalance(&mapping, &topology, rules);
         let left: BTreeSet<_> =
@@ -215,9 +215,9 @@ fn ten_services_grow_to_twenty() {
     // No move depends on another one, so a limited plan uses all its moves.
     let moves = |options: RebalanceOptions| before.rebalance(&twenty, &options).unwrap().moves();
     for most in [1, 100, 379] {
-        assert_eq!(moves(RebalanceOptions::new(rules(3, 2)).max_moves(most)), most);
+        assert_eq!(moves(rebalancing(rules(3, 2)).max_moves(most)), most);
     }
-    let one_per_base = RebalanceOptions::new(rules(3, 2)).max_moves_per_base(1);
+    let one_per_base = rebalancing(rules(3, 2)).max_moves_per_base(1);
     assert_eq!(moves(one_per_base), 256);
 }
 
@@ -241,7 +241,7 @@ fn a_plan_that_moves_nothing_is_empty() {
 /// The table of a mapping stays wide after a base had more replicas.
 #[test]
 fn plans_do_not_depend_on_how_a_mapping_was_made() {
-    for_all_core(300, satisfiable(Size::SMALL), |instance, seed| {
+    for_all_core(300, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let base = mapping.digits().base(0).unwrap();
         let mut wide = mapping.clone();
@@ -254,7 +254,7 @@ fn plans_do_not_depend_on_how_a_mapping_was_made() {
             assert_eq!(wide.to_json(), mapping.to_json());
         }
 
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let options = rebalancing(*rules).tolerance(*tolerance);
         for options in [options.clone(), options.clone().max_moves(3), options.hold_bases([base])] {
             let of_wide = wide.rebalance(topology, &options).map(|plan| plan.to_json());
             let plan = mapping.rebalance(topology, &options).map(|plan| plan.to_json());
@@ -272,7 +272,7 @@ fn a_tolerance_spreads_the_moves_over_all_services() {
     for (seed, count) in (0..depth::pick(3, 60)).zip((6..12).cycle()) {
         let options = BootstrapOptions::new(rules(3, 2)).seed(seed);
         let before = PrefixMapping::bootstrap(&hosts(count), digits(2), &options).unwrap();
-        let options = RebalanceOptions::new(rules(3, 2)).tolerance("20%".parse().unwrap());
+        let options = rebalancing(rules(3, 2)).tolerance("20%".parse().unwrap());
         for cluster in [hosts(count - 1), hosts(count + 1)] {
             let plan = before.rebalance(&cluster, &options).unwrap();
             let after = before.apply(&plan).unwrap();

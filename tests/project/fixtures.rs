@@ -252,7 +252,7 @@ fn entry(prefix: u16, row: &[String]) -> String {
 }
 
 /// Every file and what is in it.
-fn files() -> [(&'static str, String); 15] {
+fn files() -> [(&'static str, String); 14] {
     [
         ("services-12.conscience.json", as_conscience(&twelve())),
         ("services-12-one-down.conscience.json", as_conscience(&twelve_one_down())),
@@ -268,20 +268,11 @@ fn files() -> [(&'static str, String); 15] {
         ("rules-1000.json", RULES.to_owned()),
         ("healthy/services.csv", as_short_inventory(&ten())),
         ("healthy/mapping.json", ascending(&on_different_racks(&ten()))),
-        ("healthy/rules.json", RECOMMENDED_RULES.to_owned()),
     ]
 }
 
 /// As `meta0 rules` prints them.
 const RULES: &str = "{\n  \"digits\": 3,\n  \"min_dist\": 4,\n  \"replicas\": 3\n}\n";
-
-const RECOMMENDED_RULES: &str = r#"{
-  "digits": 2,
-  "level": "cluster",
-  "min_dist": 3,
-  "weight_from": "size_tb"
-}
-"#;
 
 fn folder() -> PathBuf {
     [env!("CARGO_MANIFEST_DIR"), "fixtures"].iter().collect()

@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::{Base, Digits, Domain, Level, MinDist, PrefixMapping, Rules, Service, Topology};
+use meta0::{
+    Base, DeadBases, DecommissionOptions, Digits, Domain, Level, MinDist, MissingBases,
+    PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+};
 use serde_json::{Value, json};
 
 /// Reads services and caps, such as `a=s1.r1.h1.v1 b#id=s1.r2.h2.v1*4<9!0 @s1=2`.
@@ -75,11 +78,30 @@ fn split_off(text: &str, mark: char) -> (&str, Option<&str>) {
     }
 }
 
-/// Rules with only a number of replicas and a minimum distance.
+/// Rules that leave nothing to a default, for tests of the solver: no level has a cap beyond the
+/// minimum distance, and the domains of this distance get equal loads.
 #[track_caller]
 pub(crate) fn rules(replicas: u16, min_dist: u8) -> Rules {
-    let min_dist = min_dist.try_into().expect("a distance");
-    Rules::new(replicas).expect("a number of replicas").min_dist(min_dist)
+    let min_dist: MinDist = min_dist.try_into().expect("a distance");
+    let rules = Rules::new(replicas).expect("a number of replicas");
+    let uncapped = |rules: Rules, level| rules.at_most(level, u16::MAX).expect("a cap above 0");
+    let levels = [Level::Site, Level::Rack, Level::Host];
+    levels.into_iter().fold(rules.min_dist(min_dist).level(min_dist.level()), uncapped)
+}
+
+/// The cap that rules state for a level, unless it allows all replicas.
+pub(crate) fn limiting_cap(rules: Rules, level: Level) -> Option<u16> {
+    rules.get_at_most(level).filter(|&cap| cap < rules.replicas())
+}
+
+/// The options of a rebalance that plans for any mapping: dead and missing bases start empty.
+pub(crate) fn rebalancing(rules: Rules) -> RebalanceOptions {
+    RebalanceOptions::new(rules).dead(DeadBases::Recreate).missing(MissingBases::Place)
+}
+
+/// The same for a decommission.
+pub(crate) const fn decommissioning(rules: Rules) -> DecommissionOptions {
+    DecommissionOptions::new(rules).dead(DeadBases::Recreate)
 }
 
 #[track_caller]
@@ -150,9 +172,7 @@ pub(crate) fn show_rules(rules: Rules) -> String {
     if min_dist != MinDist::default() {
         calls.push(format!("min_dist(\"{}\".parse().unwrap())", min_dist.get()));
     }
-    if rules.is_cluster_level() {
-        calls.push("cluster_level()".to_owned());
-    } else if rules.get_level() != min_dist.level() {
+    if !rules.is_cluster_level() {
         calls.push(format!("level(Level::{:?})", rules.get_level()));
     }
     if rules.get_degradation() > 0 {

@@ -20,12 +20,13 @@ pub(crate) use object::{AtMost, LoadLevel, RulesObject};
 
 /// The number of replicas of a base, and the maximum number of them in a domain.
 ///
-/// The maximum for the domains of a level is its *cap*. If several rules apply to a level, the
-/// smallest counts:
+/// The maximum for the domains of a level is its *cap*. By default, the replicas of a base are as far
+/// apart as the cluster allows: sites, racks and hosts each get the tightest cap that fits.
+/// [`Rules::in_force`] returns these *default caps*. [`Rules::at_most`] replaces that of a level.
+/// The other rules only tighten the caps:
 ///
 /// - [`Rules::min_dist`]: the cap 1 at the level of the distance;
 /// - [`Rules::degradation`] `n`: the cap `(replicas - quorum) / n` at [`Rules::level`];
-/// - [`Rules::at_most`]: the cap itself;
 /// - [`Rules::spread`]: the *even cap* of each domain, which follows from its fair share.
 ///
 /// The cap of a volume is always 1. Two more rules name parts of a cluster, so its topology has
@@ -39,29 +40,26 @@ pub(crate) use object::{AtMost, LoadLevel, RulesObject};
 /// [`Rules::new`] and the setters reject rules that no base could satisfy. Whether a topology can
 /// satisfy them is checked by [`Shares::new`](crate::reports::Shares::new) and every operation.
 ///
-/// Two rules are equal if they have the same effect on every operation. So these are equal: a level
-/// and the same level by default, a cap of `replicas` or more and no cap, and two degradations that
-/// set the same cap. Getters and error messages can still differ.
+/// Two rules are equal if they have the same effect on every operation. So these are equal: two
+/// caps of `replicas` or more, and two degradations that set the same cap. Getters and error
+/// messages can still differ.
 ///
 /// Rules print as one line. With serde, they are an object. Absent keys have their defaults, and
 /// unknown keys are an error.
 ///
 /// # Examples
 ///
-/// Three replicas on two sites: with at most two on each, every base is on both.
+/// A rack may have two of the three replicas. Sites and hosts keep their default caps:
 ///
 /// ```
-/// use meta0::{Level, MinDist, Rules};
+/// use meta0::{Level, Rules};
 ///
-/// let rules = Rules::new(3)?.min_dist(MinDist::HOST).at_most(Level::Site, 2)?;
-/// assert_eq!(Level::ALL.map(|level| rules.cap(level)), [2, 3, 1, 1]);
-/// assert_eq!(rules.to_string(), "3 replicas, min_dist 2, level host, at_most site=2");
+/// let rules = Rules::new(3)?.at_most(Level::Rack, 2)?;
+/// assert_eq!(rules.to_string(), "3 replicas, min_dist 1, level cluster, at_most rack=2");
 ///
-/// let rules = Rules::new(5)?.min_dist(MinDist::HOST).level(Level::Rack).degradation(1)?;
-/// assert_eq!((rules.quorum(), rules.cap(Level::Rack)), (3, 2));
-/// let json = r#"{"replicas":5,"min_dist":2,"level":"rack","degradation":1,"at_most":{}}"#;
+/// let json = r#"{"replicas":3,"min_dist":1,"level":"cluster","degradation":0,"at_most":{"rack":2}}"#;
 /// assert_eq!(serde_json::to_string(&rules)?, json);
-/// assert_eq!(serde_json::from_str::<Rules>(r#"{"at_most": {"host": 3}}"#)?, Rules::new(3)?);
+/// assert_eq!(serde_json::from_str::<Rules>(r#"{"at_most": {"rack": 2}}"#)?, rules);
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 ///
@@ -81,24 +79,28 @@ pub(crate) use object::{AtMost, LoadLevel, RulesObject};
 pub struct Rules {
     replicas: NonZeroU16,
     min_dist: MinDist,
-    level: Option<LoadLevel>,
+    level: LoadLevel,
     degradation: u16,
+    /// `None` for a level that has its default cap.
     at_most: [Option<u16>; 4],
     spread: bool,
 }
 
 impl Rules {
-    /// Three replicas on different volumes, and no other cap.
+    /// The levels that have a default cap, the coarsest first.
+    pub(crate) const CAPPED_LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
+
     const DEFAULT: Self = Self {
         replicas: const { NonZeroU16::new(3).unwrap() },
         min_dist: MinDist::VOLUME,
-        level: None,
+        level: LoadLevel::Cluster,
         degradation: 0,
         at_most: [None; 4],
         spread: false,
     };
 
-    /// Creates rules for `replicas` replicas of each base on different volumes, with no other cap.
+    /// Creates rules for `replicas` replicas of each base, as far apart as the cluster allows, and with
+    /// loads that follow the weights.
     ///
     /// # Errors
     ///
@@ -127,15 +129,15 @@ impl Rules {
     ///
     /// # Examples
     ///
-    /// Two replicas in `rack1` are valid by default, but not if replicas need different racks:
+    /// With two racks left, one of them gets two replicas of a base. A minimum distance forbids this:
     ///
     /// ```
     #[doc = crate::util::example!(racks)]
     ///
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
-    /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
-    /// assert!(is_valid(Rules::new(3)?));
-    /// assert!(!is_valid(Rules::new(3)?.min_dist(MinDist::RACK)));
+    /// let cluster = cluster.without_named(["rack3"])?;
+    /// let bootstrap = |rules| PrefixMapping::bootstrap(&cluster, Digits::MAX, &BootstrapOptions::new(rules));
+    /// assert!(bootstrap(Rules::new(3)?).is_ok());
+    /// assert!(bootstrap(Rules::new(3)?.min_dist(MinDist::RACK)).is_err());
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
@@ -145,42 +147,41 @@ impl Rules {
     }
 
     /// Sets the level whose domains get equal loads, and to which [`Rules::degradation`] applies.
-    /// Defaults to the level of the minimum distance.
+    /// Defaults to [none](Rules::cluster_level).
     ///
     /// Within such a domain, loads are proportional to the [weights](crate::Service::with_weight)
     /// of its services.
     ///
     /// # Examples
     ///
-    /// Of four hosts, `s5` is alone in its rack. It gets a quarter of the 48 replicas, or with
-    /// equal racks a third:
+    /// Of four hosts, `s5` is alone in its rack. It gets a quarter of the 256 single replicas, or
+    /// with equal racks a third:
     ///
     /// ```
     #[doc = crate::util::example!(racks)]
     ///
     /// let cluster = cluster.without_named(["s4", "s6"])?;
-    /// let digits = Digits::try_from(1)?;
+    /// let digits = Digits::try_from(2)?;
     /// let bootstrap = |rules| PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules));
-    /// assert_eq!(bootstrap(Rules::new(3)?)?.managed_bases("s5").count(), 12);
-    /// assert_eq!(bootstrap(Rules::new(3)?.level(Level::Rack))?.managed_bases("s5").count(), 16);
+    /// assert_eq!(bootstrap(Rules::new(1)?)?.managed_bases("s5").count(), 64);
+    /// assert_eq!(bootstrap(Rules::new(1)?.level(Level::Rack))?.managed_bases("s5").count(), 86);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn level(mut self, level: Level) -> Self {
-        self.level = Some(LoadLevel::Domains(level));
+        self.level = LoadLevel::Domains(level);
         self
     }
 
     /// Divides the replicas among all services in proportion to their
     /// [weights](crate::Service::with_weight), as far as the caps allow. No domains get equal loads.
     ///
-    /// This and [`Rules::level`] replace each other. [`Rules::degradation`] then applies to the
-    /// level of the minimum distance.
+    /// This is the default, and takes [`Rules::level`] back. [`Rules::degradation`] then applies to
+    /// the level of the minimum distance.
     ///
     /// # Examples
     ///
-    /// By default, all volumes get equal loads. At this level, `s1` gets 5 of 8 parts for its
-    /// weight:
+    /// Equal loads on all hosts defeat the weight of `s1`. At this level, it gets 5 of 8 parts:
     ///
     /// ```
     #[doc = crate::util::example!(hosts)]
@@ -188,13 +189,14 @@ impl Rules {
     /// let cluster = cluster.with_weight("s1", 5.try_into().unwrap())?;
     /// let digits = Digits::try_from(1)?;
     /// let bootstrap = |rules| PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules));
-    /// assert_eq!(bootstrap(Rules::new(1)?)?.managed_bases("s1").count(), 4);
-    /// assert_eq!(bootstrap(Rules::new(1)?.cluster_level())?.managed_bases("s1").count(), 10);
+    /// let by_host = Rules::new(1)?.level(Level::Host);
+    /// assert_eq!(bootstrap(by_host)?.managed_bases("s1").count(), 4);
+    /// assert_eq!(bootstrap(by_host.cluster_level())?.managed_bases("s1").count(), 10);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub const fn cluster_level(mut self) -> Self {
-        self.level = Some(LoadLevel::Cluster);
+        self.level = LoadLevel::Cluster;
         self
     }
 
@@ -210,15 +212,17 @@ impl Rules {
     ///
     /// # Examples
     ///
-    /// Three equal racks have the even cap 1, so two replicas in `rack1` become invalid:
+    /// A rack may have two replicas. But three equal racks have the even cap 1, so two replicas in
+    /// `rack1` become invalid:
     ///
     /// ```
     #[doc = crate::util::example!(racks)]
     ///
     /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
     /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
-    /// assert!(is_valid(Rules::new(3)?));
-    /// assert!(!is_valid(Rules::new(3)?.spread(true)));
+    /// let rules = Rules::new(3)?.at_most(Level::Rack, 2)?;
+    /// assert!(is_valid(rules));
+    /// assert!(!is_valid(rules.spread(true)));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
@@ -257,10 +261,10 @@ impl Rules {
         Ok(self)
     }
 
-    /// Sets the maximum number of replicas of a base in a domain of a level. Defaults to no maximum
-    /// at any level.
+    /// States the maximum number of replicas of a base in a domain of a level. It replaces the
+    /// [default cap](Rules::in_force) of this level, whether it is tighter or looser.
     ///
-    /// A cap of `replicas` or more has no effect, and is the same as none.
+    /// A cap of `replicas` or more means that the level has none.
     ///
     /// # Errors
     ///
@@ -268,69 +272,88 @@ impl Rules {
     ///
     /// # Examples
     ///
-    /// Both replicas of a base are in `rack1`. This is valid until a rack may have only one:
+    /// Two replicas of a base are in `rack1`. This is valid only if a rack may have two:
     ///
     /// ```
     #[doc = crate::util::example!(racks)]
     ///
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, Digits::try_from(0)?)?;
+    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
     /// let is_valid = |rules| mapping.check(&cluster, &CheckOptions::new(rules)).is_valid();
-    /// assert!(is_valid(Rules::new(2)?));
-    /// assert!(!is_valid(Rules::new(2)?.at_most(Level::Rack, 1)?));
+    /// assert!(!is_valid(Rules::new(3)?));
+    /// assert!(is_valid(Rules::new(3)?.at_most(Level::Rack, 2)?));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub const fn at_most(mut self, level: Level, cap: u16) -> Result<Self, RulesError> {
+    pub const fn at_most(self, level: Level, cap: u16) -> Result<Self, RulesError> {
         if cap == 0 {
             return Err(RulesError::NoReplicaAllowed { level });
         }
-        self.at_most[level.index()] = if cap < self.replicas() { Some(cap) } else { None };
-        Ok(self)
+        Ok(self.with_cap(level, cap))
     }
 
-    /// Changes the number of replicas. A maximum of [`Rules::at_most`] that becomes too large to have an
-    /// effect is removed.
-    ///
-    /// # Errors
-    ///
-    /// [`RulesError`] if the number is 0, or if it is too small for a quorum with the same
-    /// degradation.
+    /// [`Rules::at_most`] for a cap above 0.
+    pub(crate) const fn with_cap(mut self, level: Level, cap: u16) -> Self {
+        debug_assert!(cap > 0);
+        self.at_most[level.index()] = Some(cap);
+        self
+    }
+
+    /// Takes [`Rules::at_most`] back for a level, which then has its [default cap](Rules::in_force).
     ///
     /// # Examples
-    ///
-    /// The cap of a site stays with more replicas, and goes if one site may have all of them:
     ///
     /// ```
     /// use meta0::{Level, Rules};
     ///
-    /// let rules = Rules::new(3)?.at_most(Level::Site, 2)?;
-    /// assert_eq!(rules.with_replicas(5)?, Rules::new(5)?.at_most(Level::Site, 2)?);
-    /// assert_eq!(rules.with_replicas(2)?, Rules::new(2)?);
+    /// let loose = Rules::new(3)?.at_most(Level::Rack, 2)?;
+    /// assert_eq!(loose.default_cap(Level::Rack), Rules::new(3)?);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub const fn default_cap(mut self, level: Level) -> Self {
+        self.at_most[level.index()] = None;
+        self
+    }
+
+    /// The same rules, in which a level without a stated cap has none.
+    pub(crate) fn without_default_caps(self) -> Self {
+        let state = |rules: Self, level| {
+            rules.with_cap(level, self.get_at_most(level).unwrap_or(self.replicas()))
+        };
+        Self::CAPPED_LEVELS.into_iter().fold(self, state)
+    }
+
+    /// Changes the number of replicas. The stated caps keep their numbers.
+    ///
+    /// # Errors
+    ///
+    /// [`RulesError`] if `replicas` is 0, or too small for the degradation.
+    ///
+    /// # Examples
+    ///
+    /// The cap 3 doesn't limit three replicas, but it limits five:
+    ///
+    /// ```
+    /// use meta0::{Level, Rules};
+    ///
+    /// let rules = Rules::new(3)?.at_most(Level::Site, 3)?.with_replicas(5)?;
+    /// assert_eq!((rules.replicas(), rules.cap(Level::Site)), (5, 3));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn with_replicas(self, replicas: u16) -> Result<Self, RulesError> {
         let Some(replicas) = NonZeroU16::new(replicas) else { return Err(RulesError::NoReplicas) };
-
-        let mut at_most = self.at_most;
-        let mut level_index = 0;
-        while level_index < at_most.len() {
-            if let Some(cap) = at_most[level_index]
-                && cap >= replicas.get()
-            {
-                at_most[level_index] = None;
-            }
-            level_index += 1;
-        }
-
         // The setter checks the degradation against the new number of replicas.
-        Self { replicas, at_most, ..self }.degradation(self.degradation)
+        Self { replicas, ..self }.degradation(self.degradation)
     }
 
-    /// Adds a cap with which every base keeps its quorum if any `losses` domains of a level fail.
+    /// States a cap with which every base keeps its quorum if any `losses` domains of a level fail.
     ///
     /// This is [`Rules::at_most`] with `(replicas - quorum) / losses`. Then `losses` domains have
     /// at most `replicas - quorum` replicas of a base, which leaves a quorum. Rules that guarantee
     /// this already stay the same. Unlike [`Rules::degradation`], this can be set for several
     /// levels, and doesn't depend on the level whose domains get equal loads.
+    ///
+    /// The cap replaces the default cap, which can be tighter. To only tighten, call this on the
+    /// rules [in force](Rules::in_force).
     ///
     /// For one loss, this is the largest cap that works. For several, it can be stricter than
     /// necessary. For example, 7 replicas on 6 sites, with two on one of them, survive the loss of
@@ -367,7 +390,8 @@ impl Rules {
     }
 
     /// The number of domains of a level that can fail, whichever they are, while every base keeps
-    /// its quorum. The rules guarantee this for every mapping that keeps them.
+    /// its quorum. The rules guarantee this for every mapping that keeps them. Default caps count
+    /// only in the rules [in force](Rules::in_force).
     ///
     /// A mapping can survive more than that, until the next plan.
     /// [`CheckReport::tolerated`](crate::CheckReport::tolerated) returns the number for one
@@ -387,7 +411,11 @@ impl Rules {
     /// ```
     #[must_use]
     pub const fn tolerated(self, level: Level) -> u16 {
-        // A domain has no more replicas than the coarser domain around it.
+        self.spare_replicas() / self.most_in(level)
+    }
+
+    /// The most replicas of a base that a domain can have: no more than the domains around it.
+    pub(crate) const fn most_in(self, level: Level) -> u16 {
         let mut smallest_cap = self.replicas();
         let mut level_index = 0;
         while level_index <= level.index() {
@@ -397,7 +425,7 @@ impl Rules {
             }
             level_index += 1;
         }
-        self.spare_replicas() / smallest_cap
+        smallest_cap
     }
 
     /// The [wanted number](Rules::new) of replicas, at least 1.
@@ -417,20 +445,15 @@ impl Rules {
     #[must_use]
     pub const fn get_level(self) -> Level {
         match self.level {
-            Some(LoadLevel::Domains(level)) => level,
-            Some(LoadLevel::Cluster) | None => self.min_dist.level(),
+            LoadLevel::Domains(level) => level,
+            LoadLevel::Cluster => self.min_dist.level(),
         }
-    }
-
-    /// Whether the level was chosen, and doesn't follow from the minimum distance.
-    pub(crate) const fn states_level(self) -> bool {
-        self.level.is_some()
     }
 
     /// Whether [`Rules::cluster_level`] is set.
     #[must_use]
     pub const fn is_cluster_level(self) -> bool {
-        matches!(self.level, Some(LoadLevel::Cluster))
+        matches!(self.level, LoadLevel::Cluster)
     }
 
     /// Whether [`Rules::spread`] is set.
@@ -439,25 +462,13 @@ impl Rules {
         self.spread
     }
 
-    /// The domains that get equal loads, with the default filled in.
-    const fn load_level(self) -> LoadLevel {
-        if self.is_cluster_level() {
-            LoadLevel::Cluster
-        } else {
-            LoadLevel::Domains(self.get_level())
-        }
-    }
-
     /// The number of domains of the level that [can fail](Rules::degradation).
     #[must_use]
     pub const fn get_degradation(self) -> u16 {
         self.degradation
     }
 
-    /// The cap that [`Rules::at_most`] has set at a level.
-    ///
-    /// `None` if there is none, or if it was `replicas` or more. Such a cap is no rule, not even
-    /// for a base with too many replicas.
+    /// The cap that [`Rules::at_most`] has stated for a level. `None` if the level has its default cap.
     #[must_use]
     pub const fn get_at_most(self, level: Level) -> Option<u16> {
         self.at_most[level.index()]
@@ -517,12 +528,12 @@ impl Rules {
     }
 
     /// The maximum number of replicas of a base in a domain of a level: the smallest cap that
-    /// applies, or `replicas` if there is none. Even caps don't count, since they differ between
-    /// domains.
+    /// applies, or `replicas` if there is none. Default caps count only in the rules
+    /// [in force](Rules::in_force). Even caps don't count, since they differ between domains.
     ///
     /// # Examples
     ///
-    /// Of two rules for hosts, the stricter one counts. No rule limits a site:
+    /// Of two rules for hosts, the stricter one counts. No stated rule limits a site:
     ///
     /// ```
     /// use meta0::{Level, MinDist, Rules};
@@ -556,7 +567,11 @@ impl Rules {
             CapRule::Degradation if level.index() == self.get_level().index() => {
                 self.degradation_cap()
             }
-            CapRule::AtMost => self.get_at_most(level),
+            // A cap of all replicas is no rule, not even for a base with too many.
+            CapRule::AtMost => match self.get_at_most(level) {
+                Some(cap) if cap < self.replicas() => Some(cap),
+                _ => None,
+            },
             CapRule::MinDist | CapRule::Degradation => None,
         }
     }
@@ -565,8 +580,9 @@ impl Rules {
         let caps_by_level = |rule| Level::ALL.map(|level| self.cap_of(rule, level));
         Effect {
             replicas: self.replicas(),
-            load_level: self.load_level(),
+            load_level: self.level,
             caps: CapRule::ALL.map(caps_by_level),
+            is_stated: Self::CAPPED_LEVELS.map(|level| self.get_at_most(level).is_some()),
             spread: self.spread,
         }
     }
@@ -579,10 +595,11 @@ struct Effect {
     load_level: LoadLevel,
     /// By rule, then by level.
     caps: [[Option<u16>; 4]; CapRule::ALL.len()],
+    is_stated: [bool; 3],
     spread: bool,
 }
 
-/// Three replicas on different volumes, and no other cap.
+/// Three replicas, as far apart as the cluster allows.
 impl Default for Rules {
     fn default() -> Self {
         Self::DEFAULT
@@ -609,7 +626,7 @@ impl fmt::Display for Rules {
         let mut parts = vec![
             format!("{} replica{plural}", self.replicas),
             format!("min_dist {}", self.min_dist),
-            format!("level {}", self.load_level()),
+            format!("level {}", self.level),
         ];
         if self.degradation > 0 {
             parts.push(format!("degradation {}", self.degradation));

@@ -87,18 +87,17 @@ impl From<[Option<u16>; 4]> for AtMost {
 impl RulesObject {
     /// The defaults of absent keys.
     fn absent_keys() -> Self {
-        // Without the key, the level follows `min_dist`, which may differ from its default.
-        Self { level: None, ..Rules::DEFAULT.into() }
+        Rules::DEFAULT.into()
     }
 }
 
 impl From<Rules> for RulesObject {
     fn from(rules: Rules) -> Self {
-        let Rules { replicas, min_dist, level: _, degradation, at_most, spread } = rules;
+        let Rules { replicas, min_dist, level, degradation, at_most, spread } = rules;
         Self {
             replicas: replicas.get(),
             min_dist,
-            level: Some(rules.load_level()),
+            level: Some(level),
             degradation,
             at_most: at_most.into(),
             spread,
@@ -111,6 +110,7 @@ impl TryFrom<RulesObject> for Rules {
 
     fn try_from(object: RulesObject) -> Result<Self, RulesError> {
         let RulesObject { replicas, min_dist, level, degradation, at_most, spread } = object;
+        let level = level.unwrap_or(Self::DEFAULT.level);
         // The setters reject the values that no base could satisfy.
         let mut rules = Self { min_dist, level, spread, ..Self::new(replicas)? };
         rules = rules.degradation(degradation)?;

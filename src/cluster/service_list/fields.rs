@@ -15,7 +15,29 @@ pub(crate) const KEYS: [&str; 31] = [
 
 /// Reads the keys of an entry that [`Fields`] needs.
 pub(super) fn entry_reader() -> Excerpt<impl Fn(&str) -> Option<usize>> {
-    Excerpt { room: USUAL_ROOM, room_of: |key: &str| KEYS.contains(&key).then_some(USUAL_ROOM) }
+    let room_of = |key: &str| (KEYS.contains(&key) || is_size(key)).then_some(USUAL_ROOM);
+    Excerpt { room: USUAL_ROOM, room_of }
+}
+
+/// Whether a key is `size` or `capacity`, alone or with a unit: `size_tb`, `Capacity (GiB)`.
+fn is_size(key: &str) -> bool {
+    let after = |word: &str| {
+        let (start, rest) = key.split_at_checked(word.len())?;
+        start.eq_ignore_ascii_case(word).then_some(rest)
+    };
+    let Some(rest) = after("size").or_else(|| after("capacity")) else { return false };
+    let letters = letters(rest);
+    let unit = letters.strip_prefix("in").unwrap_or(&letters);
+    // French has `Go` and `Gio`.
+    match unit.strip_prefix(['k', 'm', 'g', 't', 'p']) {
+        Some(bytes) => ["", "b", "o", "i", "ib", "io"].contains(&bytes),
+        None => ["", "b", "bytes"].contains(&unit),
+    }
+}
+
+/// A key without case and punctuation, so that `Size (TB)` equals `size_tb`.
+pub(super) fn letters(key: &str) -> String {
+    key.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "")
 }
 
 /// A service as it is in the list.
@@ -26,6 +48,12 @@ impl<'a> Fields<'a> {
     /// The field with the first of these keys that the service has.
     pub(super) fn first(self, keys: &[&str]) -> Option<Field<'a>> {
         keys.iter().find_map(|key| self.value(key)).map(Field::new)
+    }
+
+    /// The keys of sizes under which the service has a value.
+    pub(super) fn size_keys(self) -> impl Iterator<Item = &'a String> {
+        let sizes = self.0.iter().filter(|(key, _)| is_size(key));
+        sizes.filter(|(_, value)| !matches!(Field::new(value), Field::Absent)).map(|(key, _)| key)
     }
 
     /// The conscience has tags and scores in objects of their own, under their full keys.

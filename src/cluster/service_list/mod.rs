@@ -13,7 +13,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde_json::Value;
 
-use self::fields::{Field, Fields, entry_reader, other_type};
+use self::fields::{Field, Fields, entry_reader, letters, other_type};
 use super::location::Location;
 use super::service::Service;
 use crate::util::{Brief, LIMIT, byte_offset, debug_struct};
@@ -149,13 +149,17 @@ pub struct ServiceList {
     other_types: BTreeMap<String, usize>,
     without_score: usize,
     blank_weights: Vec<String>,
+    /// Whether some service has a value under `weight`.
+    has_weights: bool,
+    /// The first two keys of sizes under which some service has a value.
+    size_keys: Vec<String>,
 }
 
 impl fmt::Debug for ServiceList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => ServiceList {
             services: Brief(services), passed_over, other_types, without_score,
-            blank_weights: Brief(blank_weights),
+            blank_weights: Brief(blank_weights), has_weights, size_keys,
         }}
     }
 }
@@ -206,6 +210,14 @@ impl ServiceList {
             self.blank_weights.push(address.to_owned());
         }
 
+        self.has_weights |= !matches!(fields.get(&WEIGHT_KEYS), Field::Absent);
+        for key in fields.size_keys() {
+            let is_same = |known: &String| known == key || letters(known) == letters(key);
+            if self.size_keys.len() < 2 && !self.size_keys.iter().any(is_same) {
+                self.size_keys.push(key.clone());
+            }
+        }
+
         let mut service = Service::new(address, location)
             .with_score(score)
             .with_put_locked(state.is_put_locked)
@@ -219,6 +231,27 @@ impl ServiceList {
         }
         self.services.push(service);
         Ok(())
+    }
+
+    /// The key with the sizes of the services: the only one that is named `size` or `capacity`, with
+    /// or without a unit. `None` if the list has weights. Its values become the weights when a
+    /// [rules file](crate::files::RulesFile::apply) without `weight_from` is applied.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{MissingLocation, read_services};
+    ///
+    /// let json = r#"[{"address": "a", "location": "h1.d1", "size_tb": 3.64}]"#;
+    /// assert_eq!(read_services(json, MissingLocation::Refuse)?.size_key(), Some("size_tb"));
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub fn size_key(&self) -> Option<&str> {
+        match self.size_keys.as_slice() {
+            [key] if !self.has_weights => Some(key),
+            _ => None,
+        }
     }
 
     /// The services, in the order of the list.

@@ -94,6 +94,11 @@ impl Topology {
         &self.caps.by_name
     }
 
+    /// Whether some location has this level.
+    pub(crate) fn has_level(&self, level: Level) -> bool {
+        self.domains(level).iter().any(|domain| domain.name() != "-")
+    }
+
     /// Whether a domain of a level has a cap of its own.
     pub(crate) fn has_named_caps(&self, level: Level) -> bool {
         !self.caps.by_domain[level.index()].is_empty()

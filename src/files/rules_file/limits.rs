@@ -14,12 +14,17 @@ use serde_json::Value;
 use super::values::{level_named, read_by_name, unquoted};
 use super::weights::set_by_name;
 use super::{Naming, RulesFile};
-use crate::cluster::{InputError, JoiningRules, Level, ServiceIndex, Topology, TopologyError};
+use crate::cluster::{
+    InputError, JoiningRules, Level, Rules, ServiceIndex, Topology, TopologyError,
+};
 use crate::plan::Plan;
 use crate::util::{Shown, read_whole};
 
 /// The name in `max_load` that stands for all services.
 pub(super) const ALL_SERVICES: &str = "*";
+
+/// The value for a level in `at_most` that stands for its default cap.
+const DEFAULT_CAP: &str = "auto";
 
 // The valid values, as errors word them.
 const CAP_RANGE: &str = "1 to 65535";
@@ -28,14 +33,15 @@ const MAX_LOAD_RANGE: &str = "1 or more";
 /// The value of `at_most`: one object with the caps of levels, and then those of domains.
 #[derive(Default)]
 pub(super) struct Caps {
-    pub(super) levels: BTreeMap<Level, u16>,
+    pub(super) levels: BTreeMap<Level, Option<u16>>,
     pub(super) domains: BTreeMap<String, NonZeroU16>,
 }
 
 impl Serialize for Caps {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let levels = self.levels.iter().map(|(level, &cap)| (level.to_string(), cap));
-        let domains = self.domains.iter().map(|(name, cap)| (name.clone(), cap.get()));
+        let value = |cap: Option<u16>| cap.map_or(Value::from(DEFAULT_CAP), Value::from);
+        let levels = self.levels.iter().map(|(level, &cap)| (level.to_string(), value(cap)));
+        let domains = self.domains.iter().map(|(name, cap)| (name.clone(), cap.get().into()));
         serializer.collect_map(levels.chain(domains))
     }
 }
@@ -50,7 +56,8 @@ impl<'de> Deserialize<'de> for Caps {
                 continue;
             };
 
-            let cap = read_maximum(name, value, CAP_RANGE)?;
+            let is_default = unquoted(value).eq_ignore_ascii_case(DEFAULT_CAP);
+            let cap = if is_default { None } else { Some(read_maximum(name, value, CAP_RANGE)?) };
             // Different names can stand for one level, such as `rack` and `Racks`.
             if caps.levels.insert(level, cap).is_some() {
                 let message = format!("{level} stands twice: expected it once");
@@ -134,7 +141,7 @@ pub(super) fn write_max_loads<S: Serializer>(
 }
 
 impl RulesFile {
-    /// Returns the topology with each cap of the file as a [cap of single domains](Topology::with_at_most),
+    /// Returns the topology with each stated cap of the file as a [cap of single domains](Topology::with_at_most),
     /// also the caps of whole levels. An old plan has only the rules of its time: give this topology to
     /// its [rest](crate::Plan::rest_on), its undo or its [run](crate::RunOptions::sites). Prefer
     /// [`RulesFile::cap_for`] if the file may lack the number of replicas.
@@ -164,7 +171,7 @@ impl RulesFile {
         let mut caps = naming.weigh(&named, "", None)?.named_caps().clone();
 
         // A volume has the cap 1 in all rules.
-        for level in [Level::Site, Level::Rack, Level::Host] {
+        for level in Rules::CAPPED_LEVELS {
             let Some(cap) = NonZeroU16::new(rules.cap(level)) else { continue };
             if cap.get() >= rules.replicas() {
                 continue;

@@ -59,9 +59,10 @@ use crate::util::{Shown, read_whole};
 #[serde(from = "Keys", into = "Keys")]
 #[non_exhaustive]
 pub struct RulesFile {
-    /// The maximum number of replicas of a base in a domain, by level. In a round of a scenario, an
-    /// empty map removes all of them.
-    pub at_most: Option<BTreeMap<Level, u16>>,
+    /// The maximum number of replicas of a base in a domain, by level. The cap `None`, which a file has
+    /// as `auto`, is the [default](Rules::in_force). In a round of a scenario, an empty map takes all
+    /// stated caps back.
+    pub at_most: Option<BTreeMap<Level, Option<u16>>>,
     /// The [caps of single domains](Topology::with_at_most), by name. In a file, they are under
     /// `at_most` too.
     pub at_most_in: BTreeMap<String, NonZeroU16>,
@@ -71,7 +72,8 @@ pub struct RulesFile {
     pub decimal_weight: BTreeMap<String, DecimalWeight>,
     /// How many domains of the level can fail while every base keeps its quorum.
     pub degradation: Option<Degradation>,
-    /// The number of hex digits that name a base. Use [`RulesFile::digits`] for the default.
+    /// The number of hex digits that name a base. Defaults to the
+    /// [fewest that the mapping fits](PrefixMapping::with_fewest_digits).
     pub digits: Option<Digits>,
     /// Services that get no replicas and lose those that they have.
     pub drained: Vec<String>,
@@ -93,7 +95,7 @@ pub struct RulesFile {
     pub namespace: Option<String>,
     /// The proxies of the namespace, as `HOST:PORT` or URLs.
     pub proxies: Vec<String>,
-    /// The number of replicas of each base.
+    /// The number of replicas of each base. [`RulesFile::rules_for`] has the default.
     pub replicas: Option<u16>,
     /// Whether crowded bases are invalid.
     pub spread: Option<bool>,
@@ -101,7 +103,8 @@ pub struct RulesFile {
     pub tolerance: Option<Tolerance>,
     /// The weights of services and locations that are whole numbers.
     pub weight: BTreeMap<String, NonZeroU64>,
-    /// The number in a list of services that is their weight, such as `tag.capacity`.
+    /// The number in a list of services that is their weight, such as `tag.capacity`. Defaults to
+    /// the [size](crate::parts::ServiceList::size_key).
     pub weight_from: Option<String>,
 }
 
@@ -231,7 +234,7 @@ impl From<RulesFile> for Keys {
 }
 
 impl RulesFile {
-    /// The digits of the namespace.
+    /// The digits of a first mapping.
     #[must_use]
     pub fn digits(&self) -> Digits {
         self.digits.unwrap_or_default()
@@ -240,6 +243,11 @@ impl RulesFile {
     /// Whether the file has the key `at_most`, even if it is empty.
     fn has_at_most(&self) -> bool {
         self.at_most.is_some() || !self.at_most_in.is_empty()
+    }
+
+    /// Whether the key `at_most` is empty.
+    pub(crate) fn takes_caps_back(&self) -> bool {
+        self.at_most.as_ref().is_some_and(BTreeMap::is_empty) && self.at_most_in.is_empty()
     }
 
     /// The value of the key `level`.
@@ -273,7 +281,7 @@ impl RulesFile {
             Some(Degradation::Auto) => replicas.saturating_sub(1) / 2,
             Some(Degradation::Domains(domains)) => domains,
         };
-        let caps = Level::ALL.map(|level| self.at_most.as_ref()?.get(&level).copied());
+        let caps = Level::ALL.map(|level| *self.at_most.as_ref()?.get(&level)?);
 
         Rules::try_from(RulesObject {
             replicas,
@@ -283,6 +291,25 @@ impl RulesFile {
             at_most: caps.into(),
             spread: self.spread.unwrap_or(false),
         })
+    }
+
+    /// The rules for a mapping. If the file states no replicas, they are 3, or the larger number that
+    /// all bases have.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`RulesFile::rules`].
+    pub fn rules_for(&self, mapping: &PrefixMapping) -> Result<Rules, RulesError> {
+        self.completed_by(mapping).rules()
+    }
+
+    /// The file with the digits and the replicas that it leaves to a mapping.
+    pub(crate) fn completed_by(&self, mapping: &PrefixMapping) -> Self {
+        let replicas = self.replicas.or_else(|| {
+            let common = u16::try_from(mapping.common_replicas()?).ok()?;
+            Some(common.max(Rules::default().replicas()))
+        });
+        Self { replicas, digits: Some(mapping.digits()), ..self.clone() }
     }
 
     /// The options for a rebalance: the rules, the tolerance, and what is drained and held. They
@@ -306,8 +333,9 @@ impl RulesFile {
             .hold_bases(held_bases))
     }
 
-    /// Reads a list of services. Of the keys of the file, only `location_from_address` applies.
-    pub(crate) fn read_cluster(&self, json: &str) -> Result<Topology, InputError> {
+    /// Reads a list of services. Of the keys of the file, only `location_from_address` applies. The
+    /// file gets the `weight_from` that it leaves to the list.
+    pub(crate) fn read_cluster(&mut self, json: &str) -> Result<Topology, InputError> {
         let without_location = if self.location_from_address {
             MissingLocation::UseHost
         } else {
@@ -315,6 +343,9 @@ impl RulesFile {
         };
         let list = read_services(json, without_location)
             .map_err(|error| InputError::of(&error).under("services"))?;
+        if self.weight_from.is_none() {
+            self.weight_from = list.size_key().map(str::to_owned);
+        }
         let cluster =
             Topology::new(list).map_err(|error| InputError::new(error).under("services"))?;
 
@@ -331,12 +362,13 @@ impl RulesFile {
         json: &str,
         cluster: &Topology,
     ) -> Result<PrefixMapping, InputError> {
-        PrefixMapping::from_json_resolved(json, self.digits(), cluster)
-            .map_err(|error| InputError::of(&error).under("mapping"))
+        let mapping = PrefixMapping::from_json_resolved(json, self.digits(), cluster)
+            .map_err(|error| InputError::of(&error).under("mapping"))?;
+        Ok(if self.digits.is_some() { mapping } else { mapping.with_fewest_digits() })
     }
 
     /// Takes over the rules that another file has: `replicas`, `min_dist`, `level`, `degradation`,
-    /// `at_most`, `spread`.
+    /// `at_most`, `spread`. A cap replaces only that of the same level or name.
     pub fn change_rules(&mut self, other: &Self) {
         // The pattern names every field, so a new key can't be forgotten here.
         #[rustfmt::skip]
@@ -352,14 +384,17 @@ impl RulesFile {
         self.spread = spread.or(self.spread);
         self.degradation = degradation.or(self.degradation);
 
-        // `level` and `at_most` are one key each, so their two fields change together.
+        // `level` is one key, so its two fields change together.
         if other.load_level().is_some() {
             self.level = *level;
             self.cluster_level = *cluster_level;
         }
-        if other.has_at_most() {
-            self.at_most.clone_from(at_most);
-            self.at_most_in.clone_from(at_most_in);
+        if other.takes_caps_back() {
+            self.at_most = Some(BTreeMap::new());
+            self.at_most_in.clear();
+        } else if other.has_at_most() {
+            self.at_most.get_or_insert_default().extend(at_most.iter().flatten());
+            self.at_most_in.extend(at_most_in.clone());
         }
     }
 }

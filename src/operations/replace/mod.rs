@@ -32,7 +32,7 @@ use self::pairs::{NamePair, Pairs};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::operations::DecommissionError;
-use crate::options::{DecommissionOptions, RebalanceOptions};
+use crate::options::{DeadBases, DecommissionOptions, RebalanceOptions};
 use crate::plan::{Origin, Plan};
 use crate::planner::{RebalanceError, Solution, Survey, Task, count_moves};
 use crate::proof::Goal;
@@ -142,7 +142,11 @@ impl PrefixMapping {
             .iter()
             .map(|(old, new)| NamePair { old: old.as_ref(), new: new.as_ref() })
             .collect();
-        let rebalance = options.rebalance.clone().drain(names.iter().map(|pair| pair.old));
+        let mut rebalance = options.rebalance.clone().drain(names.iter().map(|pair| pair.old));
+        // After the exchange, a dead base would look alive.
+        if rebalance.dead == DeadBases::Leave {
+            rebalance = rebalance.hold_bases(self.dead_bases(topology)).dead(DeadBases::Refuse);
+        }
         let goal = Goal::Rebalance(rebalance.clone());
         if goal.limits_moves() {
             return Err(ReplaceError::Limited);
@@ -154,7 +158,7 @@ impl PrefixMapping {
         let task = Task::new(self, topology, goal)?;
         let pairs = Pairs::resolve(&task, topology, &names)?;
         let planner = ReplacePlanner { pairs, topology, options: &rebalance };
-        Ok(planner.plan_with_rebalance(self, &task)?)
+        Ok(task.keeping_data(planner.plan_with_rebalance(self, &task)?)?)
     }
 
     /// Plans a replacement in which only the replicas of the old services move. `options` drain
@@ -191,6 +195,7 @@ pub(crate) fn same_restrictions(options: &RebalanceOptions) -> DecommissionOptio
         .tolerance(options.get_tolerance())
         .drain(options.get_drain())
         .hold(options.get_hold())
+        .dead(options.dead)
 }
 
 /// The input of a replacement, with resolved names.
@@ -252,7 +257,7 @@ impl ReplacePlanner<'_> {
         &self,
         task: &Task<'_>,
     ) -> Result<PrefixMapping, DecommissionError> {
-        let result = self.decommission_old(&self.exchange(task, &task.mapping).mapping);
+        let result = self.decommission_old(task, &self.exchange(task, &task.mapping).mapping);
         match result {
             // The exchange has filled a new service that other replicas need.
             Err(DecommissionError::Unsatisfiable(_)) => self.exchange_with_reserved_room(task),
@@ -267,7 +272,7 @@ impl ReplacePlanner<'_> {
         task: &Task<'_>,
     ) -> Result<PrefixMapping, DecommissionError> {
         // A decommission without any exchange shows which replicas need the new services.
-        let mut after = self.decommission_old(&task.mapping)?;
+        let mut after = self.decommission_old(task, &task.mapping)?;
         let mut exchanged_replicas = 0;
         // Each exchange beside these replicas can free more room. So it is repeated as long as it
         // moves more replicas than before.
@@ -276,7 +281,7 @@ impl ReplacePlanner<'_> {
             if exchange.moves <= exchanged_replicas {
                 return Ok(after);
             }
-            after = self.decommission_old(&exchange.mapping)?;
+            after = self.decommission_old(task, &exchange.mapping)?;
             exchanged_replicas = exchange.moves;
         }
     }
@@ -289,9 +294,12 @@ impl ReplacePlanner<'_> {
     /// The mapping after a decommission of the old services.
     fn decommission_old(
         &self,
+        task: &Task<'_>,
         mapping: &PrefixMapping,
     ) -> Result<PrefixMapping, DecommissionError> {
-        let options = self.decommission_options(mapping);
+        let mut options = self.decommission_options(mapping);
+        // Fewer freed replicas could get other default caps than the whole plan has.
+        options.rules = task.goal.rules();
         let plan = mapping.decommission(self.topology, &self.pairs.old, &options)?;
         Ok(mapping.apply(&plan).expect("the plan is for this mapping"))
     }

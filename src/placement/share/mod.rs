@@ -20,13 +20,11 @@ use crate::util::{Brief, debug_struct, each_brief};
 
 /// The fair share of every service and every domain: the number of bases that it should hold.
 ///
-/// The replicas of all bases are divided among the domains of the rules' [level](Rules::level) in
-/// equal parts, and within each domain among its available services in proportion to their
-/// [weights](crate::Service::with_weight) (1 by default). If a cap or a maximum load doesn't
-/// allow a domain or service its part, the others share the surplus in the same proportions
-/// (max-min fairness, also called water filling). With [`Rules::cluster_level`], all available
-/// services share the replicas in proportion to their weights. The share of a domain is the sum of
-/// the shares of its services.
+/// The replicas of all bases are divided among the available services in proportion to their
+/// [weights](crate::Service::with_weight) (1 by default). If a cap [in force](Rules::in_force) or a
+/// maximum load doesn't allow a domain or service its part, the others share the surplus in the same
+/// proportions (max-min fairness, also called water filling). With [`Rules::level`], the domains of
+/// this level first get equal parts. The share of a domain is the sum of the shares of its services.
 ///
 /// Shares are exact fractions. All operations use them, so a mapping that one of them calls balanced
 /// is balanced for all.
@@ -93,10 +91,10 @@ impl Shares {
     /// [`Unsatisfiable`] if the topology has no room for all replicas of a base, or if its maximum
     /// loads are too small. The error has the proof.
     pub fn new(topology: &Topology, digits: Digits, rules: Rules) -> Result<Self, Unsatisfiable> {
-        Self::without_absent(topology, digits, rules, 0)
+        Self::without_absent(topology, digits, rules.in_force(topology, digits), 0)
     }
 
-    /// The shares if `absent` replicas stay outside the available services.
+    /// The shares if `absent` replicas stay outside the available services. The rules are those in force.
     pub(crate) fn without_absent(
         topology: &Topology,
         digits: Digits,

@@ -239,6 +239,7 @@ impl Certificate {
     ) -> Result<i128, CertificateError> {
         let (mapping, places) = mapping.located(topology);
         let topology = goal.drained(&mapping, topology)?;
+        let goal = &goal.clone().in_force((&mapping, &places), &topology);
         let shares =
             goal.shares(&mapping, &topology, None).map_err(CertificateError::Unsatisfiable)?;
         let potentials = self.potentials(&topology)?;

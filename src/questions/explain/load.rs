@@ -34,7 +34,7 @@ const SHOWN_PARTNERS: usize = 8;
 /// let service = |(n, place): (usize, &&str)| Service::new(format!("s{n}"), place.parse().unwrap());
 /// let topology = Topology::new(places.iter().enumerate().map(service))?;
 /// // Racks get equal loads, but a service can't hold a base twice.
-/// let rules = Rules::new(4)?.min_dist("1".parse()?).level(Level::Rack);
+/// let rules = Rules::new(4)?.at_most(Level::Host, 2)?.level(Level::Rack);
 /// let digits = Digits::try_from(1)?;
 /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
 ///

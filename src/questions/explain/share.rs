@@ -299,10 +299,11 @@ fn limiting_domain(
         let room = rooms.of(level, index);
         let is_full = context.domain_share(level, service) == Ratio::whole(bases * room);
 
-        // If a domain has less room than its cap, the real limit is a finer domain within it.
-        let cap_of = topology.caps(rules, level);
+        // If a domain has less room than its cap, the real limit is a finer domain within it. A cap
+        // of all replicas limits nothing.
+        let cap = topology.caps(rules, level)(index);
         let is_rules_level = level == rules.get_level() && !rules.is_cluster_level();
-        let is_cause = is_rules_level || room == u64::from(cap_of(index));
+        let is_cause = is_rules_level || (room == u64::from(cap) && cap < rules.replicas());
         if !is_full || !is_cause {
             continue;
         }

@@ -35,7 +35,7 @@ use crate::cluster::{Base, Rules, Service, Tolerance, Topology, TopologyError, u
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::{DecommissionError, ReplaceError};
-use crate::options::RebalanceOptions;
+use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 use crate::planner::RebalanceError;
 use crate::review::{Drawback, Review, Verdict, Wish};
 
@@ -80,7 +80,8 @@ pub struct Scenario {
     /// The names of the held services. Each plan resolves them again, since services can join.
     held: Vec<String>,
     held_bases: Vec<Base>,
-    recreates_dead: bool,
+    dead: DeadBases,
+    missing: MissingBases,
     /// See [`Setup::states_replicas`].
     states_replicas: bool,
 }
@@ -96,7 +97,8 @@ impl Scenario {
             drained: BTreeSet::new(),
             held: Vec::new(),
             held_bases: Vec::new(),
-            recreates_dead: false,
+            dead: DeadBases::Refuse,
+            missing: MissingBases::Refuse,
             states_replicas: true,
         }
     }
@@ -123,10 +125,17 @@ impl Scenario {
         self
     }
 
-    /// Lets [dead bases](PrefixMapping::dead_bases) start empty on other services, in the next plan
-    /// that moves them. By default, they keep their services, and work again when one returns.
-    pub const fn recreate_dead_bases(mut self) -> Self {
-        self.recreates_dead = true;
+    /// Sets [`RebalanceOptions::dead`] for all plans. Unless dead bases are recreated, they keep their
+    /// services.
+    pub const fn dead(mut self, dead: DeadBases) -> Self {
+        self.dead = dead;
+        self
+    }
+
+    /// Sets [`RebalanceOptions::missing`] for all plans. Unless missing bases are placed, they stay
+    /// missing.
+    pub const fn missing(mut self, missing: MissingBases) -> Self {
+        self.missing = missing;
         self
     }
 
@@ -227,9 +236,12 @@ impl Scenario {
             let services = self.topology.services().iter().chain(&round.joins).cloned();
             self.topology = self.topology.with_services(services)?;
         }
-        if let Some(caps) = &round.caps {
-            self.topology = self.topology.clone().with_named_caps(caps.clone());
+        let mut caps = self.topology.named_caps().clone();
+        if round.takes_caps_back {
+            caps.clear();
         }
+        caps.extend(round.caps.clone());
+        self.topology = self.topology.clone().with_named_caps(caps);
         if !round.imagined.is_empty() {
             self.topology = self.topology.imagine(round.imagined.iter().cloned())?;
         }
@@ -312,11 +324,10 @@ impl Scenario {
             .tolerance(self.tolerance)
             .drain(&self.drained)
             .hold(&held)
-            .hold_bases(self.held_bases.clone());
+            .hold_bases(self.held_bases.clone())
+            .dead(self.dead)
+            .missing(self.missing);
         let mut setup = Setup::new(self.topology.clone(), self.mapping.clone(), options);
-        if self.recreates_dead {
-            setup = setup.recreate_dead_bases();
-        }
         setup.states_replicas = self.states_replicas;
         setup
     }

@@ -14,8 +14,9 @@ use crate::cluster::{Location, Rules, Service};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Round {
     pub(super) rules: Option<Rules>,
-    /// Other caps of single domains, which only a file can set.
-    pub(super) caps: Option<BTreeMap<Box<str>, NonZeroU16>>,
+    /// New caps of single domains. The others stay, unless the round takes them back.
+    pub(super) caps: BTreeMap<Box<str>, NonZeroU16>,
+    pub(super) takes_caps_back: bool,
     pub(super) joins: Vec<Service>,
     pub(super) imagined: Vec<Location>,
     pub(super) returns: Vec<String>,

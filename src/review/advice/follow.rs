@@ -1,7 +1,7 @@
 //! Stores advice in a rules file.
 
 use std::collections::BTreeSet;
-use std::num::{NonZeroU16, NonZeroU32};
+use std::num::NonZeroU32;
 
 use super::Advice;
 use crate::cluster::Topology;
@@ -28,18 +28,22 @@ impl RulesFile {
                 }
                 Setting::Hold(names) => add_names(&mut self.held, names),
                 Setting::NoHold => self.held.clear(),
+                Setting::Drain(names) => add_names(&mut self.drained, names),
                 Setting::AtMost(levels, domains) => {
-                    self.at_most = Some(levels.clone());
-                    self.at_most_in = domains
-                        .iter()
-                        .filter_map(|(name, &cap)| Some((name.clone(), NonZeroU16::new(cap)?)))
-                        .collect();
+                    let caps = self.at_most.get_or_insert_default();
+                    caps.extend(levels);
+                    caps.retain(|_, cap| cap.is_some());
+                    // The file can have a domain under another name, whose cap would still count.
+                    if !domains.is_empty() {
+                        let named = advice.review.topology.at_most();
+                        self.at_most_in = named.map(|(name, cap)| (name.to_owned(), cap)).collect();
+                    }
                 }
                 Setting::Spread(spread) => self.spread = Some(*spread),
                 Setting::MinDist(min_dist) => self.min_dist = Some(*min_dist),
-                Setting::Level(level) => {
-                    self.level = *level;
-                    self.cluster_level = level.is_none();
+                Setting::ClusterLevel => {
+                    self.level = None;
+                    self.cluster_level = true;
                 }
                 Setting::Degradation(lost) => self.degradation = Some(Degradation::Domains(*lost)),
                 Setting::Replicas(replicas) => self.replicas = Some(*replicas),

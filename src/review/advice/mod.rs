@@ -14,7 +14,7 @@ use std::mem;
 use serde::{Serialize, Serializer};
 
 use super::case::Case;
-use super::{Concern, Drawback, Proposal, Review, Setting};
+use super::{Concern, Drawback, Proposal, Review};
 use crate::review::guards::Mistake;
 use crate::util::serialize_object;
 
@@ -45,24 +45,17 @@ pub struct Advice {
 
 impl Advice {
     /// False if the settings only even out loads, and are less safe. That is never worth a risk.
-    /// Advice that lets weights take effect is an exception, since the user has asked for them.
     #[must_use]
     pub const fn is_advised(&self) -> bool {
-        use Concern::{Balance, Load, Unequal, Weight};
-        let is_asked_for = matches!(&self.drawback, Some(drawback) if drawback.ignores_weights());
-        let is_about_loads = matches!(self.concern, Load | Unequal | Weight | Balance);
-        self.risks.is_empty() || is_asked_for || !is_about_loads
+        let is_about_loads =
+            matches!(self.concern, Concern::Unequal | Concern::Weight | Concern::Balance);
+        self.risks.is_empty() || !is_about_loads
     }
 
     /// Whether this is advice against a loss, after which the loss of `other` harms no base either.
     pub(super) fn prevents_loss(&self, other: &Drawback) -> bool {
-        let Some(loss) = other.loss else { return false };
-        let result = &self.review.exposure;
-        let is_harmless = match loss.domains {
-            1 => result.harmed(loss.level, loss.harm, other.domain()) == 0,
-            domains => result.tolerated(loss.level) >= Some(domains),
-        };
-        is_harmless && self.drawback.as_ref().is_some_and(|drawback| drawback.loss.is_some())
+        other.is_harmless_in(&self.review.exposure)
+            && self.drawback.as_ref().is_some_and(|drawback| drawback.loss.is_some())
     }
 }
 
@@ -134,7 +127,6 @@ impl<'a> Case<'a> {
             // price of even loads.
             let can_wait = self.wish.is_check()
                 && !review.is_clean()
-                && !drawback.ignores_weights()
                 && matches!(drawback.concern, Concern::Unequal | Concern::Weight);
             let has_advice = review.advice.iter().any(|advice| advice.concern == drawback.concern);
             if can_wait || has_advice {
@@ -164,41 +156,19 @@ impl<'a> Case<'a> {
         let mut less_safe = None;
         let mut first_obstacle = None;
         for proposal in proposals {
-            let trial = match self.try_proposal(old, drawback, proposal.clone()) {
+            let trial = match self.try_proposal(old, drawback, proposal) {
                 Ok(trial) => trial,
                 Err(obstacle) => {
                     first_obstacle.get_or_insert(obstacle);
                     continue;
                 }
             };
-            let trial = self.with_safe_caps(old, drawback, proposal, &trial).unwrap_or(trial);
             if !trial.has_loss() {
                 return Ok(trial);
             }
             less_safe.get_or_insert(trial);
         }
         less_safe.ok_or(first_obstacle)
-    }
-
-    /// The proposal of a trial with the caps that keep the harmless losses of the `old` result
-    /// harmless. `None` unless the trial needs them, and they make it as safe as the old result.
-    fn with_safe_caps(
-        &self,
-        old: &Review,
-        drawback: &Drawback,
-        mut proposal: Proposal,
-        trial: &Trial<'_>,
-    ) -> Option<Trial<'a>> {
-        if !trial.has_loss() {
-            return None;
-        }
-        let caps = trial.case.keeping_tolerance(&old.exposure).ok()?.caps();
-        if caps == trial.case.caps() {
-            return None;
-        }
-        proposal.settings = Setting::merged(&proposal.settings, &[caps]);
-        let capped = self.try_proposal(old, drawback, proposal).ok()?;
-        if capped.has_loss() { None } else { Some(capped) }
     }
 
     /// Plans a proposal. Fails with the reason why it is no advice.

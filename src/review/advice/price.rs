@@ -1,7 +1,7 @@
 //! What advice costs in moves, in loads and in room for data.
 
 use super::Advice;
-use crate::check::{CheckReport, ServiceLoad, UsableSpace};
+use crate::check::{CheckReport, UsableSpace};
 use crate::plan::Plan;
 use crate::review::{Concern, Review};
 use crate::util::{grouped, plural};
@@ -13,11 +13,11 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let has_sizes = old.target.has_sizes();
     if has_sizes && old.wish.is_check() {
         // Without the advice, the mapping stays as it is.
-        advice.add_room(present_space(old));
+        advice.add_room(old.present_space());
     } else if has_sizes || (is_about_safety && raises_shares(old, &advice.review)) {
         // Without sizes, a figure has to assume equal disks. It is worth a line only if a cap gives
         // the load of large domains to small ones.
-        advice.add_room(final_space(old));
+        advice.add_room(old.final_space());
     }
 
     let new = &advice.review;
@@ -77,14 +77,16 @@ impl Advice {
     /// Says how the room for data differs from that of `old_space`. A loss is a side effect. A gain is
     /// a part of the promise, but only if the advice is for more even shares.
     pub(super) fn add_room(&mut self, old_space: Option<UsableSpace>) {
-        let (Some(old), Some(new)) = (old_space, final_space(&self.review)) else { return };
+        let (Some(old), Some(new)) = (old_space, self.review.final_space()) else { return };
         let Some(room) = new.room_instead_of(&old) else { return };
         let is_limited = self.review.options.max_moves.is_some()
             || self.review.options.max_moves_per_base.is_some();
         let when = if is_limited { " after all plans" } else { "" };
         if new.room < old.room {
             self.side_effect = Some(format!("this leaves {room}{when}{}", new.assumption()));
-        } else if new.has_sizes && matches!(self.concern, Concern::Unequal | Concern::Weight) {
+        } else if new.has_sizes
+            && matches!(self.concern, Concern::Room | Concern::Unequal | Concern::Weight)
+        {
             self.proposal.effect = format!("{}, and makes {room}{when}", self.proposal.effect);
         }
     }
@@ -99,26 +101,6 @@ fn raises_shares(old: &Review, new: &Review) -> bool {
 
 fn highest_share(review: &Review) -> Option<u64> {
     review.safety.check_after.loads().iter().filter_map(|load| Some(load.band()?.ceil)).max()
-}
-
-/// The usable space before a plan.
-pub(super) fn present_space(review: &Review) -> Option<UsableSpace> {
-    review.safety.check_before.usable_space(&review.topology)
-}
-
-/// The usable space after a plan. A check and a limited plan reach their loads later, so each of
-/// their loads counts as the nearest one in its band.
-fn final_space(review: &Review) -> Option<UsableSpace> {
-    let Review { wish, plan, target, safety, .. } = review;
-    if !wish.is_check() && plan.shortfall().is_none_or(|left| left.moves() == 0) {
-        return safety.check_after.usable_space(target);
-    }
-    let in_band = |load: &ServiceLoad| {
-        let band = load.band().filter(|_| load.is_available())?;
-        Some((load.service()?, load.load().clamp(band.floor, band.ceil)))
-    };
-    let bases = plan.digits().count() as u64;
-    UsableSpace::new(target, bases, safety.check_after.loads().iter().filter_map(in_band))
 }
 
 /// A sentence if the loads of services, or else those of domains, end further from their bands.

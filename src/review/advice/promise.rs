@@ -19,14 +19,9 @@ impl Promise<'_> {
     /// The effect that the `new` result has. `None` if it doesn't remove or reduce the drawback.
     pub(super) fn achieved_effect(&self, old: &Review, new: &Review) -> Option<String> {
         let concern = self.drawback.concern;
-        // Further caps can leave the loads less even than the proposal has expected.
+        // Holds can leave the loads less even than the proposal has expected.
         if matches!(concern, Concern::Unequal | Concern::Weight) && new.is_clean() {
             return more_even_loads(old, new);
-        }
-        // The level decides whether weights count, even if this plan doesn't reach the shares.
-        if self.drawback.ignores_weights() {
-            more_even_loads(old, new)?;
-            return Some("lets the weights set the fair shares".to_owned());
         }
         if !self.is_kept(old, new) {
             return None;
@@ -39,17 +34,15 @@ impl Promise<'_> {
 
     /// Whether the `new` result removes or reduces the drawback of the `old` result.
     fn is_kept(&self, old: &Review, new: &Review) -> bool {
-        let Self { case, drawback, proposal } = self;
+        let Self { case, drawback, .. } = self;
         let old_check = &old.safety.check_after;
         let new_check = &new.safety.check_after;
         match drawback.concern {
-            Concern::DataLoss => new.safety.confined.is_empty() && self.does_as_much(old, new),
-            Concern::QuorumLoss => {
-                let is_gone = new.safety.losses.iter().all(|loss| loss.level != proposal.level);
-                is_gone && self.does_as_much(old, new)
+            Concern::DataLoss | Concern::QuorumLoss | Concern::LooseCap => {
+                drawback.is_harmless_in(&new.exposure) && self.does_as_much(old, new)
             }
+            Concern::Room => new.find(Concern::Room).is_none() && self.does_as_much(old, new),
             Concern::Crowding => new.safety.crowded == 0 && self.does_as_much(old, new),
-            Concern::VitalSite => self.does_as_much(old, new),
             Concern::WithoutQuorum => {
                 new_check.without_quorum() + drawback.bases <= old_check.without_quorum()
             }
@@ -60,14 +53,10 @@ impl Promise<'_> {
                 Problems::of(unheld_check(new)) < Problems::of(old_check)
             }
             Concern::Unfinished => Problems::of(new_check) < Problems::of(old_check),
-            Concern::Load => {
-                case.load(new_check, &drawback.names) < drawback.bases
-                    && self.does_as_much(old, new)
-            }
             Concern::Lock => {
                 case.load(new_check, &drawback.names) < case.load(old_check, &drawback.names)
             }
-            Concern::Evacuation | Concern::Balance => true,
+            Concern::Evacuation | Concern::Balance | Concern::EmptyHost => true,
             // The other promises follow from the rules, so they hold if the result keeps the rules.
             _ => new.is_clean(),
         }

@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 
 use serde::{Serialize, Serializer};
 
-use super::{Advice, Trial, price, risks};
-use crate::cluster::{InputError, Level};
+use super::{Advice, Trial, risks};
+use crate::cluster::InputError;
 use crate::operations::ReplaceError;
 use crate::review::case::Case;
 use crate::review::guards::Mistake;
@@ -212,7 +212,7 @@ impl<'a> Case<'a> {
         let mut refusal = Refusal::new(error);
         for mut advice in remedies {
             if self.topology.has_sizes() {
-                advice.add_room(price::present_space(&advice.review));
+                advice.add_room(advice.review.present_space());
             }
             if changes_cluster(&advice.proposal.settings) {
                 refusal.cluster_changes.push(advice);
@@ -244,8 +244,7 @@ impl<'a> Case<'a> {
             tries += 1;
             match case.assess() {
                 Ok(review) if case.is_way_out(&settings, &review) => {
-                    let trial = self.way_out(case, settings, review);
-                    found.0.push(self.with_finer_cap(&trial).unwrap_or(trial));
+                    found.0.push(self.way_out(case, settings, review));
                 }
                 Ok(_) => {}
                 Err(next_error) => {
@@ -263,31 +262,6 @@ impl<'a> Case<'a> {
     fn way_out(&self, case: Self, settings: Vec<Setting>, review: Review) -> Trial<'a> {
         let risks = risks::of_remedy(self.options.rules, self.mapping.width(), &review);
         Trial { case, proposal: Proposal::new(settings, "gives a plan"), review, risks }
-    }
-
-    /// A remedy that loosens a cap, with a further cap that keeps the loss of a rack or a host
-    /// harmless. `None` if the remedy needs none, or if none gives a plan.
-    fn with_finer_cap(&self, trial: &Trial<'a>) -> Option<Trial<'a>> {
-        let loosens =
-            |setting: &Setting| matches!(setting, Setting::AtMost(..) | Setting::Degradation(_));
-        if !trial.proposal.settings.iter().any(loosens) {
-            return None;
-        }
-        [Level::Rack, Level::Host].into_iter().find_map(|level| {
-            let was_harmless = self.options.rules.tolerated(level) > 0
-                || self.exposure().tolerated(level) > Some(0);
-            if !was_harmless || trial.review.exposure.tolerated(level) != Some(0) {
-                return None;
-            }
-            let rules = trial.case.options.rules.tolerating(level, 1).ok()?;
-            let caps = Setting::caps(rules, &trial.case.topology);
-            let settings = Setting::merged(&trial.proposal.settings, &[caps]);
-            let case = self.with(&settings)?;
-            let review = case.assess().ok()?;
-            let helps =
-                review.exposure.tolerated(level) > Some(0) && case.is_way_out(&settings, &review);
-            helps.then(|| self.way_out(case, settings, review))
-        })
     }
 
     /// Whether some settings name only domains of this case. Those of advised services have

@@ -1,15 +1,14 @@
 //! The settings that may end an error. None of them is planned yet.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::refusal::ReviewError;
 use crate::cluster::{Level, MinDist, Rules, Service, Topology};
 use crate::operations::{DecommissionError, ReplaceError};
-use crate::placement::{Addition, Remedy, Room, Unsatisfiable};
+use crate::placement::{Addition, Remedy, Unsatisfiable};
 use crate::planner::RebalanceError;
 use crate::review::Setting;
 use crate::review::case::Case;
-use crate::review::findings::has_level;
 
 /// The maximum number of domains that advice holds.
 const MAX_HOLDS: usize = 4;
@@ -68,7 +67,7 @@ impl Case<'_> {
         let rules = self.options.rules;
         let old_replicas = self.mapping.width().try_into().ok()?;
         let grown = self.open_topology().with_grown_caps(old_replicas, rules.replicas())?;
-        grown.can_keep(rules).then(|| Setting::caps(rules, &grown))
+        if grown.can_keep(rules) { Setting::named_caps(&self.topology, &grown) } else { None }
     }
 
     /// The services to unlock: the new ones of a replacement, all with the score 0, or the
@@ -142,9 +141,9 @@ impl Case<'_> {
 
     /// The cases whose rules new services could satisfy, the safest first.
     fn cases_for_additions(&self) -> Vec<Self> {
-        let has_hosts = has_level(&self.topology, Level::Host);
+        let has_hosts = self.topology.has_level(Level::Host);
         let mut cases = Vec::new();
-        if let Ok(mut tolerant) = self.keeping_tolerance(self.exposure()) {
+        if let Ok(mut tolerant) = self.keeping_tolerance() {
             if has_hosts {
                 tolerant.keep_hosts_apart();
             }
@@ -163,7 +162,7 @@ impl Case<'_> {
 
     fn keep_hosts_apart(&mut self) {
         let rules = &mut self.options.rules;
-        *rules = rules.at_most(Level::Host, 1).expect("a cap of 1 is valid");
+        *rules = rules.with_cap(Level::Host, 1);
     }
 
     /// What may give a freed replica a place. Each rule is loosened by one step.
@@ -196,15 +195,17 @@ impl Case<'_> {
         settings
     }
 
-    /// All caps, each raised by 1. `None` if this changes nothing.
+    /// All stated caps that limit a base, each raised by 1. `None` if there are none.
     fn caps_plus_one(&self) -> Option<Setting> {
-        let mut caps = self.caps();
-        if let Setting::AtMost(levels, domains) = &mut caps {
-            for cap in levels.values_mut().chain(domains.values_mut()) {
-                *cap = cap.saturating_add(1);
-            }
-        }
-        (caps != self.caps()).then_some(caps)
+        let rules = self.options.rules;
+        let raised = |cap: u16| (cap < rules.replicas()).then(|| cap + 1);
+        let of_level = |level| Some((level, Some(raised(rules.get_at_most(level)?)?)));
+        let levels: BTreeMap<_, _> =
+            Rules::CAPPED_LEVELS.into_iter().filter_map(of_level).collect();
+        let named = self.topology.at_most();
+        let domains: BTreeMap<_, _> =
+            named.filter_map(|(name, cap)| Some((name.to_owned(), raised(cap.get())?))).collect();
+        (!levels.is_empty() || !domains.is_empty()).then_some(Setting::AtMost(levels, domains))
     }
 
     /// New hosts in the racks of the leaving services. A replica that kept the rules on its old
@@ -234,16 +235,12 @@ fn looser_rules(topology: &Topology, rules: Rules) -> Vec<Vec<Setting>> {
     if topology.can_keep(rules) {
         return alternatives;
     }
-    if let Some(settings) = uneven_caps(topology, rules) {
-        alternatives.push(settings);
-    }
     for remedy in topology.higher_caps(rules) {
         let setting = match remedy {
-            Remedy::AtMost { level, cap } => {
-                let Ok(looser) = rules.at_most(level, cap) else { continue };
-                Setting::caps(looser, topology)
+            Remedy::AtMost { level, cap } => Setting::level_caps([(level, Some(cap))]),
+            Remedy::AtMostIn { domain, cap } => {
+                Setting::AtMost(BTreeMap::new(), [(domain, cap)].into())
             }
-            Remedy::AtMostIn { domain, cap } => Setting::caps_and(rules, topology, &domain, cap),
             Remedy::MinDist(min_dist) => Setting::MinDist(min_dist),
             Remedy::Degradation(lost) => Setting::Degradation(lost),
             Remedy::Replicas(_) | Remedy::Services(_) => continue,
@@ -251,31 +248,4 @@ fn looser_rules(topology: &Topology, rules: Rules) -> Vec<Vec<Setting>> {
         alternatives.push(vec![setting]);
     }
     alternatives
-}
-
-/// Caps of single domains that replace a degradation, and keep its promise. The cap of a
-/// degradation is a quotient that is rounded down, so some domains can share the remainder.
-fn uneven_caps(topology: &Topology, rules: Rules) -> Option<Vec<Setting>> {
-    let level = rules.get_level();
-    let common_cap = rules.degradation_cap()?;
-    let loose = rules.degradation(0).ok()?;
-    let room = Room::new(topology, loose);
-    let other_cap_of = topology.caps(loose, level);
-
-    let mut remainder = rules.replicas() - rules.quorum() - common_cap * rules.get_degradation();
-    let mut caps = topology.named_caps().clone();
-    for (place, domain) in topology.domains(level).iter().enumerate() {
-        // A domain without a name can't have a cap of its own.
-        if domain.name() == "-" {
-            return None;
-        }
-        let domain_room = u16::try_from(room.of(level, place)).ok()?;
-        let extra = remainder.min(domain_room.saturating_sub(common_cap));
-        let cap = (common_cap + extra).min(other_cap_of(place));
-        caps.insert(domain.name().into(), cap.try_into().ok()?);
-        remainder -= extra;
-    }
-
-    let capped = topology.clone().with_named_caps(caps);
-    capped.can_keep(loose).then(|| vec![Setting::Degradation(0), Setting::caps(rules, &capped)])
 }

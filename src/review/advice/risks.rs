@@ -3,7 +3,7 @@
 use crate::cluster::{Level, Rules};
 use crate::impact::Harm;
 use crate::review::drawback::LossKind;
-use crate::review::findings::{has_level, loss_warnings};
+use crate::review::findings::{loss_warnings, replicas_down};
 use crate::review::guards::{Baseline, Decline, Exposure};
 use crate::review::{Concern, Drawback, Relevance, Review};
 use crate::util::plural;
@@ -31,9 +31,11 @@ pub(super) fn of_advice(present: &Exposure, old: &Review, new: &Review) -> Vec<D
 
     for warning in new.warnings() {
         // The losses are compared above. A run is no effect of the advice: the old result lacks
-        // this warning if it is a check, which changes nothing. Nor is a lock.
-        if warning.concern.is_loss() || matches!(warning.concern, Concern::Running | Concern::Lock)
-        {
+        // this warning if it is a check, which changes nothing. Nor is a lock. Less room is a side
+        // effect, and no risk.
+        let is_no_risk =
+            matches!(warning.concern, Concern::Running | Concern::Lock | Concern::Room);
+        if warning.concern.is_loss() || is_no_risk {
             continue;
         }
         let is_worse = old.find(warning.concern).is_none_or(|known| known.bases < warning.bases);
@@ -61,6 +63,9 @@ fn without_implied(mut risks: Vec<Drawback>, state: &Exposure) -> Vec<Drawback> 
 fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
     let old_check = &old.safety.check_after;
     let new_check = &new.safety.check_after;
+    if replicas_down(new_check) == 0 {
+        return None;
+    }
     if new_check.without_quorum() > old_check.without_quorum() {
         let more = new_check.without_quorum() - old_check.without_quorum();
         let text = "more bases would stay without a quorum";
@@ -80,7 +85,8 @@ pub(super) fn of_remedy(refused: Rules, old_replicas: usize, new: &Review) -> Ve
     for drawback in &new.drawbacks {
         let is_of_input =
             matches!(drawback.concern, Concern::Lock | Concern::OddWeight | Concern::Location);
-        if (drawback.is_warning && !is_of_input) || drawback.concern.is_loss() {
+        let is_risk = drawback.is_warning && !is_of_input && drawback.concern != Concern::Room;
+        if is_risk || drawback.concern.is_loss() {
             risks.push(drawback.clone().without_proposals());
         }
     }
@@ -135,7 +141,7 @@ fn broken_guarantee(
 
 /// The loss of one host, if it harms bases although they have enough replicas to survive it.
 fn vital_host(new: &Review) -> Option<Drawback> {
-    if !has_level(&new.target, Level::Host) {
+    if !new.target.has_level(Level::Host) {
         return None;
     }
     let confined = new.exposure.exposed(Level::Host, Harm::Dead);

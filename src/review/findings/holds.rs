@@ -15,7 +15,7 @@ impl Case<'_> {
     pub(super) fn full_and_locked(&self, review: &Review) -> Option<Drawback> {
         let Review { target, options, safety, .. } = review;
         target.put_locked().next()?;
-        let plain = Shares::new(target, self.mapping.digits(), options.rules).ok()?;
+        let plain = Shares::new(target, self.mapping.digits(), safety.check_after.rules()).ok()?;
         let plain = plain.tolerance(options.tolerance);
 
         let mut names = Vec::new();

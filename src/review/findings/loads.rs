@@ -2,15 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::shares::{level_of_services, with_level};
 use crate::check::{BreachKind, CheckReport, ServiceLoad};
 use crate::cluster::{Level, Topology, service_label};
 use crate::impact::{DomainsLost, WorstOptions};
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
-use crate::placement::Shares;
 use crate::review::guards::SEARCH_STEPS;
-use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::review::{Concern, Drawback, Review};
 use crate::util::{Shown, grouped, plural};
 
 /// If more hosts than this receive replicas, no pair stands out, and a search isn't worth its time.
@@ -155,9 +153,7 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
     // `max_by_key` takes the last of equals.
     let highest = *risen.iter().rev().max_by_key(|load| load.load())?;
 
-    let small_domain = small_domain(review, highest);
-    let reason =
-        reason_for_rise(review, &loads, highest, small_domain.as_deref()).unwrap_or_default();
+    let reason = reason_for_rise(review, &loads, highest).unwrap_or_default();
     let others = match risen.len() - 1 {
         0 => String::new(),
         others => format!(" (and {} too)", plural(others as u64, "other")),
@@ -168,31 +164,18 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
         grouped(loads.before(highest)),
         plural(highest.load(), "base")
     );
-    let note =
-        Drawback::note(Concern::Load, text).with_bases(highest.load()).with_names([highest.name()]);
-    if small_domain.is_none() {
-        return Some(note);
-    }
-    let effect = "divides the load among all services";
-    let by_service = Proposal::new([Setting::Level(level_of_services(&review.target))], effect);
-    Some(note.with_proposals([by_service]))
+    Some(
+        Drawback::note(Concern::Load, text).with_bases(highest.load()).with_names([highest.name()]),
+    )
 }
 
 /// The end of the sentence about a risen load, if its reason is known.
-fn reason_for_rise(
-    review: &Review,
-    loads: &Loads<'_>,
-    risen: &ServiceLoad,
-    small_domain: Option<&str>,
-) -> Option<String> {
+fn reason_for_rise(review: &Review, loads: &Loads<'_>, risen: &ServiceLoad) -> Option<String> {
     if let Some(weight) = risen.weight()
         && weight > review.target.usual_weight()
         && let Some(number) = risen.unscaled_weight()
     {
         return Some(format!(", since its weight is {number}"));
-    }
-    if let Some(reason) = small_domain {
-        return Some(reason.to_owned());
     }
     // Fewer services explain only a load near the new mean.
     let available = review.target.available();
@@ -200,30 +183,4 @@ fn reason_for_rise(
         return Some(format!(", since only {available} of {} services are left", loads.holders));
     }
     None
-}
-
-/// The reason for a high load, if domains get equal loads and the domain of the service is small.
-fn small_domain(review: &Review, load: &ServiceLoad) -> Option<String> {
-    let Review { plan, target, options, .. } = review;
-    let service = load.service()?;
-    let rules = options.rules;
-    let level = rules.get_level();
-    let by_service = with_level(rules, level_of_services(target));
-    // The other level is no help if it is in effect already, or if it would weaken a cap.
-    let is_in_effect = level == Level::Volume || rules.is_cluster_level();
-    let weakens = by_service.cap(level) > rules.cap(level);
-    let has_high_weight = load.weight().is_some_and(|weight| weight > target.usual_weight());
-    if is_in_effect || weakens || has_high_weight {
-        return None;
-    }
-    // The domain is the reason only if the service would get less at the other level.
-    let shares = Shares::new(target, plan.digits(), by_service).ok()?;
-    if shares.service_band(service).ceil >= load.load() {
-        return None;
-    }
-
-    let domain = &target.domains(level)[target.domain_at(level, service)];
-    let members = target.members(domain).iter();
-    let available = members.filter(|&&member| target.at(member).is_available()).count();
-    Some(format!(", since its {level} has only {}", plural(available as u64, "available service")))
 }

@@ -1,15 +1,21 @@
 //! The warnings about locations that look like a slip. They depend on no mapping and no plan.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use itertools::Itertools;
 
-use crate::cluster::{Level, Service, Topology, service_label};
-use crate::review::{Concern, Drawback};
+use super::machines::{self, folded};
+use crate::cluster::{Domain, Level, Service, Topology, service_label};
+use crate::review::{Concern, Drawback, Slip};
 use crate::util::{Shown, first_few, plural};
 
 /// The number of names that a text lists.
 const SHOWN_NAMES: usize = 4;
+/// A site needs this many hosts before a similar name counts as its misspelling.
+const MANY_HOSTS: usize = 3;
+/// Shorter names are similar by chance. A comparison takes the square of the length.
+const NAME_LENGTHS: RangeInclusive<usize> = 3..=255;
 
 impl Drawback {
     /// The [warnings about the locations](Concern::Location) of a cluster. `drained` has the exact
@@ -30,9 +36,19 @@ impl Drawback {
     /// ```
     #[must_use]
     pub fn of_locations(topology: &Topology, drained: &[String]) -> Vec<Self> {
-        let warnings =
+        let typed =
             [lacking_part(topology), added_and_drained(topology, drained), two_spellings(topology)];
-        warnings.into_iter().flatten().collect()
+        let listed = [missing_level(topology), misspelled_site(topology)];
+        typed
+            .into_iter()
+            .flatten()
+            .chain(machines::slips(topology))
+            .chain(listed.into_iter().flatten())
+            .collect()
+    }
+
+    pub(super) fn of_slip(slip: Slip, text: String) -> Self {
+        Self { slip: Some(slip), ..Self::warning(Concern::Location, text) }
     }
 }
 
@@ -55,7 +71,7 @@ fn lacking_part(cluster: &Topology) -> Option<Drawback> {
     let shortest = planned.iter().min_by_key(|service| part_count(service))?;
     let fact = format!("{} seems to lack a part", Shown(service_label(shortest.address())));
     let reason = format!("it has {} instead of {usual}", part_count(shortest));
-    let warning = Drawback::warning(Concern::Location, fact).because(reason);
+    let warning = Drawback::of_slip(Slip::LackingPart, fact).because(reason);
     Some(warning.with_names(planned.iter().map(|service| service.address())))
 }
 
@@ -81,7 +97,7 @@ fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Drawback>
     };
     let fact = format!("{} {verbs} no replicas", plural(added.len() as u64, "added service"));
     let labels = added.iter().map(|service| Shown(service_label(service.address())));
-    Some(Drawback::warning(Concern::Location, fact).because(first_few(labels, SHOWN_NAMES)))
+    Some(Drawback::of_slip(Slip::AddedAndDrained, fact).because(first_few(labels, SHOWN_NAMES)))
 }
 
 /// Domains whose names differ only in letter case, quotes or blanks around them. If they are one
@@ -105,8 +121,8 @@ fn two_spellings(cluster: &Topology) -> Option<Drawback> {
     let ((level, ..), names) = siblings.first_key_value()?;
     let domains = plural(names.len() as u64, &level.to_string());
     let fact = format!("{domains} differ only in their spelling: {}", listed(names));
-    let warning =
-        Drawback::warning(Concern::Location, fact).with_names(siblings.values().flatten().copied());
+    let warning = Drawback::of_slip(Slip::TwoSpellings(*level), fact)
+        .with_names(siblings.values().flatten().copied());
     if siblings.len() == 1 {
         return Some(warning);
     }
@@ -114,7 +130,67 @@ fn two_spellings(cluster: &Topology) -> Option<Drawback> {
     Some(warning.because(format!("the same applies to {others}")))
 }
 
-/// What the spellings of a name have in common.
-fn folded(name: &str) -> String {
-    name.replace(['\'', '"', '`', '´', '‘', '’', '“', '”', '„'], "").trim().to_lowercase()
+/// Listed services without a site or rack, if others have one.
+fn missing_level(cluster: &Topology) -> Option<Drawback> {
+    // Of equal locations, `max_by_key` takes the last. The example is to be the first.
+    let longest = cluster.services().iter().rev().max_by_key(|service| part_count(service))?;
+    let level = Level::ALL[Level::ALL.len() - part_count(longest)];
+    let listed = cluster.services().iter().filter(|service| !service.is_imagined());
+    let lacking: Vec<_> =
+        listed.filter(|service| service.location().token(level).is_none()).collect();
+    let shortest = lacking.iter().min_by_key(|service| part_count(service))?;
+
+    let fact = format!(
+        "{} of {} count as one {level}, since locations like {} have no {level}",
+        lacking.len(),
+        plural(cluster.services().len() as u64, "service"),
+        Shown(&shortest.location().to_string()),
+    );
+    let reason =
+        format!("other services have a {level}, like {}", Shown(&longest.location().to_string()));
+    Some(Drawback::of_slip(Slip::NoLevel(level), fact).because(reason))
+}
+
+/// A site with one host, and almost the same name as a large site.
+fn misspelled_site(cluster: &Topology) -> Option<Drawback> {
+    let host_count = |site: &Domain| -> usize {
+        let racks = &cluster.domains(Level::Rack)[cluster.parts(site)];
+        racks.iter().map(|rack| cluster.parts(rack).len()).sum()
+    };
+    let sites = cluster.domains(Level::Site);
+    let large_sites: Vec<_> = sites.iter().filter(|site| host_count(site) >= MANY_HOSTS).collect();
+    sites.iter().filter(|site| host_count(site) == 1).find_map(|small| {
+        let large = large_sites.iter().find(|large| is_misspelled(small.name(), large.name()))?;
+        let text = format!(
+            "site {} has 1 host: is it a misspelling of site {}, which has {}?",
+            Shown(small.name()),
+            Shown(large.name()),
+            host_count(large)
+        );
+        Some(Drawback::of_slip(Slip::MisspelledSite, text).with_names([small.name(), large.name()]))
+    })
+}
+
+/// Whether two names differ only in one character, or in the order of two. Names
+/// that differ only in a counter are no misspelling.
+fn is_misspelled(name: &str, other: &str) -> bool {
+    let name = folded(name);
+    let other = folded(other);
+    [&name, &other].iter().all(|name| NAME_LENGTHS.contains(&name.len()))
+        && name.chars().count().abs_diff(other.chars().count()) <= 1
+        && without_counters(&name) != without_counters(&other)
+        && strsim::damerau_levenshtein(&name, &other) == 1
+}
+
+/// A name without its digits, and without a last letter that counts, as in `dc-a` or `us-west-1a`.
+fn without_counters(name: &str) -> String {
+    let mut letters = name.chars();
+    letters.next_back();
+    let without_last = letters.as_str();
+    let stem = match without_last.strip_suffix(['-', '_']) {
+        Some(stem) => stem,
+        None if without_last.ends_with(|letter: char| letter.is_ascii_digit()) => without_last,
+        None => name,
+    };
+    stem.replace(|letter: char| letter.is_ascii_digit(), "")
 }

@@ -1,20 +1,19 @@
 //! Finds the drawbacks of a plan, and proposes settings against them.
 
+mod caps;
 mod holds;
 mod loads;
 mod locations;
 mod losses;
+mod machines;
 mod notes;
 mod purchase;
-mod rules;
 mod shares;
-mod vital_site;
 mod warnings;
 mod weights;
 mod worst_losses;
 
-pub(super) use losses::loss_warnings;
-pub(super) use rules::has_level;
+pub(super) use losses::{loss_warnings, replicas_down};
 pub(super) use shares::more_even_loads;
 
 use super::case::Case;
@@ -24,8 +23,7 @@ use crate::plan::WithoutSteps;
 use crate::util::{Shown, first_few};
 
 impl Case<'_> {
-    /// The drawbacks that decide on plan and verdict: all warnings, whether problems are left, and
-    /// a vital site, which a safer plan may cure.
+    /// The drawbacks that decide on the verdict: all warnings, and whether problems are left.
     pub(super) fn decisive_drawbacks(
         &self,
         review: &Review,
@@ -35,7 +33,7 @@ impl Case<'_> {
         drawbacks.extend(self.warnings(review));
         let others = [
             warnings::waiting(blocked),
-            self.vital_site(review),
+            self.costly_caps(review),
             self.unfinished(review),
             loads::peak(self.mapping, review),
             self.full_and_locked(review),
@@ -65,7 +63,8 @@ impl Case<'_> {
         case.options.rules = review.options.rules;
         case.topology = review.topology.clone().into();
 
-        let mut notes = case.rule_notes(&review);
+        let mut notes = Vec::from_iter(case.loose_cap(&review));
+        notes.extend(case.unequal_shares(&review));
         notes.extend(case.plan_notes(&review));
         if let Some(note) = loads::load_rise(&review) {
             notes.push(note);

@@ -1,9 +1,10 @@
 //! Notes about what a plan does, and what it leaves undone.
 
+use std::collections::BTreeSet;
 use std::slice;
 
-use crate::check::{BreachKind, CheckReport};
-use crate::cluster::{Level, Service};
+use crate::check::{BreachKind, CheckReport, ServiceLoad};
+use crate::cluster::{Level, Service, ServiceIndex};
 use crate::plan::Plan;
 use crate::review::case::Case;
 use crate::review::guards::CROWDED;
@@ -20,6 +21,7 @@ impl Case<'_> {
             self.limit(&review.plan),
             self.crowded(review),
             self.balance(review),
+            self.empty_hosts(review),
             self.refill(),
         ];
         notes.into_iter().flatten().collect()
@@ -65,22 +67,13 @@ impl Case<'_> {
         let absent = first_few(names.iter().map(|name| Shown(name)), 4);
         let effect = format!("leaves the replicas of {absent} in place");
         let hold = self.in_rebalance(Setting::Hold(names.clone()));
-        let mut proposals = Vec::new();
-        // Without caps, the other domains still share all replicas.
-        if let Ok(tolerant) = self.keeping_tolerance(self.exposure()) {
-            let caps = tolerant.caps();
-            if caps != self.caps() {
-                proposals.push(Proposal::new(Setting::merged(&hold, &[caps]), &effect));
-            }
-        }
-        proposals.push(Proposal::new(hold, effect));
 
         let text = format!("a rebalance moves all replicas off {absent}, where no service is up");
         // A check moves nothing. A hold matters to its reader only if another repair can't wait.
         let down = self.topology.services().iter().filter(|service| !service.is_up()).count();
         let is_idle = self.wish.is_check() && self.select(&names).len() == down;
         let note = Drawback::note(Concern::Absent, text).unchanged_if(is_idle);
-        Some(note.with_names(names).with_proposals(proposals))
+        Some(note.with_names(names).with_proposals([Proposal::new(hold, effect)]))
     }
 
     /// A setting, after the [change to a rebalance](Self::as_rebalance) if the wish needs one.
@@ -172,6 +165,50 @@ impl Case<'_> {
         Some(note.with_proposals([proposal]))
     }
 
+    /// Hosts without any replica that a decommission fills. In files, a host that an earlier one has
+    /// emptied looks like a new host.
+    fn empty_hosts(&self, review: &Review) -> Option<Drawback> {
+        if !self.wish.moves_nothing_else() {
+            return None;
+        }
+        let Review { topology, safety, .. } = review;
+        let joining = BTreeSet::from_iter(self.select(self.wish.joining()));
+        let is_new =
+            |index: &ServiceIndex| topology.at(*index).is_imagined() || joining.contains(index);
+        let load = |check: &CheckReport, host| -> u64 {
+            let services = topology.members(host).iter().map(|&index| topology.at(index));
+            services
+                .filter_map(|service| check.load_of(service.address()))
+                .map(ServiceLoad::load)
+                .sum()
+        };
+        let mut names = Vec::new();
+        let mut replicas = 0;
+        for host in topology.domains(Level::Host).iter().filter(|host| host.name() != "-") {
+            if load(&safety.check_before, host) > 0 || topology.members(host).iter().any(is_new) {
+                continue;
+            }
+            let gained = load(&safety.check_after, host);
+            if gained > 0 {
+                names.push(host.name().to_owned());
+                replicas += gained;
+            }
+        }
+
+        let (hosts, effect) = match names.len() {
+            0 => return None,
+            1 => ("host", "keeps it empty"),
+            _ => ("hosts", "keeps them empty"),
+        };
+        let listed = first_few(names.iter().map(|name| Shown(name)), 4);
+        let text = format!(
+            "this plan gives {} to the empty {hosts} {listed}",
+            plural(replicas, "replica")
+        );
+        let drain = Proposal::new([Setting::Drain(names.clone())], effect);
+        Some(Drawback::note(Concern::EmptyHost, text).with_names(names).with_proposals([drain]))
+    }
+
     /// Emptied services that can still get replicas.
     fn refill(&self) -> Option<Drawback> {
         let drained = self.addresses(&self.options.drain);
@@ -190,7 +227,7 @@ impl Case<'_> {
             [name] => name.as_str(),
             _ => "these services",
         };
-        let text = format!("the next rebalance fills {} again", Shown(refilled));
+        let text = format!("the next plan fills {} again", Shown(refilled));
         Some(Drawback::note(Concern::Refill, text).with_names(names))
     }
 }

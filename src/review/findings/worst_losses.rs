@@ -6,7 +6,7 @@ use crate::mapping::PrefixMapping;
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
 use crate::review::guards::{Exposure, SEARCH_STEPS, WorstLoss};
-use crate::review::{Concern, Drawback, Review, Setting};
+use crate::review::{Concern, Drawback, Review};
 use crate::util::{Shown, plural};
 
 impl Case<'_> {
@@ -16,10 +16,7 @@ impl Case<'_> {
         for loss in self.notable_losses(review) {
             let note = self.loss_note(&loss, review);
             let is_same = |other: &Drawback| {
-                let has_as_much_help = note.proposals.is_empty() || !other.proposals.is_empty();
-                other.loss == note.loss
-                    && other.implies(&note, &review.exposure)
-                    && has_as_much_help
+                other.loss == note.loss && other.implies(&note, &review.exposure)
             };
             if !review.drawbacks.iter().chain(&notes).any(is_same) {
                 notes.push(note);
@@ -40,18 +37,10 @@ impl Case<'_> {
         } else {
             loss.effect()
         };
-        let note = Drawback::note(concern, text).about(loss);
-        let note = note.unchanged_if(self.wish.has_moves() && loss.bases <= loss.before);
-        // A plan and the repair of a mapping come before new caps, unless data is at risk.
-        if (self.wish.has_moves() || !review.is_clean()) && loss.harm == Harm::WithoutQuorum {
-            return note;
-        }
-
-        let mut proposal = self.against_loss(loss, review);
-        if let Some(proposal) = &mut proposal {
-            proposal.settings = Setting::merged(self.as_rebalance().as_slice(), &proposal.settings);
-        }
-        note.with_proposals(proposal)
+        // Nobody should overlook a loss of data that a rebalance prevents.
+        let is_preventable = loss.harm == Harm::Dead && !review.safety.check_after.is_valid();
+        let is_unchanged = self.wish.has_moves() && loss.bases <= loss.before && !is_preventable;
+        Drawback::note(concern, text).about(loss).unchanged_if(is_unchanged)
     }
 
     /// The worst loss of data at each level, and the worst losses at the levels of warnings and at
@@ -102,9 +91,17 @@ impl Drawback {
     /// Services that are down count as up, as in a review.
     #[must_use]
     pub fn recounted(&self, mapping: &PrefixMapping, topology: &Topology) -> Option<Self> {
-        let loss = self.loss?;
+        Some(Self::of_loss(self.loss?, self.domain(), mapping, topology))
+    }
+
+    /// A note about what the loss of a named domain, or the worst one of its kind, does to a mapping.
+    pub(super) fn of_loss(
+        loss: LossKind,
+        name: Option<&str>,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Self {
         let LossKind { level, domains, harm } = loss;
-        let name = self.domain();
         let bases = if domains == 1 {
             Exposure::new(mapping, topology).harmed(level, harm, name)
         } else {
@@ -126,6 +123,6 @@ impl Drawback {
             Harm::WithoutQuorum => (Concern::WorstLoss, "stop"),
         };
         let note = Self::note(concern, format!("the loss of {subject} would {verb} {harmed}"));
-        Some(note.with_loss(loss).with_bases(bases).with_names(name))
+        note.with_loss(loss).with_bases(bases).with_names(name)
     }
 }

@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use super::exposure::{DomainExposure, Exposure, LevelExposure};
@@ -81,7 +82,14 @@ impl Decline {
         let mut grown = Vec::new();
         // The worse harm comes first.
         for harm in [Harm::Dead, Harm::WithoutQuorum] {
-            grown.extend(levels.iter().filter_map(|pair| pair.grown(harm)));
+            for pair in &levels {
+                let larger = pair.grown(harm);
+                // A slightly larger loss must not hide one that has more than doubled.
+                let doubled = pair
+                    .doubled(harm)
+                    .filter(|_| !larger.as_ref().is_some_and(WorstLoss::has_doubled));
+                grown.extend(larger.into_iter().chain(doubled));
+            }
         }
         Self { losses, confined, grown }
     }
@@ -97,6 +105,19 @@ impl Exposure {
             return None;
         }
         Some(pair.loss(worst, harm))
+    }
+
+    /// The worst loss of this state at a level whose losses do no such harm in a later state. A loss of
+    /// data comes first, and then the likeliest loss.
+    pub(crate) fn prevented_in(&self, after: &Self) -> Option<WorstLoss> {
+        let losses = [Harm::Dead, Harm::WithoutQuorum]
+            .into_iter()
+            .cartesian_product(Level::ALL.into_iter().rev());
+        let mut harmless = losses.filter(|&(harm, level)| {
+            after.exposed(level, harm) + after.at(level).damaged.by(harm) == 0
+        });
+        let loss = harmless.find_map(|(harm, level)| self.worst_loss(self, level, harm))?;
+        Some(WorstLoss { bases: 0, ..loss })
     }
 
     /// The coarsest level at which a loss stops bases in this state, and in neither of the `ends`.
@@ -237,6 +258,7 @@ impl<'a> Pair<'a> {
         // The earlier numbers include the damaged bases. Otherwise a plan that repairs such bases
         // would seem to expose them.
         let worst_before = self.before.domains.iter().map(|domain| domain.all(harm)).max()?;
+
         if worst.intact.by(harm) > worst_before {
             // A new loss is reported anyway.
             let is_new = newly_vital.iter().any(|domain| domain.name == worst.name);
@@ -244,20 +266,44 @@ impl<'a> Pair<'a> {
         }
 
         // A new loss also explains why more bases are exposed.
-        let exposed_before = self.before.exposed.by(harm) + self.before.damaged.by(harm);
-        if !newly_vital.is_empty() || self.after.exposed.by(harm) <= exposed_before {
+        if !newly_vital.is_empty() || !self.is_more_exposed(harm) {
             return None;
         }
         let domain = self.most_grown(harm)?;
         Some(self.loss(domain, harm))
     }
 
+    /// Whether more bases depend on a single domain in the later state.
+    fn is_more_exposed(self, harm: Harm) -> bool {
+        self.after.exposed.by(harm) > self.before.exposed.by(harm) + self.before.damaged.by(harm)
+    }
+
+    /// The worst loss that harmed bases and harms more than twice as many, if more bases are exposed.
+    fn doubled(self, harm: Harm) -> Option<WorstLoss> {
+        if !self.is_more_exposed(harm) {
+            return None;
+        }
+        let harmed_before = self.harmed_before(harm);
+        let has_doubled = |domain: &&DomainExposure| {
+            let before = harmed_before.get(&*domain.name).copied().unwrap_or(0);
+            before > 0 && domain.intact.by(harm) > 2 * before
+        };
+        let worst = self
+            .harmful(harm)
+            .filter(has_doubled)
+            .min_by_key(|domain| Reverse(domain.intact.by(harm)))?;
+        Some(self.loss(worst, harm))
+    }
+
+    fn harmed_before(self, harm: Harm) -> HashMap<&'a str, u32> {
+        self.before.domains.iter().map(|domain| (&*domain.name, domain.all(harm))).collect()
+    }
+
     /// The named domain whose harm has grown the most. `None` if no harm has grown.
     fn most_grown(self, harm: Harm) -> Option<&'a DomainExposure> {
-        let harmed_before: HashMap<_, _> =
-            self.before.domains.iter().map(|domain| (&domain.name, domain.all(harm))).collect();
+        let harmed_before = self.harmed_before(harm);
         let growth = |domain: &DomainExposure| {
-            let before = harmed_before.get(&domain.name).copied().unwrap_or(0);
+            let before = harmed_before.get(&*domain.name).copied().unwrap_or(0);
             domain.intact.by(harm).saturating_sub(before)
         };
         let domain = self.harmful(harm).max_by_key(|domain| growth(domain))?;
@@ -325,11 +371,6 @@ pub struct ToleranceDrop {
 }
 
 impl ToleranceDrop {
-    /// What the cluster survived before the plan, such as `one rack`, `2 hosts` or `site paris`.
-    pub(crate) fn lost(&self) -> String {
-        self.described(self.before)
-    }
-
     /// The number of bases that the sentence names.
     pub(crate) const fn named_bases(&self) -> u32 {
         self.smallest.bases
@@ -389,7 +430,7 @@ pub struct Confined {
 
 impl Confined {
     /// What is lost, such as `one rack` or `site paris`.
-    pub(crate) fn lost(&self) -> String {
+    fn lost(&self) -> String {
         match &self.domain {
             Some(name) => format!("{} {}", self.level, Shown(name)),
             None => format!("one {}", self.level),
@@ -432,6 +473,11 @@ pub struct WorstLoss {
 }
 
 impl WorstLoss {
+    /// Whether the loss harms more than twice as many bases as before the plan.
+    pub(crate) const fn has_doubled(&self) -> bool {
+        self.bases > 2 * self.before
+    }
+
     /// The sentence without the number before the plan.
     pub(crate) fn effect(&self) -> String {
         let harm = match self.harm {

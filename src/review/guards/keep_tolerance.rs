@@ -6,50 +6,14 @@ use std::num::NonZeroU16;
 use super::exposure::Exposure;
 use crate::cluster::{Level, Rules, RulesError, Topology};
 use crate::impact::Harm;
-use crate::mapping::PrefixMapping;
-
-/// # Guards
-///
-/// The guide has [examples](crate::guide::guards).
-impl PrefixMapping {
-    /// Adds caps, so that a plan keeps the losses of a level as harmless as they are now. Returns
-    /// the rules and the topology to plan with.
-    ///
-    /// If any domain can fail without this harm, the rules get a cap for the level. If only certain
-    /// ones can, the topology gets a cap for each of these. Services that are down count as up.
-    ///
-    /// # Errors
-    ///
-    /// [`RulesError::TooMuchDegradation`] if the rules have too few replicas to keep the quorums.
-    ///
-    /// # Examples
-    ///
-    /// A base survives the loss of any rack, although no rule says so. The new rules do:
-    ///
-    /// ```
-    /// use meta0::questions::Harm;
-    #[doc = crate::util::example!(racks)]
-    ///
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s3", "s5"]}"#, Digits::try_from(0)?)?;
-    /// let rules = Rules::new(3)?;
-    /// let (kept, _) = mapping.keep_tolerance(&cluster, rules, Level::Rack, Harm::WithoutQuorum)?;
-    /// assert_eq!(rules.cap(Level::Rack), 3);
-    /// assert_eq!(kept.cap(Level::Rack), 1);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub fn keep_tolerance(
-        &self,
-        topology: &Topology,
-        rules: Rules,
-        level: Level,
-        harm: Harm,
-    ) -> Result<(Rules, Topology), RulesError> {
-        Exposure::new(self, topology).keep_tolerance(topology, rules, level, harm)
-    }
-}
 
 impl Exposure {
-    /// [`PrefixMapping::keep_tolerance`] for the mapping of this exposure.
+    /// Adds caps to the rules in force, so that a plan keeps the losses of a level as harmless as they
+    /// are now. Returns the rules and the topology to plan with.
+    ///
+    /// If any domain can fail without this harm, the rules get a cap for the level. If only certain
+    /// ones can, the topology gets a cap for each of these. Fails if the rules have too few replicas
+    /// to keep the quorums.
     pub(crate) fn keep_tolerance(
         &self,
         topology: &Topology,
@@ -61,9 +25,7 @@ impl Exposure {
         let Some(tolerated) = self.tolerated(level) else { return Ok((rules, topology.clone())) };
         // The maximum number of replicas that a base can lose without this harm.
         let cap = rules.replicas() - harm.needed(rules.replicas());
-        // The cap of a domain also limits each of its parts.
-        let is_capped =
-            Level::ALL.into_iter().any(|outer| outer <= level && rules.cap(outer) <= cap);
+        let is_capped = rules.most_in(level) <= cap;
 
         // If all losses of the level are harmless, one rule keeps them so.
         if self.exposed(level, harm) == 0 {

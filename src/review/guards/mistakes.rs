@@ -6,9 +6,9 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::cluster::{Base, Digits, Topology, generate_prefixes};
+use crate::cluster::{Base, Digits, Topology};
 use crate::mapping::PrefixMapping;
-use crate::options::RebalanceOptions;
+use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 use crate::util::{Brief, Shown, debug_struct, first_few, grouped, plural};
 
 /// The number of bases or services that a message names.
@@ -21,7 +21,7 @@ const SHOWN: usize = 4;
 #[serde(tag = "kind", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Mistake {
-    /// The mapping lacks bases, as a truncated dump does. A rebalance starts them empty.
+    /// The mapping lacks bases, as a truncated dump does. [`RebalanceOptions::missing`] says what to do.
     #[non_exhaustive]
     MissingBases {
         /// The missing bases, ascending.
@@ -58,7 +58,7 @@ pub enum Mistake {
         /// The number of all replicas.
         all: usize,
     },
-    /// Some bases have no replica that is up. A plan starts them empty, unless they are held.
+    /// Some bases have no replica that is up. [`RebalanceOptions::dead`] says what to do.
     #[non_exhaustive]
     DeadBases {
         /// The bases, ascending.
@@ -99,11 +99,15 @@ impl fmt::Debug for Mistake {
     }
 }
 
+/// # Guards
+///
+/// The guide has [examples](crate::guide::guards).
 impl PrefixMapping {
     /// Lists what looks like a mistake in the input of a plan. Call this first, and ask a person
-    /// unless it is empty: the operations plan for any valid input.
+    /// unless it is empty: the operations refuse only to give up data.
     ///
-    /// Unknown services that the options drain or hold are no mistake, nor are held dead bases.
+    /// Unknown services that the options drain or hold are no mistake, nor are held dead bases, or
+    /// dead and missing bases for which an option says what to do.
     ///
     /// # Examples
     ///
@@ -121,7 +125,7 @@ impl PrefixMapping {
     #[must_use]
     pub fn mistakes(&self, topology: &Topology, options: &RebalanceOptions) -> Vec<Mistake> {
         let found = [
-            self.missing_bases_mistake(),
+            self.missing_bases_mistake(options),
             self.fewer_digits_mistake(),
             self.other_replicas_mistake(options.get_rules().replicas().into()),
             self.unknown_services_mistake(topology, options),
@@ -130,20 +134,12 @@ impl PrefixMapping {
         found.into_iter().flatten().collect()
     }
 
-    fn missing_bases_mistake(&self) -> Option<Mistake> {
+    fn missing_bases_mistake(&self, options: &RebalanceOptions) -> Option<Mistake> {
         let bases: Vec<_> = self.missing_bases().collect();
-        if bases.is_empty() {
+        if bases.is_empty() || options.missing != MissingBases::Refuse {
             return None;
         }
         Some(Mistake::MissingBases { bases, complete_with: self.complete_digits() })
-    }
-
-    /// A smaller number of digits with which the mapping is complete, if there is one.
-    fn complete_digits(&self) -> Option<Digits> {
-        let present = self.iter().filter(|(_, services)| services.len() > 0);
-        let prefixes = present.map(|(base, _)| base.first_prefix());
-        let mut fewer_digits = (0..self.digits().get()).filter_map(Digits::new);
-        fewer_digits.find(|&digits| prefixes.clone().eq(generate_prefixes(digits)))
     }
 
     fn fewer_digits_mistake(&self) -> Option<Mistake> {
@@ -200,6 +196,9 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Option<Mistake> {
+        if options.dead != DeadBases::Refuse {
+            return None;
+        }
         let mut held = options.get_hold_bases().to_vec();
         held.sort_unstable();
         let mut bases = self.dead_bases(topology);

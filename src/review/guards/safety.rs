@@ -28,11 +28,10 @@ const EXAMPLES: usize = 3;
 ///
 /// # Examples
 ///
-/// A host joins the backup site, which then has the majority of some bases:
+/// A host joins the backup site, which then has the majority of some bases, unless it has a cap:
 ///
 /// ```
-/// use meta0::questions::Harm;
-/// use meta0::{BootstrapOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+/// use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 ///
 /// let site = |n: u8| if n < 6 { "main" } else { "backup" };
 /// let service = |n: u8| Service::new(format!("s{n}"), format!("{}.r.h{n}.d", site(n)).parse().unwrap());
@@ -45,8 +44,7 @@ const EXAMPLES: usize = 3;
 /// let safety = mapping.rebalance(&grown, &options)?.safety(&mapping, &grown, &options)?;
 /// assert_eq!(safety.losses[0].domains, ["backup"]);
 ///
-/// let (rules, capped) = mapping.keep_tolerance(&grown, rules, Level::Site, Harm::WithoutQuorum)?;
-/// let options = RebalanceOptions::new(rules);
+/// let capped = grown.with_at_most([("backup", 1.try_into().unwrap())])?;
 /// assert!(mapping.rebalance(&capped, &options)?.safety(&mapping, &capped, &options)?.is_kept());
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
@@ -60,6 +58,9 @@ pub struct Safety {
     /// The losses that harm bases before the plan too, and more bases after it. Those that destroy
     /// bases come first, and then the coarsest level.
     pub grown: Vec<WorstLoss>,
+    /// The worst loss that harms bases before the plan, and is harmless after it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prevented: Option<WorstLoss>,
     /// The number of bases that are [crowded](Spread) after the plan, and more so than before.
     pub crowded: usize,
     /// The spread before the plan.
@@ -77,7 +78,7 @@ pub struct Safety {
 
 impl Plan {
     /// Finds out whether the plan makes the cluster less safe. A plan can do this and keep all
-    /// rules. [`PrefixMapping::keep_tolerance`] and [`Rules::spread`](crate::Rules::spread) prevent
+    /// rules. [`Wish::keep_tolerance`](crate::review::Wish::keep_tolerance) and [`Rules::spread`](crate::Rules::spread) prevent
     /// it.
     ///
     /// `mapping` and `topology` are those before the plan. Of the options, the rules, the tolerance,
@@ -134,6 +135,7 @@ impl Safety {
             losses,
             confined,
             grown,
+            prevented: before.exposure.prevented_in(after.exposure),
             crowded,
             spread_before,
             spread_after,

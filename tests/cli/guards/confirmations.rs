@@ -172,7 +172,7 @@ fn a_diff_writes_no_plan_of_a_mistake() {
     let folder = two_mappings();
     let files = names_in(folder.path());
     for (arguments, flags) in [
-        ("old.json new.json", &["--digits 1", "--coarser split"][..]),
+        ("old.json new.json --digits 2", &["--coarser split"][..]),
         ("truncated.json new.json --digits 1", &["--missing place"]),
         ("old.json truncated.json --digits 1", &["--missing place"]),
         ("old.json new.json --digits 1 --services s.json", &["--dead leave", "--dead recreate"]),

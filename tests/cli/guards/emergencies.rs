@@ -5,6 +5,7 @@ use std::fs;
 use meta0::{BootstrapOptions, MinDist, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
+use crate::NO_CAPS;
 use crate::notation::{digits, filled, short_json, topology};
 use crate::program::{THREE, answer, cluster_files, complaint, folder_with, meta0, services};
 #[cfg(unix)]
@@ -209,7 +210,7 @@ fn a_drain_looks_like_a_new_cluster() {
 /// Three sites hold every base, and nobody says so to the next plan: the services are loaded
 /// alike, and the site with two of them gets two replicas of some bases.
 #[test]
-fn the_sites_are_forgotten() {
+fn the_cap_of_sites_is_given_up() {
     let others =
         "0: a b d | 1: a b d | 2: a b d | 3: a b d | 4: a b d | 5: a b d | 6: a b d | 7: a b d";
     let mapping = filled(1, &["a", "b", "c"], others);
@@ -220,25 +221,25 @@ fn the_sites_are_forgotten() {
         answer(command.current_dir(&folder), status)
     };
 
-    let report = run("", 0);
+    let report = run(NO_CAPS, 0);
     assert!(report.starts_with("OK, BUT the loss of one rack would stop 8 bases "), "{report}");
-    assert!(report.contains("\n  hint: --at-most site=1 "), "{report}");
-    run("--strict --plan plan.json", 1);
+    assert!(report.contains("\n  hint: --at-most site=auto,rack=auto,host=auto "), "{report}");
+    run(&format!("{NO_CAPS} --strict --plan plan.json"), 1);
     // Whoever is handed the plan alone hears of it too.
     let verify = "plan verify plan.json --services s.json --mapping m.json";
     let verified = answer(meta0(verify).current_dir(&folder), 0);
     assert!(verified.contains("\nwarning: the loss of one rack would stop 8 bases "), "{verified}");
-    let report: Value = serde_json::from_str(&run("--format json", 0)).unwrap();
+    let report: Value = serde_json::from_str(&run(&format!("{NO_CAPS} --format json"), 0)).unwrap();
     assert_eq!(
         report["losses"]["levels"][0],
         json!({"level": "site", "before": 1, "after": 0, "bases": 8})
     );
-    assert_eq!(report["losses"]["kept_by"]["rules"]["at_most"], json!({"site": 1}));
+    assert_eq!(report["losses"]["kept_by"]["rules"]["at_most"]["site"], 1);
 
-    for options in ["--at-most site=1", "--keep-tolerance"] {
+    for options in [String::new(), format!("{NO_CAPS} --keep-tolerance")] {
         let report = run(&format!("{options} --strict"), 0);
         assert!(report.starts_with("OK: no change is needed: "), "{report}");
-        assert!(report.contains(", at most 1 replica of a base in a site\n"), "{report}");
+        assert!(report.contains(", at most 1 in a site ("), "{report}");
     }
 }
 
@@ -268,13 +269,11 @@ fn a_site_goes_for_good() {
     let (folder, cluster) = cluster_files(hosts, &mapping);
     let drain = format!("rebalance {cluster} --drain s3");
     let report = answer(meta0(&drain).current_dir(&folder), 0);
-    assert!(report.starts_with("OK, BUT the loss of one host would stop 8 bases "), "{report}");
-    let hints: Vec<_> =
-        report.lines().map(str::trim).filter(|line| line.starts_with("hint: ")).collect();
-    assert_eq!(hints.len(), 1, "{report}");
-    assert!(hints[0].starts_with("hint: --at-most host=1 lets every base survive "), "{report}");
+    // Three hosts remain, so only the loss of a rack or a site stops bases.
+    assert!(report.starts_with("OK, BUT the loss of one rack would stop 16 bases "), "{report}");
+    assert!(!report.contains("--at-most"), "{report}");
     let all = answer(meta0(&format!("{drain} --all")).current_dir(&folder), 0);
-    assert!(all.contains("\nwarning: the loss of one site would stop 8 bases "), "{all}");
+    assert!(all.contains("\nwarning: the loss of one site would stop 16 bases "), "{all}");
 
     let refused = complaint(meta0(&format!("{drain} --keep-tolerance")).current_dir(&folder), 1);
     assert!(refused.starts_with("error: the rules can't be satisfied"), "{refused}");
@@ -302,19 +301,14 @@ fn a_volume_is_left_alone() {
     let options = BootstrapOptions::new(Rules::default().min_dist(MinDist::HOST));
     let mapping = PrefixMapping::bootstrap(&topology(&services), digits(1), &options).unwrap();
     let (folder, cluster) = cluster_files(&services, &mapping);
-    let drain = "--min-dist 2 --drain a --drain b --drain c";
-    let mut command = meta0(&format!("rebalance {cluster} {drain} --format json"));
-    let report = answer(command.current_dir(&folder), 0);
-    let report: Value = serde_json::from_str(&report).unwrap();
-    assert_eq!(report["notes"][0]["about"], "load");
-    assert_eq!(
-        report["notes"][0]["hint"],
-        "--level volume divides the load among all services, with the same 9 moves"
-    );
-
-    let mut command = meta0(&format!("rebalance {cluster} {drain} --level volume"));
-    let report = answer(command.current_dir(&folder), 0);
-    assert!(!report.contains(" grows from "), "{report}");
+    let drain = "--drain a --drain b --drain c";
+    let run = |options: &str| {
+        answer(meta0(&format!("rebalance {cluster} {drain} {options}")).current_dir(&folder), 0)
+    };
+    let by_host = run("--level host");
+    assert!(by_host.contains("\nnote: d grows from "), "{by_host}");
+    let by_default = run("");
+    assert!(!by_default.contains(" grows from "), "{by_default}");
 }
 
 /// What a rack that is down holds is in its row, as it is in those of its services.
@@ -462,17 +456,17 @@ fn a_drained_service_stays_empty_after_a_replacement() {
 
 /// Each site has a replica of each base, until one site grows.
 #[test]
-fn more_hosts_make_the_cluster_weaker() {
+fn more_hosts_make_the_cluster_weaker_only_without_caps() {
     let services = "a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h3.v d=s2.r.h4.v e=s3.r.h5.v f=s3.r.h6.v";
     let (folder, cluster) = cluster_files(services, &filled(1, &["a", "c", "e"], "0: b d f"));
     let even = "bootstrap --services s.json --digits 1 --at-most site=1 -o even.json";
     answer(meta0(even).current_dir(&folder), 0);
     let cluster = cluster.replace("m.json", "even.json");
-    let grow = format!("grow s1.r.h{{7..9}}.v {cluster} --min-dist 2");
-    let report = answer(meta0(&grow).current_dir(&folder), 0);
+    let grow = format!("grow s1.r.h{{7..9}}.v {cluster}");
+    let report = answer(meta0(&format!("{grow} {NO_CAPS}")).current_dir(&folder), 0);
     assert!(report.contains("  OK, BUT\n"), "{report}");
     assert!(report.contains(": the loss of one rack would stop "), "{report}");
-    let kept = answer(meta0(&format!("{grow} --at-most site=1")).current_dir(&folder), 0);
+    let kept = answer(meta0(&grow).current_dir(&folder), 0);
     assert!(!kept.contains("BUT"), "{kept}");
 }
 
@@ -572,9 +566,9 @@ fn a_hint_for_a_new_mapping_counts_on_no_locked_service() {
 #[test]
 fn the_list_of_services_looks_odd() {
     for (services, about, name) in [
-        ("a=v1 b=v2 c=v3", "location", " v1"),
+        ("a=v1 b=v2 c=v3", "single_domain", " v1"),
         ("a=h1.v b=s1.r1.h2.v c=s1.r1.h3.v", "location", " h1.v"),
-        ("a=h1.v b=h1.w c=h1.x", "location", " h1"),
+        ("a=h1.v b=h1.w c=h1.x", "single_domain", " h1"),
         ("a=h1.v b=h2.v c=h3.v d=h4.v!down e=h5.v!down", "down", " d, e"),
         ("a=h1.v b=h2.v c=h3.v d=h4.v!0", "score", " d"),
     ] {

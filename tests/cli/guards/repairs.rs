@@ -9,7 +9,8 @@ use tempfile::TempDir;
 
 use crate::program::{answer, folder_with, meta0, shorten};
 
-const INPUT: &str = "--services s.csv --digits 2 --level cluster --min-dist 2";
+/// Racks have no cap, so the harm of their loss follows the loads.
+const INPUT: &str = "--services s.csv --digits 2 --at-most rack=3";
 
 /// The worst loss of a rack stops 32 bases.
 const THREE_RACKS: &str = "x1 x2 x3 y1 y2 y3 z1 z2";
@@ -39,47 +40,43 @@ fn assert_warns(hosts: &str, options: &str, loss: &str) {
 }
 
 #[test]
-fn a_repair_passes_and_has_the_larger_loss_in_its_first_line() {
+fn a_repair_is_refused_if_a_loss_stops_more_than_twice_as_many_bases() {
     let first_line =
         "OK, BUT the loss of rack x would stop 128 bases (224 now, 32 before the outage)";
-    for command in
-        ["rebalance --strict", "decommission z --strict", "compare --from-rules old.json"]
-    {
-        let text = report(THREE_RACKS, &format!("{command} --down z"), 0);
+    for command in ["rebalance --strict", "decommission z --strict"] {
+        let text = report(THREE_RACKS, &format!("{command} --down z"), 1);
         assert_eq!(text.lines().next(), Some(first_line), "{command}");
     }
-}
-
-#[test]
-fn a_limited_repair_has_the_larger_loss_in_its_first_line() {
-    let text = report(THREE_RACKS, "rebalance --down z --max-moves 150", 0);
-    assert!(text.starts_with("PARTLY: the loss of rack "), "{text}");
-    assert!(!text.contains("warning: the loss"), "{text}");
+    let text = report(THREE_RACKS, "compare --from-rules old.json --down z", 0);
+    assert_eq!(text.lines().next(), Some(first_line));
 }
 
 #[test]
 fn a_scenario_has_the_larger_loss_of_a_repair_in_its_first_line() {
     let folder = bootstrapped(THREE_RACKS);
-    let rules = json!({"digits": 2, "level": "cluster", "min_dist": 2});
+    let rules = json!({"digits": 2, "at_most": {"rack": 3}});
     let rounds = json!([{"name": "night", "lose": ["z"], "rebalance": true}]);
     let scenario = json!({"services": "s.csv", "rules": rules, "rounds": rounds});
     fs::write(folder.path().join("story"), scenario.to_string()).unwrap();
     let text = answer(meta0("scenario story").current_dir(&folder), 0);
     let first_line = text.lines().next().unwrap();
     assert!(first_line.starts_with("OK, BUT ") && first_line.contains("stop 128 bases"), "{text}");
-    assert!(!text.contains("warning:"), "{text}");
 }
 
 #[test]
-fn a_repair_passes_if_a_loss_stops_as_many_bases_as_now() {
+fn a_repair_passes_if_a_loss_stops_twice_as_many_bases() {
     let text = report("x1 x2 y1 y2", "rebalance --strict --down x1", 0);
     assert!(text.contains("would stop 256 bases (256 now, 128 before the outage)"), "{text}");
 }
 
 #[test]
-fn a_repair_is_refused_if_a_loss_stops_more_bases_than_now() {
-    let loss = "x would stop 204 bases (128 now, 128 before the outage)";
-    assert_warns("x1 x2 x3 x4 y1 y2 y3 y4", "--down x1 --add x.x{5..7}.d", loss);
+fn a_somewhat_larger_loss_is_a_note_of_the_short_report() {
+    let text = report("x1 x2 x3 x4 y1 y2 y3 y4", "rebalance --strict --add x.x{5..7}.d", 0);
+    assert!(text.starts_with("OK: "), "{text}");
+    assert!(
+        text.contains("\nnote: the loss of rack x would stop 232 bases (128 before)"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -92,12 +89,6 @@ fn a_repair_is_refused_if_a_loss_destroys_more_bases_than_before_the_outage() {
 fn a_repair_is_refused_if_a_loss_stopped_no_base_before_the_outage() {
     let loss = "y would stop 51 bases (128 now, none before the outage)";
     assert_warns("x1 x2 x3 x4 y1 y2", "--down x1", loss);
-}
-
-#[test]
-fn a_plan_that_repairs_nothing_is_refused() {
-    let loss = "y would stop 192 bases (200 now, 128 before the outage)";
-    assert_warns("x1 x2 x3 x4 y1 y2 y3 y4", "--down x1 --hold x1 --add y.y{5,6}.d", loss);
 }
 
 #[test]

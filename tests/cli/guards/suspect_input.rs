@@ -64,7 +64,7 @@ fn the_dump_broke_off() {
     assert_eq!(after.missing_bases().count(), whole.digits().count() - 1_000);
 }
 
-/// Each base was asked for by its first prefix, and the digits are forgotten.
+/// Each base was asked for by its first prefix.
 #[test]
 fn the_dump_has_one_prefix_a_base() {
     let whole = circle(1, "a b c d", 3);
@@ -74,8 +74,8 @@ fn the_dump_has_one_prefix_a_base() {
     };
     let dump: Value = whole.iter().map(first).collect();
     fs::write(folder.path().join("m.json"), dump.to_string()).unwrap();
-    refused(&folder, "rebalance", "65,520 of 65,536 bases ", "--digits 1 ");
-    assert_eq!(planned(&folder, "rebalance --digits 1", 1), whole);
+    refused(&folder, "rebalance --digits 4", "65,520 of 65,536 bases ", "--digits 1 ");
+    assert_eq!(planned(&folder, "rebalance", 1), whole);
 }
 
 /// Nobody wants to be asked one thing after another at night.
@@ -87,7 +87,7 @@ fn everything_is_forgotten_at_once() {
         let arguments = format!("rebalance --services s.json --mapping m.json {answers}");
         complaint(meta0(&arguments).current_dir(&folder), 2)
     };
-    let flags = ["--digits 1", "--replicas 2", "--unknown evacuate", "--dead leave"];
+    let flags = ["--replicas 2", "--unknown evacuate", "--dead leave"];
     let asked = run("");
     assert_eq!(asked.matches("error: ").count(), flags.len(), "{asked}");
     assert!(flags.iter().all(|flag| asked.contains(flag)), "{asked}");
@@ -100,15 +100,17 @@ fn everything_is_forgotten_at_once() {
 }
 
 #[test]
-fn the_digits_are_forgotten_or_too_many() {
+fn the_digits_come_from_the_mapping_and_more_need_a_confirmation() {
     let folder = cluster_with_all_prefixes("a b c d", &circle(1, "a b c d", 3));
-    for command in ["rebalance", "rebalance --digits 4", "decommission a:1", "rebalance --digits 2"]
-    {
-        let digits = if command.ends_with('2') { 2 } else { 4 };
-        refused(&folder, command, &format!("1 digit, not {digits}"), "--coarser split");
+    for command in ["rebalance", "decommission a:1"] {
+        for digits in [2, 4] {
+            let error = format!("1 digit, not {digits}");
+            refused(&folder, &format!("{command} --digits {digits}"), &error, "--coarser split");
+        }
+        let stated = planned(&folder, &format!("{command} --digits 1"), 1);
+        assert_eq!(planned(&folder, command, 1), stated);
     }
-    _ = planned(&folder, "rebalance --digits 1", 1);
-    _ = planned(&folder, "rebalance --coarser split", 4);
+    _ = planned(&folder, "rebalance --digits 2 --coarser split", 2);
 }
 
 #[test]
@@ -120,14 +122,15 @@ fn the_digits_are_forgotten_where_three_services_hold_all() {
 }
 
 #[test]
-fn the_replicas_are_forgotten() {
-    let folder = cluster("a b c d e f", &circle(1, "a b c d e f", 5));
-    for command in ["rebalance --digits 1", "decommission a:1 --digits 1"] {
-        refused(&folder, command, "16 of 16 bases have 5 replicas", "--replicas 5 ");
-    }
+fn more_than_three_replicas_come_from_the_mapping_and_fewer_need_a_confirmation() {
     let replicas = |mapping: PrefixMapping| mapping.iter().map(|(_, row)| row.len()).sum::<usize>();
-    assert_eq!(replicas(planned(&folder, "rebalance --digits 1 --replicas 5", 1)), 16 * 5);
-    assert_eq!(replicas(planned(&folder, "rebalance --digits 1 --replicas 3", 1)), 16 * 3);
+    let five = cluster("a b c d e f", &circle(1, "a b c d e f", 5));
+    let two = cluster("a b c d e f", &circle(1, "a b c d e f", 2));
+    for command in ["rebalance", "decommission a:1"] {
+        assert_eq!(replicas(planned(&five, command, 1)), 16 * 5);
+        refused(&two, command, "16 of 16 bases have 2 replicas", "--replicas 2 ");
+    }
+    assert_eq!(replicas(planned(&five, "rebalance --replicas 3", 1)), 16 * 3);
 }
 
 #[test]

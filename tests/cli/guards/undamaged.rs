@@ -7,6 +7,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
+use crate::NO_CAPS;
 use crate::depth;
 use crate::notation::{digits, filled, short_json, topology};
 use crate::program::{answer, complaint, folder_with, meta0};
@@ -78,7 +79,7 @@ fn a_disk_that_is_down_switches_no_warning_off() {
     fs::write(path.with_file_name("s.json"), services).unwrap();
     let run = |options: &str, status| {
         let cluster = "--services s.json --mapping m.json --digits 1";
-        let mut command = meta0(&format!("rebalance {cluster} {options}"));
+        let mut command = meta0(&format!("rebalance {cluster} {NO_CAPS} {options}"));
         command.current_dir(&folder);
         if options.contains("quiet") {
             complaint(&mut command, status)
@@ -122,7 +123,7 @@ fn what_a_plan_leaves_behind_is_noted() {
     let same = report(&cluster, "rebalance --drain 0:1 --min-dist 4");
     assert!(!same.contains("between two waves"), "{same}");
     let other = report(&cluster, "replace 0:1 1:1 --min-dist 4");
-    assert!(other.contains("the next rebalance fills 0:1 again"), "{other}");
+    assert!(other.contains("the next plan fills 0:1 again"), "{other}");
 
     let services: Vec<_> = three.services_of(digits(1).base(0).unwrap()).collect();
     let dead = services.iter().fold(cluster.clone(), |all, name| all.with_up(name, false).unwrap());
@@ -172,10 +173,10 @@ fn beside_a_held_service_no_report_promises_more() {
         let files = "--services s.json --mapping m.json --digits 1 --min-dist 2 --drain c:1";
         answer(meta0(&format!("rebalance {files} {options}")).current_dir(&folder), 0)
     };
-    let free = rebalance("");
+    let free = rebalance(NO_CAPS);
     assert!(free.contains("hint: --at-most site="), "{free}");
     // With such a cap, nothing could leave c:1.
-    let held = rebalance("--hold d:1");
+    let held = rebalance(&format!("{NO_CAPS} --hold d:1"));
     assert!(!held.contains("hint: --at-most"), "{held}");
     assert!(
         rebalance("--curve").contains(" make every base valid and every load balanced\nproven")

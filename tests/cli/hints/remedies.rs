@@ -20,6 +20,10 @@ fn notes(about: &str, services: &str, options: &str) -> Vec<Value> {
     notes.filter(|note| note["about"] == about).cloned().collect()
 }
 
+fn location_notes(services: &str, options: &str) -> Vec<Value> {
+    ["location", "single_domain"].map(|about| notes(about, services, options)).concat()
+}
+
 const HOSTS: &str = "1:1=h1.v 2:1=h2.v 3:1=h3.v 4:1=h4.v";
 const NAMES: &str = "1:1=n1 1:2=n1 2:1=n2 3:1=n3";
 const VOLUMES: &str = "1:1=d1 1:2=d2 2:1=d3";
@@ -39,10 +43,10 @@ fn each_note_about_locations_has_a_remedy_that_ends_it() {
         ("1:1=h.a 1:2=h.b 1:3=h.c", "", "other hosts", "1:1=h.a 1:2=h.b 1:3=h.c 2:1=i.a"),
         (HOSTS, "--level rack", "rack.host.volume", "1:1=r.a.v 2:1=r.b.v 3:1=s.c.v"),
     ] {
-        let found = notes("location", wrong, options);
+        let found = location_notes(wrong, options);
         let has_remedy = |note: &Value| note["hint"].as_str().unwrap().contains(remedy);
         assert!(found.len() == 1 && has_remedy(&found[0]), "{wrong}: {found:?}");
-        assert_eq!(notes("location", corrected, options), Vec::<Value>::new(), "{corrected}");
+        assert_eq!(location_notes(corrected, options), Vec::<Value>::new(), "{corrected}");
     }
 }
 
@@ -50,11 +54,11 @@ fn each_note_about_locations_has_a_remedy_that_ends_it() {
 fn the_option_for_host_names_is_suggested_only_where_it_works() {
     const OPTION: &str = "--location-from-address";
     for (services, works) in [(NAMES, true), (VOLUMES, false)] {
-        let hint = notes("location", services, "")[0]["hint"].to_string();
+        let hint = notes("single_domain", services, "")[0]["hint"].to_string();
         let mut command = meta0("bootstrap --services - --digits 1 --min-dist 2");
         let error = complaint(command.write_stdin(list(services)), 1);
         assert_eq!([hint, error].map(|text| text.contains(OPTION)), [works; 2]);
-        assert_eq!(notes("location", services, OPTION).is_empty(), works);
+        assert_eq!(notes("single_domain", services, OPTION).is_empty(), works);
         assert_eq!(notes("no_effect", services, OPTION).is_empty(), works);
     }
 }
@@ -73,8 +77,8 @@ fn a_rule_for_a_missing_level_names_a_looser_one_that_works() {
 #[test]
 fn a_rule_without_effect_has_a_note() {
     for (options, count) in [
-        ("--at-most host=3", 1),
-        ("--at-most host=2 --min-dist 2", 1),
+        ("--at-most h1=3", 1),
+        ("--at-most host=3", 0),
         ("--degradation 1 --min-dist 2", 1),
         ("--location-from-address", 1),
         ("--at-most 3.3.2.1", 0),
@@ -82,32 +86,6 @@ fn a_rule_without_effect_has_a_note() {
         ("", 0),
     ] {
         assert_eq!(notes("no_effect", HOSTS, options).len(), count, "{options}");
-    }
-}
-
-#[test]
-fn even_a_small_weight_without_effect_has_a_note() {
-    let found = notes("weight", HOSTS, "--weight h1=1.1");
-    assert!(found[0]["hint"].as_str().unwrap().starts_with("--level cluster "), "{found:?}");
-    assert!(notes("weight", HOSTS, "--weight h1=1.1 --level cluster").is_empty());
-}
-
-#[test]
-fn weights_without_effect_have_their_hint_even_if_problems_remain() {
-    let services = "a=h1.v*2 b=h2.v c=h3.v d=h4.v e=h5.v f=h6.v";
-    let (folder, files) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
-    for command in ["check", "rebalance --max-moves 1", "decommission b", "replace b d --only"] {
-        let run = |more: &str| {
-            let mut command = meta0(&format!("{command} {files} --min-dist 2 {more}"));
-            String::from_utf8(command.current_dir(&folder).output().unwrap().stdout).unwrap()
-        };
-        let text = run("--all");
-        let (_, below) = text.split_once("weights have no effect").expect(&text);
-        assert!(
-            below.lines().find(|line| line.contains("hint: ")).unwrap().contains("--level cluster"),
-            "{text}"
-        );
-        assert!(!run("--all --level cluster").contains("weights have no effect"), "{command}");
     }
 }
 

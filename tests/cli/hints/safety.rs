@@ -3,12 +3,9 @@
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::NO_CAPS;
 use crate::notation::filled;
 use crate::program::{cluster_files, meta0, shorten};
-
-/// Two hosts in each of three sites. Those of site `a` have two volumes.
-const LARGER_SITE: &str = "a1=a.r.h1.v a2=a.r.h1.w a3=a.r.h2.v a4=a.r.h2.w b1=b.r.h3.v b2=b.r.h4.v \
-                           c1=c.r.h5.v c2=c.r.h6.v";
 
 /// Four sites. Site `d` has two racks.
 const FOUR_SITES: &str = "a1=a.r0.h0.v a2=a.r1.h0.v b1=b.r0.h0.v b2=b.r0.h1.v b3=b.r0.h2.v \
@@ -65,12 +62,10 @@ fn a_plan_that_starts_bases_empty_is_not_ok() {
 
 #[test]
 fn even_loads_that_make_a_site_vital_are_less_safe() {
-    let cluster = Cluster::new(LARGER_SITE, "--min-dist 2");
-    for command in ["bootstrap", "check"] {
-        let report = cluster.run(command);
-        let risk = &advice(&report, "unequal")["risks"][0];
-        assert_eq!([&risk["concern"], &risk["bases"]], [&json!("quorum_loss"), &json!(128)]);
-    }
+    let services = "a1=a.r.h1.v a2=a.r.h2.v a3=a.r.h3.v a4=a.r.h4.v a5=a.r.h5.v a6=a.r.h6.v \
+                    a7=a.r.h7.v b1=b.r.h8.v b2=b.r.h9.v b3=b.r.h10.v b4=b.r.h11.v c1=c.r.h12.v";
+    let report = Cluster::new(services, "").run("bootstrap");
+    assert_eq!(advice(&report, "room")["risks"][0]["concern"], "quorum_loss");
 }
 
 #[test]
@@ -89,18 +84,24 @@ fn the_first_remedy_unlocks_a_service_with_the_score_0() {
 
 #[test]
 fn a_limited_plan_names_the_cap_that_prevents_its_loss() {
-    let cluster = Cluster::new(FOUR_SITES, "--min-dist 2");
+    let cluster = Cluster::new(FOUR_SITES, NO_CAPS);
     let drain = "rebalance --drain d.r1 --max-moves 70";
     let report = cluster.run(drain);
     assert_eq!(report["after"]["tolerated"]["site"], 0);
-    assert_eq!(advice(&report, "quorum_loss")["settings"][0]["at_most"][0], json!({"site": 1}));
-    assert_eq!(cluster.run(&format!("{drain} --at-most site=1"))["after"]["tolerated"]["site"], 1);
+    assert_eq!(
+        advice(&report, "loose_cap")["settings"][0]["at_most"][0],
+        json!({"site": null, "rack": null, "host": null})
+    );
+    assert_eq!(
+        cluster.run(&format!("{drain} --at-most site=auto"))["after"]["tolerated"]["site"],
+        1
+    );
 }
 
 #[test]
 fn each_piece_of_advice_names_its_drawback() {
-    let report = Cluster::new(FOUR_SITES, "--min-dist 2").run("rebalance --drain d.r1");
-    for concern in ["quorum_loss", "crowding"] {
+    let report = Cluster::new(FOUR_SITES, NO_CAPS).run("rebalance --drain d.r1");
+    for concern in ["loose_cap", "crowding"] {
         let mut drawbacks = report["drawbacks"].as_array().unwrap().iter();
         let drawback = drawbacks.find(|drawback| drawback["concern"] == concern).unwrap();
         assert_eq!(advice(&report, concern)["drawback"], drawback["text"]);
@@ -112,7 +113,7 @@ fn each_piece_of_advice_names_its_drawback() {
 fn the_worst_loss_is_named_beside_a_new_one() {
     let services = "a=x.r.h1.v b=x.r.h2.v c=x.r.h3.v d=x.r.h4.v e=y.r.h5.v f=y.r.h6.v g=y.r.h7.v";
     let cluster = Cluster::new(services, "--at-most y=1");
-    let report = cluster.run("rebalance --replicas 5 --at-most site=5");
+    let report = cluster.run("rebalance --replicas 5 --at-most y=auto");
     let drawbacks = report["drawbacks"].as_array().unwrap();
     let stopped = |site: &str| {
         let named = drawbacks.iter().find(|drawback| drawback["names"] == json!([site]));
@@ -120,32 +121,6 @@ fn the_worst_loss_is_named_beside_a_new_one() {
     };
     assert_eq!(report["verdict"], "ok_but");
     assert!(stopped("x") > stopped("y") && stopped("x") + stopped("y") == 256, "{report}");
-}
-
-#[test]
-fn a_check_names_the_rules_that_were_forgotten() {
-    let cluster = Cluster::new(LARGER_SITE, "--min-dist 2");
-    let check = "check --services s.json --mapping m.json --digits 2";
-    let report = json_of(&cluster.folder, check);
-    assert_eq!(report["verdict"], "not_ok");
-    assert_eq!(advice(&report, "other_rules")["settings"], json!([{"min_dist": 2}]));
-    let hint = report["notes"][0]["hint"].as_str().unwrap();
-    assert!(hint.contains("--min-dist 2") && hint.contains("`meta0 rules`"), "{hint}");
-}
-
-#[test]
-fn a_check_advises_a_rebalance_if_the_rules_state_the_option_that_differs() {
-    let equal = "a=h1.v b=h1.w c=h2.v d=h2.w e=h3.v f=h3.w g=h4.v h=h4.w";
-    for (services, rules, change) in [
-        (equal, "--min-dist 2 --level cluster", "--weight a=2"),
-        (equal, "--min-dist 2 --level cluster", "--weight h1=0.5"),
-        (equal, "--min-dist 2", "--weight a=2"),
-        (LARGER_SITE, "--level site", "--level volume --min-dist 2 --at-most site=2"),
-    ] {
-        let report = Cluster::new(services, rules).run(&format!("check {change}"));
-        let hint = report["notes"][0]["hint"].as_str().unwrap();
-        assert!(hint.starts_with("`meta0 rebalance"), "{rules} {change}: {hint}");
-    }
 }
 
 #[test]

@@ -8,6 +8,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::{Value, json};
 
+use crate::NO_CAPS;
 use crate::depth;
 use crate::program::{answer, complaint, folder_with, meta0};
 
@@ -169,7 +170,7 @@ fn separated(rows: &[Vec<String>], separator: char, quotes_all: bool) -> String 
 #[track_caller]
 pub(super) fn mapping_of(list: impl Into<Vec<u8>>, options: &str) -> String {
     let mut command =
-        meta0(&format!("bootstrap --services - --digits 2 --level cluster -q -o - {options}"));
+        meta0(&format!("bootstrap --services - --digits 2 {NO_CAPS} -q -o - {options}"));
     answer(command.write_stdin(list), 0)
 }
 

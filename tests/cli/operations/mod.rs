@@ -1,6 +1,5 @@
 //! The commands that check and plan.
 
-mod bootstrap;
 mod check;
 mod decommission;
 mod parity;

@@ -6,6 +6,7 @@ use std::fs;
 use meta0::PrefixMapping;
 use serde_json::{Value, json};
 
+use crate::NO_CAPS;
 use crate::depth;
 use crate::notation::{digits, mapping, short_json, topology};
 use crate::program::{
@@ -41,7 +42,7 @@ fn the_json_of_a_plan_key_by_key() {
     let (folder, _) = folder_with("m.json", r#"{"0000": ["a:1", "b:1"]}"#);
     let rules = "--services - --mapping m.json --digits 0 --replicas 2 --format json";
     let run = |command: &str| {
-        let mut command = meta0(&format!("{command} {rules}"));
+        let mut command = meta0(&format!("{command} {rules} --at-most rack=2,host=2"));
         answer(command.write_stdin(THREE).current_dir(&folder), 0)
     };
     let state = |services: [String; 3], domains: [String; 4]| {
@@ -98,24 +99,29 @@ fn the_json_of_a_plan_key_by_key() {
             domains(&[("r1.h1.d1", 1, [1, 1]), ("r1.h1.d2", 0, [0, 0]), ("r2.h1.d1", 1, [1, 1])]),
         ],
     );
+    let empty = "this plan gives 1 replica to the empty host r2.h1";
     assert_eq!(
         run("decommission b:1"),
         format!(
             "{{\"command\":\"decommission\",\"ok\":true,\"verdict\":\"ok\",\"finding\":\"ok\",\
              \"digits\":0,\
              \"replicas\":2,\"min_dist\":1,\
-             \"level\":\"volume\",\"degradation\":0,\"at_most\":{{}},\"bases\":1,\"before\":{before},\
+             \"level\":\"cluster\",\"degradation\":0,\
+         \"at_most\":{{\"site\":2,\"rack\":2,\"host\":2}},\"stated_caps\":[\"rack\",\"host\"],\"bases\":1,\"before\":{before},\
              \"after\":{after},\
              \"spread_before\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":1,\"host\":1,\"volume\":0}}}},\
              \"spread_after\":{{\"crowded\":0,\"confined\":{{\"site\":1,\"rack\":0,\"host\":0,\"volume\":0}}}},\
              \"space_before\":{{\"usable\":2.0,\"total\":3.0,\"percent\":66.66666666666667,\"unit\":null,\"room\":1.0}},\
              \"space_after\":{{\"usable\":2.0,\"total\":2.0,\"percent\":100.0,\"unit\":null,\"room\":1.0}},\
              \"moves\":1,\"removals\":0,\"moved_bases\":1,\"multi_move_bases\":0,\
-             \"lower_bound\":1,\"minimal\":true,\"waves\":1,\"drawbacks\":[{{\"concern\":\"drain\",\
-             \"is_warning\":false,\"relevance\":\"normal\",\"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next rebalance fills b:1 again\",\
+             \"lower_bound\":1,\"minimal\":true,\"waves\":1,\"drawbacks\":[{{\"concern\":\"empty_host\",\
+         \"is_warning\":false,\"relevance\":\"normal\",\"bases\":0,\"names\":[\"r2.h1\"],\
+         \"text\":\"{empty}\",\"obstacle\":null}},{{\"concern\":\"drain\",\
+             \"is_warning\":false,\"relevance\":\"normal\",\"bases\":0,\"names\":[\"b:1\"],\"text\":\"the next plan fills b:1 again\",\
              \"obstacle\":null}}],\"advice\":[],\
-             \"notes\":[{{\"severity\":\"note\",\"about\":\"drain\",\"text\":\
-             \"the next rebalance fills b:1 again\",\"hint\":\"`meta0 rules --drain b:1 -o drained.json` \
+             \"notes\":[{{\"severity\":\"note\",\"about\":\"empty_host\",\"text\":\"{empty}\"}},\
+         {{\"severity\":\"note\",\"about\":\"drain\",\"text\":\
+             \"the next plan fills b:1 again\",\"hint\":\"`meta0 rules --drain b:1 -o drained.json` \
              stores the drain; then add --rules drained.json to each command\"}}]}}\n",
         )
     );
@@ -124,7 +130,7 @@ fn the_json_of_a_plan_key_by_key() {
              \"digits\":0,";
     assert!(still.starts_with(start), "{still}");
     let end = "\"moves\":0,\"removals\":0,\"moved_bases\":0,\"multi_move_bases\":0,\"lower_bound\":0,\
-               \"minimal\":true,\"waves\":0,\"drawbacks\":[{\"concern\":\"vital_host\",";
+               \"minimal\":true,\"waves\":0,\"drawbacks\":[],\"advice\":[]}";
     assert!(still.contains(end), "{still}");
 }
 
@@ -135,10 +141,10 @@ fn what_is_left_is_written_and_told() {
     let report = answer(meta0(&arguments).current_dir(&folder), 0);
     assert!(report.starts_with("PARTLY: ") && report.contains("\n50 moves of "), "{report}");
     for number in [
-        " at least 269 moves\n",
+        " at least 394 moves\n",
         " 2 of 2 bases, ",
         " 48 of 256 invalid bases, ",
-        "219 more moves ",
+        "344 more moves ",
     ] {
         assert!(report.contains(number), "{number}: {report}");
     }
@@ -159,7 +165,7 @@ fn a_curve_says_what_each_budget_buys_and_writes_nothing() {
     assert_eq!((&points[0]["moves"], &points[0]["certificate"]), (&json!(0), &json!(null)));
     assert_eq!(points.last().unwrap()["misplaced"], 0);
     let text = answer(&mut meta0(&format!("{DAMAGED} --curve")), 0);
-    assert!(text.starts_with("269 moves "), "{text}");
+    assert!(text.starts_with("394 moves "), "{text}");
     assert_refused(
         &mut meta0(&format!("{DAMAGED} --curve --max-moves 9")),
         2,
@@ -334,7 +340,8 @@ fn a_tolerance_saves_moves() {
     assert!(moves("--tolerance 10%") <= moves(""));
     let uneven = "rebalance --services @services-18-uneven.openio.json --digits 2 --level site \
         --mapping @mapping-18-uneven-slices.digits2.json";
-    let moves = |options: &str| report_of(&format!("{uneven} {options}"), 0)["moves"].as_u64();
+    let moves =
+        |options: &str| report_of(&format!("{uneven} {NO_CAPS} {options}"), 0)["moves"].as_u64();
     assert!(moves("--tolerance 1/2") < moves(""));
 }
 

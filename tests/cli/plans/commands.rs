@@ -78,7 +78,7 @@ fn a_plan_is_shown() {
              to         mapping {after:016x}\n\
              digits     1\n\
              goal       rebalance\n\
-             rules      2 replicas, min_dist 1, level volume\n\
+             rules      2 replicas, min_dist 1, level cluster, at_most site=2,rack=1,host=1\n\
              tolerance  0\n\
              wave 1     4 changes\n\
              wave 2     4 changes"

@@ -10,7 +10,7 @@ use crate::depth;
 use crate::notation::{filled, mapping, short_json, topology};
 use crate::program::{answer, complaint, meta0};
 
-const RULES: &str = "--digits 1 --replicas 2 --min-dist 2";
+const RULES: &str = "--digits 1 --replicas 2 --at-most site=2,rack=2";
 
 /// A folder with `m.json`, `s.json` and a plan that drains a service as `p.json`.
 fn folder_with_drain(services: &str, rows: &[&str], special: &str) -> TempDir {

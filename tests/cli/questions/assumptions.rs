@@ -132,7 +132,12 @@ fn a_new_host_is_like_the_largest_of_its_site() {
 fn a_looser_cap_for_sites_keeps_the_racks_safe() {
     let list = format!("{THREE_SITES}g:1,x,r1,g,16\n");
     let cluster = Cluster::new(&list, "--level cluster --at-most site=1 --weight-from tb");
-    cluster.assert_says("lose z", 0, "hint: --at-most site=2,rack=1 ");
+    cluster.assert_says("lose z", 0, "hint: --at-most site=2 ");
+    cluster.with_options("--at-most site=2").assert_says(
+        "rebalance --down z",
+        0,
+        "1 in a rack (default)",
+    );
 }
 
 #[test]
@@ -143,11 +148,9 @@ fn named_caps_grow_with_the_replicas() {
 }
 
 #[test]
-fn a_danger_that_an_option_cures_changes_only_the_first_word() {
-    let cluster = Cluster::new("address,host\na:1,a\na:2,a\nb:1,b\nc:1,c\n", "");
+fn a_danger_of_a_stated_cap_changes_only_the_first_word() {
+    let cluster = Cluster::new("address,host\na:1,a\na:2,a\nb:1,b\nc:1,c\n", "--at-most host=2");
     cluster.assert_says("check --format json", 0, r#""ok":true,"verdict":"ok","finding":"ok_but""#);
-    let without_effect = Cluster::new(THREE_SITES, "--at-most site=1 --weight-from tb");
-    without_effect.assert_says("rebalance --strict", 0, "OK, BUT weights have no effect");
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::fs;
 use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
+use crate::NO_CAPS;
 use crate::notation::{digits, filled, short_json, topology};
 use crate::program::{answer, assert_refused, cluster_files, folder_with, meta0};
 
@@ -38,10 +39,12 @@ fn a_comparison_says_what_the_mapping_survives_only_now() {
     let mapping = PrefixMapping::bootstrap(&cluster, digits(1), &apart).unwrap();
     let (folder, path) = folder_with("m.json", &short_json(&mapping));
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();
-    fs::write(path.with_file_name("r.json"), r#"{"digits": 1, "min_dist": 2}"#).unwrap();
-    let compare = "compare --from-rules r.json --services s.json --mapping m.json --min-dist 2";
+    fs::write(path.with_file_name("r.json"), r#"{"at_most": {"site": 3, "rack": 3, "host": 3}}"#)
+        .unwrap();
+    let compare = "compare --from-rules r.json --services s.json --mapping m.json";
     let survives = |options: &str| {
-        let report = answer(meta0(&format!("{compare} {options}")).current_dir(&folder), 0);
+        let report =
+            answer(meta0(&format!("{compare} {NO_CAPS} {options}")).current_dir(&folder), 0);
         report.lines().find(|line| line.starts_with("survives")).unwrap().to_owned()
     };
     assert_eq!(
@@ -96,7 +99,8 @@ fn the_old_rules_are_those_in_force_unless_a_file_is_named() {
     assert_eq!(compare("old.json", "--rules new.json"), named);
     assert_eq!(compare("", "--rules old.json --replicas 4"), named);
     assert_eq!(compare("new.json", "--from-rules old.json"), named);
-    assert_refused(&mut command("--replicas 4"), 2, "the old rules are missing");
+    fs::write(folder.path().join("none.json"), "{}").unwrap();
+    assert_eq!(compare("", "--replicas 4"), compare("none.json", "--replicas 4"));
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn a_base_has_many_names() {
         assert_eq!(object(name)["replicas"], container["replicas"], "{name}");
     }
     // par1.r02.h02.d4 has it, and a volume more of that host can't.
-    let others = object("326 --min-dist 2");
+    let others = object("326 --at-most site=3,rack=3");
     let neighbour = others["alternatives"]
         .as_array()
         .unwrap()
@@ -59,7 +59,7 @@ fn a_location_says_what_it_holds_and_why() {
         (&"rack".into(), &Value::Null)
     );
     let report = explain("gra1.r03");
-    assert!(report.contains("share     12288 replicas for 1000 volumes, 12.3 each\n"), "{report}");
+    assert!(report.contains("share     12288 replicas for 1000 services, 12.3 each\n"), "{report}");
 }
 
 #[test]

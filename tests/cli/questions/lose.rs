@@ -5,6 +5,7 @@ use std::fs;
 use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
+use crate::NO_CAPS;
 use crate::notation::{digits, short_json, topology};
 use crate::program::{answer, circle, cluster_files, complaint, folder_with, list, meta0};
 
@@ -20,10 +21,10 @@ fn lose(arguments: &str, status: i32) -> String {
 fn a_rack_that_is_lost_is_taken_over_as_a_rebalance_plans() {
     let report = lose("gra1.r03 --min-dist 4", 1);
     assert!(report.starts_with("NOT OK: without gra1.r03, 13 bases "), "{report}");
-    assert!(report.contains("\nrepair: 860 moves"), "{report}");
+    assert!(report.contains("\nrepair: 1,097 moves"), "{report}");
     let object: Value =
         serde_json::from_str(&lose("gra1.r03 --min-dist 4 --format json", 1)).unwrap();
-    assert_eq!((&object["moves"], &object["without_quorum"]), (&860.into(), &13.into()));
+    assert_eq!((&object["moves"], &object["without_quorum"]), (&1097.into(), &13.into()));
     let bases = object["bases"].as_array().unwrap().len();
     let listed = lose("gra1.r03 --min-dist 4 --list", 1);
     assert_eq!(listed.lines().filter(|line| line.ends_with(" left")).count(), bases);
@@ -72,8 +73,8 @@ fn a_repair_that_lowers_the_tolerance_has_the_warning_of_a_rebalance() {
     let (folder, path) = folder_with("m.json", &short_json(&mapping));
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();
     let run = |command: &str| {
-        let files = "--services s.json --mapping m.json --digits 1 --min-dist 2";
-        answer(meta0(&format!("{command} {files}")).current_dir(&folder), 0)
+        let files = "--services s.json --mapping m.json --digits 1";
+        answer(meta0(&format!("{command} {files} {NO_CAPS}")).current_dir(&folder), 0)
     };
     let (repair, plan) = (run("lose 1:1"), run("rebalance --down 1:1"));
     let warning = plan.lines().next().unwrap().strip_prefix("OK, BUT ").expect(&plan);

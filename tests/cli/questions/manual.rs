@@ -1,15 +1,15 @@
 //! The questions in the README and in the manual: each command answers as they say.
 
-use std::fs;
 use std::path::Path;
+use std::{fs, iter};
 
-use itertools::{Itertools, iproduct};
+use itertools::Itertools;
 use serde_json::Value;
 
 use crate::program::{answer, copy_folder, fixture, folder_with, meta0};
 
 const CLUSTER: &str = "--services @services-1000-some-ids.conscience.json \
-    --mapping @mapping-1000-too-close.digits3.json --rules @rules-1000.json";
+    --mapping @mapping-1000-too-close.digits3.json ";
 
 /// A text with one blank where it has several, or a line's end.
 fn joined(text: &str) -> String {
@@ -74,11 +74,12 @@ fn the_first_steps_show_what_the_commands_of_the_readme_print() {
     assert!(read("fixtures/healthy/services.csv").starts_with(&blocks("README.md", "csv")[0]));
 
     let commands = follow("docs/first-steps.md", folder.path());
-    let [rules, what_ifs @ .., warned] = &commands[..] else { panic!("{commands:?}") };
-    assert_eq!(run(rules), read("fixtures/healthy/rules.json"));
+    let [what_ifs @ .., warned] = &commands[..] else { panic!("{commands:?}") };
+
     assert_eq!(what_ifs, blocks("README.md", "bash")[0].lines().skip(2).collect_vec());
-    let check = "check --services services.csv --mapping mapping.json --rules rules.json";
-    for line in what_ifs.iter().chain([&format!("{warned} --at-most rack=1"), &check.to_owned()]) {
+    let check = "check --services services.csv --mapping mapping.json";
+    for line in what_ifs.iter().chain([&format!("{warned} --at-most rack=auto"), &check.to_owned()])
+    {
         assert!(run(line).starts_with("OK: "), "{line}");
     }
 }
@@ -108,28 +109,25 @@ fn each_example_of_a_rule_is_stored_under_its_key() {
 }
 
 #[test]
-fn the_recommended_rules_survive_their_loss() {
-    let sites = ["main", "backup", "third"];
-    // The number of sites, the rack of each host of a site, and the loss. Without rules, the first
-    // rack would get a quorum of some bases.
-    let clusters = [
-        (1, [1, 1, 1, 1, 1], "--any 1"),
-        (1, [1, 1, 1, 2, 2], "--any 1 --level rack --harm dead"),
-        (1, [1, 1, 1, 2, 3], "--any 1 --level rack"),
-        (2, [1, 1, 1, 2, 3], "backup"),
-        (3, [1, 1, 1, 2, 3], "--any 1 --level site"),
-    ];
-    for (row, (num_sites, racks, loss)) in table("| cluster | rules").iter().zip_eq(clusters) {
-        let hosts = iproduct!(&sites[..num_sites], racks).enumerate();
-        let rows = hosts.map(|(host, (site, rack))| {
-            let weight = if *site == "backup" { 3 } else { 1 };
-            format!("10.0.0.{host}:1,{site}.r{rack}.h{host}.d,{weight}\n")
-        });
-        let list = "address,location,weight\n".to_owned() + &rows.collect::<String>();
-        let (folder, _) = folder_with("s.csv", &list);
-        for command in ["bootstrap -o m.json", &format!("lose {loss} --mapping m.json")] {
-            let command = format!("{command} --services s.csv --digits 1 {}", row[1]);
-            answer(meta0(&command).current_dir(&folder), 0);
-        }
-    }
+fn the_two_cases_for_a_stated_cap_have_their_effect() {
+    let [backup, small_rack] = &table("| case | option")[..] else { panic!("two cases") };
+    let run = |racks: &[(&str, usize)], option: &str, question: &str, status| {
+        let hosts = racks.iter().flat_map(|&(rack, hosts)| iter::repeat_n(rack, hosts));
+        let rows =
+            hosts.enumerate().map(|(host, rack)| format!("10.0.0.{host}:1,{rack}.h{host}.d,1"));
+        let (folder, _) =
+            folder_with("s.csv", &format!("address,location,size_tb\n{}", rows.format("\n")));
+        let input = format!("--services s.csv --digits 1 {option}");
+        answer(meta0(&format!("bootstrap {input} -o m.json")).current_dir(&folder), 0);
+        answer(meta0(&format!("{question} {input} --mapping m.json")).current_dir(&folder), status)
+    };
+
+    let sites = [("main.r1", 2), ("main.r2", 2), ("backup.r1", 2), ("backup.r2", 2)];
+    run(&sites, "", "lose backup", 1);
+    run(&sites, &backup[1], "lose backup", 0);
+
+    let racks = [("a", 4), ("b", 4), ("c", 1)];
+    assert!(run(&racks, "", "check", 0).contains(" room for 1 TB of data"));
+    assert!(run(&racks, &small_rack[1], "check", 0).contains(" room for 2.67 TB of data"));
+    run(&racks, &small_rack[1], "lose a", 1);
 }

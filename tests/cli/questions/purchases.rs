@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use itertools::Itertools;
 use serde_json::Value;
 
 use super::assumptions::Cluster;
@@ -24,7 +23,7 @@ fn the_site_that_fills_up_first_is_named_with_the_rule_and_in_the_picture() {
     cluster.assert_says(
         "check",
         0,
-        "at_most site=1 gives 33% of the replicas to 8% of the space\n",
+        "the cap site=1 gives 33% of the replicas to 8% of the space\n",
     );
     let picture = cluster.text("check --svg -", 0);
     assert!(picture.contains("2.88 of 12.5 TB usable, limited by site small"), "{picture}");
@@ -39,7 +38,7 @@ fn the_site_that_fills_up_first_is_named_with_the_rule_and_in_the_picture() {
 
 #[test]
 fn the_figures_before_a_plan_depend_only_on_the_old_mapping() {
-    let cluster = Cluster::new(SIZES, BY_SIZE).with_options("--at-most site=2");
+    let cluster = Cluster::new(SIZES, BY_SIZE).with_options("--at-most site=2,rack=2");
     for change in ["", "--down small", "--add small.all.e.d", "--weight small=8TB"] {
         cluster.assert_says(&format!("rebalance {change}"), 0, " of data (before: 0.96); ");
     }
@@ -118,7 +117,7 @@ fn more_replicas_leave_less_room() {
 
 #[test]
 fn a_figure_without_weights_names_its_assumption() {
-    let cluster = Cluster::new(SIZES, "--at-most site=1");
+    let cluster = Cluster::new(&SIZES.replace("size", "remark"), "");
     for command in ["check --all", "check --svg -"] {
         cluster.assert_says(command, 0, "75% of the space usable if all disks are equal");
     }
@@ -169,24 +168,25 @@ fn a_weight_can_have_the_units_of_its_column() {
 }
 
 #[test]
-fn a_bootstrap_names_the_option_for_an_ignored_column_of_sizes() {
+fn a_bootstrap_takes_a_column_of_sizes_or_names_the_option_for_it() {
     let bootstrap = |list: &str, options: &str| {
         let command = format!("bootstrap --services - --digits 1 {options}");
         answer(meta0(&command).write_stdin(list), 0)
     };
     let plain = "address,host,COLUMN\na:1,a,2\nb:1,b,2\nc:1,c,4\nd:1,d,4\n";
-    for column in ["Size TB", "size_tb", "TB", "SizeTB"] {
-        let list = plain.replace("COLUMN", column);
-        let report = bootstrap(&list, "");
-        let (_, hint) = report.split_once("hint: ").unwrap();
-        let (options, _) = hint.split_once(" gives ").unwrap();
-        let report = bootstrap(&list, options);
+    for column in ["Size TB", "size_tb", "SizeTB", "Capacity (TB)"] {
+        let report = bootstrap(&plain.replace("COLUMN", column), "");
         assert!(report.contains(" 12 of 12 TB usable"), "{report}");
-        assert!(bootstrap(&list, &options.replace("tb", "Tb")).contains(" 12 of 12 TB usable"));
+        assert!(!report.contains("--weight-from"), "{report}");
     }
-    assert!(bootstrap(SIZES, "--at-most site=1").contains("hint: --weight-from size --level "));
-    assert!(!bootstrap(SIZES, BY_SIZE).contains("--weight-from"));
-    assert!(!bootstrap(&SIZES.replace("960 GB", "3.84 TB"), "").contains("--weight-from"));
+
+    // A unit alone may also be that of the used space.
+    let list = plain.replace("COLUMN", "TB");
+    let report = bootstrap(&list, "");
+    let (_, hint) = report.split_once("hint: ").unwrap();
+    let (options, _) = hint.split_once(" gives ").unwrap();
+    assert!(bootstrap(&list, options).contains(" 12 of 12 TB usable"));
+    assert!(bootstrap(&list, &options.replace("tb", "Tb")).contains(" 12 of 12 TB usable"));
 }
 
 #[test]
@@ -261,17 +261,6 @@ fn an_error_names_the_size_that_differs_from_its_column() {
     }
     let error = refusal(["3.5", "4 TB", "3.5"]);
     assert!(error.contains("service b:1 has the value \"4 TB\""), "{error}");
-}
-
-#[test]
-fn weights_have_no_effect_only_if_the_loads_do_not_follow_them() {
-    let check = |small_disks: usize| {
-        let rows = (0..small_disks).map(|host| format!("s{host}:1,y,s{host},4\n")).join("");
-        let list = format!("address,rack,host,tb\na:1,x,a,8\nb:1,x,b,8\n{rows}");
-        Cluster::new(&list, "--level rack --min-dist 2 --weight-from tb").text("check --all", 0)
-    };
-    assert!(check(2).contains("weights have no effect"));
-    assert!(!check(4).contains("weights have no effect"));
 }
 
 #[test]

@@ -55,9 +55,9 @@ fn the_hint_for_a_dead_host_has_the_room_after_the_repair() {
 fn a_hint_has_its_price_in_room_beside_its_risk() {
     let list = hosts("site", &[4, 4, 2]);
     let fewer_replicas = |sizes: &str| {
-        let rules = format!("--replicas 5 --level cluster --at-most site=2 {sizes}");
+        let rules = format!("--replicas 5 --at-most site=2,rack=2 {sizes}");
         let report = Cluster::new(&list, &rules).with_options("--replicas 3").text("rebalance", 0);
-        below_hint(&report, "--at-most site=1")
+        below_hint(&report, "--at-most site=auto")
     };
     let [risk, price] = &fewer_replicas("--weight-from tb")[..] else { panic!("not two lines") };
     assert_eq!(price, "but this leaves room for 4 TB of data instead of 6.4");
@@ -76,7 +76,7 @@ fn a_remedy_has_the_room_of_its_plan() {
 #[test]
 fn a_hint_for_more_room_has_its_gain() {
     let list = hosts("rack", &[5]).replace("x1,2", "x1,4");
-    let cluster = Cluster::new(&list, "--min-dist 2 --weight-from tb");
+    let cluster = Cluster::new(&list, "--level host --weight-from tb");
     cluster.assert_says("check", 0, ", and makes room for 4 TB of data instead of 3.2, with ");
 }
 

@@ -76,11 +76,10 @@ fn a_comparison_names_the_rules_that_are_not_repeated() {
     let folder = balanced("a=h1.v b=h1.w c=h2.v d=h2.w e=h3.v f=h3.w");
     fs::write(folder.path().join("r.json"), r#"{"min_dist": 2}"#).unwrap();
     let report = json(&folder, "compare --from-rules r.json", 0);
-    assert_eq!(report["finding"], "ok_but");
     assert!(report["notes"][0]["text"].as_str().unwrap().contains("min_dist is 1 instead of 2"));
     let report = text(&folder, "compare --from-rules r.json", 0);
     assert!(report.contains("\nold rules 3 replicas on different hosts"), "{report}");
-    assert!(report.contains("\nnew rules 3 replicas on different volumes"), "{report}");
+    assert!(report.contains("\nnew rules 3 replicas, at most 1 in a host (default)"), "{report}");
     let report = json(&folder, "compare --from-rules r.json --rules r.json", 0);
     assert!(report["finding"] == "ok" && report["notes"].is_null(), "{report}");
 }

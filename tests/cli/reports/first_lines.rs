@@ -24,19 +24,23 @@ fn a_first_line_names_what_was_asked_and_what_is_most_wrong() {
 }
 
 #[test]
-fn a_check_without_rules_says_that_one_host_can_destroy_bases() {
+fn a_check_says_that_one_host_can_destroy_bases() {
     let mapping = filled(
         1,
         &["a", "b"],
         "0: c d | 1: c d | 2: c d | 3: c d | 4: c d | 5: c d | 6: c d | 7: c d",
     );
     let (folder, input) = cluster_files("a=h1.v b=h1.w c=h2.v d=h2.w", &mapping);
-    let report = answer(meta0(&format!("check {input} --replicas 2")).current_dir(&folder), 0);
+    let check = format!("check {input} --replicas 2");
+    let report = answer(meta0(&check).current_dir(&folder), 1);
     assert!(
-        report.contains("host h1 would destroy 8 bases\n  hint: `meta0 rebalance --min-dist 2` "),
+        report.starts_with("NOT OK: ") && report.contains("host h1 would destroy 8 bases\n"),
         "{report}"
     );
-    assert!(report.starts_with("OK, BUT ") && !report.contains("no loss"), "{report}");
+
+    let report = answer(meta0(&format!("{check} --at-most host=2")).current_dir(&folder), 0);
+    assert!(report.starts_with("OK, BUT the loss of host h1 would destroy 8 bases"), "{report}");
+    assert!(report.contains("\n  hint: `meta0 rebalance --at-most host=auto` "), "{report}");
 }
 
 #[test]

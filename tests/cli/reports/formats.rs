@@ -5,8 +5,8 @@ use std::fs;
 
 use itertools::Itertools;
 use meta0::{
-    CheckOptions, Level, MinDist, MissingLocation, PrefixMapping, RebalanceOptions, Rules,
-    Topology, read_services,
+    CheckOptions, Level, MinDist, MissingBases, MissingLocation, PrefixMapping, RebalanceOptions,
+    Rules, Topology, read_services,
 };
 use serde_json::{Value, json};
 
@@ -32,7 +32,7 @@ fn the_json_of_a_small_check() {
     let (counts, findings) = json.split_once(r#""drawbacks":"#).unwrap();
     let notes = concat!(
         r#"{"severity":"note","about":"unequal","text":"rack r2 fills up first, with 66.7% of the "#,
-        r#"space usable at fair shares if all disks are equal: min_dist 2 gives 50% of the replicas to 33% of the services"}]}"#,
+        r#"space usable at fair shares if all disks are equal: the cap rack=1 gives 50% of the replicas to 33% of the services"}]}"#,
         "\n"
     );
     assert!(findings.ends_with(notes), "{findings}");
@@ -40,9 +40,10 @@ fn the_json_of_a_small_check() {
         counts,
         concat!(
             r#"{"command":"check","ok":false,"verdict":"not_ok","finding":"not_ok","digits":1,"#,
-            r#""replicas":2,"min_dist":2,"level":"host","degradation":0,"at_most":{},"bases":16,"#,
+            r#""replicas":2,"min_dist":2,"level":"cluster","degradation":0,"#,
+            r#""at_most":{"site":2,"rack":1,"host":1},"stated_caps":[],"bases":16,"#,
             r#""before":{"breaches":{"dead":0,"without_quorum":0,"missing":14,"short":0,"excess":1,"duplicate":0,"unknown":1,"#,
-            r#""unavailable":0,"too_close":1,"degradation":0,"crowded":0},"examples":{"#,
+            r#""unavailable":0,"too_close":1,"degradation":0,"crowded":1},"examples":{"#,
             r#""missing":[{"base":"2000","kind":"missing","services":[]},"#,
             r#"{"base":"3000","kind":"missing","services":[]},"#,
             r#"{"base":"4000","kind":"missing","services":[]}],"#,
@@ -50,7 +51,8 @@ fn the_json_of_a_small_check() {
             r#""services":["a:1","b:1","old:1"]}],"#,
             r#""unknown":[{"base":"0000","kind":"unknown","services":["old:1"]}],"#,
             r#""too_close":[{"base":"0000","kind":"too_close","distance":1,"min_dist":2,"#,
-            r#""services":["a:1","b:1"]}]},"unsatisfiable":null,"outside_band":28,"domains_outside_band":112,"#,
+            r#""services":["a:1","b:1"]}],"crowded":[{"base":"0000","kind":"crowded","level":"rack","#,
+            r#""domain":"r1","cap":1,"services":["a:1","b:1"]}]},"unsatisfiable":null,"outside_band":28,"domains_outside_band":112,"#,
             r#""tolerated":{"site":null,"rack":null,"host":null,"volume":null},"services":["#,
             r#"{"addr":"a:1","location":"r1.h1.d1","score":9,"up":true,"load":2,"floor":8,"ceil":8},"#,
             r#"{"addr":"b:1","location":"r1.h1.d2","score":9,"up":true,"load":1,"floor":8,"ceil":8},"#,
@@ -107,6 +109,8 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST).at_most(Level::Rack, 2).unwrap();
     let judge = CheckOptions::new(rules).tolerance("5%".parse().unwrap()).examples(3);
     let mut wanted = serde_json::to_value(rules).unwrap();
+    wanted["at_most"] = json!({"site": 3, "rack": 2, "host": 1});
+    wanted["stated_caps"] = json!(["rack"]);
     wanted["tolerance"] = json!("1/20");
     wanted["command"] = json!("check");
     (wanted["ok"], wanted["verdict"]) = (json!(false), json!("not_ok"));
@@ -117,7 +121,8 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     wanted["after"] = Value::Null;
     wanted["space_before"] = space(&mapping, &topology);
     wanted["spread_before"] = json!(mapping.spread(&topology, rules));
-    wanted["notes"] = json!(["outage", "mapping", "data_at_risk", "worst_loss", "unequal", "down"]);
+    wanted["notes"] =
+        json!(["outage", "mapping", "loose_cap", "data_at_risk", "worst_loss", "down"]);
     let meant = "--missing place --unknown evacuate";
     assert_eq!(report_of(&format!("check {options} {meant}"), 1), wanted);
 }
@@ -129,9 +134,11 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     let judge = CheckOptions::new(rules).examples(3);
     let held = mapping.digits().base(3).unwrap();
     let options = RebalanceOptions::new(rules).drain(["10.0.3.1:6111"]).hold_bases([held]);
-    let plan = mapping.rebalance(&topology, &options).unwrap();
+    let plan = mapping.rebalance(&topology, &options.missing(MissingBases::Place)).unwrap();
     let drained = topology.drained(&topology.select("10.0.3.1:6111"));
     let mut wanted = serde_json::to_value(rules).unwrap();
+    wanted["at_most"] = json!({"site": 3, "rack": 1, "host": 1});
+    wanted["stated_caps"] = json!([]);
     wanted["command"] = json!("rebalance");
     (wanted["ok"], wanted["verdict"]) = (json!(true), json!("partly"));
     wanted["finding"] = json!("partly");
@@ -155,23 +162,10 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     wanted["lower_bound"] = json!(plan.lower_bound());
     wanted["minimal"] = json!(plan.is_minimal());
     wanted["waves"] = json!(plan.waves().len());
-    wanted["notes"] = json!([
-        "new_bases",
-        "last_copies",
-        "quorum_loss",
-        "mapping",
-        "held",
-        "load",
-        "worst_loss",
-        "unequal",
-        "down"
-    ]);
+    wanted["notes"] = json!(["new_bases", "last_copies", "mapping", "held", "down"]);
     let answers = "--missing place --unknown evacuate";
     let command = format!("rebalance {answers} --drain 10.0.3.1:6111 --hold-base 03");
-    let mut report = report_of(&command, 0);
-    let losses = report.as_object_mut().unwrap().remove("losses").unwrap();
-    assert_eq!(losses["levels"][0]["domains"], json!(["par1.r03"]));
-    assert_eq!(report, wanted);
+    assert_eq!(report_of(&command, 0), wanted);
 }
 
 /// Every service is in its band and every base keeps the rules; one rack has a
@@ -211,12 +205,12 @@ fn the_json_of_a_damaged_mapping() {
         state["breaches"],
         json!({
             "dead": 0, "without_quorum": 2, "missing": 4, "short": 5, "excess": 0, "duplicate": 0, "unknown": 128,
-            "unavailable": 60, "too_close": 124, "degradation": 0, "crowded": 0,
+            "unavailable": 60, "too_close": 124, "degradation": 0, "crowded": 188,
         })
     );
     assert_eq!(
         (&state["outside_band"], &state["domains_outside_band"]),
-        (&json!(205), &json!(820))
+        (&json!(204), &json!(818))
     );
     let nothing = json!({"site": null, "rack": null, "host": null, "volume": null});
     assert_eq!(state["tolerated"], nothing);
@@ -238,7 +232,7 @@ fn the_json_of_a_bootstrap() {
     let mut command = meta0(&format!("bootstrap {cluster} {rules} --format json"));
     let report: Value = serde_json::from_str(&answer(&mut command, 0)).unwrap();
     assert_eq!(report["command"], "bootstrap");
-    assert_eq!((&report["level"], &report["degradation"]), (&json!("site"), &json!(1)));
+    assert_eq!((&report["level"], &report["degradation"]), (&json!("cluster"), &json!(1)));
     assert_eq!((&report["bases"], &report["before"]), (&json!(4096), &Value::Null));
     assert_eq!(report["after"]["tolerated"], json!({"site": 1, "rack": 1, "host": 1, "volume": 1}));
     assert_eq!(report["after"]["outside_band"], 0);

@@ -6,7 +6,8 @@ use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::notation::{digits, topology};
+use crate::NO_CAPS;
+use crate::notation::{digits, rules, topology};
 use crate::program::{cluster_files, meta0};
 
 /// The share of `far` is less than one replica of each base, so some bases are only in `main`.
@@ -16,7 +17,7 @@ const SITES: &str = "m1=main.r1.h1.v m2=main.r1.h2.v m3=main.r2.h3.v m4=main.r2.
 /// The number of bases that are only in `main`.
 const EXPOSED: u64 = 3;
 
-/// A cluster in files, with its first mapping for the default rules.
+/// A cluster in files, with its first mapping for rules without caps.
 struct Cluster {
     folder: TempDir,
     input: &'static str,
@@ -24,10 +25,14 @@ struct Cluster {
 
 impl Cluster {
     fn new(services: &str) -> Self {
-        let options = BootstrapOptions::new(Rules::default());
+        let options = BootstrapOptions::new(rules(3, 1));
         let mapping = PrefixMapping::bootstrap(&topology(services), digits(1), &options).unwrap();
         let (folder, input) = cluster_files(services, &mapping);
-        fs::write(folder.path().join("r.json"), "{}").unwrap();
+        fs::write(
+            folder.path().join("r.json"),
+            r#"{"at_most": {"site": 3, "rack": 3, "host": 3}}"#,
+        )
+        .unwrap();
         Self { folder, input }
     }
 
@@ -35,8 +40,11 @@ impl Cluster {
     fn run(&self, command: &str) -> (String, i32) {
         let is_first = command.starts_with("bootstrap");
         let input = if is_first { "--services s.json --digits 1" } else { self.input };
-        let output =
-            meta0(&format!("{command} {input}")).current_dir(&self.folder).output().unwrap();
+        let (name, options) = command.split_once(' ').unwrap_or((command, ""));
+        let output = meta0(&format!("{name} {NO_CAPS} {options} {input}"))
+            .current_dir(&self.folder)
+            .output()
+            .unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         (text, output.status.code().unwrap())
     }
@@ -66,7 +74,7 @@ fn a_loss_of_data_is_the_first_finding_of_a_mapping() {
         let (text, status) = cluster.run(command);
         let loss = format!("the loss of site main would destroy {EXPOSED} bases");
         assert!(status == 0 && text.lines().next().unwrap().ends_with(&loss), "{text}");
-        assert!(hints(&text)[0].contains("--at-most site=2"), "{text}");
+        assert!(hints(&text)[0].contains("--at-most site=auto"), "{text}");
         assert!(text.starts_with("OK, BUT "), "{text}");
         // The same loss stops far more bases than it destroys.
         assert!(text.contains("site main would stop 16 bases"), "{text}");
@@ -85,19 +93,6 @@ fn a_plan_leaves_out_what_was_true_before_except_a_preventable_loss_of_data() {
     assert_eq!(cluster.json("rebalance --strict")["ok"], true);
     assert!(!short.contains("would stop") && short.contains("\nmore: --all "), "{short}");
     assert!(whole.contains("would stop") && !whole.contains("\nmore: "), "{whole}");
-}
-
-#[test]
-fn weights_without_effect_are_in_the_first_line() {
-    let text = Cluster::new(SITES).text("rebalance --weight h1=2.5 --at-most site=2");
-    assert!(text.lines().next().unwrap().contains("weights have no effect, so "), "{text}");
-}
-
-#[test]
-fn weights_without_effect_keep_their_hint_if_it_is_less_safe() {
-    let text = Cluster::new(SITES).text("bootstrap --min-dist 2 --weight main=2");
-    assert!(hints(&text).iter().any(|hint| hint.starts_with("--level cluster")), "{text}");
-    assert!(text.contains("less safe: "), "{text}");
 }
 
 #[test]
@@ -125,7 +120,7 @@ fn a_decommission_with_many_warnings_is_only_planned_and_names_the_refill() {
     let cluster = Cluster::new(SITES);
     let command = "decommission h6 --down h1 --down h3 --dead leave";
     let text = cluster.text(command);
-    assert!(text.contains("the next rebalance fills far.r4.h6 again"), "{text}");
+    assert!(text.contains("the next plan fills far.r4.h6 again"), "{text}");
     let report = cluster.json("decommission h6 --down h1");
     assert_eq!([&report["verdict"], &report["finding"]], ["done", "planned"]);
 }

@@ -1,5 +1,7 @@
 //! `--at-most`: how it is said, what is refused, what reports say of it.
 
+use std::fs;
+
 use serde_json::{Value, json};
 
 use crate::program::{answer, complaint, folder_with, meta0};
@@ -23,7 +25,7 @@ fn check(names: &str, options: &str, status: i32) -> String {
 
 #[test]
 fn a_base_over_a_cap_is_crowded() {
-    let sites = check(r#"["a", "b", "c"]"#, "--at-most site=2", 1);
+    let sites = check(r#"["a", "b", "c"]"#, "--at-most site=2,rack=3,host=3", 1);
     assert!(
         sites.contains("\ncrowded: 1 base\n  base 0000 has 3 replicas in site s1, "),
         "{sites}"
@@ -51,17 +53,40 @@ fn a_cap_that_cant_bind_is_no_error() {
 }
 
 #[test]
-fn the_json_has_the_caps_that_were_said() {
+fn the_json_has_the_caps_in_force_and_names_the_stated_ones() {
     let json = |options: &str, status| -> Value {
         let options = format!("{options} --format json");
         serde_json::from_str(&check(r#"["a", "b", "c"]"#, &options, status)).unwrap()
     };
-    let report = json("--at-most site=2,host=1", 1);
-    assert_eq!(report["at_most"], json!({"site": 2, "host": 1}));
+    let report = json("", 1);
+    assert_eq!(report["at_most"], json!({"site": 2, "rack": 2, "host": 1}));
+    assert_eq!(report["stated_caps"], json!([]));
     assert_eq!(report["before"]["breaches"]["crowded"], 1);
-    let report = json("", 0);
-    assert_eq!(report["at_most"], json!({}));
+
+    let report = json("--at-most site=3,rack=3,host=2", 0);
+    assert_eq!(report["at_most"], json!({"site": 3, "rack": 3, "host": 2}));
+    assert_eq!(report["stated_caps"], json!(["site", "rack", "host"]));
     assert_eq!(report["before"]["breaches"]["crowded"], 0);
+}
+
+#[test]
+fn a_later_option_replaces_only_the_caps_that_it_names() {
+    let (folder, _) = folder_with("r.json", r#"{"at_most": {"site": 3, "rack": 3, "s2": 1}}"#);
+    let stored = |options: &str| {
+        let mut command = meta0(&format!("rules --rules r.json {options} -o new.json"));
+        command.current_dir(&folder).assert().success();
+        let file = fs::read(folder.path().join("new.json")).unwrap();
+        serde_json::from_slice::<Value>(&file).unwrap()["at_most"].take()
+    };
+    for (options, caps) in [
+        ("", json!({"site": 3, "rack": 3, "s2": 1})),
+        ("--at-most host=2", json!({"site": 3, "rack": 3, "host": 2, "s2": 1})),
+        ("--at-most rack=2 --at-most site=2", json!({"site": 2, "rack": 2, "s2": 1})),
+        ("--at-most rack=1 --at-most rack=9", json!({"site": 3, "rack": 9, "s2": 1})),
+        ("--at-most rack=auto,s2=auto", json!({"site": 3})),
+    ] {
+        assert_eq!(stored(options), caps, "{options}");
+    }
 }
 
 /// The report of a command on the one base of no digits, on `names`, that writes
@@ -82,7 +107,7 @@ fn plans_keep_within_the_caps() {
     assert_eq!((&report["moves"], &report["minimal"]), (&json!(1), &json!(true)));
     assert_eq!(report["before"]["breaches"]["crowded"], 1);
     assert_eq!(report["after"]["breaches"]["crowded"], 0);
-    assert_eq!(report["at_most"], json!({"site": 2}));
+    assert_eq!(report["at_most"], json!({"site": 2, "rack": 2, "host": 1}));
     // One more on the first site would be one too many.
     for strategy in ["optimal", "fewest-bases", "most-availability"] {
         let decommission = format!("decommission d --strategy {strategy}");
@@ -103,8 +128,7 @@ fn a_bootstrap_keeps_within_the_caps() {
     let output = run("bootstrap", "--at-most site=1 -o none.json", 1);
     let text = String::from_utf8(output.stderr).unwrap();
     assert!(text.starts_with("error: "), "{text}");
-    let (safe, looser) =
-        text.split_once("hint: --at-most site=2,host=1 gives a plan\n").expect(&text);
+    let (safe, looser) = text.split_once("hint: --at-most site=2 gives a plan\n").expect(&text);
     assert!(
         safe.contains("hint: add 1 site with 2 hosts, 2 volumes per host\n")
             && looser.starts_with("    less safe: "),

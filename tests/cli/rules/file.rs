@@ -111,7 +111,7 @@ fn values_that_an_option_drops_from_the_file_are_named() {
     for (arguments, wanted) in [
         ("--rules r.json --proxy b:1", &["a:1"][..]),
         ("--rules r.json --namespace OTHER", &["a:1"]),
-        ("--rules r.json --at-most host=1", &["site"]),
+        ("--rules r.json --at-most host=1", &[]),
         ("--proxy a:1", &["site", "h1"]),
         ("--rules r.json --proxy b:1,http://a:1 --at-most site=1 --remove h1", &[]),
     ] {

@@ -1,6 +1,7 @@
 //! Rules, as options and in a file.
 
 mod at_most;
+mod defaults;
 mod file;
 mod options;
 mod retired;

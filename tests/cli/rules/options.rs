@@ -6,6 +6,7 @@ use std::fs;
 use meta0::{BootstrapOptions, PrefixMapping, Rules};
 use serde_json::{Value, json};
 
+use crate::NO_CAPS;
 use crate::depth;
 use crate::notation::{digits, short_json, topology};
 use crate::program::{circle, folder_with, list, meta0, shorten};
@@ -18,7 +19,7 @@ const CLUSTER: &str = "p=s1.r1.h1.v q=s1.r1.h1.w r=s1.r1.h2.v s=s1.r2.h3.v t=s2.
 const OPTIONS: [[&str; 2]; 11] = [
     ["--replicas 2", ""],
     ["--digits 2", ""],
-    ["--min-dist 3", ""],
+    ["--min-dist 3", NO_CAPS],
     ["--level site", ""],
     ["--degradation 1", "--level site"],
     ["--at-most site=1", ""],
@@ -30,7 +31,8 @@ const OPTIONS: [[&str; 2]; 11] = [
 ];
 
 /// What of a report says only how it was asked for.
-const ASKED: [&str; 13] = [
+const ASKED: [&str; 14] = [
+    "stated_caps",
     "digits",
     "replicas",
     "min_dist",

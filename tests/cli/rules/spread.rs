@@ -7,6 +7,7 @@ use meta0::files::{DecimalWeight, RulesFile};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::NO_CAPS;
 use crate::notation::{digits, topology};
 use crate::program::{answer, assert_refused, cluster_files, meta0, services};
 
@@ -31,7 +32,7 @@ fn loads(report: &Value) -> Vec<u64> {
 fn crowded_bases_are_counted_and_only_the_rule_makes_them_invalid() {
     let (folder, cluster) =
         cluster_files(TWO_SITES, &in_turn(&[&["a", "b"], &["c", "d"], &["a", "c"], &["b", "d"]]));
-    let check = format!("check {cluster} --replicas 2");
+    let check = format!("check {cluster} {NO_CAPS} --replicas 2");
     let confined = json!({"site": 8, "rack": 8, "host": 0, "volume": 0});
     assert_eq!(
         report(&folder, &check, 0)["spread_before"],
@@ -43,7 +44,7 @@ fn crowded_bases_are_counted_and_only_the_rule_makes_them_invalid() {
     );
 
     fs::write(folder.path().join("r.json"), r#"{"replicas": 2, "spread": true}"#).unwrap();
-    let rebalance = format!("rebalance {cluster} --rules r.json");
+    let rebalance = format!("rebalance {cluster} {NO_CAPS} --rules r.json");
     let plan = report(&folder, &format!("{rebalance} --plan p.json"), 0);
     assert_eq!((&plan["moves"], &plan["spread_after"]["crowded"]), (&json!(8), &json!(0)));
     answer(meta0("plan verify p.json --services s.json --mapping m.json").current_dir(&folder), 0);
@@ -55,7 +56,7 @@ fn a_plan_that_has_to_crowd_bases_says_so_with_the_price_of_the_rule() {
     // `b` and `d` have the full share. So the replicas of `old` go to `a`, in the site of `b`.
     let rows: [&[&str]; 2] = [&["old", "b"], &["c", "d"]];
     let (folder, cluster) = cluster_files(&format!("{TWO_SITES} old=y.r.h5.v"), &in_turn(&rows));
-    let rebalance = format!("rebalance {cluster} --replicas 2 --drain old");
+    let rebalance = format!("rebalance {cluster} {NO_CAPS} --replicas 2 --drain old");
     let plan = report(&folder, &rebalance, 0);
     assert_eq!((&plan["verdict"], &plan["moves"]), (&json!("ok_but"), &json!(8)));
     assert_eq!(
@@ -72,7 +73,7 @@ fn a_plan_after_which_one_loss_destroys_data_is_not_ok_and_can_be_prevented() {
     let rows: [&[&str]; 2] = [&["a", "b", "d"], &["a", "c", "e"]];
     let hosts = "a=x.r.h1.v b=x.r.h2.v c=x.r.h3.v d=y.r.h4.v e=y.r.h5.v";
     let (folder, cluster) = cluster_files(hosts, &in_turn(&rows));
-    let rebalance = format!("rebalance {cluster} --drain e --strict");
+    let rebalance = format!("rebalance {cluster} {NO_CAPS} --drain e --strict");
     let plan = report(&folder, &rebalance, 1);
     assert_eq!(plan["crowding"]["confined"], json!({"level": "rack", "bases": 4}));
     let kept = report(&folder, &format!("{rebalance} --keep-tolerance"), 0);
@@ -82,7 +83,7 @@ fn a_plan_after_which_one_loss_destroys_data_is_not_ok_and_can_be_prevented() {
 #[test]
 fn the_level_cluster_gives_loads_by_weight_and_a_note_leads_to_it() {
     let (folder, _) = cluster_files("a=x.r.h1.v*3 b=x.r.h2.v*3 c=y.r.h3.v*2", &in_turn(&[&["a"]]));
-    let bootstrap = "bootstrap --services s.json --digits 1 --replicas 1 --min-dist 2";
+    let bootstrap = "bootstrap --services s.json --digits 1 --replicas 1 --level host";
     let notes = report(&folder, bootstrap, 0)["notes"].to_string();
     assert!(notes.contains("--level cluster"), "{notes}");
     let by_weight = report(&folder, &format!("{bootstrap} --level cluster"), 0);
@@ -95,11 +96,11 @@ fn a_note_on_unequal_loads_names_an_option_only_if_it_helps() {
     let note = |services: &str| {
         let (folder, _) = cluster_files(services, &in_turn(&[&["a"]]));
         let report =
-            report(&folder, "bootstrap --services s.json --digits 1 --replicas 2 --min-dist 2", 0);
+            report(&folder, "bootstrap --services s.json --digits 1 --replicas 2 --level host", 0);
         report["notes"].as_array()?.iter().find(|note| note["about"] == "unequal").cloned()
     };
     let by_level = note("a=h1.v1 b=h1.v2 c=h1.v3 d=h2.v1 e=h2.v2 f=h2.v3 g=h3.v1").unwrap();
-    assert!(by_level["hint"].as_str().unwrap().contains("--level volume"));
+    assert!(by_level["hint"].as_str().unwrap().contains("--level cluster"));
     let by_cap = note("a=h1.v1 b=h1.v2 c=h1.v3 d=h2.v1").unwrap();
     assert!(
         by_cap["hint"].is_null()

@@ -190,25 +190,6 @@ fn new_services_weigh_as_those_that_they_are_like() {
 }
 
 #[test]
-fn weights_without_effect_are_noted() {
-    let folder = folder();
-    let command = "bootstrap --services s.json --digits 2 --weight a:1=5";
-    let text = answer(meta0(command).current_dir(&folder), 0);
-    assert!(
-        text.contains("weights have no effect, so ") && text.contains("equal loads on all volumes"),
-        "{text}"
-    );
-    let text = answer(meta0(&format!("{command} --level site")).current_dir(&folder), 0);
-    assert!(!text.contains("no effect"), "{text}");
-    let text =
-        answer(meta0(&format!("{command} --replicas 4 --level site")).current_dir(&folder), 0);
-    assert!(
-        text.contains("weights have no effect, so ") && text.contains("min_dist 1 gives 75% "),
-        "{text}"
-    );
-}
-
-#[test]
 fn a_program_reads_the_same_weights_from_a_rules_file() {
     let folder = folder();
     let rules = r#"{"digits": 2, "level": "site", "weight": {"a:1": 5, "r1": 2, "r1.h2": 3}}"#;

@@ -81,8 +81,8 @@ fn an_output_that_cant_be_written_is_named() {
 fn the_mapping_may_come_by_standard_input() {
     let mapping = fs::read(fixture("mapping-12-slices.digits2.json")).unwrap();
     let services = "--services @services-12.conscience.json --digits 2";
-    let report = answer(meta0(&format!("check {services} --mapping -")).write_stdin(mapping), 0);
-    assert!(report.starts_with("OK, BUT the loss of rack par1.r01 "), "{report}");
+    let report = answer(meta0(&format!("check {services} --mapping -")).write_stdin(mapping), 1);
+    assert!(report.starts_with("NOT OK: 256 bases have too many "), "{report}");
 }
 
 #[test]
@@ -121,7 +121,7 @@ mod linux {
             .output()
             .unwrap();
         let report = String::from_utf8(output.stdout).unwrap();
-        assert!(report.starts_with("OK, BUT the loss of rack par1.r01 "), "{report}");
+        assert!(report.starts_with("NOT OK: 256 bases have too many "), "{report}");
     }
 
     fn bootstrap_to(path: &Path) {

@@ -13,7 +13,7 @@ fn a_later_option_replaces_an_earlier_one() {
     for (earlier, later) in [
         ("--min-dist 3", "--min-dist 2"),
         ("--balanced-level site", "--level cluster"),
-        ("--at-most site=1,rack=1", "--at-most site=2"),
+        ("--at-most site=1", "--at-most site=2,rack=1"),
         ("--spread", "--spread=false"),
         ("--max-load 5", "--max-load 9"),
         ("--weight a=2", "--weight a=3"),

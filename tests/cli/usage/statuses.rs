@@ -68,7 +68,8 @@ fn a_mapping_at_fault_is_status_1() {
 fn a_tolerated_load_is_no_fault() {
     let (_folder, mapping) = folder_with("mapping.json", r#"{"0000":["a:1","b:1"]}"#);
     let check = |more: &str| {
-        let rules = "check --services - --digits 0 --replicas 2 --level rack";
+        let rules =
+            "check --services - --digits 0 --replicas 2 --level rack --at-most rack=2,host=2";
         let mut command = meta0(&format!("{rules} {more} --mapping"));
         command.arg(&mapping).write_stdin(THREE);
         command

@@ -191,6 +191,6 @@ impl ManyReplicas {
     }
 
     pub(super) fn rules(&self) -> Rules {
-        Rules::new(self.replicas).unwrap().at_most(Level::Rack, self.rack_cap).unwrap()
+        notation::rules(self.replicas, 1).at_most(Level::Rack, self.rack_cap).unwrap()
     }
 }

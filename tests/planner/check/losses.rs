@@ -1,10 +1,11 @@
 //! The losses that a mapping tolerates, against a simulation of every loss.
 
 use itertools::Itertools;
-use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Rules, Topology};
+use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Topology};
 
 use crate::figures;
 use crate::instance::{Instance, Size, for_all_core, instances, satisfiable};
+use crate::notation;
 
 /// The bases that have no quorum after the loss of some domains, for any choice of these domains.
 fn left_without_quorum(
@@ -76,7 +77,7 @@ fn a_bootstrap_survives_the_losses_that_its_rules_tolerate() {
 #[test]
 fn rules_that_tolerate_one_loss_have_the_largest_possible_cap() {
     for replicas in 3..=9 {
-        let rules = Rules::new(replicas).unwrap().tolerating(Level::Rack, 1).unwrap();
+        let rules = notation::rules(replicas, 1).tolerating(Level::Rack, 1).unwrap();
         let survivors = replicas - (rules.cap(Level::Rack) + 1);
         assert!(survivors < rules.quorum(), "{rules}");
     }

@@ -10,15 +10,12 @@ use std::path::Path;
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::review::{Concern, Drawback, Relevance, Review, Verdict, Wish};
-use meta0::{PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::review::{Review, Verdict, Wish};
+
 use serde_json::{Value, json};
 
-use super::clusters::{
-    grown, mapping_of_nine_hosts, new_fatal_levels, nine_hosts_with_low_maximum, nth_service,
-};
+use super::clusters::{grown, new_fatal_levels, nth_service};
 use super::run::{report, rules_file, text, write_cluster};
-use crate::depth;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{filled, topology};
 
@@ -28,8 +25,6 @@ const CONFIRMATIONS: &str = "--missing place --unknown evacuate --coarser split 
 #[test]
 fn all_commands_and_the_library_agree() {
     let folder = tempfile::tempdir().unwrap();
-    // The number of reviews whose plan differs from that of a plain rebalance.
-    let mut improved = 0;
     let mut test = |instance: Instance, seed: u64| {
         let files = Files::write(folder.path(), &instance);
         let Some(setup) = files.setup() else {
@@ -46,7 +41,7 @@ fn all_commands_and_the_library_agree() {
             assert_explain_agrees(&files, &review);
             assert_outlive_agrees(&files, &setup);
             let plain_plan = setup.mapping.rebalance(&setup.topology, &setup.options).unwrap();
-            improved += usize::from(plain_plan != review.plan);
+            assert!(plain_plan.changes().eq(review.plan.changes()), "a review has the plain plan");
         }
 
         let old = nth_service(&instance.topology, seed / 3).address();
@@ -61,31 +56,6 @@ fn all_commands_and_the_library_agree() {
 
     for_all(150, instances(Size::SMALL), &mut test);
     for_all(150, satisfiable(Size::TINY), |_, seed| test(grown(seed), seed));
-    for_instances_with_unsafe_plain_plan(&mut test);
-    assert!(improved > 0);
-}
-
-/// Runs a test on instances that a plain rebalance makes less safe.
-fn for_instances_with_unsafe_plain_plan(mut test: impl FnMut(Instance, u64)) {
-    let cluster = topology(&nine_hosts_with_low_maximum());
-    let mut remaining = depth::pick(1, 10);
-    for seed in 0..200 {
-        let mapping = mapping_of_nine_hosts(seed);
-        if plain_rebalance_keeps_safety(&mapping, &cluster) {
-            continue;
-        }
-        test(Instance::new(cluster.clone(), mapping, Rules::default()), seed);
-        remaining -= 1;
-        if remaining == 0 {
-            break;
-        }
-    }
-}
-
-fn plain_rebalance_keeps_safety(mapping: &PrefixMapping, cluster: &Topology) -> bool {
-    let options = RebalanceOptions::new(Rules::default());
-    let plan = mapping.rebalance(cluster, &options).unwrap();
-    plan.safety(mapping, cluster, &options).unwrap().is_kept()
 }
 
 /// The input files of an instance: `s.json`, `m.json` and `r.json`.
@@ -209,25 +179,8 @@ fn assert_compare_agrees(files: &Files<'_>, rebalance: &Review) {
     let answer = files.report("compare --from-rules r.json");
     assert_same_result(&answer["from"], rebalance);
     assert_same_result(&answer["to"], rebalance);
-    // The first word also counts the larger loss that a repair may cause.
-    let is_named = |drawback: &Drawback| {
-        drawback.concern == Concern::LargerLoss && drawback.relevance == Relevance::Main
-    };
-    let is_ok = rebalance.verdict == Verdict::Ok && !rebalance.drawbacks.iter().any(is_named);
-    // A question also warns of locations that a plan only has a note about.
-    let doubts = location_texts(&answer, "warning");
-    if is_ok && !doubts.is_empty() {
-        let notes = location_texts(&files.report("rebalance"), "note");
-        assert!(doubts.iter().all(|doubt| notes.contains(doubt)), "{doubts:?}, {notes:?}");
-    }
-    assert_eq!(answer["finding"] == "ok", is_ok && doubts.is_empty(), "{}", answer["notes"]);
-}
-
-/// The texts of the findings about locations that have this severity.
-fn location_texts(answer: &Value, severity: &str) -> Vec<Value> {
-    let notes = answer["notes"].as_array().into_iter().flatten();
-    let found = notes.filter(|note| note["about"] == "location" && note["severity"] == severity);
-    found.map(|note| note["text"].clone()).collect()
+    let is_ok = rebalance.verdict == Verdict::Ok;
+    assert_eq!(answer["finding"] == "ok", is_ok, "{}", answer["notes"]);
 }
 
 /// The first round of `grow` has the result and the verdict of the rebalance.

@@ -8,22 +8,6 @@ use rand::{RngExt, SeedableRng};
 use crate::instance::Instance;
 use crate::notation::{digits, topology};
 
-/// Six hosts in the site `m`, and three in the site `b`.
-const NINE_HOSTS: &str = "m0=m.r.h0.v m1=m.r.h1.v m2=m.r.h2.v m3=m.r.h3.v m4=m.r.h4.v m5=m.r.h5.v \
-    b6=b.r.h6.v b7=b.r.h7.v b8=b.r.h8.v";
-
-/// The first mapping of [`NINE_HOSTS`], with the default rules.
-pub(super) fn mapping_of_nine_hosts(seed: u64) -> PrefixMapping {
-    let options = BootstrapOptions::new(Rules::default()).seed(seed);
-    PrefixMapping::bootstrap(&topology(NINE_HOSTS), digits(1), &options).unwrap()
-}
-
-/// [`NINE_HOSTS`] with a maximum load of 3 for `m0`. This raises the share of the site `b` a little
-/// above one replica of each base, so a rebalance may put two replicas of a base there.
-pub(super) fn nine_hosts_with_low_maximum() -> String {
-    NINE_HOSTS.replace("h0.v", "h0.v<3")
-}
-
 /// A bootstrapped cluster of two or three sites. Since the bootstrap, up to two services have
 /// joined, and a site or a service may have failed.
 pub(super) fn grown(seed: u64) -> Instance {

@@ -81,7 +81,7 @@ fn a_report_lacks_the_hints_that_would_fail() {
     let (folder, input) = cluster_files(SITES, &filled(1, &["a", "c", "d"], "0: a c e"));
     for (command, wrong_hint) in [
         ("rebalance --add x.r.h3.v", "--plan"),
-        ("decommission a --base 1", "--drain"),
+        ("decommission a --base 1", "rebalance --drain"),
         ("decommission a --down y --down f", "restores"),
         ("rebalance --level site --drain a --drain c --drain e --weight a=9", "times the load"),
     ] {

@@ -238,7 +238,7 @@ fn a_successor_with_uneven_racks_has_no_spare_host() {
 fn the_successor_of_a_busy_site_is_as_busy() {
     let racks = [("s0.r0", 3), ("s0.r1", 2), ("s1.r0", 2), ("s1.r1", 1), ("s1.r2", 2)].into_iter();
     let hosts = racks.flat_map(|(rack, size)| (0..size).map(move |host| format!("{rack}.h{host}")));
-    let cluster = Cluster::new(&hosts.collect_vec(), 3, "--min-dist 3").unwrap();
+    let cluster = Cluster::new(&hosts.collect_vec(), 3, "--min-dist 3 --level rack").unwrap();
     let Followed { old, new, hint } = cluster.follow("rebalance --down s1").remove(0);
     let (lost, remaining): (Vec<_>, Vec<_>) = old
         .into_iter()

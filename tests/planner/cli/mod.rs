@@ -6,7 +6,6 @@ mod agreement;
 mod hard_hints;
 mod hardware;
 mod hints;
-mod safer_plans;
 mod shape;
 mod slips;
 mod two_sites;

@@ -2,10 +2,7 @@
 //! plans that make a cluster less safe.
 
 use itertools::Itertools;
-use meta0::questions::Harm;
-use meta0::{
-    Base, BootstrapOptions, Level, Mistake, PrefixMapping, RebalanceOptions, Rules, Topology,
-};
+use meta0::{Base, BootstrapOptions, Level, Mistake, PrefixMapping, RebalanceOptions, Topology};
 
 use crate::notation::{digits, filled, mapping, topology};
 
@@ -17,12 +14,17 @@ fn sites(main_hosts: usize, backup_hosts: usize) -> Topology {
 }
 
 fn options() -> RebalanceOptions {
-    RebalanceOptions::new(Rules::default())
+    RebalanceOptions::new(crate::notation::rules(3, 1))
 }
 
 /// A mapping of 256 bases with 3 replicas.
 fn bootstrap(topology: &Topology) -> PrefixMapping {
-    PrefixMapping::bootstrap(topology, digits(2), &BootstrapOptions::new(Rules::default())).unwrap()
+    PrefixMapping::bootstrap(
+        topology,
+        digits(2),
+        &BootstrapOptions::new(crate::notation::rules(3, 1)),
+    )
+    .unwrap()
 }
 
 /// The bases with at least this number of replicas on services whose names begin with a letter.
@@ -55,7 +57,9 @@ fn a_truncated_list_of_services_is_a_mistake_and_its_plan_names_the_empty_bases(
     assert_eq!(*all, 8 * 96);
     assert_eq!(*bases, dead);
 
-    let plan = mapping.rebalance(&truncated, &options()).unwrap();
+    let recreate = options().dead(meta0::DeadBases::Recreate);
+    assert_eq!(mapping.mistakes(&truncated, &recreate), mistakes[..1]);
+    let plan = mapping.rebalance(&truncated, &recreate).unwrap();
     assert_eq!(plan.starting_empty().collect_vec(), dead);
     assert!(plan.to_string().ends_with(&format!("{} bases starting empty", dead.len())), "{plan}");
 
@@ -109,34 +113,28 @@ fn a_plan_that_puts_quorums_into_the_backup_site_is_less_safe() {
 #[test]
 fn keep_tolerance_keeps_quorums_out_of_a_growing_backup_site() {
     let has_quorum_in_backup = |after: &PrefixMapping| !bases_with(after, 2, 'b').is_empty();
-    assert_keep_tolerance_prevents(Harm::WithoutQuorum, &sites(6, 4), has_quorum_in_backup);
+    assert_keep_tolerance_prevents(&sites(6, 4), has_quorum_in_backup);
 }
 
 #[test]
 fn keep_tolerance_keeps_whole_bases_out_of_a_growing_main_site() {
     let has_whole_base_in_main = |after: &PrefixMapping| !bases_with(after, 3, 'm').is_empty();
-    assert_keep_tolerance_prevents(Harm::Dead, &sites(9, 3), has_whole_base_in_main);
+    assert_keep_tolerance_prevents(&sites(9, 3), has_whole_base_in_main);
 }
 
 /// Grows a cluster of 6 and 3 hosts. The usual plan has to expose bases to the harm, and the plan
 /// with the caps of `keep_tolerance` must not.
 #[track_caller]
-fn assert_keep_tolerance_prevents(
-    harm: Harm,
-    grown: &Topology,
-    is_exposed: impl Fn(&PrefixMapping) -> bool,
-) {
+fn assert_keep_tolerance_prevents(grown: &Topology, is_exposed: impl Fn(&PrefixMapping) -> bool) {
     let before = bootstrap(&sites(6, 3));
     let usual_plan = before.rebalance(grown, &options()).unwrap();
     assert!(usual_plan.moves() > 0);
     assert!(is_exposed(&before.apply(&usual_plan).unwrap()));
     assert!(!usual_plan.safety(&before, grown, &options()).unwrap().is_kept());
 
-    let (rules, capped) =
-        before.keep_tolerance(grown, Rules::default(), Level::Site, harm).unwrap();
-    let capped_options = RebalanceOptions::new(rules);
-    let capped_plan = before.rebalance(&capped, &capped_options).unwrap();
-    assert!(capped_plan.moves() > 0);
-    assert!(!is_exposed(&before.apply(&capped_plan).unwrap()));
-    assert!(capped_plan.safety(&before, &capped, &capped_options).unwrap().is_kept());
+    let setup = meta0::files::Setup::new(grown.clone(), before, options());
+    let capped = setup.review(&meta0::review::Wish::rebalance().keep_tolerance(true)).unwrap();
+    assert!(capped.plan.moves() > 0);
+    assert!(!is_exposed(&capped.after));
+    assert!(capped.safety.is_kept());
 }

@@ -6,20 +6,18 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use itertools::Itertools;
 use meta0::parts::RulesError;
 use meta0::reports::Shares;
-use meta0::{
-    BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, RebalanceOptions, Rules,
-};
+use meta0::{BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, Rules};
 use proptest::prelude::*;
 
-use crate::domains;
 use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::{domains, notation};
 
-/// Equal rules that state more: the default level, caps that can't bind, and the largest
-/// degradation that gives the same cap.
+/// Equal rules in other words: other caps that can't bind, and the largest degradation that gives the
+/// same cap.
 fn with_redundant_settings(rules: Rules) -> Rules {
-    let mut redundant = rules.level(rules.get_level());
+    let mut redundant = rules;
     for level in Level::ALL {
-        if rules.get_at_most(level).is_none() {
+        if notation::limiting_cap(rules, level).is_none() {
             let cap = if level == Level::Rack { rules.replicas() + 1 } else { rules.replicas() };
             redundant = redundant.at_most(level, cap).unwrap();
         }
@@ -56,17 +54,16 @@ fn every_operation_treats_equal_rules_alike() {
         assert_eq!(bootstrap(rules), bootstrap(redundant));
 
         let rebalance =
-            |rules| mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
+            |rules| mapping.rebalance(&topology, &notation::rebalancing(rules)).unwrap();
         assert_eq!(rebalance(rules), rebalance(redundant));
     });
 }
 
 #[test]
-fn fewer_replicas_remove_caps_without_effect() {
-    let rules = Rules::new(3).unwrap().at_most(Level::Site, 2).unwrap();
-    assert_eq!(rules.with_replicas(2), Rules::new(2));
-    let rules = rules.with_replicas(5).unwrap();
-    assert_eq!(rules.get_at_most(Level::Site), Some(2));
+fn a_stated_cap_stays_with_any_number_of_replicas() {
+    let rules = Rules::new(3).unwrap().at_most(Level::Site, 2).unwrap().with_replicas(2).unwrap();
+    assert_ne!(Ok(rules), Rules::new(2));
+    assert_eq!(rules.with_replicas(5).unwrap().get_at_most(Level::Site), Some(2));
 }
 
 /// Random rules, or the error of their first invalid setting.
@@ -95,10 +92,12 @@ fn any_rules() -> impl Strategy<Value = Result<Rules, RulesError>> {
 struct Demands {
     replicas: u16,
     min_dist: MinDist,
-    level: Level,
+    level: Option<Level>,
     degradation_cap: Option<u16>,
     /// The cap of each level, if it is below the number of replicas.
     binding_caps: [Option<u16>; 4],
+    /// Whether sites, racks and hosts have their default caps.
+    is_default: [bool; 3],
 }
 
 impl Demands {
@@ -108,9 +107,11 @@ impl Demands {
         Self {
             replicas: rules.replicas(),
             min_dist: rules.get_min_dist(),
-            level: rules.get_level(),
+            level: (!rules.is_cluster_level()).then(|| rules.get_level()),
             degradation_cap: spare_replicas.checked_div(rules.get_degradation()),
             binding_caps: Level::ALL.map(binding_cap),
+            is_default: [Level::Site, Level::Rack, Level::Host]
+                .map(|level| rules.get_at_most(level).is_none()),
         }
     }
 }
@@ -154,10 +155,10 @@ proptest! {
             prop_assert_eq!(hash(a), hash(b));
         }
 
-        // The default level and caps that can't bind are no demands.
-        let mut explicit = a.level(a.get_level());
+        // All caps that can't bind are the same demand.
+        let mut explicit = a;
         for level in Level::ALL {
-            if a.get_at_most(level).is_none() {
+            if a.get_at_most(level) >= Some(a.replicas()) {
                 explicit = explicit.at_most(level, a.replicas() + 1).unwrap();
             }
         }

@@ -24,7 +24,7 @@ fn a_rules_file_gives_the_options_of_its_keys() {
     }"#;
     let file = read(text);
 
-    let rules = rules(5, 2).level(Level::Rack);
+    let rules = rules(5, 2).level(Level::Rack).default_cap(Level::Rack);
     let rules = rules.at_most(Level::Site, 3).unwrap().at_most(Level::Host, 1).unwrap();
     let expected = RebalanceOptions::new(rules.degradation(2).unwrap())
         .drain(["a"])
@@ -113,13 +113,19 @@ fn the_plan_of_a_rules_file_has_its_namespace() {
 }
 
 #[test]
-fn changed_rules_replace_all_caps_or_none() {
+fn changed_rules_replace_only_the_caps_that_they_name() {
     let old = r#"{"at_most": {"site": 2, "main": 1}}"#;
-    let changes = [r#"{"at_most": {"rack": 1}}"#, r#"{"at_most": {"b": 1}}"#, r#"{"at_most": {}}"#];
-    for change in changes {
+    for (change, result) in [
+        (r#"{"rack": 1}"#, r#"{"site": 2, "rack": 1, "main": 1}"#),
+        (r#"{"main": 2, "b": 1}"#, r#"{"site": 2, "main": 2, "b": 1}"#),
+        (r#"{"Sites": "Auto"}"#, r#"{"site": "auto", "main": 1}"#),
+        ("{}", "{}"),
+    ] {
+        let [change, result] =
+            [change, result].map(|caps| read(&format!(r#"{{"at_most": {caps}}}"#)));
         let mut file = read(old);
-        file.change_rules(&read(change));
-        assert_eq!(file, read(change));
+        file.change_rules(&change);
+        assert_eq!(file, result);
     }
 
     let mut file = read(old);

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 use meta0::operations::{Candidate, Freed};
-use meta0::{Base, DecommissionError, DecommissionOptions, PrefixMapping, Rules, Strategy};
+use meta0::{Base, DecommissionError, PrefixMapping, Strategy};
 
 use super::{Request, has_changes};
 use crate::figures;
 use crate::instance::{Size, for_all_core, satisfiable};
-use crate::notation::{base, digits, mapping, topology};
+use crate::notation::{self, base, decommissioning, digits, mapping, topology};
 
 /// A strategy chooses the first candidate with the lowest key.
 fn key(strategy: Strategy, candidate: &Candidate<'_>) -> i64 {
@@ -46,7 +46,7 @@ fn every_strategy_empties_the_services_whatever_the_number_of_replicas() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5");
     let mapping = mapping(1, "0: a | 1: a b | 2: a b c | 3: a b c d | 4: a b c d e | 5: b c d e");
     for strategy in [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability] {
-        let options = DecommissionOptions::new(Rules::default()).strategy(strategy);
+        let options = decommissioning(notation::rules(3, 1)).strategy(strategy);
         let plan = mapping.decommission(&topology, &["a", "b"], &options).unwrap();
         let after = mapping.apply(&plan).unwrap();
         assert_eq!(after.managed_bases("a").count(), 0, "{strategy:?}");
@@ -62,8 +62,8 @@ fn availability_is_the_room_below_the_band_and_not_the_score() {
     let topology = topology("a=h1 b=h2 c=h3!100 d=h4!1");
     let holders = "a a a a a b b b b b b c c c c c".split(' ');
     let rows = holders.enumerate().map(|(base, holder)| format!("{base:X}: {holder}")).join(" | ");
-    let rules = Rules::new(1).unwrap();
-    let options = DecommissionOptions::new(rules).strategy(Strategy::MostAvailability);
+    let rules = notation::rules(1, 1);
+    let options = decommissioning(rules).strategy(Strategy::MostAvailability);
     let plan = mapping(1, &rows).decommission(&topology, &["a"], &options).unwrap();
     assert!(plan.changes().all(|change| change.to == Some("d")));
 }
@@ -122,7 +122,7 @@ fn assert_is_current(
 fn a_choice_of_no_candidate_is_an_error() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5");
     let mapping = mapping(1, "0: b c d | 1: a b c | 2: a c d");
-    let options = DecommissionOptions::new(Rules::default());
+    let options = decommissioning(notation::rules(3, 1));
     let declined = base(digits(1), "2");
     for answer in [None, Some(2), Some(usize::MAX)] {
         let choose = |freed: Freed<'_>| if freed.base() == declined { answer } else { Some(0) };

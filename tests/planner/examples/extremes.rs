@@ -4,13 +4,10 @@
 
 use itertools::Itertools;
 use meta0::reports::BreachKind;
-use meta0::{
-    CheckOptions, DecommissionOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service,
-    Topology,
-};
+use meta0::{CheckOptions, Digits, PrefixMapping, Service, Topology};
 
 use crate::depth;
-use crate::notation::{digits, filled};
+use crate::notation::{self, decommissioning, digits, filled, rebalancing};
 
 /// `s1`, `s2`, … on hosts of their own, with the ids `id1`, `id2`, ….
 fn hosts(count: usize) -> Topology {
@@ -25,7 +22,7 @@ fn hosts(count: usize) -> Topology {
 fn a_service_that_another_base_names_twice_does_not_affect_the_proof_of_a_decommission() {
     // `s1` and `id1` are the same service. The other 15 bases have to leave `s2`.
     let mapping = filled(1, &["s2", "s3"], "0: s1 id1");
-    let options = DecommissionOptions::new(Rules::new(2).unwrap());
+    let options = decommissioning(notation::rules(2, 1));
     let plan = mapping.decommission(&hosts(5), &["s2"], &options).unwrap();
     assert_eq!(plan.moves(), 15);
     assert_eq!(plan.lower_bound(), Some(15));
@@ -34,7 +31,7 @@ fn a_service_that_another_base_names_twice_does_not_affect_the_proof_of_a_decomm
 #[test]
 fn replicas_on_unknown_services_stay_if_all_other_services_are_held() {
     let mapping = filled(1, &["u1", "u2"], "");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap());
+    let options = rebalancing(notation::rules(2, 1));
     let plan = mapping.rebalance(&hosts(5), &options.hold(["s1", "s2", "s3", "s4", "s5"])).unwrap();
     assert!(plan.is_empty());
 
@@ -46,7 +43,7 @@ fn replicas_on_unknown_services_stay_if_all_other_services_are_held() {
 #[test]
 fn bases_on_drained_services_keep_two_replicas_if_all_other_services_are_held() {
     let mapping = filled(1, &["s1", "s2"], "");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap());
+    let options = rebalancing(notation::rules(2, 1));
     let options = options.drain(["s1", "s2"]).hold(["s3", "s4", "s5"]);
     let plan = mapping.rebalance(&hosts(5), &options).unwrap();
 
@@ -72,8 +69,8 @@ fn a_base_may_gain_a_thousand_replicas() {
 fn one_move_at_a_time_takes_under_twice_as_many_waves_as_the_busiest_service_has_moves() {
     let topology = hosts(500);
     let mapping = filled(depth::pick(3, 4), &["s1", "s2", "s3"], "");
-    let rules = Rules::new(3).unwrap();
-    let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
+    let rules = notation::rules(3, 1);
+    let plan = mapping.rebalance(&topology, &rebalancing(rules)).unwrap();
     let moves = plan.moves();
     let moves_by_source = plan.changes().filter_map(|change| change.from).counts();
     let moves_of_busiest = moves_by_source.into_values().max().unwrap();
@@ -98,7 +95,7 @@ fn a_decommission_finds_thousands_of_names() {
     let json = format!("{{{}}}", entries.join(","));
     let mapping = PrefixMapping::from_json(&json, digits(3)).unwrap();
 
-    let options = DecommissionOptions::new(Rules::new(5).unwrap());
+    let options = decommissioning(notation::rules(5, 1));
     let plan = mapping.decommission(&hosts(10), &names, &options).unwrap();
     assert_eq!(plan.moves(), 20_000);
 }

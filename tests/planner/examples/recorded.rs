@@ -9,13 +9,11 @@ use std::fmt::Write;
 use std::path::Path;
 use std::{env, fs};
 
-use meta0::{
-    BootstrapOptions, CheckOptions, DecommissionOptions, Plan, PrefixMapping, RebalanceOptions,
-    Strategy,
-};
+use meta0::{BootstrapOptions, CheckOptions, Level, Plan, PrefixMapping, Rules, Strategy};
 
 use crate::depth;
 use crate::instance::{Instance, Size};
+use crate::notation::{self, decommissioning, rebalancing};
 
 const HEADER: &str = "seed moves problems crowded between-sites bootstrap-and-check plans";
 
@@ -61,7 +59,7 @@ fn line_of(seed: u64) -> String {
         _ => Size::SMALL,
     };
     let mut instance = Instance::any(seed, size);
-    let mut exact = bootstrap_and_check(&instance, seed);
+    let mut exact = without_idle_caps(&bootstrap_and_check(&instance, seed), instance.rules);
     let mut plans = plans_of(&instance);
     // A refusal has no figures, so an ordinary cluster takes its place.
     if plans.is_empty() {
@@ -89,7 +87,7 @@ fn line_of(seed: u64) -> String {
         files += &plan.to_json();
     }
 
-    let [exact, files] = [exact, files].map(|text| digest(&text));
+    let [exact, files] = [exact, files].map(|text| digest(&without_idle_caps(&text, *rules)));
     format!("{seed} {moves} {problems} {crowded} {between_sites} {exact:04x} {files:04x}")
 }
 
@@ -106,7 +104,7 @@ fn bootstrap_and_check(instance: &Instance, seed: u64) -> String {
 /// The plans of all operations that have one.
 fn plans_of(instance: &Instance) -> Vec<Plan> {
     let Instance { topology, mapping, rules, tolerance, picks } = instance;
-    let plain = RebalanceOptions::new(*rules).tolerance(*tolerance);
+    let plain = rebalancing(*rules).tolerance(*tolerance);
     let held = plain.clone().hold(instance.some_services()).hold_bases(instance.some_bases());
     let cramped = plain.clone().hold(instance.far_services());
     let max_moves = picks.max_moves * mapping.num_bases().div_ceil(32);
@@ -125,10 +123,21 @@ fn plans_of(instance: &Instance) -> Vec<Plan> {
         plans.extend(mapping.rebalance(topology, &options));
     }
     for &strategy in Strategy::ALL {
-        let options = DecommissionOptions::new(*rules).tolerance(*tolerance).strategy(strategy);
+        let options = decommissioning(*rules).tolerance(*tolerance).strategy(strategy);
         plans.extend(mapping.decommission(topology, instance.some_services(), &options));
     }
     plans
+}
+
+/// A text in which the key `at_most` has only the caps that limit a base. The others change no result.
+fn without_idle_caps(text: &str, rules: Rules) -> String {
+    let is_idle = |level: &Level| notation::limiting_cap(rules, *level).is_none();
+    let limiting = Level::ALL.into_iter().filter(is_idle).fold(rules, Rules::default_cap);
+    let [all, limiting] = [rules, limiting].map(|rules| {
+        let json = serde_json::to_string(&rules).unwrap();
+        json.split_once("at_most\":").unwrap().1.split_inclusive('}').next().unwrap().to_owned()
+    });
+    text.replace(&all, &limiting)
 }
 
 /// The highest 16 bits of the FNV-1a hash. Unlike the hasher of the standard library, it is the

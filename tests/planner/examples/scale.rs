@@ -3,12 +3,12 @@
 
 use meta0::parts::ServiceIndex;
 use meta0::{
-    BootstrapOptions, CheckOptions, DecommissionOptions, Plan, PrefixMapping, RebalanceError,
-    RebalanceOptions, Rules, Service, Topology,
+    BootstrapOptions, CheckOptions, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
+    Service, Topology,
 };
 
 use crate::depth;
-use crate::notation::{digits, filled, rules};
+use crate::notation::{decommissioning, digits, filled, rebalancing, rules};
 
 #[expect(dead_code, reason = "the benches have more clusters")]
 #[path = "../../../benches/case/cluster.rs"]
@@ -33,7 +33,7 @@ fn a_mapping_that_ignores_uneven_sites_gets_one_replica_in_each_site() {
         let topology = cluster::uneven_sites();
         let mapping = cluster::slices(&topology, 3, step);
         let rules = rules(3, 4);
-        let plan = minimal_plan(&mapping, &topology, &RebalanceOptions::new(rules));
+        let plan = minimal_plan(&mapping, &topology, &rebalancing(rules));
         assert_eq!(plan.moves(), moves);
         assert!(is_clean(&mapping.apply(&plan).unwrap(), &topology, rules));
     }
@@ -42,14 +42,14 @@ fn a_mapping_that_ignores_uneven_sites_gets_one_replica_in_each_site() {
 #[test]
 fn thousands_of_short_chains_take_two_moves_each() {
     let (topology, mapping) = cluster::short_chains();
-    let plan = minimal_plan(&mapping, &topology, &RebalanceOptions::new(rules(2, 2)));
+    let plan = minimal_plan(&mapping, &topology, &rebalancing(rules(2, 2)));
     assert_eq!(plan.moves(), 2 * 10_922);
 }
 
 #[test]
 fn a_line_of_hosts_moves_each_base_once() {
     let (topology, mapping, old_volumes) = cluster::line(6);
-    let options = RebalanceOptions::new(rules(5, 2)).drain(old_volumes);
+    let options = rebalancing(rules(5, 2)).drain(old_volumes);
     let plan = minimal_plan(&mapping, &topology, &options);
     assert_eq!(plan.moves(), 65_536);
     assert_eq!(plan.moved_bases(), 65_536);
@@ -74,14 +74,14 @@ fn all_operations_work_with_the_maximum_number_of_services() {
         let mapping = PrefixMapping::bootstrap(&topology, digits, &options).unwrap();
         assert!(is_clean(&mapping, &topology, rules));
 
-        let options = RebalanceOptions::new(rules).drain(["rack1"]);
+        let options = rebalancing(rules).drain(["rack1"]);
         let plan = mapping.rebalance(&topology, &options).unwrap();
         let after = mapping.apply(&plan).unwrap();
         assert!(plan.is_minimal());
         assert!(is_clean(&after, &drained, rules));
         assert_eq!(mapping.diff(&after).unwrap().moves(), plan.moves());
 
-        let options = DecommissionOptions::new(rules);
+        let options = decommissioning(rules);
         let plan = mapping.decommission(&topology, &["rack1"], &options).unwrap();
         assert!(is_clean(&mapping.apply(&plan).unwrap(), &drained, rules));
     }
@@ -108,6 +108,6 @@ fn a_base_may_be_on_the_maximum_number_of_services() {
 #[test]
 fn one_name_more_than_the_maximum_is_refused() {
     let on_unknown = filled(0, &["unknown"], "");
-    let result = on_unknown.rebalance(&largest_cluster(), &RebalanceOptions::new(rules(3, 1)));
+    let result = on_unknown.rebalance(&largest_cluster(), &rebalancing(rules(3, 1)));
     assert_eq!(result.err(), Some(RebalanceError::TooManyNames { count: ServiceIndex::LIMIT + 1 }));
 }

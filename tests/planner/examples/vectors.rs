@@ -105,6 +105,7 @@ fn rules(expect: &Value) -> Result<Rules, RulesError> {
     let min_dist = number(&expect["min_dist"]).to_string();
     let level = expect["level"].as_str().expect("a level");
     let mut rules = Rules::new(small_number(&expect["replicas"]))
+        .map(|rules| notation::rules(rules.replicas(), 1))
         .expect("replicas")
         .min_dist(min_dist.parse().expect("a distance"))
         .level(level.parse().expect("a level"))
@@ -184,7 +185,7 @@ mod tests {
         assert!(vectors.iter().any(|vector| vector.expected.is_none()));
 
         let has_cap = |vector: &Vector| {
-            Level::ALL.iter().any(|&level| vector.rules.get_at_most(level).is_some())
+            Level::ALL.iter().any(|&level| notation::limiting_cap(vector.rules, level).is_some())
         };
         assert!(vectors.iter().any(has_cap));
         assert!(!vectors.iter().all(has_cap));

@@ -33,7 +33,10 @@ struct Host {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Policy {
     Default,
-    Recommended,
+    /// No cap at all, and equal loads on all volumes.
+    Volumes,
+    /// A stated cap for the coarsest level that has several domains.
+    Capped,
     /// Different hosts, and no further cap.
     Hosts,
     Spread,
@@ -59,16 +62,17 @@ impl Cluster {
         cluster
     }
 
-    /// A cluster that satisfies its rules even without one of its hosts. A third have weights.
+    /// A cluster that satisfies its rules even without one of its hosts. A third have weights. Its
+    /// rules state every cap.
     pub(crate) fn draw(rng: &mut StdRng, max_hosts_per_rack: usize, max_disks: usize) -> Self {
-        use Policy::{Default, Degradation, FiveReplicas, Hosts, Recommended, Spread};
+        use Policy::{Capped, Degradation, FiveReplicas, Hosts, Spread, Volumes};
 
         let shapes: [&[usize]; 7] = [&[3], &[4], &[5], &[2, 1], &[2, 2], &[1, 1, 1], &[1, 1, 1, 1]];
         let shape = pick(rng, &shapes);
         let hosts_per_rack = rng.random_range(2..=max_hosts_per_rack);
         let mut cluster = Self::regular(shape, hosts_per_rack, rng.random_range(1..=max_disks));
-        let others = [Default, Hosts, Spread, Degradation, Degradation, FiveReplicas];
-        cluster.policy = if rng.random_bool(0.4) { Recommended } else { pick(rng, &others) };
+        let others = [Volumes, Hosts, Spread, Degradation, Degradation, FiveReplicas];
+        cluster.policy = if rng.random_bool(0.4) { Capped } else { pick(rng, &others) };
         if rng.random_ratio(1, 3) {
             cluster.weights = &[1, 2, 4];
         }
@@ -79,6 +83,14 @@ impl Cluster {
             cluster.add_any_host(rng);
         }
         cluster
+    }
+
+    /// Gives two of three clusters the default rules.
+    pub(crate) fn mostly_default(mut self, rng: &mut StdRng) -> Self {
+        if rng.random_ratio(2, 3) {
+            self.policy = Policy::Default;
+        }
+        self
     }
 
     pub(crate) fn add_host(&mut self, rack: usize) {
@@ -112,7 +124,7 @@ impl Cluster {
                 write!(text, "{name}={rack}.h{number}.d{disk}*{weight} ").unwrap();
             }
         }
-        if self.policy == Policy::Recommended && self.sites == 2 {
+        if self.policy == Policy::Capped && self.sites == 2 {
             text += "@s0=2 @s1=1";
         }
         notation::topology(&text)
@@ -122,18 +134,19 @@ impl Cluster {
         let on_hosts = rules(3, 2).cluster_level();
         match self.policy {
             Policy::Default => Rules::default(),
-            Policy::Recommended if self.sites > 2 => on_hosts.at_most(Level::Site, 1).unwrap(),
-            Policy::Recommended if self.sites == 1 && self.racks.len() > 2 => {
+            Policy::Volumes => rules(3, 1),
+            Policy::Capped if self.sites > 2 => on_hosts.at_most(Level::Site, 1).unwrap(),
+            Policy::Capped if self.sites == 1 && self.racks.len() > 2 => {
                 rules(3, 3).cluster_level()
             }
-            Policy::Recommended if self.sites == 1 && self.racks.len() == 2 => {
+            Policy::Capped if self.sites == 1 && self.racks.len() == 2 => {
                 rules(3, 2).level(Level::Rack).at_most(Level::Rack, 2).unwrap()
             }
-            Policy::Recommended | Policy::Hosts => on_hosts,
+            Policy::Capped | Policy::Hosts => on_hosts,
             Policy::Spread => on_hosts.spread(true),
             Policy::Degradation => {
                 let level = if self.sites > 2 { Level::Site } else { Level::Rack };
-                Rules::default().level(level).degradation(1).unwrap()
+                rules(3, 1).level(level).degradation(1).unwrap()
             }
             Policy::FiveReplicas => rules(5, 1).level(Level::Host).degradation(2).unwrap(),
         }

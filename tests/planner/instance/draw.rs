@@ -170,7 +170,7 @@ impl Draw {
             let min_dist = pick(rng, &[MinDist::VOLUME, MinDist::VOLUME, MinDist::HOST]);
             let replicas = pick(rng, &[2, 2, 3, 3, 4]);
             let level = pick(rng, &Level::ALL);
-            return Some(Rules::new(replicas).unwrap().min_dist(min_dist).level(level));
+            return Some(notation::rules(replicas, min_dist.get()).level(level));
         }
         let min_dist = pick(rng, &[1, 1, 1, 2, 2, 3, 4]);
         let replicas = rng.random_range(1..=self.size.replicas);

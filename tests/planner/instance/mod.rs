@@ -6,6 +6,9 @@
 //!
 //! [Ordinary](Instance::ordinary) instances have none of these corners.
 //!
+//! The rules state every cap, since the judges take them as they are. The properties of the four
+//! operations ask for [default rules](strategy::Instances::mostly_default) too.
+//!
 //! Tests get their instances from [`for_all`]. A failure prints its [`Instance`] as code, which can
 //! be pasted into a new test.
 
@@ -23,7 +26,7 @@ use std::fmt;
 
 use itertools::Itertools;
 use meta0::{
-    Base, DecommissionOptions, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
+    Base, DecommissionOptions, Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
     Tolerance, Topology,
 };
 use rand::rngs::StdRng;
@@ -36,8 +39,10 @@ pub(crate) use self::strategy::{
     first_seed, for_all, for_all_core, instances, rare_seeds, satisfiable, seeds,
 };
 use crate::bands::{Bands, Kept};
+use crate::default_caps::Staying;
 use crate::judge::{self, Caps};
-use crate::{bands, domains, notation};
+use crate::notation::decommissioning;
+use crate::{bands, default_caps, domains, notation};
 
 /// The maximum size of an instance.
 #[derive(Debug, Clone, Copy)]
@@ -91,7 +96,7 @@ pub(crate) struct Leavers {
 impl Leavers {
     /// Options with these rules, which select the bases.
     pub(crate) fn options(&self, rules: Rules) -> DecommissionOptions {
-        let options = DecommissionOptions::new(rules);
+        let options = decommissioning(rules);
         match &self.bases {
             Some(bases) => options.bases(bases.iter().copied()),
             None => options,
@@ -134,6 +139,16 @@ impl Instance {
         };
         let tolerance = random::pick(rng, &["0", "0", "0", "1/20"]).parse().unwrap();
         Self { topology, mapping, rules: cluster.rules(), tolerance, picks }
+    }
+
+    /// Takes the stated caps of levels back, and for most seeds all other rules but the replicas.
+    pub(crate) fn with_default_rules(mut self, seed: u64) -> Self {
+        self.rules = if seed % 5 < 3 {
+            Rules::new(self.rules.replicas()).unwrap()
+        } else {
+            Level::ALL.into_iter().fold(self.rules, Rules::default_cap)
+        };
+        self
     }
 
     /// Makes up to three services put-locked.
@@ -235,11 +250,19 @@ impl Instance {
             is_complete && judge::judge_row(staying, caps).is_ok()
         };
         // Services that lose all their bases lose their shares too, which changes the even caps.
-        let caps = Caps::draining(&self.topology, mapping.digits(), self.rules, leaving.clone());
+        // No decommission has tighter default caps than a cluster in which all services are available.
+        let restored = self
+            .topology
+            .services()
+            .iter()
+            .map(|service| service.clone().with_up(true).with_score(100));
+        let whole = notation::with_services(&self.topology, restored);
+        let rules = default_caps::in_force(&whole, 1, self.rules, &Staying::new());
+        let caps = Caps::draining(&self.topology, mapping.digits(), rules, leaving.clone());
         if bases.iter().all(|&base| is_valid_otherwise(base, &caps)) && rng.random_bool(0.5) {
             return Leavers { services, bases: None };
         }
-        let caps = self.caps();
+        let caps = Caps::new(&self.topology, mapping.digits(), rules);
         bases.retain(|&base| is_valid_otherwise(base, &caps) && rng.random_bool(0.7));
         Leavers { services, bases: Some(bases) }
     }

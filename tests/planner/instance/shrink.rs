@@ -1,7 +1,7 @@
 //! The simpler forms of an instance. A failing test tries them to find its smallest case.
 
 use itertools::Itertools;
-use meta0::{PrefixMapping, Rules, Service, Tolerance};
+use meta0::{PrefixMapping, Service, Tolerance};
 
 use super::Instance;
 use crate::notation;
@@ -85,7 +85,7 @@ impl Instance {
     fn with_simpler_rules(&self) -> Vec<Self> {
         let replicas = self.rules.replicas();
         let candidates = [
-            Rules::new(replicas),
+            Ok(notation::rules(replicas, 1)),
             Ok(self.rules.spread(false)),
             self.rules.with_replicas(replicas - 1),
         ];

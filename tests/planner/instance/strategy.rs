@@ -89,6 +89,7 @@ pub(crate) fn satisfiable(size: Size) -> Instances {
         other_size: None,
         fit: Fit::Satisfiable,
         has_max_loads: false,
+        is_mostly_default: false,
         counts: |_, _| true,
         rare: &[],
         ordinary_left: Cell::new(0),
@@ -109,6 +110,7 @@ pub(crate) struct Instances {
     other_size: Option<OtherSize>,
     fit: Fit,
     has_max_loads: bool,
+    is_mostly_default: bool,
     /// Whether an instance with its seed is a case.
     counts: fn(&Instance, u64) -> bool,
     rare: &'static [u64],
@@ -135,6 +137,11 @@ impl Instances {
         Self { has_max_loads: true, ..self }
     }
 
+    /// Gives five of seven instances [default rules](Instance::with_default_rules).
+    pub(crate) fn mostly_default(self) -> Self {
+        Self { is_mostly_default: true, ..self }
+    }
+
     /// Skips the instances that fail a test, such as those without a plan. They don't count as cases.
     pub(crate) fn only(self, counts: fn(&Instance, u64) -> bool) -> Self {
         Self { counts, ..self }
@@ -146,6 +153,15 @@ impl Instances {
     }
 
     fn draw(&self, seed: u64) -> Instance {
+        let instance = self.draw_stated(seed);
+        if self.is_mostly_default && seed % 7 < 5 {
+            instance.with_default_rules(seed)
+        } else {
+            instance
+        }
+    }
+
+    fn draw_stated(&self, seed: u64) -> Instance {
         if self.ordinary_left.get() > 0 {
             return Instance::ordinary(seed);
         }

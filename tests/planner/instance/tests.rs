@@ -43,12 +43,12 @@ fn every_kind_of_breach_occurs() {
 }
 
 fn capped_levels(rules: Rules) -> Vec<Level> {
-    Level::ALL.into_iter().filter(|&level| rules.get_at_most(level).is_some()).collect()
+    Level::ALL.into_iter().filter(|&level| notation::limiting_cap(rules, level).is_some()).collect()
 }
 
 /// Whether the cap of some level is stricter than the minimum distance and the degradation.
 fn has_binding_cap(rules: Rules) -> bool {
-    let uncapped = Rules::new(rules.replicas()).unwrap().min_dist(rules.get_min_dist());
+    let uncapped = notation::rules(rules.replicas(), 1).min_dist(rules.get_min_dist());
     let uncapped = uncapped.level(rules.get_level()).degradation(rules.get_degradation()).unwrap();
     let binds = |level| domains::cap(rules, level) < domains::cap(uncapped, level);
     capped_levels(rules).into_iter().any(binds)
@@ -107,7 +107,7 @@ fn ordinary_instances_have_plans_and_are_of_every_kind() {
         assert!(count >= 8, "{count} of 128 instances have {kind}");
         figures::coverage(kind, count);
     };
-    record("the default rules", |instance| instance.rules == Rules::default());
+    record("no caps", |instance| instance.rules == notation::rules(3, 1));
     record("the level cluster", |instance| instance.rules.is_cluster_level());
     record("a degradation", |instance| instance.rules.get_degradation() > 0);
     record("the caps for two sites", |instance| instance.topology.at_most().count() == 2);
@@ -156,7 +156,7 @@ fn a_failure_shrinks_to_one_base_and_few_services() {
     assert_eq!(smallest.mapping.num_bases(), 1);
     assert_eq!(smallest.mapping.names().len(), 3);
     assert_eq!(smallest.topology.services().len(), 1);
-    assert_eq!(smallest.rules, Rules::new(1).unwrap());
+    assert_eq!(smallest.rules, notation::rules(1, 1));
 }
 
 /// The text between `start` and the next `end`.
@@ -169,7 +169,7 @@ fn between<'a>(code: &'a str, start: &str, end: &str) -> Option<&'a str> {
 fn read_rules(code: &str) -> Rules {
     let number_after = |start: &str| between(code, start, ")").map(|text| text.parse().unwrap());
     let replicas = number_after("Rules::new(").unwrap();
-    let mut rules = Rules::new(replicas).unwrap().spread(code.contains(".spread(true)"));
+    let mut rules = notation::rules(replicas, 1).spread(code.contains(".spread(true)"));
     rules = rules.degradation(number_after(".degradation(").unwrap_or(0)).unwrap();
     if let Some(min_dist) = between(code, ".min_dist(\"", "\"") {
         rules = rules.min_dist(min_dist.parse().unwrap());

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::notation;
 use meta0::{Level, Rules, Service, Topology};
 
 /// The service with this address or ID.
@@ -114,7 +115,7 @@ impl<'a> NamedCaps<'a> {
 #[test]
 fn the_smallest_cap_of_a_level_counts() {
     let caps = |rules| Level::ALL.map(|level| cap(rules, level));
-    let rules = Rules::new(5).unwrap();
+    let rules = notation::rules(5, 1);
     let rules = rules.at_most(Level::Site, 4).unwrap().at_most(Level::Volume, 3).unwrap();
     assert_eq!(caps(rules), [4, 5, 5, 1]);
 

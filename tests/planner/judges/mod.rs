@@ -6,6 +6,7 @@
 //! | module | answers |
 //! |---|---|
 //! | [`domains`] | Which services share a domain, and what is its cap? |
+//! | [`default_caps`] | Which caps are in force if the rules state none? It tries all. |
 //! | [`bands`] | What is the fair load of each service and domain? |
 //! | [`judge`] | Is a mapping valid and balanced? Is a base worse than before? |
 //! | [`oracle`] | What is the best result of a plan? It solves a textbook [`flow`]. |
@@ -14,6 +15,7 @@
 //! | [`exhaustive`] | Is the oracle right? It tries every mapping of a tiny cluster. |
 
 pub(crate) mod bands;
+pub(crate) mod default_caps;
 pub(crate) mod domains;
 pub(crate) mod exhaustive;
 pub(crate) mod flow;

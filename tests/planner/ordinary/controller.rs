@@ -1,93 +1,38 @@
-//! A controller that follows the guide gets through ordinary events without a person.
+//! A controller that takes each next step gets through ordinary events without a person.
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::review::{Concern, Objection, Review, Verdict, Wish};
-use meta0::{BootstrapOptions, Plan, PrefixMapping, RebalanceOptions};
+use meta0::review::{Concern, Objection, Relevance, Review, Wish};
+use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions};
 use rand::RngExt;
-use rand::seq::{IndexedRandom, index};
+use rand::seq::index;
 use serde_json::json;
 
 use super::cases;
 use crate::domains::put_locked;
-use crate::instance::{Cluster, Policy};
+use crate::instance::Cluster;
 use crate::notation::digits;
-
-/// The function of the guide.
-fn next_step(review: &Review) -> Result<&Plan, Objection> {
-    let is_progress =
-        matches!(review.verdict, Verdict::Partly | Verdict::Done) && !review.plan.is_empty();
-    let is_idle = review.plan.is_empty() && review.safety.check_after.is_clean();
-    match review.approved_plan() {
-        Err(Objection::Drawback(drawback)) => match drawback.concern {
-            Concern::Unfinished if is_progress || is_idle => Ok(&review.plan),
-            Concern::Lock if is_idle => Ok(&review.plan),
-            _ => Err(Objection::Drawback(drawback)),
-        },
-        result => result,
-    }
-}
-
-#[test]
-fn the_guide_has_the_function_that_is_tested() {
-    let function = |text: &'static str| {
-        let start = text.find("fn next_step").unwrap();
-        text[start..].split_once("\n}\n").unwrap().0
-    };
-    let guide = include_str!("../../../src/guide/guards.md");
-    assert_eq!(function(guide), function(include_str!("controller.rs")));
-}
 
 /// Carries out the next step, which has to move replicas. The night after it has nothing to do.
 fn advance(setup: &mut Setup, case: &str) {
     let review = setup.review(&Wish::rebalance()).unwrap();
-    let plan = next_step(&review).unwrap_or_else(|objection| panic!("{objection}: {case}"));
+    let plan = review.next_step().unwrap_or_else(|objection| panic!("{objection}: {case}"));
     assert!(plan.moves() > 0, "{case}");
     assert_eq!(plan.warnings(&setup.mapping, &setup.topology).unwrap(), [], "{case}");
     setup.mapping = setup.mapping.apply(plan).unwrap();
 
     let review = setup.review(&Wish::rebalance()).unwrap();
-    let plan = next_step(&review).unwrap_or_else(|objection| panic!("{objection}: {case}"));
+    let plan = review.next_step().unwrap_or_else(|objection| panic!("{objection}: {case}"));
     assert!(plan.is_empty(), "{case}");
 }
 
-/// The rules of each row of the manual's table, and the racks by site of clusters that it is for.
-const RECOMMENDED: [(&str, &[&[usize]]); 5] = [
-    ("--level cluster --min-dist 2", &[&[1]]),
-    ("--level rack --min-dist 2 --at-most rack=2", &[&[2]]),
-    ("--level cluster --min-dist 3", &[&[3], &[4], &[5]]),
-    (
-        "--level cluster --min-dist 2 --at-most main=2,backup=1,rack=1",
-        &[&[1, 1], &[2, 1], &[2, 2], &[4, 2]],
-    ),
-    ("--level cluster --min-dist 2 --at-most site=1", &[&[1, 1, 1], &[2, 2, 2]]),
-];
-
-#[test]
-fn the_manual_recommends_the_rules_that_are_tested() {
-    let manual = include_str!("../../../docs/usage.md");
-    let (_, section) = manual.split_once("### Recommended rules").unwrap();
-    let table = section.split("\n\n").find(|paragraph| paragraph.starts_with('|')).unwrap();
-    let rules: Vec<_> = table.lines().filter_map(|row| row.split('`').nth(1)).collect();
-    assert_eq!(rules, RECOMMENDED.map(|(rules, _)| rules));
-}
-
-/// The rules of a row as it stands, with the sites of a generated cluster.
-fn rules_of_row(options: &str) -> RulesFile {
-    let mut file = json!({"digits": 2});
-    let options = options.replace("main", "s0").replace("backup", "s1");
-    for (option, value) in options.split(' ').tuples() {
-        let key = option.trim_start_matches("--").replace('-', "_");
-        let caps = value.split(',').filter_map(|cap| cap.split_once('='));
-        file[key] = if value.contains('=') { caps.collect() } else { json!(value) };
-    }
-    serde_json::from_value(file).unwrap()
-}
+/// The racks by site of some clusters.
+const SHAPES: [&[usize]; 11] =
+    [&[1], &[2], &[3], &[4], &[5], &[1, 1], &[2, 1], &[2, 2], &[4, 2], &[1, 1, 1], &[2, 2, 2]];
 
 #[test]
 fn a_controller_gets_through_a_growth_and_a_dead_host() {
-    for ((seed, mut rng), (row, shapes)) in cases(1_400).zip(RECOMMENDED.iter().cycle()) {
-        let racks = shapes.choose(&mut rng).unwrap();
+    for ((seed, mut rng), &racks) in cases(1_400).zip(SHAPES.iter().cycle()) {
         // A rack has to hold its replicas on different hosts, without the closed and the dead one.
         let least_hosts = match racks {
             [1] => 4,
@@ -96,8 +41,14 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
         };
         let hosts_per_rack = rng.random_range(least_hosts..=least_hosts + 2);
         let mut cluster = Cluster::regular(racks, hosts_per_rack, rng.random_range(1..=3));
-        // The manual leaves this cap out if the main site has one rack.
-        let file = rules_of_row(if racks[0] == 1 { row.trim_end_matches(",rack=1") } else { row });
+        // Half of the clusters with two sites have a backup site.
+        let has_backup = racks.len() == 2 && rng.random();
+        let file: RulesFile = serde_json::from_value(if has_backup {
+            json!({"at_most": {"s1": 1}})
+        } else {
+            json!({})
+        })
+        .unwrap();
         let rules = file.rules().unwrap();
         let first = BootstrapOptions::new(rules).seed(seed);
         let capped = |cluster: &Cluster| file.weigh(&cluster.topology()).unwrap();
@@ -125,44 +76,39 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
     }
 }
 
-#[test]
-fn a_host_returns_to_one_of_two_racks_without_a_warning_if_they_have_three_hosts() {
-    let rules = rules_of_row(RECOMMENDED[1].0).rules().unwrap();
-    let is_approved = |hosts_per_rack| {
-        let cluster = Cluster::regular(&[2], hosts_per_rack, 1);
-        let without_host = cluster.topology().without_named(cluster.host(0)).unwrap();
-        let first = BootstrapOptions::new(rules);
-        let mapping = PrefixMapping::bootstrap(&without_host, digits(2), &first).unwrap();
-        let setup = Setup::new(cluster.topology(), mapping, RebalanceOptions::new(rules));
-        setup.review(&Wish::rebalance()).unwrap().approved_plan().is_ok()
-    };
-    assert_eq!([2, 3].map(is_approved), [false, true]);
-}
-
-/// The review of a rebalance without the first host of two equal racks, which have no cap.
-fn two_racks_without_a_host(hosts_per_rack: usize, is_dead: bool) -> Review {
-    let mut cluster = Cluster::regular(&[2], hosts_per_rack, 1);
-    cluster.policy = Policy::Hosts;
-    let options = RebalanceOptions::new(cluster.rules());
-    let mut setup = Setup::new(cluster.topology(), cluster.bootstrap(digits(2), 0), options);
-    if is_dead {
-        setup.topology = setup.topology.with_down_named(cluster.host(0)).unwrap();
-    } else {
-        setup.options = setup.options.drain(cluster.host(0));
-    }
+/// The review of a rebalance after the first of two racks has got more hosts. Each rack had two.
+fn two_racks_with_new_hosts(count: usize) -> Review {
+    let mut cluster = Cluster::regular(&[2], 2, 1);
+    cluster.add_host(1);
+    let mapping = cluster.bootstrap(digits(2), 0);
+    (0..count).for_each(|_| cluster.add_host(0));
+    let setup = Setup::new(cluster.topology(), mapping, RebalanceOptions::default());
     setup.review(&Wish::rebalance()).unwrap()
 }
 
 #[test]
-fn a_repair_that_improves_on_the_present_is_approved() {
-    for hosts_per_rack in [3, 4, 10] {
-        let repair = two_racks_without_a_host(hosts_per_rack, true);
-        assert!(next_step(&repair).is_ok(), "{repair:?}");
-        assert!(repair.find(Concern::LargerLoss).unwrap().bases > 128);
+fn a_loss_that_stops_more_than_twice_as_many_bases_needs_a_person() {
+    let review = two_racks_with_new_hosts(3);
+    let loss = review.find(Concern::LargerLoss).unwrap();
+    assert_eq!((loss.bases, review.safety.grown[0].before), (224, 51));
+    assert_eq!(review.next_step(), Err(Objection::Drawback(Box::new(loss.clone()))));
+}
 
-        // Without an outage, the same result is worse than the present.
-        let drain = two_racks_without_a_host(hosts_per_rack, false);
-        assert!(drain.find(Concern::LargerLoss).unwrap().is_warning);
+#[test]
+fn a_loss_that_follows_the_loads_is_a_note_of_the_short_report() {
+    for (hosts_per_rack, is_dead) in [3, 4, 10].into_iter().cartesian_product([false, true]) {
+        let cluster = Cluster::regular(&[2], hosts_per_rack, 1);
+        let mapping = cluster.bootstrap(digits(2), 0);
+        let mut setup = Setup::new(cluster.topology(), mapping, RebalanceOptions::default());
+        if is_dead {
+            setup.topology = setup.topology.with_down_named(cluster.host(0)).unwrap();
+        } else {
+            setup.options = setup.options.drain(cluster.host(0));
+        }
+        let review = setup.review(&Wish::rebalance()).unwrap();
+        assert!(review.approved_plan().is_ok(), "{review:?}");
+        let loss = review.find(Concern::LargerLoss).unwrap();
+        assert!(loss.bases > 128 && loss.relevance == Relevance::Normal, "{review:?}");
     }
 }
 
@@ -173,5 +119,5 @@ fn an_empty_plan_needs_a_person_if_a_hold_keeps_replicas_down() {
     let options = RebalanceOptions::new(cluster.rules()).hold(cluster.host(0));
     let setup = Setup::new(topology, cluster.bootstrap(digits(1), 0), options);
     let review = setup.review(&Wish::rebalance()).unwrap();
-    assert!(review.plan.is_empty() && next_step(&review).is_err());
+    assert!(review.plan.is_empty() && review.next_step().is_err());
 }

@@ -59,7 +59,7 @@ fn held_hosts_that_are_down_keep_the_even_cap_of_their_site() {
 /// Three racks have a host with all 256 bases, and an empty one: `h3` to `h5`.
 fn doubled() -> Setup {
     let mut cluster = Cluster::regular(&[3], 1, 1);
-    cluster.policy = Policy::Recommended;
+    cluster.policy = Policy::Capped;
     let mapping = cluster.bootstrap(digits(2), 0);
     cluster.grow_evenly();
     Setup::new(cluster.topology(), mapping, RebalanceOptions::new(cluster.rules()))
@@ -113,7 +113,7 @@ fn a_lock_is_only_a_note_for_a_plan_with_moves() {
 #[test]
 fn a_bootstrap_beside_a_lock_passes_the_review() {
     for (seed, mut rng) in cases(1_000) {
-        let cluster = Cluster::draw(&mut rng, 3, 2);
+        let cluster = Cluster::draw(&mut rng, 3, 2).mostly_default(&mut rng);
         let topology = put_locked(cluster.topology(), &cluster.any_host(&mut rng));
         let options = RebalanceOptions::new(cluster.rules());
         let mut setup = Setup::new(topology, PrefixMapping::new(digits(2)), options);

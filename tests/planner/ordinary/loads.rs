@@ -33,7 +33,7 @@ impl Departure {
         if seed.is_multiple_of(3) {
             let racks = rng.random_range(4..=6);
             cluster = Cluster::regular(&[racks], rng.random_range(2..=4), rng.random_range(2..=6));
-            cluster.policy = Policy::Recommended;
+            cluster.policy = Policy::Capped;
         }
         // With two small sites, the even caps leave a replica the fewest places in its own site.
         if seed % 6 == 1 {
@@ -51,7 +51,7 @@ impl Departure {
 
     /// Four racks have three hosts of four disks, with 256 bases on each disk.
     fn to_another_rack() -> Self {
-        Self::of_first_host(Cluster::regular(&[4], 3, 4), Policy::Recommended)
+        Self::of_first_host(Cluster::regular(&[4], 3, 4), Policy::Capped)
     }
 
     /// Two sites have two racks of three hosts, with 512 bases on each disk.
@@ -208,7 +208,7 @@ fn fixed_departures() -> [Departure; 3] {
     [
         Departure::to_another_rack(),
         Departure::in_one_of_two_sites(),
-        Departure::of_first_host(three_sites, Policy::Recommended),
+        Departure::of_first_host(three_sites, Policy::Capped),
     ]
 }
 
@@ -286,7 +286,7 @@ fn a_review_warns_of_a_peak_above_the_maximum_load() {
 fn a_limit_relieves_the_fuller_site_first() {
     // Eight hosts have 64 bases each, and the three of the second site have 85 or 86.
     let mut cluster = Cluster::regular(&[8, 3], 1, 1);
-    cluster.policy = Policy::Recommended;
+    cluster.policy = Policy::Capped;
     let mapping = cluster.bootstrap(digits(2), 0);
     (0..9).for_each(|rack| cluster.add_host(rack));
     let topology = cluster.topology();
@@ -299,7 +299,7 @@ fn a_limit_relieves_the_fuller_site_first() {
 fn is_limited_growth_too_full(seed: u64, mut rng: StdRng) -> bool {
     let racks = [rng.random_range(2..=4), rng.random_range(1..=3)];
     let mut cluster = Cluster::regular(&racks, 2, 1);
-    cluster.policy = Policy::Recommended;
+    cluster.policy = Policy::Capped;
     let mapping = &cluster.bootstrap(digits(2), seed);
     (0..rng.random_range(2..=8)).for_each(|_| cluster.add_any_host(&mut rng));
     let topology = cluster.topology();

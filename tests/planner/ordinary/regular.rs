@@ -11,8 +11,7 @@ use crate::notation::digits;
 use crate::{bands, depth, figures};
 
 fn all_clusters() -> Vec<Cluster> {
-    let policies =
-        [Policy::Default, Policy::Recommended, Policy::Degradation, Policy::FiveReplicas];
+    let policies = [Policy::Default, Policy::Capped, Policy::Degradation, Policy::FiveReplicas];
     let mut clusters = Vec::new();
     for (sites, racks, hosts, disks, policy) in iproduct!(1..=4, 1..=4, 1..=16, [1, 2, 4], policies)
     {

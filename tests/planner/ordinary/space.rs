@@ -17,7 +17,6 @@ fn list(key: &str, sizes: &[impl Serialize], num_sites: usize) -> String {
 
 fn rules(mut keys: Value) -> RulesFile {
     keys["digits"] = json!(2);
-    keys["level"] = json!("cluster");
     serde_json::from_value(keys).unwrap()
 }
 
@@ -78,11 +77,12 @@ fn advice_that_keeps_more_replicas_names_the_smaller_room() {
 }
 
 #[test]
-fn a_service_at_its_maximum_load_can_fill_up_first() {
-    let rules = rules(json!({"replicas": 1, "max_load": {"*": 64}}));
-    let review = rules.bootstrap(&list("weight", &[8, 2, 8, 4], 4)).unwrap();
-    let note = &review.find(Concern::Weight).unwrap().text;
-    assert!(note.contains("site s1 fills up first, with 36.4% of the space usable"), "{note}");
+fn a_maximum_load_that_fills_a_neighbour_is_named_as_the_cause() {
+    // The services 0 and 3 share the 256 replicas of their site.
+    let rules = rules(json!({"max_load": {"0": 16}}));
+    let review = rules.bootstrap(&list("size", &[4; 6], 3)).unwrap();
+    let note = &review.find(Concern::Unequal).unwrap().text;
+    assert!(note.contains("fills up first, with 53.3% of the space usable"), "{note}");
     assert!(note.contains("the maximum loads give"), "{note}");
 }
 
@@ -160,9 +160,10 @@ fn a_plan_shows_a_preventable_loss_of_data_that_it_does_not_change() {
     let in_one_site =
         |n: usize| (format!("{n:02X}00"), json!([0, 2, 4].map(|host| (host + n % 2).to_string())));
     let mapping = (0..256).map(in_one_site).collect::<Value>().to_string();
-    let setup = rules(json!({})).apply(&list("weight", &[1; 6], 2), &mapping).unwrap();
+    let loose = rules(json!({"at_most": {"site": 3, "rack": 3}}));
+    let setup = loose.apply(&list("weight", &[1; 6], 2), &mapping).unwrap();
     let review = setup.review(&Wish::rebalance()).unwrap();
-    let loss = review.preventable_data_loss().unwrap();
+    let loss = review.find(Concern::LooseCap).unwrap();
     assert_eq!((loss.bases, loss.relevance), (128, Relevance::Main));
     assert!(review.approved_plan().unwrap().is_empty());
 }
@@ -170,8 +171,9 @@ fn a_plan_shows_a_preventable_loss_of_data_that_it_does_not_change() {
 #[test]
 fn advice_is_less_safe_only_if_its_loss_is_larger_than_the_present_one() {
     let services = list("weight", &[3, 2, 3, 2, 3, 2], 2);
-    let by_weight = rules(json!({}));
-    let by_host: RulesFile = serde_json::from_value(json!({"digits": 2})).unwrap();
+    let uncapped = json!({"site": 3, "rack": 3});
+    let by_weight = rules(json!({"at_most": uncapped}));
+    let by_host = rules(json!({"level": "host", "at_most": uncapped}));
     for (present, is_less_safe) in [(&by_host, true), (&by_weight, false)] {
         let mapping = short_json(&present.bootstrap(&services).unwrap().after);
         let review =

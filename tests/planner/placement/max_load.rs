@@ -9,15 +9,17 @@ use meta0::operations::{ReplaceError, ReplaceOptions};
 use meta0::plans::VerifyError;
 use meta0::reports::Shares;
 use meta0::{
-    DecommissionError, DecommissionOptions, Digits, Level, Plan, RebalanceError, RebalanceOptions,
-    Rules, Service, Strategy, Tolerance, Topology,
+    DecommissionError, Digits, Level, Plan, RebalanceError, Rules, Service, Strategy, Tolerance,
+    Topology,
 };
 use serde_json::json;
 
 use super::STRATEGIES;
 use crate::bands::{self, Kept};
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::notation::{filled, mapping, rules, topology, with_services};
+use crate::notation::{
+    self, decommissioning, filled, mapping, rebalancing, rules, topology, with_services,
+};
 use crate::oracle::{self, Restrictions};
 use crate::{domains, figures, judge};
 
@@ -102,7 +104,7 @@ fn a_refused_rebalance_names_the_smallest_maximum() {
         let held_bases = instance.some_bases();
         let mut drained = instance.other_services();
         drained.retain(|name| !held.contains(name));
-        let options = RebalanceOptions::new(*rules).hold(&held).drain(&drained);
+        let options = rebalancing(*rules).hold(&held).drain(&drained);
         let options = options.hold_bases(held_bases.clone());
 
         let plan = mapping.rebalance(topology, &options);
@@ -178,8 +180,8 @@ fn with_spread_a_decommission_can_fit_below_the_maximum_that_it_names() {
     let topology = topology("a=h1.v0<7 b=h1.v1<7 c=h2.v0<7 d=h0.v0 e=h0.v1 f=h0.v2");
     let row = |base| format!("{base:X}: d e {}", if base < 6 { "a gone" } else { "b c" });
     let mapping = mapping(1, &(0..13).map(row).join(" | "));
-    let rules = Rules::new(4).unwrap().level(Level::Host).spread(true);
-    let options = DecommissionOptions::new(rules).bases(mapping.digits().bases().take(6));
+    let rules = notation::rules(4, 1).level(Level::Host).spread(true);
+    let options = decommissioning(rules).bases(mapping.digits().bases().take(6));
     let plan = |floor| mapping.decommission(&raised(&topology, floor), ["a", "gone"], &options);
 
     let Err(DecommissionError::Unsatisfiable(error)) = plan(7) else { panic!("{:?}", plan(7)) };
@@ -194,8 +196,8 @@ fn with_spread_a_decommission_can_fit_below_the_maximum_that_it_names() {
 fn with_spread_and_holds_a_rebalance_can_fit_below_the_maximum_that_it_names() {
     let topology = topology("a=r1.h2.v0 b=r0.h0.v0 c=r0.h1.v0<1");
     let mapping = mapping(1, &(0..9).map(|base| format!("{base:X}: a")).join(" | "));
-    let rules = Rules::new(2).unwrap().spread(true).at_most(Level::Rack, 1).unwrap();
-    let options = RebalanceOptions::new(rules).hold(["a", "b"]);
+    let rules = notation::rules(2, 1).spread(true).at_most(Level::Rack, 1).unwrap();
+    let options = rebalancing(rules).hold(["a", "b"]);
     let plan = |floor| mapping.rebalance(&raised(&topology, floor), &options);
 
     let Err(RebalanceError::Unsatisfiable(error)) = plan(1) else { panic!("{:?}", plan(1)) };
@@ -216,7 +218,7 @@ fn a_limited_plan_keeps_the_maximum_loads_with_and_without_holds() {
     let mut planned = 0;
     for_all(600, satisfiable(Size::SMALL).with_max_loads(), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, picks } = &instance;
-        let no_holds = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let no_holds = rebalancing(*rules).tolerance(*tolerance);
         let held_services = no_holds.clone().hold(instance.some_services());
         let held_services_and_bases = held_services.clone().hold_bases(instance.some_bases());
 
@@ -238,7 +240,7 @@ fn a_limited_plan_keeps_the_maximum_loads_with_and_without_holds() {
 #[test]
 fn the_smallest_maximum_counts_held_services_if_the_shares_do_not_fit_either() {
     let topology = topology("a=h1<4 b=h2<4 c=h3<4 d=h4<4");
-    let options = RebalanceOptions::new(Rules::new(1).unwrap()).drain(["a"]).hold(["b"]);
+    let options = rebalancing(notation::rules(1, 1)).drain(["a"]).hold(["b"]);
     let refused = filled(1, &["a"], "").rebalance(&topology, &options);
     let Err(RebalanceError::Unsatisfiable(error)) = refused else { panic!("{refused:?}") };
     assert_eq!(error.max_load, Some(8));
@@ -249,7 +251,7 @@ fn the_smallest_maximum_counts_held_services_if_the_shares_do_not_fit_either() {
 fn a_decommission_names_no_maximum_if_a_replica_has_no_place_anyway() {
     let topology = topology("a=h1 b=h2<1 c=h3 d=h4");
     let before = mapping(1, "0: a b c | 1: a b c | 2: a c d");
-    let options = DecommissionOptions::new(Rules::default()).hold(["d"]);
+    let options = decommissioning(notation::rules(3, 1)).hold(["d"]);
     let refused = before.decommission(&topology, ["a"], &options);
     assert!(matches!(refused, Err(DecommissionError::NowhereToGo { .. })), "{refused:?}");
 }
@@ -260,7 +262,7 @@ fn a_decommission_names_no_maximum_if_a_replica_has_no_place_anyway() {
 fn a_replacement_leaves_room_for_the_replica_that_has_no_other_place() {
     let topology = topology("old=h1.v new=h2.v<1 b=h3.v c=h3.w d=h4.v<15");
     let before = filled(1, &["b", "d"], "0: old d | 1: old b");
-    let options = ReplaceOptions::new(RebalanceOptions::new(rules(2, 2))).only(true);
+    let options = ReplaceOptions::new(rebalancing(rules(2, 2))).only(true);
     let plan = before.replace_pairs(&topology, [("old", "new")], &options).unwrap();
 
     let to_new = plan.changes().filter(|change| change.to == Some("new"));
@@ -274,7 +276,7 @@ fn a_replacement_leaves_room_for_the_replica_that_has_no_other_place() {
 fn replacing_only_one_service_needs_room_only_for_its_replicas() {
     let topology = topology("old=h1 new=h2<2 idle=h3");
     let before = mapping(1, "0: old | 1: old");
-    let options = ReplaceOptions::new(RebalanceOptions::new(Rules::new(1).unwrap()).hold(["idle"]));
+    let options = ReplaceOptions::new(rebalancing(notation::rules(1, 1)).hold(["idle"]));
     let pairs = [("old", "new")];
 
     let plan = before.replace_pairs(&topology, pairs, &options.clone().only(true)).unwrap();
@@ -288,7 +290,7 @@ fn replacing_only_one_service_needs_room_only_for_its_replicas() {
 fn a_plan_that_exceeds_its_maximum_loads_is_not_verified() {
     let topology = topology("a=h1 b=h2<8 c=h3");
     let before = filled(1, &["a"], "");
-    let options = DecommissionOptions::new(Rules::new(1).unwrap()).strategy(Strategy::FewestBases);
+    let options = decommissioning(notation::rules(1, 1)).strategy(Strategy::FewestBases);
     let plan = before.decommission(&topology, ["a"], &options).unwrap();
 
     let mut forged = serde_json::to_value(plan).unwrap();

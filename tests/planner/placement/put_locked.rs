@@ -4,12 +4,12 @@
 
 use itertools::Itertools;
 use meta0::plans::VerifyError;
-use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, RebalanceOptions, Service, Topology};
+use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, Service, Topology};
 
 use super::STRATEGIES;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{digits, filled, mapping, rules, show, topology};
+use crate::notation::{digits, filled, mapping, rebalancing, rules, show, topology};
 
 /// The addresses of the put-locked services, without the `excluded` ones.
 fn locked_except<'a>(topology: &'a Topology, excluded: &[&str]) -> Vec<&'a str> {
@@ -24,7 +24,7 @@ fn a_rebalance_holds_locked_services_unless_they_are_drained_by_name() {
         let instance = unlocked.clone().with_put_locked();
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let drained = instance.other_services();
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance).drain(&drained);
+        let options = rebalancing(*rules).tolerance(*tolerance).drain(&drained);
         let options = if seed % 4 == 0 { options.max_moves(5) } else { options };
 
         let held = locked_except(topology, &drained);
@@ -97,7 +97,7 @@ fn a_check_accepts_replicas_on_locked_services() {
 fn loads_are_balanced_around_locked_services() {
     let topology = topology("a=h1.v b=h2.v c=h3.v!locked d=h4.v");
     let before = filled(1, &["a", "b", "c"], "");
-    let plan = before.rebalance(&topology, &RebalanceOptions::new(rules(3, 2))).unwrap();
+    let plan = before.rebalance(&topology, &rebalancing(rules(3, 2))).unwrap();
     let after = before.apply(&plan).unwrap();
     assert!(after.count_bases_by_service().eq([("a", 11), ("b", 11), ("c", 16), ("d", 10)]));
 }
@@ -106,7 +106,7 @@ fn loads_are_balanced_around_locked_services() {
 fn a_plan_from_before_the_lock_is_not_verified() {
     let free = topology("a=h1.v b=h2.v c=h3.v");
     let mapping = mapping(0, ": a");
-    let plan = mapping.rebalance(&free, &RebalanceOptions::new(rules(2, 1))).unwrap();
+    let plan = mapping.rebalance(&free, &rebalancing(rules(2, 1))).unwrap();
     assert_eq!(show(&mapping.apply(&plan).unwrap()), ": a b");
 
     let locked = free.with_put_locked("c", true).unwrap();

@@ -6,12 +6,12 @@
 use meta0::files::Setup;
 use meta0::reports::{Addition, Remedy};
 use meta0::review::{Setting, Wish};
-use meta0::{Level, Location, MinDist, RebalanceOptions, Rules, Topology};
+use meta0::{Level, Location, MinDist, Rules, Topology};
 
 use crate::bands::has_room;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
-use crate::notation::{filled, topology};
+use crate::notation::{self, filled, rebalancing, topology};
 
 /// Whether one base has room under these rules.
 fn is_satisfiable(topology: &Topology, rules: Rules) -> bool {
@@ -104,7 +104,7 @@ fn each_remedy_works_and_no_smaller_one_of_its_kind_does() {
 fn services_are_added_where_they_change_least_and_harm_least() {
     let last_remedy =
         |cluster: &str, rules: Rules| topology(cluster).remedies(rules).last().unwrap().to_string();
-    let five_replicas = Rules::new(5).unwrap();
+    let five_replicas = notation::rules(5, 1);
     let one_per_host = five_replicas.min_dist(MinDist::HOST);
 
     let two_sites = "a=s1.r1.h1.v1 b=s1.r1.h2.v1 c=s2.r1.h1.v1";
@@ -126,7 +126,7 @@ fn services_are_added_where_they_change_least_and_harm_least() {
 #[test]
 fn a_new_site_is_no_larger_than_the_replicas_that_lack_room() {
     let cluster = topology("a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h3.v!down");
-    let options = RebalanceOptions::new(Rules::default().at_most(Level::Site, 2).unwrap());
+    let options = rebalancing(notation::rules(3, 1).at_most(Level::Site, 2).unwrap());
     let setup = Setup::new(cluster, filled(1, &["a", "b", "c"], ""), options);
     let refusal = setup.review(&Wish::rebalance()).unwrap_err();
 

@@ -79,7 +79,7 @@ pub(crate) fn some_rules(max_replicas: u16) -> impl Strategy<Value = Rules> {
     (1..=max_replicas, 1..=4_u8, 0..=6_usize, 0..=2_u16, caps).prop_map(
         |(replicas, min_dist, level_index, degradation, caps)| {
             let mut rules = rules(replicas, min_dist);
-            // An invalid degradation is left out, and the index 4 keeps the default level.
+            // An invalid degradation is left out, and the index 4 keeps the level of the distance.
             rules = rules.degradation(degradation).unwrap_or(rules);
             if let Some(&level) = Level::ALL.get(level_index) {
                 rules = rules.level(level);
@@ -94,6 +94,14 @@ pub(crate) fn some_rules(max_replicas: u16) -> impl Strategy<Value = Rules> {
             rules
         },
     )
+}
+
+/// The default rules for some number of replicas, or less often [random ones](some_rules).
+pub(crate) fn mostly_default(max_replicas: u16) -> impl Strategy<Value = Rules> {
+    let default = (1..=max_replicas).prop_map(|replicas| Rules::new(replicas).unwrap());
+    let with_default_caps = some_rules(max_replicas)
+        .prop_map(|rules| Level::ALL.into_iter().fold(rules, Rules::default_cap));
+    prop_oneof![3 => default, 1 => with_default_caps, 2 => some_rules(max_replicas)]
 }
 
 /// Panics unless the shares of the domains keep their caps, add up to all replicas on each level,
@@ -215,7 +223,7 @@ fn a_refusal_names_the_rule_that_sets_the_cap() {
         "a base can have at most 2 replicas, not 5: degradation 1 allows 2 in 1 rack (unnamed)"
     );
     assert_eq!(
-        refusal(&hosts(2), Rules::new(3).unwrap().at_most(Level::Host, 1).unwrap()),
+        refusal(&hosts(2), notation::rules(3, 1).at_most(Level::Host, 1).unwrap()),
         "a base can have at most 2 replicas, not 3: at_most host=1 allows 1 in each of 2 hosts \
          (h1, h2)"
     );

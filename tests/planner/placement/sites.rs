@@ -7,8 +7,7 @@ use std::cell::Cell;
 
 use meta0::operations::ReplaceOptions;
 use meta0::{
-    BootstrapOptions, DecommissionOptions, Digits, Level, MinDist, Plan, PrefixMapping,
-    RebalanceOptions, Rules, Service, Tolerance, Topology,
+    BootstrapOptions, Digits, Level, Plan, PrefixMapping, Rules, Service, Tolerance, Topology,
 };
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -19,7 +18,7 @@ use rand::{RngExt, SeedableRng};
 
 use crate::instance::seeds;
 use crate::judges::sites::fewest_copies;
-use crate::notation::digits;
+use crate::notation::{self, decommissioning, digits, rebalancing};
 use crate::{bands, depth, domains, figures};
 
 /// A site whose racks are alike.
@@ -136,10 +135,10 @@ impl Case {
             return None;
         }
 
-        let options = RebalanceOptions::new(self.rules).tolerance(self.tolerance);
+        let options = rebalancing(self.rules).tolerance(self.tolerance);
         let plan = match self.change {
             Change::HostIsDecommissioned => {
-                let options = DecommissionOptions::new(self.rules).tolerance(self.tolerance);
+                let options = decommissioning(self.rules).tolerance(self.tolerance);
                 before.decommission(&topology, &leavers, &options).unwrap()
             }
             Change::HostIsReplaced => {
@@ -168,7 +167,7 @@ fn rules() -> impl Strategy<Value = Rules> {
     let replicas = select(&[3, 3, 3, 2, 5][..]);
     let level = select(&[Level::Host, Level::Host, Level::Rack, Level::Site][..]);
     (replicas, level, prop::bool::weighted(0.25)).prop_map(|(replicas, level, has_cap)| {
-        let rules = Rules::new(replicas).unwrap().min_dist(MinDist::HOST).level(level);
+        let rules = notation::rules(replicas, 2).level(level);
         if has_cap { rules.at_most(Level::Site, replicas.div_ceil(2)).unwrap() } else { rules }
     })
 }
@@ -223,7 +222,7 @@ fn in_equal_sites(sites: usize, racks: usize, change: Change) -> Planned {
     let case = Case {
         sites: vec![Site { racks, hosts_per_rack: 3, changes: true }; sites],
         change,
-        rules: Rules::new(3).unwrap().min_dist(MinDist::HOST),
+        rules: notation::rules(3, 2),
         tolerance: Tolerance::ZERO,
         digits: digits(3),
     };
@@ -253,7 +252,7 @@ fn copies_between_the_racks_of_one_site_count_like_those_between_sites() {
         });
         Topology::new(services).unwrap()
     };
-    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
+    let rules = notation::rules(3, 2);
     let mut needless = 0;
     let mut moves = 0;
     for seed in seeds(depth::pick(4, 200)) {
@@ -267,7 +266,7 @@ fn copies_between_the_racks_of_one_site_count_like_those_between_sites() {
         let drained = ["h0", "h1"].into_iter().take(rng.random_range(0..=2));
         let one_site = domains::drained(&cluster(&racks, "r#"), drained.clone());
         let as_sites = domains::drained(&cluster(&racks, "s#.r"), drained);
-        let plan = before.rebalance(&one_site, &RebalanceOptions::new(rules)).unwrap();
+        let plan = before.rebalance(&one_site, &rebalancing(rules)).unwrap();
 
         let copies = plan.crossing_copies(&before, &one_site);
         assert_eq!(copies, plan.cross_site_copies(&before, &as_sites), "seed {seed}");

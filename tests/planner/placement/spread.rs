@@ -19,7 +19,7 @@ use proptest::prelude::*;
 use self::cases::{Case, cases};
 use self::even_caps::{Domain, EvenCaps};
 use crate::bands::{self, Exact};
-use crate::notation::digits;
+use crate::notation::{digits, rebalancing};
 use crate::oracle::{self, Least, Restrictions};
 use crate::{depth, judge};
 
@@ -31,7 +31,7 @@ struct Planned {
 
 impl Case {
     fn options(&self, rules: Rules) -> RebalanceOptions {
-        RebalanceOptions::new(rules).tolerance(self.tolerance).hold(&self.held)
+        rebalancing(rules).tolerance(self.tolerance).hold(&self.held)
     }
 
     /// Plans a rebalance. Panics unless the file of the plan has these rules and a valid proof.

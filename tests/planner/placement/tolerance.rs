@@ -5,11 +5,11 @@
 
 use itertools::Itertools;
 use meta0::reports::Band;
-use meta0::{Base, BootstrapOptions, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use meta0::{Base, BootstrapOptions, PrefixMapping, Tolerance, Topology};
 use proptest::prelude::*;
 
 use crate::bands::Bands;
-use crate::notation::{digits, topology};
+use crate::notation::{self, digits, rebalancing, topology};
 use crate::{depth, judge};
 
 /// Three replicas of 256 bases.
@@ -75,14 +75,14 @@ proptest! {
         new_weights in prop::collection::vec(1..4_u64, 10..16),
         per_cent in 2..40_u8,
     ) {
-        let rules = Rules::default().cluster_level();
+        let rules = notation::rules(3, 1).cluster_level();
         let bootstrap = BootstrapOptions::new(rules);
         let old_cluster = cluster(&old_weights);
         let before = PrefixMapping::bootstrap(&old_cluster, digits(2), &bootstrap).unwrap();
 
         let new_cluster = cluster(&new_weights);
         let tolerance: Tolerance = format!("{per_cent}%").parse().unwrap();
-        let options = RebalanceOptions::new(rules).tolerance(tolerance);
+        let options = rebalancing(rules).tolerance(tolerance);
         let after = before.apply(&before.rebalance(&new_cluster, &options).unwrap()).unwrap();
 
         let bands = Bands::new(&new_cluster, digits(2), rules, tolerance).unwrap();

@@ -7,13 +7,13 @@ use meta0::files::DecimalWeight;
 use meta0::plans::VerifyError;
 use meta0::reports::{ServiceLoad, Shares};
 use meta0::{
-    BootstrapOptions, CheckOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules,
-    Service, Tolerance, Topology,
+    BootstrapOptions, CheckOptions, Digits, Level, Plan, PrefixMapping, Service, Tolerance,
+    Topology,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
-use crate::notation::{digits, mapping, topology, with_services};
+use crate::notation::{self, digits, mapping, rebalancing, topology, with_services};
 
 /// The same services with other weights.
 fn with_weights(topology: &Topology, weight_of: impl Fn(&Service) -> u16) -> Topology {
@@ -38,7 +38,7 @@ fn results_with_weight(instance: &Instance, weight: u16, seed: u64) -> Results {
 
     let options = BootstrapOptions::new(*rules).seed(seed);
     let bootstrap = PrefixMapping::bootstrap(&topology, mapping.digits(), &options).unwrap();
-    let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
+    let options = rebalancing(*rules).tolerance(*tolerance);
     let plan = mapping.rebalance(&topology, &options).unwrap();
     let report = mapping.check(&topology, &CheckOptions::new(*rules));
     Results {
@@ -84,7 +84,7 @@ fn a_bootstrap_follows_weights() {
 fn a_weight_counts_only_within_a_domain_of_the_level() {
     let topology = topology("a=s.r.h1.v1*3 b=s.r.h1.v2 c=s.r.h2.v1 d=s.r.h3.v1*9");
     let loads = |level| {
-        let rules = Rules::new(1).unwrap().level(level);
+        let rules = notation::rules(1, 1).level(level);
         let options = BootstrapOptions::new(rules);
         let mapping = PrefixMapping::bootstrap(&topology, digits(2), &options).unwrap();
         let report = mapping.check(&topology, &CheckOptions::new(rules));
@@ -99,7 +99,7 @@ fn a_weight_counts_only_within_a_domain_of_the_level() {
 fn a_plan_supplies_its_weights_to_a_topology_without_weights() {
     for_all(300, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = instance;
-        let options = RebalanceOptions::new(rules).tolerance(tolerance);
+        let options = rebalancing(rules).tolerance(tolerance);
         let plan = mapping.rebalance(&topology, &options).unwrap();
         let plan = Plan::from_json(plan.to_json()).unwrap();
         assert_eq!(plan.weights().len() > 0, topology.has_weights());
@@ -123,8 +123,8 @@ fn a_plan_supplies_its_weights_to_a_topology_without_weights() {
 #[test]
 fn a_plan_file_names_weights_where_services_differ() {
     let cluster = topology("a=h1.v*2 b=h2.v c=h3.v*9");
-    let rules = Rules::new(1).unwrap().level(Level::Site);
-    let plan = mapping(1, "").rebalance(&cluster, &RebalanceOptions::new(rules)).unwrap();
+    let rules = notation::rules(1, 1).level(Level::Site);
+    let plan = mapping(1, "").rebalance(&cluster, &rebalancing(rules)).unwrap();
     let text = plan.to_json();
     assert!(text.contains(r#""tolerance":"0","weight":{"a":2,"c":9},"drained":[]"#), "{text}");
 
@@ -134,7 +134,7 @@ fn a_plan_file_names_weights_where_services_differ() {
     }
 
     let equal = with_weights(&cluster, |_| 2);
-    let plan = mapping(1, "").rebalance(&equal, &RebalanceOptions::new(rules)).unwrap();
+    let plan = mapping(1, "").rebalance(&equal, &rebalancing(rules)).unwrap();
     assert!(!plan.to_json().contains("weight"));
 }
 
@@ -151,7 +151,7 @@ fn the_largest_weights_are_exact() {
             .with_weight(weight.try_into().unwrap())
     };
     let topology = Topology::new((0..65_535).map(service)).unwrap();
-    let mut rules = Rules::new(5).unwrap().level(Level::Site);
+    let mut rules = notation::rules(5, 1).level(Level::Site);
     for (level, cap) in [(Level::Rack, 3), (Level::Host, 2), (Level::Volume, 1)] {
         rules = rules.at_most(level, cap).unwrap();
     }

@@ -5,13 +5,13 @@ use std::ops::Range;
 
 use itertools::Itertools;
 use meta0::parts::ServiceIndex;
-use meta0::{Plan, PrefixMapping, RebalanceOptions, Rules};
+use meta0::{Plan, PrefixMapping};
 
 use super::plans;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge;
-use crate::notation::{mapping, topology};
+use crate::notation::{self, mapping, rebalancing, topology};
 
 #[test]
 fn the_inverse_of_a_plan_restores_the_mapping() {
@@ -38,7 +38,7 @@ fn the_inverse_of_a_plan_restores_the_mapping() {
 #[test]
 fn a_plan_for_another_mapping_is_refused() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
-    let options = RebalanceOptions::new(Rules::default());
+    let options = rebalancing(notation::rules(3, 1));
     let plan = mapping(0, ": a b dead").rebalance(&topology, &options).unwrap();
     assert!(mapping(0, ": a b dead").apply(&plan).is_ok());
     assert!(mapping(0, ": a b other").apply(&plan).is_err());
@@ -48,7 +48,7 @@ fn a_plan_for_another_mapping_is_refused() {
 #[test]
 fn a_plan_fits_a_mapping_that_has_only_some_of_its_service_ids() {
     let topology = topology("a#x=h1 b#y=h2 c=h3");
-    let options = RebalanceOptions::new(Rules::default());
+    let options = rebalancing(notation::rules(3, 1));
     let plan = mapping(0, ": x y dead").rebalance(&topology, &options).unwrap();
     for row in [": x y dead", ": x b dead", ": a y dead", ": a b dead"] {
         assert_eq!(mapping(0, row).apply(&plan), Ok(mapping(0, ": a b c")), "{row}");

@@ -10,14 +10,14 @@ use std::fmt;
 
 use itertools::Itertools;
 use meta0::operations::Freed;
-use meta0::{Level, Plan, RebalanceOptions, Strategy};
+use meta0::{Level, Plan, Strategy};
 use serde::Deserializer as _;
 use serde::de::{MapAccess, Visitor};
 use serde_json::{Map, Value, json};
 
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{digits, mapping, rules, topology};
+use crate::notation::{digits, mapping, rebalancing, rules, topology};
 
 /// Rebalances, decommissions and diffs, their inverses, and all of these in smaller waves.
 fn plans_of_every_kind(instance: &Instance, seed: u64) -> Vec<Plan> {
@@ -42,7 +42,7 @@ fn plans_of_every_kind(instance: &Instance, seed: u64) -> Vec<Plan> {
 
 fn rebalances(instance: &Instance, held: &[&str], drained: &[&str]) -> Vec<Plan> {
     let Instance { topology, mapping, rules, tolerance, picks } = instance;
-    let draining = RebalanceOptions::new(*rules).tolerance(*tolerance).drain(drained);
+    let draining = rebalancing(*rules).tolerance(*tolerance).drain(drained);
     let limited = draining.clone().max_moves(3).max_moves_per_base(1);
     let holding = draining.clone().hold(held).hold_bases(instance.some_bases());
     let limited_holding = holding.clone().max_moves(picks.max_moves);
@@ -164,7 +164,7 @@ fn keys_are_written_in_a_fixed_order() {
 fn example_file() -> String {
     let topology = topology("a#id-a=s1.r1.h1 b=s1.r1.h2 c=s1.r2.h3 d=s2.r1.h4 e=s2.r2.h5!0");
     let mapping = mapping(1, "0: id-a b | 1: id-a b | 2: id-a b | 3: a c | F: e b");
-    let options = RebalanceOptions::new(rules(2, 2).at_most(Level::Rack, 2).unwrap())
+    let options = rebalancing(rules(2, 2).at_most(Level::Rack, 2).unwrap())
         .tolerance("5%".parse().unwrap())
         .hold(["c"])
         .hold_bases([digits(1).base(3).unwrap()])
@@ -184,8 +184,7 @@ fn the_keys_of_a_file_have_the_options_and_the_counts_of_its_plan() {
         ("min_dist", json!(2)),
         ("level", json!("host")),
         ("degradation", json!(0)),
-        // The cap of 2 replicas in a rack is dropped: it can't restrict a base with 2 replicas.
-        ("at_most", json!({})),
+        ("at_most", json!({"site": u16::MAX, "rack": 2, "host": u16::MAX})),
         ("tolerance", json!("1/20")),
         ("drained", json!([])),
         ("held", json!(["c"])),

@@ -176,7 +176,7 @@ fn danger_ends_first_and_the_way_is_as_safe_as_its_ends() {
     }
 }
 
-/// Two sites of 12 hosts with the recommended rules, after some incidents. Also returns their mapping.
+/// Two sites of 12 hosts with a backup site, after some incidents. Also returns their mapping.
 fn two_sites_after(incidents: &[Incident]) -> (Cluster, PrefixMapping) {
     let mut cluster = Cluster::new(2, &[4; 6], 3, true);
     let options = BootstrapOptions::new(cluster.options().get_rules());

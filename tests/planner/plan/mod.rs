@@ -19,6 +19,7 @@ use meta0::{Plan, RebalanceOptions, Service, Topology};
 pub(crate) use self::waves::assert_waves_are_safe;
 use crate::domains;
 use crate::instance::Instance;
+use crate::notation::rebalancing;
 
 /// Six rebalances and a decommission for an instance, without those that the planner refuses.
 pub(crate) fn plans(instance: &Instance, seed: u64) -> Vec<Plan> {
@@ -37,7 +38,7 @@ pub(crate) fn plans(instance: &Instance, seed: u64) -> Vec<Plan> {
 
 /// Options with and without holds, each with and without a limit on moves.
 fn rebalance_options(instance: &Instance) -> Vec<RebalanceOptions> {
-    let whole = RebalanceOptions::new(instance.rules);
+    let whole = rebalancing(instance.rules);
     let held = whole.clone().hold(instance.some_services()).hold_bases(instance.some_bases());
     let max_moves = instance.picks.max_moves % 7;
     let max_moves_per_base = 1 + max_moves % 2;

@@ -1,11 +1,11 @@
 //! Compares the plans of a prepared mapping with those of a plain rebalance, after each domain
 //! of the cluster is drained or goes down.
 
-use meta0::{BootstrapOptions, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{BootstrapOptions, Level, PrefixMapping, Topology};
 
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{digits, topology};
+use crate::notation::{self, digits, rebalancing, topology};
 
 /// The topology with each domain drained, with each domain down, and without a change.
 fn variants(topology: &Topology) -> Vec<Topology> {
@@ -31,9 +31,9 @@ fn a_prepared_mapping_gives_the_same_plans_as_a_rebalance() {
         let mapping = if seed % 2 == 0 { mapping.resolve(topology) } else { mapping.clone() };
         let prepared = mapping.prepare(topology, *rules);
 
-        let whole = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let whole = rebalancing(*rules).tolerance(*tolerance);
         let held = whole.clone().hold(instance.some_services());
-        let other_rules = RebalanceOptions::new(Rules::new(2).unwrap());
+        let other_rules = rebalancing(notation::rules(2, 1));
         for variant in variants(topology) {
             for options in [&whole, &held, &other_rules] {
                 let plan = mapping.rebalance(&variant, options);
@@ -51,12 +51,12 @@ fn a_prepared_mapping_gives_the_same_plans_as_a_rebalance() {
 #[test]
 fn a_prepared_mapping_finds_all_bases_of_a_changed_service() {
     let cluster = topology("a=h1.d b=h2.d c=h3.d d=h4.d e=h5.d");
-    let rules = Rules::new(3).unwrap();
+    let rules = notation::rules(3, 1);
     let bootstrap = BootstrapOptions::new(rules);
     let mapping = PrefixMapping::bootstrap(&cluster, digits(2), &bootstrap).unwrap();
     let prepared = mapping.prepare(&cluster, rules);
 
-    let options = RebalanceOptions::new(rules);
+    let options = rebalancing(rules);
     for variant in variants(&cluster) {
         assert_eq!(prepared.rebalance(&variant, &options), mapping.rebalance(&variant, &options));
     }

@@ -4,13 +4,12 @@
 use itertools::Itertools;
 use meta0::operations::{ReaddressError, ReplaceError, ReplaceOptions};
 use meta0::{
-    Base, DecommissionError, DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions,
-    Service, Topology,
+    Base, DecommissionError, Level, Plan, PrefixMapping, RebalanceOptions, Service, Topology,
 };
 
 use super::assert_waves_are_safe;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{filled, mapping, rules, topology};
+use crate::notation::{decommissioning, filled, mapping, rebalancing, rules, topology};
 use crate::{figures, judge};
 
 /// A topology with a further service named `new`, and the address of the service that it replaces.
@@ -37,7 +36,7 @@ impl Replacement {
 
 /// Options for two replicas on different hosts.
 fn two_hosts() -> RebalanceOptions {
-    RebalanceOptions::new(rules(2, 2))
+    rebalancing(rules(2, 2))
 }
 
 #[test]
@@ -48,7 +47,7 @@ fn a_replacement_ends_valid_and_balanced_after_safe_waves() {
         let Some(Replacement { topology, old }) = Replacement::choose(&instance, seed) else {
             return;
         };
-        let options = RebalanceOptions::new(instance.rules).tolerance(instance.tolerance);
+        let options = rebalancing(instance.rules).tolerance(instance.tolerance);
         let before = instance.mapping.resolve(&topology);
         let Ok(plan) = before.replace(&topology, &old, "new", &options) else { return };
 
@@ -80,7 +79,7 @@ fn a_replacement_beside_held_services_verifies_and_keeps_the_maximum_loads() {
         };
         let Instance { mapping, rules, tolerance, .. } = &instance;
         let held = instance.some_services().into_iter().filter(|name| *name != old);
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance).hold(held);
+        let options = rebalancing(*rules).tolerance(*tolerance).hold(held);
         let Ok(plan) = mapping.replace(&topology, &old, "new", &options) else { return };
 
         plan.verify(mapping, &topology).unwrap();
@@ -119,7 +118,7 @@ fn a_replacement_breaks_the_same_rules_as_a_rebalance() {
          8: a0 a3 a4 a7 | 9: a0 a4 a6 a7 | A: a0 a3 a4 a7 | B: a0 a1 a2 a4 | \
          C: a3          | D: a0 a2 a3 a5 | E: a2 a4 a5 a7 | F: a4 a6",
     );
-    let options = RebalanceOptions::new(rules(4, 2).level(Level::Rack));
+    let options = rebalancing(rules(4, 2).level(Level::Rack));
     let plan = before.replace(&topology, "a2", "a6", &options).unwrap();
     plan.verify(&before, &topology).unwrap();
 }
@@ -128,7 +127,7 @@ fn a_replacement_breaks_the_same_rules_as_a_rebalance() {
 fn a_host_is_replaced_disk_by_disk() {
     let topology = topology("a1=h1.v1 a2=h1.v2 b=h2.v1 c=h3.v1 n1=h9.v1 n2=h9.v2");
     let before = filled(1, &["a1", "b"], "0: a2 c | 1: a2 b | 2: a2 c");
-    let options = RebalanceOptions::new(rules(2, 2).level(Level::Volume));
+    let options = rebalancing(rules(2, 2).level(Level::Volume));
     let options = options.tolerance("100%".parse().unwrap());
     for options in [options.clone(), options.hold(["c"])] {
         let plan = before.replace(&topology, "h1", "h9", &options).unwrap();
@@ -200,13 +199,13 @@ fn the_option_only_moves_just_the_replicas_of_the_old_service() {
         let before = instance.mapping.resolve(&topology);
         let held =
             if seed % 4 == 0 { before.digits().bases().step_by(3).collect() } else { vec![] };
-        let options = RebalanceOptions::new(instance.rules).hold_bases(held.clone());
+        let options = rebalancing(instance.rules).hold_bases(held.clone());
         let options = ReplaceOptions::new(options).only(true);
         let plan = before.replace_pairs(&topology, [(&old, "new")], &options).ok();
 
         // A decommission is refused in the same cases, and has the same number of moves.
         if held.is_empty() {
-            let options = DecommissionOptions::new(instance.rules);
+            let options = decommissioning(instance.rules);
             let decommission = before.decommission(&topology, [&old], &options).ok();
             assert_eq!(plan.as_ref().map(Plan::moves), decommission.as_ref().map(Plan::moves));
         }

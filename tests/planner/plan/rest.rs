@@ -5,15 +5,13 @@
 
 use itertools::Itertools;
 use meta0::proof::Goal;
-use meta0::{
-    Base, BootstrapOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Topology,
-};
+use meta0::{Base, BootstrapOptions, Level, Plan, PrefixMapping, Topology};
 
 use super::half_done::{HalfDone, apply_changes, for_all_half_done};
 use super::plans;
 use crate::figures;
 use crate::instance::{Size, for_all, satisfiable};
-use crate::notation::{digits, filled, mapping, rules, topology};
+use crate::notation::{self, digits, filled, mapping, rebalancing, rules, topology};
 
 #[test]
 fn the_rest_leads_to_the_end_and_the_undo_to_the_start() {
@@ -117,9 +115,9 @@ fn a_rest_that_refills_an_overloaded_service_has_no_goal() {
     let rows = "0: d | 1: a | 3: d | 4: a d | 5: c | 7: a | 8: a | 9: a b | A: a c | B: c | C: c | \
                 D: c | F: a c";
     let before = mapping(1, rows);
-    let rules = Rules::new(2).unwrap().spread(true).at_most(Level::Host, 1).unwrap();
+    let rules = notation::rules(2, 1).spread(true).at_most(Level::Host, 1).unwrap();
     let held = digits(1).bases().filter(|base| [5, 6, 12, 14].contains(&base.index()));
-    let options = RebalanceOptions::new(rules).hold_bases(held).max_moves_per_base(1);
+    let options = rebalancing(rules).hold_bases(held).max_moves_per_base(1);
     let plan = before.rebalance(&cluster, &options).unwrap();
     plan.verify(&before, &cluster).unwrap();
 
@@ -135,7 +133,7 @@ fn a_rest_that_refills_an_overloaded_service_has_no_goal() {
 fn a_rest_that_gives_up_a_gained_replica_has_no_goal() {
     let cluster = topology("a=s0.r.h.v c=s1.r.h1.v d=s1.r.h2.v e=s2.r.h.v");
     let before = filled(0, &["c", "d", "x", "y"], "");
-    let options = RebalanceOptions::new(rules(3, 4)).hold(["a"]);
+    let options = rebalancing(rules(3, 4)).hold(["a"]);
     let plan = before.rebalance(&cluster, &options).unwrap();
     plan.verify(&before, &cluster).unwrap();
 
@@ -280,13 +278,13 @@ struct Growth {
 
 impl Growth {
     fn new() -> Self {
-        let rules = Rules::new(3).unwrap();
+        let rules = notation::rules(3, 1);
         let old_cluster = topology("a=h1 b=h2 c=h3 d=h4");
         let options = BootstrapOptions::new(rules);
         let before = PrefixMapping::bootstrap(&old_cluster, digits(2), &options).unwrap();
 
         let cluster = topology("a=h1 b=h2 c=h3 d=h4 e=h5 f=h6");
-        let plan = before.rebalance(&cluster, &RebalanceOptions::new(rules)).unwrap();
+        let plan = before.rebalance(&cluster, &rebalancing(rules)).unwrap();
         let plan = plan.max_per_service(20);
         let now = before.apply_waves(&plan, 2).unwrap();
         Self { cluster, before, plan, now }

@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use meta0::proxy::{Step, StepKind};
-use meta0::{Base, Change, Level, Plan, PrefixMapping, RebalanceOptions, Topology};
+use meta0::{Base, Change, Level, Plan, PrefixMapping, Topology};
 use serde_json::Value;
 
 use super::is_up;
 use crate::instance::{Size, for_all, satisfiable};
-use crate::notation::{filled, mapping, topology};
+use crate::notation::{filled, mapping, rebalancing, topology};
 use crate::{domains, figures};
 
 /// The facts of a step that copies a base.
@@ -97,7 +97,7 @@ fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiv
     for_all(200, satisfiable(Size::SMALL).with_rare(&[12]), |instance, _| {
         let cluster = &instance.topology;
         let before = instance.mapping.resolve(cluster);
-        let plan = before.rebalance(cluster, &RebalanceOptions::new(instance.rules)).unwrap();
+        let plan = before.rebalance(cluster, &rebalancing(instance.rules)).unwrap();
 
         // A base without a quorum is copied from the survivor that stays longest.
         let without_quorum = before.bases_without_quorum(cluster);
@@ -143,7 +143,7 @@ fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
     for_all(4_000, satisfiable(Size::SMALL), |instance, _| {
         let cluster = &instance.topology;
         let before = instance.mapping.resolve(cluster);
-        let plan = before.rebalance(cluster, &RebalanceOptions::new(instance.rules)).unwrap();
+        let plan = before.rebalance(cluster, &rebalancing(instance.rules)).unwrap();
         let after = before.apply(&plan).unwrap();
 
         let mut new_sites = 0;

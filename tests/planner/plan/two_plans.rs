@@ -7,16 +7,13 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use meta0::files::RulesFile;
-use meta0::{
-    Base, BootstrapOptions, Digits, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Service,
-    Topology,
-};
+use meta0::{Base, BootstrapOptions, Digits, Level, Plan, PrefixMapping, Rules, Service, Topology};
 use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::json;
 
 use crate::depth;
-use crate::notation::{base, filled, topology};
+use crate::notation::{self, base, filled, rebalancing, topology};
 
 type Row = BTreeSet<String>;
 
@@ -41,11 +38,11 @@ impl Era {
     }
 
     fn rules(self) -> Rules {
-        Rules::new(self.replicas).unwrap().at_most(self.apart, 1).unwrap()
+        notation::rules(self.replicas, 1).at_most(self.apart, 1).unwrap()
     }
 
     fn plan(self, mapping: &PrefixMapping) -> Plan {
-        mapping.rebalance(&self.topology(), &RebalanceOptions::new(self.rules())).unwrap()
+        mapping.rebalance(&self.topology(), &rebalancing(self.rules())).unwrap()
     }
 }
 
@@ -244,7 +241,7 @@ fn an_old_plan_keeps_the_caps_of_named_sites() {
     let services = "a=main.r.h1.v b=main.r.h2.v c=main.r.h3.v x=far.r.h4.v y=far.r.h5.v";
     let listed = topology(services);
     let capped = listed.with_at_most([("far", 1.try_into().unwrap())]).unwrap();
-    let options = RebalanceOptions::new(Rules::default()).drain(["a", "y"]);
+    let options = rebalancing(notation::rules(3, 1)).drain(["a", "y"]);
     let old = filled(1, &["a", "b", "c"], "").rebalance(&capped, &options).unwrap();
 
     let now = filled(1, &["a", "b", "y"], "");
@@ -256,7 +253,7 @@ fn an_old_plan_keeps_the_caps_of_named_sites() {
 #[test]
 fn an_undo_gives_no_site_more_replicas_of_a_base_than_any_base_has_there() {
     let cluster = topology("a=main.r.h1.v b=main.r.h2.v x=far.r.h3.v y=far.r.h4.v z=far.r.h5.v");
-    let options = RebalanceOptions::new(Rules::default()).drain(["y", "z"]);
+    let options = rebalancing(notation::rules(3, 1)).drain(["y", "z"]);
     let old = filled(1, &["a", "x", "y"], "").rebalance(&cluster, &options).unwrap();
 
     let now = filled(1, &["a", "b", "x"], "0: a b z");

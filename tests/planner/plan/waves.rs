@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
-use meta0::{Base, Change, Plan, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{Base, Change, Plan, PrefixMapping, Topology};
 
 use super::senders::copies;
 use super::{is_up, plans};
@@ -13,7 +13,7 @@ use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
-use crate::notation::{filled, mapping, rules, topology};
+use crate::notation::{self, filled, mapping, rebalancing, rules, topology};
 use crate::restricted::crowded_rack;
 
 /// The names of the services of each base.
@@ -85,7 +85,7 @@ fn waves_are_safe_with_and_without_a_limit_per_service() {
 #[test]
 fn waves_keep_a_rule_that_no_other_rule_implies() {
     let (topology, mapping, rules) = crowded_rack();
-    let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules)).unwrap();
+    let plan = mapping.rebalance(&topology, &rebalancing(rules)).unwrap();
     assert!(plan.multi_move_bases() > 0);
     assert_waves_are_safe(&Instance::new(topology, mapping, rules), &plan);
 }
@@ -94,10 +94,10 @@ fn waves_keep_a_rule_that_no_other_rule_implies() {
 #[test]
 fn removals_of_excess_replicas_keep_the_quorum_beside_unknown_services() {
     let topology = topology("a=v0 b=v1 c=v2");
-    let rules = Rules::new(1).unwrap();
+    let rules = notation::rules(1, 1);
     for row in ["a b x", "a b c x y", "0 a b", "0 1 a b c"] {
         let instance = Instance::new(topology.clone(), mapping(0, &format!(": {row}")), rules);
-        let whole = RebalanceOptions::new(rules);
+        let whole = rebalancing(rules);
         for options in [whole.clone().max_moves(0), whole.clone().max_moves_per_base(1), whole] {
             let plan = instance.mapping.rebalance(&topology, &options).unwrap();
             assert_waves_are_safe(&instance, &plan);
@@ -134,7 +134,7 @@ fn a_service_with_two_names_in_a_base_does_not_make_a_quorum() {
 fn the_removal_of_a_second_name_does_not_make_a_base_urgent() {
     let cluster = topology("a#id=h1 b=h2 c=h3 d=h4 x=h5!down");
     let before = filled(1, &["a", "b", "x"], "7: a id b x");
-    let plan = before.rebalance(&cluster, &RebalanceOptions::new(rules(2, 1))).unwrap();
+    let plan = before.rebalance(&cluster, &rebalancing(rules(2, 1))).unwrap();
     let plan = plan.max_per_wave_on(1, &before, &cluster);
     assert!(plan.changes().take(16).map(|change| change.base).eq(before.digits().bases()));
 }
@@ -214,7 +214,7 @@ fn every_base_has_a_quorum_after_as_few_waves_as_possible() {
         before.apply_waves(plan, waves).unwrap().bases_without_quorum(&cluster).len()
     };
 
-    let plan = before.rebalance(&cluster, &RebalanceOptions::new(rules(3, 2))).unwrap();
+    let plan = before.rebalance(&cluster, &rebalancing(rules(3, 2))).unwrap();
     assert_eq!(without_quorum(&plan, 1), 0, "{plan}");
 
     // Only `a` can send the first copy of the 16 bases.
@@ -227,7 +227,7 @@ fn every_base_has_a_quorum_after_as_few_waves_as_possible() {
 fn services_that_send_for_a_service_that_is_down_keep_the_limit_of_a_wave() {
     let cluster = topology("a=h1!down b=h2 c=h3 d=h4 e=h5 f=h6");
     let before = filled(2, &["a", "b", "c"], "");
-    let options = RebalanceOptions::new(Rules::new(3).unwrap());
+    let options = rebalancing(notation::rules(3, 1));
     let plan = before.rebalance(&cluster, &options).unwrap();
     let plan = plan.max_per_live_service(10, &before, &cluster);
 

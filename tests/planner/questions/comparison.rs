@@ -3,12 +3,11 @@
 
 use meta0::questions::Comparison;
 use meta0::{
-    BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, RebalanceError,
-    RebalanceOptions, Rules,
+    BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, RebalanceError, RebalanceOptions,
 };
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{digits, topology};
+use crate::notation::{self, digits, rebalancing, topology};
 use crate::{figures, judge};
 
 #[test]
@@ -18,8 +17,8 @@ fn a_comparison_has_the_plans_of_both_rules() {
     for_all(2_000, satisfiable(Size::SMALL), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let new_rules = Instance::any(seed + 1, Size::SMALL).rules;
-        let old_options = RebalanceOptions::new(*rules).drain(instance.some_services());
-        let new_options = RebalanceOptions::new(new_rules).tolerance(*tolerance);
+        let old_options = rebalancing(*rules).drain(instance.some_services());
+        let new_options = rebalancing(new_rules).tolerance(*tolerance);
         let new_plan = mapping.rebalance(topology, &new_options);
         let comparison = match mapping.compare_rules(topology, &old_options, &new_options) {
             Ok(comparison) => comparison,
@@ -63,7 +62,7 @@ fn a_valid_mapping_survives_at_least_the_losses_that_its_rules_guarantee() {
     let mut more = 0;
     for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let plan = mapping.rebalance(topology, &RebalanceOptions::new(*rules)).unwrap();
+        let plan = mapping.rebalance(topology, &rebalancing(*rules)).unwrap();
         let after = mapping.apply(&plan).unwrap();
         let report = after.check(topology, &CheckOptions::new(*rules));
         for level in Level::ALL {
@@ -80,12 +79,12 @@ fn a_valid_mapping_survives_at_least_the_losses_that_its_rules_guarantee() {
 #[test]
 fn replicas_in_different_racks_survive_the_loss_of_a_rack() {
     let topology = topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v d=r2.h4.v e=r3.h5.v f=r3.h6.v");
-    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
+    let rules = notation::rules(3, 2);
     let options = BootstrapOptions::new(rules);
     let mapping = PrefixMapping::bootstrap(&topology, digits(1), &options).unwrap();
 
-    let hosts_apart = RebalanceOptions::new(rules);
-    let racks_apart = RebalanceOptions::new(rules.min_dist(MinDist::RACK));
+    let hosts_apart = rebalancing(rules);
+    let racks_apart = rebalancing(rules.min_dist(MinDist::RACK));
     let comparison = mapping.compare_rules(&topology, &hosts_apart, &racks_apart).unwrap();
 
     // The levels are site, rack, host and volume.

@@ -4,11 +4,11 @@
 use itertools::{Itertools, iproduct};
 use meta0::proof::{Certificate, Goal};
 use meta0::questions::{Curve, CurvePoint};
-use meta0::{MinDist, RebalanceOptions, Rules, Topology};
+use meta0::{RebalanceOptions, Topology};
 use serde_json::json;
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{filled, topology};
+use crate::notation::{self, filled, rebalancing, topology};
 use crate::{exhaustive, figures};
 
 /// The work that is left after a number of moves.
@@ -29,7 +29,7 @@ fn points(curve: &Curve) -> Vec<Point> {
 }
 
 fn options(instance: &Instance) -> RebalanceOptions {
-    RebalanceOptions::new(instance.rules).tolerance(instance.tolerance)
+    rebalancing(instance.rules).tolerance(instance.tolerance)
 }
 
 fn curve_of(instance: &Instance) -> Curve {
@@ -149,8 +149,8 @@ fn the_replicas_of_an_invalid_base_count_for_the_loads() {
     let topology = topology("a=h1.v b=h1.w c=h2.v d=h2.w");
     let rows = "0: a b | 1: c d | 2: b d | 3: b d | 4: b d | 5: b d | 6: b d | 7: b d | 8: b d";
     let mapping = filled(1, &["a", "c"], rows);
-    let rules = Rules::new(2).unwrap().min_dist(MinDist::HOST);
-    let curve = mapping.rebalance_curve(&topology, &RebalanceOptions::new(rules)).unwrap();
+    let rules = notation::rules(2, 2);
+    let curve = mapping.rebalance_curve(&topology, &rebalancing(rules)).unwrap();
     let expected = [
         Point { moves: 0, invalid: 2, misplaced: 0 },
         Point { moves: 2, invalid: 0, misplaced: 0 },
@@ -184,8 +184,8 @@ fn a_curve_with_holds_ends_with_the_complete_plan() {
 fn a_curve_prints_as_a_table_with_bars() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let mapping = filled(1, &["a", "b", "x"], "");
-    let rules = Rules::new(3).unwrap();
-    let curve = mapping.rebalance_curve(&topology, &RebalanceOptions::new(rules)).unwrap();
+    let rules = notation::rules(3, 1);
+    let curve = mapping.rebalance_curve(&topology, &rebalancing(rules)).unwrap();
     let expected = [
         Point { moves: 0, invalid: 16, misplaced: 24 },
         Point { moves: 16, invalid: 0, misplaced: 8 },

@@ -4,13 +4,12 @@
 use itertools::Itertools;
 use meta0::questions::{Alternative, Cost, ExplainedBase, Obstacle, Replica, ServiceState};
 use meta0::{
-    Base, BootstrapOptions, Level, MinDist, PrefixMapping, RebalanceOptions, Rules, Service,
-    Tolerance, Topology,
+    Base, BootstrapOptions, Level, PrefixMapping, RebalanceOptions, Service, Tolerance, Topology,
 };
 
 use crate::bands::Kept;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{filled, mapping, topology};
+use crate::notation::{self, filled, mapping, rebalancing, topology};
 use crate::{domains, figures, judge};
 
 /// The base that a seed selects.
@@ -32,7 +31,7 @@ fn moved(mapping: &PrefixMapping, base: Base, to: &str, from: Option<&str>) -> P
 fn moves_to_force(instance: &Instance, explained: &ExplainedBase, to: &str) -> usize {
     let Instance { mapping, rules, tolerance, .. } = instance;
     let base = explained.base();
-    let options = RebalanceOptions::new(*rules).tolerance(*tolerance).hold_bases([base]);
+    let options = rebalancing(*rules).tolerance(*tolerance).hold_bases([base]);
     assert!(!explained.replicas().is_empty());
 
     let mut fewest = usize::MAX;
@@ -58,7 +57,7 @@ fn in_a_balanced_mapping_each_cost_is_that_of_forcing_the_base_onto_the_service(
         instance.mapping = PrefixMapping::bootstrap(&instance.topology, digits, &options).unwrap();
 
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let options = rebalancing(*rules).tolerance(*tolerance);
         let base = choose_base(mapping, seed);
         let explained = mapping.explain_base(topology, base, &options).unwrap();
         assert!(explained.is_sound());
@@ -92,7 +91,7 @@ fn in_any_mapping_a_cost_is_one_move_exactly_if_a_single_move_is_allowed() {
         instance.mapping = instance.mapping.resolve(&instance.topology);
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let held = if seed % 2 == 0 { instance.some_services() } else { Vec::new() };
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance).hold(held.clone());
+        let options = rebalancing(*rules).tolerance(*tolerance).hold(held.clone());
         let base = choose_base(mapping, seed);
         let explained = match mapping.explain_base(topology, base, &options) {
             Ok(explained) => explained,
@@ -262,8 +261,8 @@ fn a_service_that_gets_no_new_replicas_has_its_reason() {
         "a=h1.d1 b=h1.d2 c=h2.d1 d=h3.d1!down e=h4.d1!0 f=h5.d1!locked g=h6.d1 h=h7.d1 i=h8.d1",
     );
     let mapping = filled(1, &["a", "c", "gone"], "");
-    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
-    let options = RebalanceOptions::new(rules).drain(["g"]).hold(["h"]);
+    let rules = notation::rules(3, 2);
+    let options = rebalancing(rules).drain(["g"]).hold(["h"]);
     let options = options.tolerance(Tolerance::new(1, 1).unwrap());
 
     let explained = explain_first_base(&mapping, &topology, &options);
@@ -286,7 +285,7 @@ fn a_service_that_gets_no_new_replicas_has_its_reason() {
 fn the_full_domain_with_the_smallest_cap_is_the_obstacle() {
     let topology = topology("a=s1.r1.h1.d1 b=s1.r1.h2.d1 c=s2.r1.h1.d1 d=s1.r1.h3.d1");
     let mapping = filled(1, &["a", "b"], "");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap().min_dist(MinDist::SITE));
+    let options = rebalancing(notation::rules(2, 4));
     let explained = explain_first_base(&mapping, &topology, &options);
     // Both replicas are in the site and in the rack of `d`. The answer names the site.
     let text = explained.alternatives().iter().join("\n");
@@ -296,7 +295,7 @@ fn the_full_domain_with_the_smallest_cap_is_the_obstacle() {
 #[test]
 fn a_replica_on_a_held_service_does_not_move() {
     let topology = topology("a=h1.v!0 b=h2.v c=h3.v d=h4.v!down");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap());
+    let options = rebalancing(notation::rules(2, 1));
     let explain = |row: &str, options: &RebalanceOptions| {
         explain_first_base(&mapping(0, row), &topology, options)
     };
@@ -326,7 +325,7 @@ fn a_replica_on_a_held_service_does_not_move() {
 fn a_base_with_too_many_replicas_gets_no_others() {
     let topology = topology("a=h1.v b=h2.v c=h3.v d=h4.v");
     let mapping = filled(1, &["a", "b"], "0: a b c | 1: c d | 2: c d | 3: c d | 4: c d | 5: c d");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap());
+    let options = rebalancing(notation::rules(2, 1));
     let explained = explain_first_base(&mapping, &topology, &options);
     assert_eq!(explained.alternatives()[0].obstacle(), Some(&Obstacle::Excess));
 }
@@ -335,7 +334,7 @@ fn a_base_with_too_many_replicas_gets_no_others() {
 fn a_base_keeps_its_quorum_beside_held_services_that_are_down() {
     let topology = topology("a=h1.v b=h2.v c=h3.v d=h4.v!down e=h5.v!down f=h6.v");
     let mapping = filled(1, &["a"], "0: a b c d e");
-    let options = RebalanceOptions::new(Rules::new(1).unwrap()).hold(["d", "e"]);
+    let options = rebalancing(notation::rules(1, 1)).hold(["d", "e"]);
     let explained = explain_first_base(&mapping, &topology, &options);
     // The base needs three replicas up, so a replica can go to `f`, and none has to be removed.
     let cost = Cost::OneMove { instead_of: Some("a".to_owned()) };

@@ -7,16 +7,17 @@ use itertools::Itertools;
 use meta0::parts::Ratio;
 use meta0::questions::{ExplainedLoad, Portion};
 use meta0::reports::Shares;
-use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions};
+use meta0::{CheckOptions, Level, PrefixMapping};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::notation::rebalancing;
 use crate::{domains, figures};
 
 #[test]
 fn the_load_of_a_service_is_that_of_a_recount() {
     for_all(400, satisfiable(Size::SMALL).with_rare(&[4, 12]), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let options = rebalancing(*rules).tolerance(*tolerance);
         let mapping = &mapping.resolve(topology);
         let report = mapping.check(topology, &CheckOptions::new(*rules).tolerance(*tolerance));
         for load in report.loads() {
@@ -90,7 +91,7 @@ fn the_load_of_a_domain_is_that_of_a_check() {
     let mut unavailable = 0;
     for_all(200, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let options = RebalanceOptions::new(*rules);
+        let options = rebalancing(*rules);
         let report = mapping.check(topology, &CheckOptions::new(*rules));
         for load in Level::ALL.into_iter().flat_map(|level| report.domain_loads(level)) {
             let Ok(explained) = mapping.explain_load(topology, load.name(), &options) else {

@@ -4,11 +4,11 @@
 
 use itertools::Itertools;
 use meta0::questions::Way;
-use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{CheckOptions, Level, PrefixMapping, Rules, Topology};
 
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{filled, rules, topology};
+use crate::notation::{self, filled, rebalancing, rules, topology};
 
 fn new_services(way: &Way) -> usize {
     way.additions().iter().map(|addition| addition.services).sum()
@@ -67,10 +67,10 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
     let mut found = 0;
     let mut grown = 0;
     let questions = Level::ALL.into_iter().cartesian_product([1, 2]).collect_vec();
-    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let (level, losses) = questions[usize::try_from(seed).unwrap() % questions.len()];
         let Instance { topology, mapping, rules, .. } = &instance;
-        let options = RebalanceOptions::new(*rules);
+        let options = rebalancing(*rules);
         let ways = mapping.ways_to_outlive(topology, level, losses, &options).unwrap();
 
         // New services are always a way, unless more domains fail than services are available.
@@ -95,13 +95,13 @@ fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16
     let plan = way.outlook().plan();
     let after = mapping.apply(plan).unwrap();
     let target = plan.target(topology);
-    assert!(rules.tolerated(level) >= losses, "{rules}");
+    assert!(plan.goal().unwrap().rules().tolerated(level) >= losses, "{rules}");
     assert!(way.outlook().report().tolerated(level) >= Some(losses.into()), "{rules}");
     if !way.additions().is_empty() {
         return;
     }
 
-    let plain_plan = mapping.rebalance(topology, &RebalanceOptions::new(rules)).unwrap();
+    let plain_plan = mapping.rebalance(topology, &rebalancing(rules)).unwrap();
     assert_eq!(plan, &plain_plan);
     assert!(outlives(&after, &target, level, losses), "{rules}");
     let report = after.check(topology, &CheckOptions::new(rules));
@@ -131,7 +131,7 @@ fn outlives(mapping: &PrefixMapping, topology: &Topology, level: Level, losses: 
 #[test]
 fn a_way_is_found_if_more_replicas_exceed_the_maximum_loads() {
     let topology = topology("a=h1.v<16 b=h2.v<8 c=h3.v<8");
-    let options = RebalanceOptions::new(Rules::new(1).unwrap());
+    let options = rebalancing(notation::rules(1, 1));
     let ways = filled(1, &["a"], "").ways_to_outlive(&topology, Level::Host, 1, &options).unwrap();
     assert!(!ways.is_empty());
 }
@@ -141,29 +141,27 @@ const FIVE_HOSTS: &str = "a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v";
 /// The printed ways to outlive a loss of hosts, if every base is on `a`, `b` and `c`.
 fn printed_ways(cluster: &str, lost_hosts: u16) -> Vec<String> {
     let mapping = filled(1, &["a", "b", "c"], "");
-    let options = RebalanceOptions::new(Rules::new(3).unwrap());
+    let options = meta0::RebalanceOptions::default();
     let ways = mapping.ways_to_outlive(&topology(cluster), Level::Host, lost_hosts, &options);
     ways.unwrap().iter().map(Way::to_string).collect()
 }
 
 #[test]
 fn bases_that_survive_the_loss_already_only_need_their_rebalance() {
-    let way =
-        "18 moves of 13 bases in 2 waves for 3 replicas, min_dist 1, level volume, at_most host=1";
+    let way = "18 moves of 13 bases in 2 waves for 3 replicas, min_dist 1, level cluster";
     assert_eq!(printed_ways(FIVE_HOSTS, 1), [way]);
 }
 
 #[test]
 fn the_loss_of_two_hosts_needs_five_replicas() {
-    let way =
-        "32 moves of 16 bases in 2 waves for 5 replicas, min_dist 1, level volume, at_most host=1";
+    let way = "32 moves of 16 bases in 2 waves for 5 replicas, min_dist 1, level cluster";
     assert_eq!(printed_ways(FIVE_HOSTS, 2), [way]);
 }
 
 #[test]
 fn a_cluster_of_two_hosts_needs_a_third_host() {
-    let way = "16 moves of 16 bases in 1 wave for 3 replicas, min_dist 1, level volume, \
-        at_most host=1, with 1 more host";
+    let way = "16 moves of 16 bases in 1 wave for 3 replicas, min_dist 1, level cluster, \
+        with 1 more host";
     assert_eq!(printed_ways("a=h1.v b=h1.w c=h2.v", 1), [way]);
 }
 
@@ -172,7 +170,7 @@ fn an_odd_number_of_replicas_needs_fewer_new_sites() {
     let cluster =
         topology("a=s0.r.h1.v b=s0.r.h2.v c=s1.r.h1.v d=s1.r.h2.v e=s0.r.h3.v f=s1.r.h3.v");
     let mapping = filled(1, &["a", "b", "c", "d"], "");
-    let options = RebalanceOptions::new(Rules::new(4).unwrap());
+    let options = rebalancing(notation::rules(4, 1));
     let mut ways = mapping.ways_to_outlive(&cluster, Level::Site, 1, &options).unwrap();
 
     ways.sort_by_key(replicas);
@@ -187,10 +185,10 @@ fn one_replica_more_may_save_half_the_moves() {
     let racks = "a=r0.h1.v b=r0.h2.v c=r1.h1.v d=r1.h2.v e=r2.h1.v f=r2.h2.v g=r3.h1.v h=r3.h2.v";
     let rows = (0..8).map(|base| format!("{base}: a b c d")).join(" | ");
     let mapping = filled(1, &["e", "f", "g", "h"], &rows);
-    let options = RebalanceOptions::new(Rules::new(4).unwrap());
+    let options = rebalancing(notation::rules(4, 1));
     let ways = mapping.ways_to_outlive(&topology(racks), Level::Rack, 1, &options).unwrap();
 
-    let rack_cap = |way: &Way| way.outlook().rules().get_at_most(Level::Rack);
+    let rack_cap = |way: &Way| way.outlook().report().rules().get_at_most(Level::Rack);
     assert_eq!(ways.iter().map(replicas).collect_vec(), [5, 4]);
     assert_eq!(ways.iter().map(rack_cap).collect_vec(), [Some(2), Some(1)]);
     assert_eq!(ways.iter().map(moves).collect_vec(), [16, 32]);
@@ -203,8 +201,8 @@ fn a_number_of_replicas_that_only_suits_the_loads_is_no_way() {
     let cluster = topology("a=r2.h1.v*500 b=r1.h0.v*7 c=r2.h0.v d=r0.h0.v*2 e=r0.h1.v");
     let mapping = filled(1, &["c", "e"], "0: c | 8: e | A: e");
     let with = |replicas| {
-        let rules = Rules::new(replicas).unwrap().level(Level::Rack);
-        RebalanceOptions::new(rules).tolerance("100%".parse().unwrap())
+        let rules = notation::rules(replicas, 1).level(Level::Rack);
+        rebalancing(rules).tolerance("100%".parse().unwrap())
     };
     let ways = mapping.ways_to_outlive(&cluster, Level::Host, 1, &with(1)).unwrap();
     assert_eq!((replicas(&ways[0]), moves(&ways[0])), (3, 36));
@@ -219,7 +217,7 @@ fn the_first_way_is_compared_with_other_numbers_of_replicas() {
     for_all(600, satisfiable(Size::SMALL), |instance, seed| {
         let losses = if seed % 3 == 2 { 2 } else { 1 };
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let options = rebalancing(*rules).tolerance(*tolerance);
         let ways = mapping.ways_to_outlive(topology, Level::Host, losses, &options).unwrap();
         let first_way = ways.iter().find(|way| way.additions().is_empty());
         with_odd_replicas += usize::from(first_way.is_some_and(|way| replicas(way) % 2 == 1));
@@ -247,7 +245,7 @@ fn a_held_base_in_one_rack_prevents_all_ways_unless_it_is_dead() {
     let cluster = topology("a=r1.h1.d b=r1.h2.d c=r1.h3.d d=r2.h1.d e=r3.h1.d x=r4.h1.d");
     let cluster = cluster.with_up("x", false).unwrap();
     let mapping = filled(1, &["a", "b", "c"], "0: x");
-    let options = RebalanceOptions::new(Rules::new(3).unwrap());
+    let options = rebalancing(notation::rules(3, 1));
     let options = options.hold_bases(mapping.dead_bases(&cluster));
 
     let ways = mapping.ways_to_outlive(&cluster, Level::Rack, 1, &options).unwrap();
@@ -268,9 +266,9 @@ fn a_held_base_in_one_rack_prevents_all_ways_unless_it_is_dead() {
 fn caps_that_grow_with_the_replicas_come_before_hardware() {
     let cluster = topology("a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v d=x.r.h4.v e=y.r.h5.v f=z.r.h6.v");
     let mapping = filled(1, &["a", "b", "c"], "");
-    let per_site = Rules::default().at_most(Level::Site, 1).unwrap();
+    let per_site = notation::rules(3, 1).at_most(Level::Site, 1).unwrap();
     for old in [per_site, per_site.at_most(Level::Rack, 1).unwrap(), rules(3, 3), rules(3, 4)] {
-        let options = RebalanceOptions::new(old);
+        let options = rebalancing(old);
         let ways = mapping.ways_to_outlive(&cluster, Level::Host, 2, &options).unwrap();
         assert_eq!(new_services(&ways[0]), 0, "{old}");
         let after = mapping.apply(ways[0].outlook().plan()).unwrap();
@@ -282,7 +280,7 @@ fn caps_that_grow_with_the_replicas_come_before_hardware() {
 #[test]
 fn a_higher_cap_that_is_less_safe_comes_after_hardware() {
     let cluster = topology("a=r1.h1.v b=r2.h2.v c=r3.h3.v d=r1.h4.v e=r1.h5.v");
-    let options = RebalanceOptions::new(rules(3, 3));
+    let options = rebalancing(rules(3, 3));
     let ways = filled(1, &["a", "b", "c"], "").ways_to_outlive(&cluster, Level::Host, 2, &options);
     assert_eq!(ways.unwrap().iter().map(new_services).collect_vec(), [2, 0]);
 }
@@ -291,7 +289,7 @@ fn a_higher_cap_that_is_less_safe_comes_after_hardware() {
 #[test]
 fn more_replicas_than_a_mapping_can_have_are_refused() {
     let cluster = topology("a=h1.v b=h2.v c=h3.v d=h4.v!down");
-    let options = RebalanceOptions::new(Rules::new(u16::MAX).unwrap());
+    let options = rebalancing(Rules::new(u16::MAX).unwrap());
     let empty = PrefixMapping::new(meta0::Digits::MAX);
     let error = empty.ways_to_outlive(&cluster, Level::Host, 1, &options).unwrap_err();
     assert!(error.to_string().starts_with("65535 replicas are too many"), "{error}");

@@ -3,15 +3,13 @@
 
 use meta0::questions::{Outcome, Round, Scenario, ScenarioError};
 use meta0::reports::BreachKind;
-use meta0::{
-    Base, BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, Rules, Service, Tolerance,
-};
+use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Service, Tolerance};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 use crate::instance::{Size, for_all, satisfiable};
-use crate::notation::{digits, filled, mapping, topology};
+use crate::notation::{self, digits, filled, mapping, topology};
 use crate::{domains, figures, judge};
 
 #[test]
@@ -117,7 +115,7 @@ fn a_round_leaves_the_extra_replicas_of_a_base_without_a_quorum() {
     let cluster = topology("a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v");
     let row = r#"{"0000": ["a", "b", "c", "d", "e"]}"#;
     let mapping = PrefixMapping::from_json(row, digits(0)).unwrap();
-    let mut scenario = Scenario::new(cluster, mapping, Rules::new(2).unwrap());
+    let mut scenario = Scenario::new(cluster, mapping, notation::rules(2, 1));
 
     let outcome = scenario.play(&Round::new().lose(["a", "b", "c"]).rebalance()).unwrap();
     assert_eq!(outcome.moves(), 0);
@@ -133,10 +131,10 @@ fn moves_in(scenario: &mut Scenario, round: Round) -> usize {
 #[test]
 fn a_held_service_keeps_its_replicas_until_a_round_empties_it() {
     let cluster = topology("a=h1.v b=h2.v c=h3.v d=h4.v");
-    let options = BootstrapOptions::new(Rules::default());
+    let options = BootstrapOptions::new(notation::rules(3, 1));
     let before = PrefixMapping::bootstrap(&cluster, digits(1), &options).unwrap();
     let mut scenario =
-        Scenario::new(cluster, before.clone(), Rules::default()).hold(["a", "joins-later"]);
+        Scenario::new(cluster, before.clone(), notation::rules(3, 1)).hold(["a", "joins-later"]);
 
     // The hold lasts through a downtime.
     assert_eq!(moves_in(&mut scenario, Round::new().lose(["a"])), 0);
@@ -157,7 +155,7 @@ fn a_held_service_keeps_its_replicas_until_a_round_empties_it() {
 /// Six hosts in two racks. Each base is on three hosts, and each host has 8 bases.
 fn two_racks() -> Scenario {
     let cluster = topology("a=r1.h1.v b=r1.h2.v c=r1.h3.v d=r2.h4.v e=r2.h5.v f=r2.h6.v");
-    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
+    let rules = notation::rules(3, 2);
     let options = BootstrapOptions::new(rules);
     let mapping = PrefixMapping::bootstrap(&cluster, digits(1), &options).unwrap();
     Scenario::new(cluster, mapping, rules)
@@ -183,7 +181,7 @@ fn a_service_that_is_listed_as_down_gets_replicas_after_its_return() {
     let cluster = topology("a=h1 b=h2 c=h3 d=h4").with_up("d", false).unwrap();
     let cluster = cluster.with_score("d", 0).unwrap();
     let mapping = filled(1, &["a", "b", "c"], "");
-    let mut scenario = Scenario::new(cluster, mapping, Rules::new(3).unwrap());
+    let mut scenario = Scenario::new(cluster, mapping, notation::rules(3, 1));
 
     let outcome = scenario.play(&Round::new().bring_back(["d"]).rebalance()).unwrap();
     assert_eq!(outcome.moves(), 12);
@@ -194,7 +192,7 @@ fn a_service_that_is_listed_as_down_gets_replicas_after_its_return() {
 fn a_dead_base_waits_for_its_services() {
     let cluster = topology("a=h1.v1 a2=h1.v2 b=h2.v c=h3.v");
     let mapping = filled(1, &["b", "c"], "0: a a2");
-    let mut scenario = Scenario::new(cluster, mapping, Rules::new(2).unwrap());
+    let mut scenario = Scenario::new(cluster, mapping, notation::rules(2, 1));
 
     let outcome = scenario.play(&Round::new().lose(["h1"]).rebalance()).unwrap();
     assert_eq!(outcome.moves(), 0);
@@ -207,8 +205,8 @@ fn a_dead_base_waits_for_its_services() {
 fn a_dead_base_starts_empty_on_other_services_on_request() {
     let cluster = topology("a=h1 b=h2 c=h3 d=h4");
     let mapping = filled(1, &["a", "b"], "0: c d");
-    let mut scenario = Scenario::new(cluster, mapping, Rules::new(2).unwrap());
-    scenario = scenario.recreate_dead_bases();
+    let mut scenario = Scenario::new(cluster, mapping, notation::rules(2, 1));
+    scenario = scenario.dead(meta0::DeadBases::Recreate);
 
     let outcome = scenario.play(&Round::new().lose(["c", "d"]).rebalance()).unwrap();
     assert_eq!(outcome.moves(), 2);
@@ -242,7 +240,7 @@ fn a_decommissioned_service_stays_empty_until_it_returns() {
 
 #[test]
 fn the_next_rebalance_empties_the_service_of_a_failed_decommission() {
-    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
+    let rules = notation::rules(3, 2);
     let mapping = filled(1, &["a", "b", "c"], "");
     let mut scenario = Scenario::new(topology("a=h1.v b=h2.v c=h3.v"), mapping, rules);
     let round = Round::new().decommission(["a"]);
@@ -270,7 +268,7 @@ fn the_rules_of_a_round_stay_for_later_rounds() {
 
 #[test]
 fn an_unknown_name_is_refused() {
-    let mut scenario = Scenario::new(topology("a=h1"), mapping(0, ": a"), Rules::new(1).unwrap());
+    let mut scenario = Scenario::new(topology("a=h1"), mapping(0, ": a"), notation::rules(1, 1));
     let error = scenario.play(&Round::new().lose(["x"])).unwrap_err();
     assert!(error.to_string().starts_with("no service or location is named \"x\": "), "{error}");
 }
@@ -278,7 +276,7 @@ fn an_unknown_name_is_refused() {
 /// Bases 1 and 2 are on `a`, and base 0 is only on `x`.
 fn with_a_base_only_on_x() -> Scenario {
     let mapping = filled(1, &["b", "c"], "0: x | 1: a b | 2: a c");
-    Scenario::new(topology("a=h1 b=h2 c=h3 x=h4"), mapping, Rules::new(2).unwrap())
+    Scenario::new(topology("a=h1 b=h2 c=h3 x=h4"), mapping, notation::rules(2, 1))
 }
 
 #[test]
@@ -300,7 +298,7 @@ fn a_held_base_does_not_prevent_a_decommission() {
 #[test]
 fn a_round_that_cannot_be_planned_is_not_minimal() {
     let mapping = filled(1, &["a", "b", "c"], "");
-    let mut scenario = Scenario::new(topology("a=h1 b=h2 c=h3"), mapping, Rules::default());
+    let mut scenario = Scenario::new(topology("a=h1 b=h2 c=h3"), mapping, notation::rules(3, 1));
     // A round that asks for no plan is minimal.
     let (outcome, _) = scenario.play_or_skip_plans(&Round::new()).unwrap();
     assert!(outcome.is_minimal());

@@ -16,7 +16,7 @@ use rand::{RngExt, SeedableRng};
 use crate::instance::{Instance, Size, for_all, satisfiable, seeds};
 use crate::judge::Caps;
 use crate::judges::fullest::Freedom;
-use crate::notation::{digits, rules, topology};
+use crate::notation::{digits, rebalancing, rules, topology};
 use crate::{depth, figures, judge};
 
 /// A cluster of hosts in racks that has got new hosts. Each base has three racks.
@@ -92,7 +92,7 @@ fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
                 continue;
             };
             assert!(new.check(topology, &CheckOptions::new(*rules)).is_clean());
-            let free = RebalanceOptions::new(*rules);
+            let free = rebalancing(*rules);
             let plan = new.rebalance(topology, &free).unwrap();
             assert!(plan.is_empty() && plan.shortfall().is_none());
 
@@ -110,7 +110,7 @@ fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
 fn the_fullest_service_beside_a_hold_is_compared_with_a_flow() {
     let mut too_full = 0;
     for growth in growths(400) {
-        let (_, after) = growth.plan(&RebalanceOptions::new(by_weight()).hold(&growth.held));
+        let (_, after) = growth.plan(&rebalancing(by_weight()).hold(&growth.held));
         too_full += u32::from(growth.can_be_clearly_lower(&after, &growth.held, u64::MAX));
     }
     figures::quality("more than 2 % and one replica above the optimum", too_full);
@@ -121,7 +121,7 @@ fn the_fullest_service_beside_a_hold_is_compared_with_a_flow() {
 fn the_fullest_service_after_a_limited_plan_is_compared_with_a_flow() {
     let mut too_full = 0;
     for (index, growth) in growths(400).enumerate() {
-        let options = RebalanceOptions::new(by_weight());
+        let options = rebalancing(by_weight());
         let max_moves = growth.plan(&options).0.moves() * (1 + index % 3) / 4;
         let (_, after) = growth.plan(&options.max_moves(max_moves));
         too_full += u32::from(growth.can_be_clearly_lower(&after, &[], max_moves as u64));
@@ -137,7 +137,7 @@ fn a_limited_plan_relieves_a_service_above_its_maximum_and_then_the_fullest() {
     let mapping = mapping.unwrap();
     let load_after = |changed: &str, name: &str| {
         let cluster = topology(&format!("{changed} {}", hosts(1..11)));
-        let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(by_weight()).max_moves(30));
+        let plan = mapping.rebalance(&cluster, &rebalancing(by_weight()).max_moves(30));
         mapping.apply(&plan.unwrap()).unwrap().managed_bases(name).count()
     };
     assert_eq!(load_after("big=r.big.v h0=r0.h.v", "big"), 256 - 30);
@@ -150,7 +150,7 @@ fn no_change_keeps_a_dead_peer_if_as_short_a_plan_avoids_it() {
     for mut growth in growths(1_000) {
         let away = &growth.held[..1].to_vec();
         growth.cluster = growth.cluster.with_down_named(away).unwrap();
-        let options = RebalanceOptions::new(by_weight()).hold(away);
+        let options = rebalancing(by_weight()).hold(away);
         let (plan, after) = growth.plan(&options);
         let blocked = plan.bases_without_steps(&growth.mapping, &growth.cluster).unwrap().len();
         waiting += blocked;
@@ -181,7 +181,7 @@ fn a_limited_repair_replaces_the_dead_replicas_of_a_base_together() {
         mapping.managed_bases("h1").filter(|base| first.contains(base)).count()
     };
     for max_moves in depth::pick(vec![3, 61], vec![2, 3, 10, 61, 70, 200]) {
-        let options = RebalanceOptions::new(rules).max_moves(max_moves);
+        let options = rebalancing(rules).max_moves(max_moves);
         let plan = mapping.rebalance(&damaged, &options).unwrap();
         assert_eq!(plan.moves(), max_moves);
         assert_eq!(plan.bases_without_steps(&mapping, &damaged), Ok(vec![]), "{max_moves}");
@@ -204,7 +204,7 @@ fn a_quorum_is_restored_within_a_domain_if_the_others_lack_room() {
     let cluster = cluster.with_down_named(["h0", "h1"]).unwrap();
 
     let stopped = mapping.bases_without_quorum(&cluster).len();
-    let options = RebalanceOptions::new(rules(3, 2).cluster_level()).max_moves(stopped);
+    let options = rebalancing(rules(3, 2).cluster_level()).max_moves(stopped);
     let after = mapping.apply(&mapping.rebalance(&cluster, &options).unwrap()).unwrap();
     assert!(stopped > 100);
     assert_eq!(after.bases_without_quorum(&cluster), []);
@@ -215,9 +215,7 @@ fn no_dead_replica_waits_for_a_wave_with_healthy_moves() {
     let mut with_second_copies = 0;
     for mut growth in growths(1_000) {
         growth.cluster = growth.cluster.with_down_named(&growth.held).unwrap();
-        let Ok(plan) =
-            growth.mapping.rebalance(&growth.cluster, &RebalanceOptions::new(by_weight()))
-        else {
+        let Ok(plan) = growth.mapping.rebalance(&growth.cluster, &rebalancing(by_weight())) else {
             continue;
         };
         let is_repair =

@@ -13,7 +13,7 @@ use crate::depth;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps};
-use crate::notation::{digits, rules, topology};
+use crate::notation::{digits, rebalancing, rules, topology};
 
 struct Judge<'a> {
     /// The cluster, in which drained services are unavailable.
@@ -170,7 +170,7 @@ fn a_series_with_a_held_service_ends_without_harmless_moves() {
         PrefixMapping::bootstrap(&cluster, digits(depth::pick(2, 3)), &bootstrap).unwrap();
 
     let cluster = cluster.drained_named(["e"]).unwrap();
-    let options = RebalanceOptions::new(rules).hold(["g"]).max_moves(depth::pick(32, 500));
+    let options = rebalancing(rules).hold(["g"]).max_moves(depth::pick(32, 500));
     for _ in 0..6 {
         mapping = rebalanced(&mapping, &cluster, &options);
     }

@@ -3,14 +3,12 @@
 
 use meta0::operations::ReplaceOptions;
 use meta0::reports::BreachKind;
-use meta0::{
-    DecommissionOptions, Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
-};
+use meta0::{Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions};
 
 use super::{rebalanced, services_to_drain, unrestricted};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Standing};
-use crate::notation::{filled, mapping, rules, show, topology};
+use crate::notation::{self, decommissioning, filled, mapping, rebalancing, rules, show, topology};
 use crate::oracle::{self, Restrictions};
 use crate::{bands, domains, figures};
 
@@ -146,7 +144,7 @@ fn a_plan_with_held_services_that_are_down_matches_the_oracle() {
 fn a_held_base_keeps_its_replicas_and_its_breaches() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let mapping = mapping(1, "0: a a2 | 1: a b c d | 2: | 3: a b c");
-    let options = RebalanceOptions::new(Rules::default());
+    let options = rebalancing(notation::rules(3, 1));
 
     let three_held = options.clone().hold_bases(mapping.digits().bases().take(3));
     let plan = mapping.rebalance(&topology, &three_held).unwrap();
@@ -165,7 +163,7 @@ fn a_held_base_keeps_its_replicas_and_its_breaches() {
 fn a_hold_deletes_no_live_copy() {
     let topology = topology("a=h1.v1 b=h1.v2 c=h2.v1");
     let mapping = filled(1, &["a", "b"], "");
-    let options = RebalanceOptions::new(rules(2, 2)).hold(["c"]);
+    let options = rebalancing(rules(2, 2)).hold(["c"]);
     for options in [options.clone(), options.max_moves(0)] {
         let plan = mapping.rebalance(&topology, &options).unwrap();
         assert!(plan.is_empty(), "{plan}");
@@ -180,7 +178,7 @@ fn a_hold_deletes_no_live_copy() {
 fn a_rebalance_keeps_excess_replicas_that_the_quorum_needs() {
     let topology = topology("a=h1!down b=h2 c=h3");
     let mapping = filled(1, &["a", "b", "c"], "");
-    let options = RebalanceOptions::new(rules(1, 1)).hold(["a"]);
+    let options = rebalancing(rules(1, 1)).hold(["a"]);
     let plan = mapping.rebalance(&topology, &options).unwrap();
     assert!(plan.is_empty(), "{plan}");
     plan.verify(&mapping, &topology).unwrap();
@@ -190,7 +188,7 @@ fn a_rebalance_keeps_excess_replicas_that_the_quorum_needs() {
 fn a_decommission_replaces_an_excess_replica_that_the_quorum_needs() {
     let topology = topology("a=h1!down b=h2 c=h3 d=h4");
     let mapping = filled(1, &["a", "b", "c"], "");
-    let options = DecommissionOptions::new(rules(1, 1));
+    let options = decommissioning(rules(1, 1));
     let plan = mapping.decommission(&topology, ["c"], &options).unwrap();
     assert_eq!(show(&mapping.apply(&plan).unwrap()), show(&filled(1, &["a", "b", "d"], "")));
     plan.verify(&mapping, &topology).unwrap();
@@ -201,7 +199,7 @@ fn a_decommission_replaces_an_excess_replica_that_the_quorum_needs() {
 fn a_base_that_needs_all_its_replicas_stays_and_verifies() {
     let topology = topology("s0=a.d0 s1=a.d1!down s2=b.d2");
     let mapping = filled(1, &["s0", "s1", "s2"], "");
-    let options = RebalanceOptions::new(rules(1, 2)).hold(["s1"]);
+    let options = rebalancing(rules(1, 2)).hold(["s1"]);
     let plan = mapping.rebalance(&topology, &options).unwrap();
     assert!(plan.is_empty(), "{plan}");
     plan.verify(&mapping, &topology).unwrap();
@@ -212,7 +210,7 @@ fn of_two_unavailable_replicas_the_one_that_breaks_no_further_rule_stays() {
     for (near, far) in [("b", "c"), ("c", "b")] {
         let topology = topology(&format!("a=h1.v1 {near}=h1.v2!0 {far}=h2.v1!0 d=h3 e=h4"));
         let mapping = filled(1, &["a", "b", "c"], "");
-        let options = RebalanceOptions::new(rules(2, 2)).hold(["d", "e"]);
+        let options = rebalancing(rules(2, 2)).hold(["d", "e"]);
         let after = rebalanced(&mapping, &topology, &options);
         assert_eq!(show(&after), show(&filled(1, &["a", far], "")));
     }
@@ -228,16 +226,16 @@ fn a_host_is_repaired_while_another_site_is_down_or_unlisted() {
 #[track_caller]
 fn assert_site_a_is_repaired_without_site_c(row: &[&str], site_cap: u16) {
     let sites_a_and_b = "a1=a.r.h1.v!down a2=a.r.h2.v a3=a.r.h3.v b1=b.r.h1.v b2=b.r.h2.v";
-    let rules = Rules::new(2 * site_cap + 1).unwrap().at_most(Level::Site, site_cap).unwrap();
+    let rules = notation::rules(2 * site_cap + 1, 1).at_most(Level::Site, site_cap).unwrap();
     for site_c in ["c=c.r.h.v!down", ""] {
         let cluster = topology(&format!("{sites_a_and_b} {site_c}"));
         let mapping = filled(1, row, "");
-        let options = RebalanceOptions::new(rules).tolerance("100%".parse().unwrap());
+        let options = rebalancing(rules).tolerance("100%".parse().unwrap());
         assert!(mapping.rebalance(&cluster, &options).is_err());
 
         let replace_only = ReplaceOptions::new(options.clone()).only(true);
         for plan in [
-            mapping.decommission(&cluster, ["a1"], &DecommissionOptions::new(rules)).unwrap(),
+            mapping.decommission(&cluster, ["a1"], &decommissioning(rules)).unwrap(),
             mapping.replace_pairs(&cluster, [("a1", "a3")], &replace_only).unwrap(),
             mapping.rebalance(&cluster, &options.hold(["c"])).unwrap(),
         ] {
@@ -252,7 +250,7 @@ fn assert_site_a_is_repaired_without_site_c(row: &[&str], site_cap: u16) {
 #[test]
 fn a_surplus_replica_stays_if_the_held_ones_have_no_quorum() {
     let topology = topology("a=h.v b=h.v!down c=h.v");
-    let options = RebalanceOptions::new(Rules::new(1).unwrap()).hold(["b", "c"]);
+    let options = rebalancing(notation::rules(1, 1)).hold(["b", "c"]);
     assert!(mapping(0, ": a b c").rebalance(&topology, &options).unwrap().is_empty());
 }
 
@@ -263,7 +261,7 @@ fn a_second_plan_is_empty_if_a_repair_beside_a_hold_has_changed_balanced_loads()
     let short = "0: c d | 1: b c | 2: a b d | 4: a c d | 7: a b d | 9: a c d | D: a c d";
     let before = filled(1, &["a", "b", "c", "d"], short);
     let rules = rules(4, 2).level(Level::Volume).degradation(1).unwrap().spread(true);
-    let options = RebalanceOptions::new(rules).tolerance("20%".parse().unwrap()).hold(["d"]);
+    let options = rebalancing(rules).tolerance("20%".parse().unwrap()).hold(["d"]);
     let after = rebalanced(&before, &topology, &options);
     assert!(after != before);
     assert!(after.rebalance(&topology, &options).unwrap().is_empty());

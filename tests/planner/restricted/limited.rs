@@ -5,9 +5,7 @@
 
 use std::cell::Cell;
 
-use meta0::{
-    BootstrapOptions, MinDist, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology,
-};
+use meta0::{BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
 use proptest::prelude::*;
 
 use super::budget::{least_repairs_left, repairs_left};
@@ -15,7 +13,7 @@ use super::{has_worse_load, lettered, read_fixture, read_topology, rebalanced, r
 use crate::bands::Kept;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, count_invalid};
-use crate::notation::{digits, rules, topology};
+use crate::notation::{self, digits, rebalancing, rules, topology};
 use crate::{depth, figures};
 
 /// Whether a plan takes a service or domain further from its band, without a tolerance.
@@ -37,7 +35,7 @@ fn a_load_may_rise_beside_a_held_service_so_that_every_move_repairs_a_base() {
     let topology = topology("a=h1.v1 b=h2.v1 c=h2.v2 d=h3.v1");
     let mapping = lettered("ad ad ad ad ad ad ab ab ab ab ac ac ac ac b c");
     let rules = rules(2, 2);
-    let options = RebalanceOptions::new(rules).hold(["d"]).max_moves(2);
+    let options = rebalancing(rules).hold(["d"]).max_moves(2);
     let after = rebalanced(&mapping, &topology, &options);
     assert_eq!(count_invalid(&after, &topology, rules), 0);
 }
@@ -47,8 +45,8 @@ fn a_load_may_rise_beside_a_held_service_so_that_every_move_repairs_a_base() {
 fn a_limit_that_allows_the_complete_plan_still_makes_no_load_worse() {
     let topology = topology("a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h3.v d=s2.r.h4.v");
     let mapping = lettered("a a a a a a b b b b c c c d d d");
-    let rules = Rules::new(1).unwrap();
-    let options = RebalanceOptions::new(rules).hold_bases(digits(1).bases().take(6));
+    let rules = notation::rules(1, 1);
+    let options = rebalancing(rules).hold_bases(digits(1).bases().take(6));
 
     let complete = mapping.rebalance(&topology, &options).unwrap();
     assert!(makes_a_load_worse(&complete, &mapping, &topology, rules));
@@ -62,8 +60,8 @@ fn a_limit_that_allows_the_complete_plan_still_makes_no_load_worse() {
 fn a_missing_base_gets_one_replica_with_each_plan_beside_a_held_service() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let mut mapping = lettered(&("abc ".repeat(15) + "-"));
-    let rules = Rules::new(3).unwrap();
-    let options = RebalanceOptions::new(rules).hold(["d"]).max_moves_per_base(1);
+    let rules = notation::rules(3, 1);
+    let options = rebalancing(rules).hold(["d"]).max_moves_per_base(1);
     for _ in 0..3 {
         let plan = mapping.rebalance(&topology, &options).unwrap();
         assert_eq!(plan.moves(), 1);
@@ -77,7 +75,7 @@ fn a_missing_base_gets_one_replica_with_each_plan_beside_a_held_service() {
 fn a_limited_plan_reports_its_bound_beside_a_held_service() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4!0");
     let mapping = lettered("ad bd a a b b ab ab ab ab ab ab ac bc ac bc");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap()).hold(["d"]);
+    let options = rebalancing(notation::rules(2, 1)).hold(["d"]);
 
     let plan = mapping.rebalance(&topology, &options.clone().max_moves(3)).unwrap();
     let budget = reported_budget(&plan);
@@ -93,7 +91,7 @@ fn a_limited_plan_reports_its_bound_beside_a_held_service() {
 /// Options that hold some services, and for half of the seeds some bases.
 fn holding(instance: &Instance, seed: u64) -> RebalanceOptions {
     let bases = if seed % 6 < 3 { instance.some_bases() } else { Vec::new() };
-    RebalanceOptions::new(instance.rules).hold(instance.some_services()).hold_bases(bases)
+    rebalancing(instance.rules).hold(instance.some_services()).hold_bases(bases)
 }
 
 #[test]
@@ -128,7 +126,7 @@ fn no_load_gets_worse_if_no_base_needs_a_repair() {
     let mut judged = 0;
     for_all(1_000, satisfiable(Size::SMALL), |mut instance, seed| {
         // A tolerance of 100 % makes all bases valid, and leaves the loads uneven.
-        let lax = RebalanceOptions::new(instance.rules).tolerance(Tolerance::new(1, 1).unwrap());
+        let lax = rebalancing(instance.rules).tolerance(Tolerance::new(1, 1).unwrap());
         instance.mapping = rebalanced(&instance.mapping, &instance.topology, &lax);
 
         let Instance { topology, mapping, rules, picks, .. } = &instance;
@@ -147,7 +145,7 @@ fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
     let topology = read_topology("services-12.conscience.json");
     let json = read_fixture("mapping-12-slices.digits2.json");
     let mapping = PrefixMapping::from_json(json, digits(2)).unwrap();
-    let options = RebalanceOptions::new(rules(3, 3)).drain(["10.0.2.1:6111"]);
+    let options = rebalancing(rules(3, 3)).drain(["10.0.2.1:6111"]);
     for max_moves in depth::pick(vec![240], vec![120, 240, 349]) {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         let budget = reported_budget(&plan);
@@ -173,12 +171,12 @@ fn many_repairs_keep_the_limits_and_make_no_load_worse() {
     let sites = "aaaaabbbcc";
     for seed in 1..=depth::pick(1, 12) {
         let unweighted = hosts(sites, |_| 1);
-        let bootstrap = BootstrapOptions::new(Rules::default());
+        let bootstrap = BootstrapOptions::new(notation::rules(3, 1));
         let before = PrefixMapping::bootstrap(&unweighted, digits(3), &bootstrap).unwrap();
 
         let cluster = hosts(sites, |host| 1 + host * seed % 13);
-        let rules = Rules::default().min_dist(MinDist::SITE);
-        let options = RebalanceOptions::new(rules);
+        let rules = notation::rules(3, 4);
+        let options = rebalancing(rules);
         let complete = before.rebalance(&cluster, &options).unwrap();
 
         for max_moves in [2_000, complete.moves() - 1] {
@@ -226,11 +224,11 @@ fn per_cent_of_bound(instance: &Instance, plan: &Plan) -> usize {
 /// Some repairs make room for each other. All other repairs take a second move.
 #[test]
 fn repairs_without_room_are_near_the_bound_at_every_size() {
-    let rules = Rules::default().cluster_level();
+    let rules = notation::rules(3, 1).cluster_level();
     for digit_count in 2..=depth::pick(2, 4) {
         let instance = with_new_sites("aabbcc", &[1; 6], rules, digit_count);
         let Instance { topology, mapping, .. } = &instance;
-        let options = RebalanceOptions::new(rules).max_moves(mapping.num_bases() * 3 / 8);
+        let options = rebalancing(rules).max_moves(mapping.num_bases() * 3 / 8);
         let plan = mapping.rebalance(topology, &options).unwrap();
         assert!(per_cent_of_bound(&instance, &plan) >= 98);
         assert!(!makes_a_load_worse(&plan, mapping, topology, rules));
@@ -248,10 +246,10 @@ fn random_plans_at_full_size_keep_their_limits_and_are_near_the_bound() {
         held in prop::option::weighted(0.3, "[0-6]"),
         per_cent in 10..90_usize,
     )| {
-        let rules = Rules::new(replicas).unwrap().cluster_level();
+        let rules = notation::rules(replicas, 1).cluster_level();
         let instance = with_new_sites(&sites, &weights, rules, depth::pick(3, 4));
         let Instance { topology, mapping, .. } = &instance;
-        let options = RebalanceOptions::new(rules).hold(&held);
+        let options = rebalancing(rules).hold(&held);
         let complete = mapping.rebalance(topology, &options).unwrap();
 
         let max_moves = complete.moves() * per_cent / 100;

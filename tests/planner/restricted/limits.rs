@@ -15,7 +15,7 @@ use crate::bands::{Bands, Kept};
 use crate::depth;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, count_invalid, count_invalid_by};
-use crate::notation::{digits, rules, topology};
+use crate::notation::{self, digits, rebalancing, rules, topology};
 use crate::plan::assert_waves_are_safe;
 use crate::{domains, figures};
 
@@ -174,7 +174,7 @@ fn a_plan_ends_if_only_paths_with_too_many_moves_of_a_base_are_left() {
     let mapping = lettered("dgh bcd dgh bcd bcd dgh bcd bdg ghj bdg bcd bdg ghj dgh ghj dgh");
     let rules = rules(3, 3).level(Level::Volume);
     let tolerance = "1/5".parse().unwrap();
-    let options = RebalanceOptions::new(rules).tolerance(tolerance).max_moves_per_base(1);
+    let options = rebalancing(rules).tolerance(tolerance).max_moves_per_base(1);
 
     let plan = mapping.rebalance(&topology, &options).unwrap();
     assert!(plan.moves() >= 15, "{plan}");
@@ -193,7 +193,7 @@ fn moves_that_need_each_other_are_made_together() {
 
     for mapping in [lettered(&reversed_rows), lettered(rows)] {
         for (max_moves, moves) in [(0, 0), (1, 0), (2, 2), (3, 2), (4, 4)] {
-            let options = RebalanceOptions::new(rules).max_moves(max_moves);
+            let options = rebalancing(rules).max_moves(max_moves);
             let plan = mapping.rebalance(&topology, &options).unwrap();
             assert_eq!(plan.moves(), moves, "the limit is {max_moves}");
             let after = mapping.apply(&plan).unwrap();
@@ -261,7 +261,7 @@ fn grown_tenfold() -> Instance {
     let cluster = |count| topology(&(0..count).map(service).join(" "));
     let rules = rules(3, 2);
     let empty = PrefixMapping::new(digits(3));
-    let mapping = rebalanced(&empty, &cluster(12), &RebalanceOptions::new(rules));
+    let mapping = rebalanced(&empty, &cluster(12), &rebalancing(rules));
     Instance::new(cluster(120), mapping, rules)
 }
 
@@ -269,7 +269,7 @@ fn grown_tenfold() -> Instance {
 fn a_large_growth_uses_nearly_all_of_the_limit_per_base() {
     let instance = grown_tenfold();
     for (per_base, per_cent) in [(1, 97), (2, 95)] {
-        let options = RebalanceOptions::new(instance.rules).max_moves_per_base(per_base);
+        let options = rebalancing(instance.rules).max_moves_per_base(per_base);
         let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
         assert!(plan.moves() * 100 >= per_base * 4_096 * per_cent, "{} moves", plan.moves());
         assert_harmless(&instance, &plan);
@@ -280,7 +280,7 @@ fn a_large_growth_uses_nearly_all_of_the_limit_per_base() {
 fn a_large_growth_makes_all_allowed_moves() {
     let instance = grown_tenfold();
     for max_moves in depth::pick(vec![4_000], vec![1, 1_000, 4_000, 8_000]) {
-        let options = RebalanceOptions::new(instance.rules).max_moves(max_moves);
+        let options = rebalancing(instance.rules).max_moves(max_moves);
         let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
         assert_eq!(plan.moves(), max_moves);
         assert_harmless(&instance, &plan);
@@ -315,7 +315,7 @@ fn a_plan_with_holds_keeps_both_limits() {
         let Instance { topology, mapping, rules, picks, .. } = &instance;
         let held = instance.some_services();
         let drained = if seed % 2 == 0 { services_to_drain(&instance, &held) } else { Vec::new() };
-        let options = RebalanceOptions::new(*rules).hold(&held).hold_bases(instance.some_bases());
+        let options = rebalancing(*rules).hold(&held).hold_bases(instance.some_bases());
         let options = options.drain(&drained);
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
 
@@ -355,7 +355,7 @@ fn a_plan_with_holds_keeps_both_limits() {
 fn a_removal_that_makes_no_base_valid_is_not_worth_a_worse_load() {
     let topology = topology("a=s1.r.h.v b=s0.r.h.v c=s0.r.h.v");
     let mapping = lettered("abc a a a bc bc bc bc bc bc b b b b b -");
-    let options = RebalanceOptions::new(rules(2, 1)).hold(["b", "c"]).max_moves(0);
+    let options = rebalancing(rules(2, 1)).hold(["b", "c"]).max_moves(0);
     assert!(mapping.rebalance(&topology, &options).unwrap().is_empty());
 }
 
@@ -368,8 +368,8 @@ fn a_limited_plan_spreads_its_moves_evenly_over_the_services() {
     let bootstrap = BootstrapOptions::new(rules);
     let before = PrefixMapping::bootstrap(&cluster, digits(3), &bootstrap).unwrap();
 
-    let more_replicas = RebalanceOptions::new(rules.with_replicas(5).unwrap());
-    let drain_a_site = RebalanceOptions::new(rules).drain(["s0"]);
+    let more_replicas = rebalancing(rules.with_replicas(5).unwrap());
+    let drain_a_site = rebalancing(rules).drain(["s0"]);
     for (options, max_moves) in [(more_replicas, 600), (drain_a_site, 500)] {
         let plan = before.rebalance(&cluster, &options.max_moves(max_moves)).unwrap();
         assert_eq!(plan.moves(), max_moves);
@@ -390,7 +390,7 @@ fn a_limit_is_spent_on_bases_that_wait_for_no_dead_peer() {
          f=s2.r.h5.v g=s1.r.h6.v h=s1.r.h7.v",
     );
     let before = lettered("abc def abc def bdf ace def abc def abc abf cde bdf ace ace bdf");
-    let options = RebalanceOptions::new(Rules::default()).hold(["b"]);
+    let options = rebalancing(notation::rules(3, 1)).hold(["b"]);
     let plan = before.rebalance(&topology, &options.max_moves(2).max_moves_per_base(1)).unwrap();
 
     assert_eq!(plan.moves(), 2);

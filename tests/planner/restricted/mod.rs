@@ -25,9 +25,10 @@ use meta0::{
 };
 
 use crate::bands::{Bands, Kept};
+use crate::default_caps;
 use crate::instance::Instance;
 use crate::judge::{self, Caps, Standing};
-use crate::notation::{filled, mapping, rules, topology};
+use crate::notation::{filled, mapping, rebalancing, rules, topology};
 
 /// Every base has `a` and `b`, which share a rack but no host. The service `d`, on the host of `b`,
 /// has to replace `a` in some bases.
@@ -49,12 +50,12 @@ fn lettered(words: &str) -> PrefixMapping {
     mapping(digits.try_into().unwrap(), &rows.join(" | "))
 }
 
-/// Reads a counterexample of the folder `kept`. Its paragraphs are the [`topology`], the rules, the
+/// Reads a counterexample of the folder `kept`. No level has a default cap. Its paragraphs are the [`topology`], the rules, the
 /// tolerance and the [`lettered`] mapping.
 fn kept(text: &str) -> Instance {
     let text = text.replace('\r', "");
     let [services, rules, tolerance, rows] = text.split("\n\n").collect_array().unwrap();
-    let rules = serde_json::from_str(rules).unwrap();
+    let rules = default_caps::best(serde_json::from_str(rules).unwrap(), |_| false);
     let tolerance = tolerance.parse().unwrap();
     Instance { tolerance, ..Instance::new(topology(services), lettered(rows), rules) }
 }
@@ -71,7 +72,7 @@ fn read_topology(fixture: &str) -> Topology {
 
 /// Options with the rules and the tolerance of an instance, and no restrictions.
 fn unrestricted(instance: &Instance) -> RebalanceOptions {
-    RebalanceOptions::new(instance.rules).tolerance(instance.tolerance)
+    rebalancing(instance.rules).tolerance(instance.tolerance)
 }
 
 /// Some services of an instance, none of which is held.

@@ -1,8 +1,8 @@
 //! Which services the names in `hold`, `drain` and `decommission` select, on one fixed cluster.
 
-use meta0::{DecommissionOptions, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{PrefixMapping, Topology};
 
-use crate::notation::{mapping, topology};
+use crate::notation::{self, decommissioning, mapping, rebalancing, topology};
 
 /// Services on two sites, and `f`, whose address is also its location. The ID of `e` is also the
 /// name of a site.
@@ -27,7 +27,7 @@ fn a_name_is_an_address_an_id_a_location_or_a_name_in_the_mapping() {
         (&["f"], &["f"]),
         (&["s1.r1", "dead", "id-f"], &["a", "b", "dead", "f"]),
     ] {
-        let options = RebalanceOptions::new(Rules::default()).drain(names.iter().copied());
+        let options = rebalancing(notation::rules(3, 1)).drain(names.iter().copied());
         let plan = mapping.rebalance(&topology, &options.hold(["c"])).unwrap();
         assert!(plan.drained().eq(wanted.iter().copied()), "{names:?}");
         assert!(plan.held().eq(["c"]));
@@ -57,11 +57,11 @@ fn an_unknown_or_ambiguous_name_is_refused() {
              address, and a location by its parts",
         ),
     ] {
-        let options = RebalanceOptions::new(Rules::default()).drain(names);
+        let options = rebalancing(notation::rules(3, 1)).drain(names);
         let refused = mapping.rebalance(&topology, &options).unwrap_err();
         assert_eq!(refused.to_string(), wanted);
 
-        let options = DecommissionOptions::new(Rules::default());
+        let options = decommissioning(notation::rules(3, 1));
         let refused = mapping.decommission(&topology, &names, &options).unwrap_err();
         assert_eq!(refused.to_string(), wanted);
     }

@@ -2,7 +2,7 @@
 //! tests use a fixed cluster of 16 bases.
 
 use itertools::Itertools;
-use meta0::{Level, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use meta0::{Level, PrefixMapping, RebalanceOptions, Tolerance, Topology};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -12,7 +12,7 @@ use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{count_invalid, count_invalid_by};
-use crate::notation::{base, digits, filled, mapping, rules, show, topology};
+use crate::notation::{self, base, digits, filled, mapping, rebalancing, rules, show, topology};
 
 #[test]
 fn a_base_without_a_service_is_repaired_before_the_loads() {
@@ -20,7 +20,7 @@ fn a_base_without_a_service_is_repaired_before_the_loads() {
     let on_a = (0..15).map(|base| format!("{base:X}: a")).join(" | ");
     let mapping = mapping(1, &format!("{on_a} | F: dead"));
     let plan = |max_moves| {
-        let options = RebalanceOptions::new(rules(1, 1)).max_moves(max_moves);
+        let options = rebalancing(rules(1, 1)).max_moves(max_moves);
         mapping.rebalance(&topology, &options).unwrap()
     };
     assert_eq!(plan(8).moves(), 8);
@@ -34,7 +34,7 @@ fn a_base_without_a_service_is_repaired_before_the_loads() {
 fn other_repairs_make_room_for_a_quorum_beside_a_drained_replica() {
     let topology = topology("a=h0.1 b=h0.2 c=h0.3 d=h0.4 e=h0.5 f=h1.1 g=h1.2");
     let names = ["a", "b", "c", "d", "e", "f", "g", "x", "y", "z"];
-    let options = RebalanceOptions::new(rules(2, 2)).drain(["g"]).max_moves(180);
+    let options = rebalancing(rules(2, 2)).drain(["g"]).max_moves(180);
     for seed in 0..4 {
         let rng = &mut StdRng::seed_from_u64(seed);
         let rows = digits(2).bases().map(|base| (base, names.sample(rng, 2).collect_vec()));
@@ -52,7 +52,7 @@ fn other_repairs_make_room_for_a_quorum_beside_a_drained_replica() {
 fn a_limit_deletes_no_live_copy_beside_one_that_is_held_and_down() {
     let topology = topology("a=h1.v1!down b=h2.v1 c=h1.v2");
     let mapping = filled(1, &["a", "c"], "");
-    let options = RebalanceOptions::new(rules(1, 2)).hold(["a"]).drain(["c"]);
+    let options = rebalancing(rules(1, 2)).hold(["a"]).drain(["c"]);
     for max_moves in [0, 3, 16] {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         assert_eq!(plan.moves(), max_moves);
@@ -66,7 +66,7 @@ fn a_limit_deletes_no_live_copy_beside_one_that_is_held_and_down() {
 fn a_base_without_room_breaks_its_distance_to_keep_a_replica_up() {
     let topology = topology("a=h1.v1!down b=h1.v2 c=h1.v3 d=h2.v!down e=h3.v");
     let mapping = filled(0, &["a", "c", "d"], "");
-    let options = RebalanceOptions::new(rules(2, 2)).hold(["a", "e"]).drain(["c"]);
+    let options = rebalancing(rules(2, 2)).hold(["a", "e"]).drain(["c"]);
     let plan = mapping.rebalance(&topology, &options).unwrap();
     plan.verify(&mapping, &topology).unwrap();
     assert_eq!(mapping.apply(&plan).unwrap(), filled(0, &["a", "b"], ""));
@@ -78,7 +78,7 @@ fn a_base_without_room_breaks_its_distance_to_keep_a_replica_up() {
 fn a_drained_copy_stays_while_a_limit_leaves_no_quorum_without_it() {
     let topology = topology("a=h1 b=h2 c=h3 x=h4 y=h5!down");
     let mapping = filled(1, &["a", "b", "c"], "F: x y");
-    let options = RebalanceOptions::new(rules(3, 1)).hold(["y"]).drain(["x"]).max_moves(1);
+    let options = rebalancing(rules(3, 1)).hold(["y"]).drain(["x"]).max_moves(1);
     let after = rebalanced(&mapping, &topology, &options);
 
     let with_copy_on = |name: &str| filled(1, &["a", "b", "c"], &format!("F: {name} x y"));
@@ -92,7 +92,7 @@ fn a_drained_copy_stays_while_a_limit_leaves_no_quorum_without_it() {
 fn a_limit_leaves_a_base_as_many_replicas_as_it_had() {
     let topology = topology("a=r2.h.a b=r1.h.b c=r2.h.c!down d=r0.h.d!down e=r2.h.e f=r0.h.f");
     let mapping = filled(1, &["a", "b", "f"], "D: c d e");
-    let options = RebalanceOptions::new(Rules::new(3).unwrap().at_most(Level::Rack, 1).unwrap());
+    let options = rebalancing(notation::rules(3, 1).at_most(Level::Rack, 1).unwrap());
     let after = rebalanced(&mapping, &topology, &options.hold(["b"]).max_moves(1));
     assert_eq!(show(&after), show(&filled(1, &["a", "b", "f"], "D: c e f")));
 }
@@ -101,7 +101,7 @@ fn a_limit_leaves_a_base_as_many_replicas_as_it_had() {
 fn a_partly_repaired_base_keeps_no_more_drained_replicas_than_it_needs() {
     let topology = topology("a=h1 b=h2 c=h3 w=h4 x=h5 y=h6 z=h7");
     let mapping = filled(1, &["a", "b", "c"], "0: w x y z");
-    let options = RebalanceOptions::new(rules(3, 1)).drain(["w", "x", "y", "z"]).max_moves(1);
+    let options = rebalancing(rules(3, 1)).drain(["w", "x", "y", "z"]).max_moves(1);
     let after = rebalanced(&mapping, &topology, &options);
     assert_eq!(after.services_of(base(digits(1), "0")).len(), 3, "{}", show(&after));
 }
@@ -112,7 +112,7 @@ fn a_partly_repaired_base_keeps_no_more_drained_replicas_than_it_needs() {
 fn a_limit_leaves_a_crowded_base_as_many_replicas_as_it_had() {
     let topology = topology("a=s0.r.h.v!0 b=s0.r.h.v!down c=s1.r.h.v d=s0.r.h.v e=s0.r.h.v");
     let mapping = filled(1, &["c", "d"], "3: a b");
-    let options = RebalanceOptions::new(rules(2, 1)).hold(["c"]).max_moves_per_base(1);
+    let options = rebalancing(rules(2, 1)).hold(["c"]).max_moves_per_base(1);
     let after = rebalanced(&mapping, &topology, &options);
     assert!(after.services_of(base(digits(1), "3")).eq(["a", "e"]), "{}", show(&after));
 }
@@ -122,7 +122,7 @@ fn a_limit_leaves_a_crowded_base_as_many_replicas_as_it_had() {
 fn moves_go_first_to_bases_that_can_become_valid() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4!0");
     let mapping = filled(1, &["a", "b"], "0: d | 1: d | 8: a | 9: b");
-    let options = RebalanceOptions::new(rules(2, 1)).hold(["d"]);
+    let options = rebalancing(rules(2, 1)).hold(["d"]);
     for (max_moves, invalid) in [(0, 4), (1, 3), (2, 2), (3, 2)] {
         let after = rebalanced(&mapping, &topology, &options.clone().max_moves(max_moves));
         assert_eq!(count_invalid(&after, &topology, rules(2, 1)), invalid, "{max_moves} moves");
@@ -135,7 +135,7 @@ fn moves_go_first_to_bases_that_can_become_valid() {
 fn a_quorum_is_restored_by_a_copy_and_not_by_removals() {
     let topology = topology("a=h1 b=h2 c=h3 x=h4!down y=h5!down");
     let mapping = filled(1, &["a", "b", "c"], "E: a b x y | F: a b x y");
-    let options = RebalanceOptions::new(rules(3, 1)).max_moves(1);
+    let options = rebalancing(rules(3, 1)).max_moves(1);
     let plan = mapping.rebalance(&topology, &options).unwrap();
     assert_eq!(plan.moves(), 1);
     assert_eq!(plan.bases_without_steps(&mapping, &topology), Ok(vec![]));
@@ -151,7 +151,7 @@ fn a_quorum_is_restored_by_a_copy_and_not_by_removals() {
 fn bases_with_a_copy_down_come_before_those_with_a_copy_to_drain() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4!down e=h5 f=h6");
     let mapping = filled(1, &["a", "b", "c"], "8: d b c | 9: d b c | A: d b c | B: d b c");
-    let options = RebalanceOptions::new(rules(3, 1)).drain(["a"]).max_moves(4);
+    let options = rebalancing(rules(3, 1)).drain(["a"]).max_moves(4);
     let after = rebalanced(&mapping, &topology, &options);
     assert!(!show(&after).contains('d'), "{}", show(&after));
 }
@@ -159,7 +159,7 @@ fn bases_with_a_copy_down_come_before_those_with_a_copy_to_drain() {
 #[test]
 fn a_limit_per_base_makes_no_base_of_a_crowded_rack_worse() {
     let (topology, mapping, rules) = crowded_rack();
-    let options = RebalanceOptions::new(rules).max_moves_per_base(1);
+    let options = rebalancing(rules).max_moves_per_base(1);
     let after = rebalanced(&mapping, &topology, &options);
     assert_no_worse(&mapping, &after, &topology, rules, Tolerance::default());
 }
@@ -170,7 +170,7 @@ fn bases_that_lack_replicas_are_filled_where_their_domains_have_room() {
     let topology =
         topology("a=s1.r1.h1.v1 b=s1.r1.h2.v1 c=s1.r1.h3.v1 d=s2.r2.h4.v1 e=s2.r2.h5.v1");
     let mapping = filled(1, &["a", "b"], "");
-    let options = RebalanceOptions::new(rules(4, 2)).max_moves_per_base(1);
+    let options = rebalancing(rules(4, 2)).max_moves_per_base(1);
     let plan = mapping.rebalance(&topology, &options).unwrap();
     assert_eq!(plan.moves(), 16);
 }
@@ -181,7 +181,7 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
     let mut stalled = 0;
     for_all(400, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let options = RebalanceOptions::new(*rules).hold(instance.some_services());
+        let options = rebalancing(*rules).hold(instance.some_services());
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
         judged += 1;
 
@@ -229,7 +229,7 @@ fn a_repair_can_need_two_more_moves_than_a_base_has_replicas() {
     let rows =
         format!("0: gone | 5: gone | 1: a b c x y | {} | {}", on("b", "3689"), on("c", "47BF"));
     let mapping = filled(1, &["a", "w", "x", "y", "z"], &rows);
-    let options = RebalanceOptions::new(rules(5, 1));
+    let options = rebalancing(rules(5, 1));
     let plan = |limit| mapping.rebalance(&topology, &options.clone().max_moves(limit)).unwrap();
     assert!(plan(6).is_empty());
     assert!(plan(12).shortfall().is_none());
@@ -244,7 +244,7 @@ fn a_drain_takes_another_night_rather_than_crowd_a_base() {
     );
     let before = lettered("beh dgi dgi adi dgi abd dfg dgi bef abf bef efh dgi dgi abc abc");
     let rules = rules(3, 1).level(Level::Host).degradation(1).unwrap();
-    let complete = RebalanceOptions::new(rules).drain(["h"]);
+    let complete = rebalancing(rules).drain(["h"]);
     let night =
         rebalanced(&before, &topology, &complete.clone().max_moves(2).max_moves_per_base(1));
 
@@ -257,7 +257,7 @@ fn a_drain_takes_another_night_rather_than_crowd_a_base() {
 fn a_limit_that_suffices_for_all_repairs_makes_them_all() {
     let topology = topology("a=v0!0 b=v0 c=v1 d=v0 e=v1 f=v0 g=v0 h=v1 i=v1");
     let before = lettered("e h i h d a i i g b g h a g a e");
-    let options = RebalanceOptions::new(rules(1, 1).level(Level::Rack));
+    let options = rebalancing(rules(1, 1).level(Level::Rack));
     let night = rebalanced(&before, &topology, &options.max_moves(3).max_moves_per_base(1));
     assert_eq!(night.managed_bases("a").count(), 0);
 }

@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use meta0::files::Setup;
 use meta0::review::{Concern, Review, Wish};
-use meta0::{BootstrapOptions, MinDist, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions, Service, Topology};
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 
 use super::rebalanced;
 use crate::instance::{rare_seeds, seeds};
-use crate::notation::digits;
+use crate::notation::{self, digits, rebalancing};
 use crate::{depth, figures};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -100,13 +100,13 @@ impl Case {
             }
         }
 
-        let rules = Rules::new(replicas).unwrap().min_dist(MinDist::HOST).cluster_level();
+        let rules = notation::rules(replicas, 2).cluster_level();
         let old = Topology::new(old).unwrap();
         Self {
             mapping: PrefixMapping::bootstrap(&old, digits(2), &BootstrapOptions::new(rules))
                 .unwrap(),
             topology: Topology::new(services).unwrap(),
-            options: RebalanceOptions::new(rules).drain(drained),
+            options: rebalancing(rules).drain(drained),
             nights,
             name: format!("Case::new({replicas}, {nights}, {racks:?})"),
         }
@@ -194,8 +194,8 @@ impl Case {
         );
     }
 
-    /// Does what the guide tells a program to do. Panics if the program would have to ask a person
-    /// after the first night. `None` if the change is not approved.
+    /// Takes the next step each night. Panics if a program would have to ask a person after the first
+    /// night. `None` if the change is not approved.
     fn follow_the_guide(&self) -> Option<GuidedSeries> {
         let name = &self.name;
         let complete = self.review(&self.mapping, &self.options);
@@ -285,20 +285,7 @@ fn a_program_that_follows_the_guide_finishes_each_approved_change() {
         }
     }
     figures::quality("less safe than the approved plan", less_safe.len());
-    figures::coverage("warnings", warnings);
-}
-
-/// This is why the guide asks for a review of the whole change before the first night.
-#[test]
-fn the_rest_of_an_approved_change_can_warn_of_a_larger_loss() {
-    let case = Case::new(
-        5,
-        7,
-        "s0.r0: h0 h1*4 h2*3 | s0.r2: h0 h1 h2 | s1.r1: h0*4 h1*3 | s1.r3: h0*4 h1*3 h2*4",
-    );
-    let warned = case.follow_the_guide().unwrap().warned;
-    let rest = case.review(&warned[0], &case.options);
-    assert!(rest.find(Concern::LargerLoss).is_some_and(|drawback| drawback.is_warning));
+    figures::quality("warnings", warnings);
 }
 
 #[test]
@@ -333,8 +320,8 @@ fn the_spare_moves_of_a_night_do_not_spoil_a_drain() {
 fn a_partial_repair_replaces_the_service_of_the_same_site() {
     let hosts = ["a.r.h1", "a.r.h2", "a.r.h3", "b.r.h1", "b.r.h2", "b.r.h3", "b.r.h4"];
     let topology = Topology::new(hosts.map(|host| service(host, 1))).unwrap();
-    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST).cluster_level();
-    let options = RebalanceOptions::new(rules).drain(["a.r.h1", "b.r.h1"]);
+    let rules = notation::rules(3, 2).cluster_level();
+    let options = rebalancing(rules).drain(["a.r.h1", "b.r.h1"]);
     let rows = ["h2", "h3", "h4"]
         .map(|host| ["a.r.h1.v".to_owned(), "b.r.h1.v".to_owned(), format!("b.r.{host}.v")]);
     let mapping =
@@ -378,20 +365,6 @@ fn the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
     let later_end = rebalanced(&first_night, &topology, &options);
     assert_eq!(fatal_losses(&later_end), fatal_losses(&end));
     assert_eq!(worst_loss(&later_end), worst_loss(&end) + 2);
-}
-
-/// A review of the whole change finds a cap for sites that costs no move. A night can't make the
-/// site harmless, so its review doesn't try this cap, and it is a portion of the plain plan.
-#[test]
-fn a_series_misses_the_safer_plan_that_a_review_finds() {
-    let case = Case::new(
-        5,
-        6,
-        "s0.r0: h0*3 h1 | s0.r3: h0*3 h1*3 h2*4 h3*3 | s0.r6: h0*4 h1*4 | s1.r1: h0*4 h1*4 | \
-         s1.r4: h0*3 h1*4 h2*4 | s2.r2: h0*4 h1*4 h2*4 | s2.r5: h0*4 h1*4",
-    );
-    assert_eq!(worst_loss(&case.review(&case.mapping, &case.options).after), 0);
-    assert!(!case.follow_the_guide().unwrap().ends_as_safe);
 }
 
 /// Valid bases come before loads. So a night leaves the complete plan if it can then drain more

@@ -109,15 +109,7 @@ fn advice_against_a_loss_reduces_this_loss() {
             seen.add(advice.concern);
         }
     });
-    seen.assert_has([
-        Concern::DataLoss,
-        Concern::DataAtRisk,
-        Concern::WorstLoss,
-        Concern::QuorumLoss,
-        Concern::LargerLoss,
-        Concern::VitalHost,
-        Concern::VitalSite,
-    ]);
+    seen.assert_has([Concern::QuorumLoss, Concern::LooseCap]);
 }
 
 /// The scene of an operator who follows the advice; `None` if it needs new services.

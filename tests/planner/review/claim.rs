@@ -7,15 +7,13 @@ use meta0::review::{Concern, Drawback};
 use super::recount::{LEVELS, Loss, Replicas};
 
 /// The concerns whose drawbacks report a loss.
-const LOSS_CONCERNS: [Concern; 9] = [
+const LOSS_CONCERNS: [Concern; 7] = [
     Concern::DataAtRisk,
     Concern::LargerDataLoss,
     Concern::DataLoss,
     Concern::QuorumLoss,
     Concern::LargerLoss,
-    Concern::VitalHost,
-    Concern::VitalSite,
-    Concern::Degradation,
+    Concern::LooseCap,
     Concern::WorstLoss,
 ];
 

@@ -1,14 +1,14 @@
 //! Small forms of rare cases, so that a quick run meets them too.
 
 use meta0::questions::Harm;
-use meta0::review::{Concern, Relevance, Wish};
+use meta0::review::{Concern, Wish};
 use meta0::{Level, PrefixMapping};
 
 use super::advice::followed;
 use super::claim::Claim;
 use super::recount::{Loss, Replicas};
 use super::scene::{Operation, Scene};
-use crate::notation::{digits, filled, mapping, topology};
+use crate::notation::{digits, filled, topology};
 
 /// The scene of a bootstrap. The other scenes take their defaults from it.
 fn bootstrap(cluster: &str, rules: &str) -> Scene {
@@ -46,7 +46,10 @@ fn the_data_loss_of_a_host_does_not_hide_the_larger_one_of_its_rack() {
 fn a_risk_names_the_loss_of_one_site_although_two_sites_could_fail_before() {
     let cluster = "a=a.r.h.v b=b.r.h.v c=c.r.h.v d=d.r.h.v \
         e1=e.r1.h.v e2=e.r2.h.v e3=e.r3.h.v e4=e.r4.h.v";
-    let scene = bootstrap(cluster, r#"{"digits": 1, "replicas": 5, "level": "site"}"#);
+    let scene = bootstrap(
+        cluster,
+        r#"{"digits": 1, "replicas": 5, "level": "site", "at_most": {"site": 5}}"#,
+    );
     let review = scene.review().unwrap();
     let advice = review.advice.iter().find(|advice| advice.concern == Concern::Unequal).unwrap();
     let with = Replicas::after(&advice.review);
@@ -88,11 +91,12 @@ fn followed_advice_for_a_replacement_keeps_the_inherited_weight() {
 fn a_risk_names_a_host_that_stops_as_many_bases_as_its_larger_rack() {
     let cluster = "a=dc.r1.h1.v!down b=dc.r2.h2.v!locked \
         c1=dc.r2.h3.v1 c2=dc.r2.h3.v2 c3=dc.r2.h3.v3 d=dc.r3.h4.v";
+    let rules = r#"{"digits": 1, "replicas": 3, "at_most": {"rack": 3, "host": 3}}"#;
     let scene = Scene {
         mapping: filled(1, &["a", "c1", "d"], "0: b c1 c2"),
         operation: Operation::Check,
         wish: Wish::check(),
-        ..bootstrap(cluster, r#"{"digits": 1, "replicas": 3}"#)
+        ..bootstrap(cluster, rules)
     };
     let review = scene.review().unwrap();
     let advice = review.advice.iter().find(|advice| advice.concern == Concern::Unfinished).unwrap();
@@ -101,29 +105,6 @@ fn a_risk_names_a_host_that_stops_as_many_bases_as_its_larger_rack() {
     assert_eq!(Replicas::after(&advice.review).worst(loss), 16);
     let claims = Claim::read_all(&advice.risks);
     assert!(claims.iter().any(|claim| claim.loss == loss), "{claims:#?}");
-}
-
-/// The site `dc1` is empty before the plan.
-#[test]
-fn a_new_vital_site_comes_before_a_worse_one_that_the_plan_does_not_change() {
-    let cluster = "s0=dc0.r0.h0.v0 s1=dc0.r0.h1.v1 s2=dc0.r1.h2.v2 s3=dc0.r1.h3.v3 \
-        s4=dc1.r2.h4.v4 s5=dc1.r2.h5.v5 s6=dc2.r3.h6.v6!down s7=dc2.r3.h7.v7";
-    let rows = "0: s0 s1 s3 s6 | 1: s0 s1 s2 s3 | 2: s0 s2 s3 s6 | 3: s0 s1 s2 s3 | 4: s0 s1 \
-        s2 s3 | 5: s0 s2 s3 s6 | 6: s0 s1 s2 s6 | 7: s0 s2 s3 s6 | 8: s1 s2 s3 s6 | 9: \
-        s0 s1 s2 s6 | A: s1 s2 s3 s6 | B: s0 s1 s2 s6 | C: s0 s1 s3 s6 | D: s1 s2 s3 \
-        s6 | E: s0 s1 s3 s6 | F: s1 s2 s3 s6";
-    let rules = r#"{"digits": 1, "level": "volume", "min_dist": 2, "replicas": 4, "spread": true}"#;
-    let scene = Scene {
-        mapping: mapping(1, rows),
-        operation: Operation::Rebalance,
-        wish: Wish::rebalance(),
-        ..bootstrap(cluster, rules)
-    };
-    let review = scene.review().unwrap();
-    let new = review.find(Concern::VitalSite).unwrap();
-    let old = review.find(Concern::WorstLoss).unwrap();
-    assert!(new.bases < old.bases);
-    assert_eq!((new.relevance, old.relevance), (Relevance::Main, Relevance::Minor));
 }
 
 #[test]

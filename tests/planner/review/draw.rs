@@ -3,13 +3,12 @@
 //! The mapping is the first one of an earlier cluster. Since then, services have joined, failed or
 //! been locked, and the rules may have changed.
 
-use std::collections::BTreeMap;
 use std::num::{NonZeroU16, NonZeroU32};
 
 use itertools::Itertools;
 use meta0::files::{Degradation, RulesFile};
 use meta0::review::Wish;
-use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Rules, Service, Topology};
+use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Service, Topology};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -87,9 +86,12 @@ fn draw_rules(rng: &mut StdRng, replicas: u16) -> RulesFile {
     if rng.random_bool(0.3) {
         rules.level = Level::ALL.choose(rng).copied();
     }
-    if rng.random_bool(0.2) {
-        let level = *[Level::Site, Level::Rack, Level::Host].choose(rng).unwrap();
-        rules.at_most = Some(BTreeMap::from([(level, rng.random_range(1..replicas))]));
+    if rng.random_bool(0.4) {
+        let count = rng.random_range(1..=3);
+        let levels =
+            [Level::Site, Level::Rack, Level::Host].sample(rng, count).copied().collect_vec();
+        let caps = levels.into_iter().map(|level| (level, Some(rng.random_range(1..=replicas))));
+        rules.at_most = Some(caps.collect());
     }
     if replicas > 2 && rng.random_bool(0.08) {
         rules.degradation = Some(Degradation::Domains(1));
@@ -104,7 +106,7 @@ fn draw_mapping(rng: &mut StdRng, services: &[Service], file: &RulesFile) -> Pre
     loop {
         let replicas =
             if rng.random_bool(0.08) { rng.random_range(2..=5) } else { rules.replicas() };
-        let plain = Rules::new(replicas).unwrap();
+        let plain = notation::rules(replicas, 1);
         let earlier_rules = match rng.random_range(0..4) {
             0 => plain,
             1 => plain.level(*Level::ALL.choose(rng).unwrap()),

@@ -95,7 +95,9 @@ fn dead_bases_keep_their_services_after_an_edit() {
     assert!(review.plan.changed_bases().all(|base| !dead.contains(&base)));
     assert!(review.approved_plan().is_err());
 
-    let review = setup.recreate_dead_bases().review(&Wish::rebalance()).unwrap();
+    let mut setup = setup;
+    setup.options = setup.options.dead(meta0::DeadBases::Recreate);
+    let review = setup.review(&Wish::rebalance()).unwrap();
     assert_eq!(review.plan.starting_empty().collect_vec(), dead);
     assert_ne!(review.verdict, Verdict::Ok);
 }
@@ -149,7 +151,7 @@ fn the_reviews_of_advice_have_the_mistakes_of_the_input() {
 fn a_short_list_of_services_is_a_mistake_in_the_advice_too() {
     let mut setup = balanced(THREE_SITES);
     setup.topology = setup.topology.without_named(["a1"]).unwrap();
-    let review = setup.review(&Wish::rebalance()).unwrap();
+    let review = setup.review(&Wish::check()).unwrap();
     assert!(matches!(review.mistakes[..], [Mistake::UnknownServices { .. }]));
     assert!(!review.advice.is_empty());
     for advice in &review.advice {

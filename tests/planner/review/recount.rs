@@ -115,22 +115,6 @@ pub(super) fn is_up(topology: &Topology, address: &str) -> bool {
     service(topology, address).is_up()
 }
 
-/// The most bases that have a quorum now, and lose it with one domain of a level.
-pub(super) fn stopped_now(level: Level, mapping: &PrefixMapping, topology: &Topology) -> u64 {
-    let domain = |name| service(topology, name).location().tokens().take(depth_of(level)).join(".");
-    let mut stopping_domains = Vec::new();
-    for (_, row) in mapping {
-        let quorum = row.len() / 2 + 1;
-        let up = row.filter(|name| is_up(topology, name)).map(domain).collect_vec();
-        for (domain, lost) in up.iter().counts().into_iter().sorted() {
-            if up.len() >= quorum && up.len() - lost < quorum {
-                stopping_domains.push(domain.clone());
-            }
-        }
-    }
-    stopping_domains.iter().counts().into_values().max().unwrap_or(0) as u64
-}
-
 /// The number of replicas that a mapping has on a service.
 pub(super) fn load(mapping: &PrefixMapping, address: &str) -> usize {
     mapping.iter().flat_map(|(_, row)| row).filter(|&name| name == address).count()

@@ -19,8 +19,8 @@ struct Entry {
 }
 
 static SAMPLE: LazyLock<Vec<Entry>> = LazyLock::new(|| {
-    // In the rare scenes, a base starts empty, and services with the score 0 are evacuated.
-    let seeds = seeds(depth::pick(120, 6000)).chain(rare_seeds(&[275, 516]));
+    // Each rare scene is the only one of the quick sample for some property.
+    let seeds = seeds(depth::pick(120, 6000)).chain(rare_seeds(&[213, 218, 231, 275, 516]));
     seeds.map(|seed| Entry { scene: draw::scene(seed), outcome: OnceLock::new() }).collect()
 });
 

@@ -4,7 +4,7 @@ use std::fmt;
 
 use meta0::files::{RulesFile, Setup};
 use meta0::review::{Refusal, Review, Wish};
-use meta0::{PrefixMapping, Topology};
+use meta0::{DeadBases, PrefixMapping, Topology};
 
 use crate::notation;
 
@@ -63,7 +63,10 @@ impl Scene {
         if let Some(limit) = self.max_moves_per_base {
             setup.options = setup.options.max_moves_per_base(limit);
         }
-        if self.recreates_dead_bases { setup.recreate_dead_bases() } else { setup }
+        if self.recreates_dead_bases {
+            setup.options = setup.options.dead(DeadBases::Recreate);
+        }
+        setup
     }
 
     pub(super) fn review(&self) -> Outcome {

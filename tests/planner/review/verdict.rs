@@ -1,62 +1,31 @@
 //! The verdict and the drawbacks of a review agree with the recount.
 
-use meta0::PrefixMapping;
 use meta0::questions::Harm;
 use meta0::review::{Concern, Drawback, Relevance, Review, Verdict};
 
 use super::claim::Claim;
-use super::recount::{Loss, Replicas, Restores, is_up, load, stopped_now};
+use super::recount::{Loss, Replicas, Restores};
 use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews, reviews_of};
-use super::scene::{Operation, Scene};
+use super::scene::Operation;
 
-/// Whether a loss that stopped some bases before the plan stops exactly one more after it. Released
-/// versions call such a plan `Ok`, so the loss only has to be named.
-fn is_rounding(loss: Loss, before: &Replicas, after: &Replicas) -> bool {
-    let stopped = before.worst(loss);
-    loss.harm == Harm::WithoutQuorum && stopped > 0 && after.worst(loss) == stopped + 1
+/// Whether a larger loss needs no warning: it stopped bases before, and stops at most twice as many.
+fn is_only_a_note(loss: Loss, before: &Replicas, after: &Replicas) -> bool {
+    loss.harm == Harm::WithoutQuorum && after.worst(loss) <= 2 * before.worst(loss)
 }
 
-/// Whether a loss that stopped some bases before an outage stops no more after the plan than now.
-fn is_no_worse_than_now(loss: Loss, scene: &Scene, before: &Replicas, after: &Replicas) -> bool {
-    loss.harm == Harm::WithoutQuorum
-        && before.worst(loss) > 0
-        && after.worst(loss) <= stopped_now(loss.level, &scene.mapping, &scene.topology)
-}
-
-/// Whether a plan leaves fewer replicas down, and takes the last replica from no service that is up.
-fn is_plain_repair(scene: &Scene, after: &PrefixMapping) -> bool {
-    let (up, down): (Vec<_>, Vec<_>) =
-        scene.mapping.names().partition(|name| is_up(&scene.topology, name));
-    let replicas_down = |mapping| down.iter().map(|name| load(mapping, name)).sum::<usize>();
-    replicas_down(after) < replicas_down(&scene.mapping)
-        && up.iter().all(|name| load(after, name) > 0)
-}
-
-/// Whether a larger loss needs no warning.
-fn is_only_a_note(loss: Loss, scene: &Scene, before: &Replicas, review: &Review) -> bool {
-    let after = &Replicas::after(review);
-    is_rounding(loss, before, after)
-        || (is_no_worse_than_now(loss, scene, before, after)
-            && is_plain_repair(scene, &review.after))
-}
-
-/// Each worst loss that a plan makes larger needs no warning, and a drawback names it.
-fn assert_larger_losses_are_notes(scene: &Scene, before: &Replicas, review: &Review) {
+/// Each worst loss that a plan makes larger needs no warning, and the short report names it.
+fn assert_larger_losses_are_notes(before: &Replicas, review: &Review) {
     let after = Replicas::after(review);
-    let claims = Claim::read_all(&review.drawbacks);
+    let mut claims = Claim::read_all(&review.drawbacks);
+    claims.retain(|claim| claim.drawback.relevance != Relevance::Minor);
     for loss in after.grown_since(before) {
-        assert!(is_only_a_note(loss, scene, before, review), "{loss:?}");
-        if !is_rounding(loss, before, &after) {
-            let main = review.drawbacks.iter().find(|note| note.relevance == Relevance::Main);
-            let is_named = main.is_some_and(|main| main.concern == Concern::LargerLoss);
-            assert!(is_named || review.preventable_data_loss().is_some(), "{loss:?}");
-        }
+        assert!(is_only_a_note(loss, before, &after), "{loss:?}");
         assert!(claims.iter().any(|claim| claim.covers(loss, &after)), "{loss:?}");
     }
 }
 
 #[test]
-fn an_ok_plan_restores_no_base_and_makes_no_loss_larger() {
+fn an_ok_plan_restores_no_base_and_doubles_no_loss() {
     let mut seen = Tally::new();
     for_all_outcomes(|scene, outcome| {
         let before = Replicas::new(&scene.mapping, &scene.topology);
@@ -70,7 +39,7 @@ fn an_ok_plan_restores_no_base_and_makes_no_loss_larger() {
             assert!(restores.from_minority.is_empty(), "{restores:?}");
             assert!(review.drawbacks.iter().all(|drawback| !drawback.is_warning));
             if scene.operation != Operation::Bootstrap {
-                assert_larger_losses_are_notes(scene, &before, review);
+                assert_larger_losses_are_notes(&before, review);
             }
         }
     });
@@ -124,9 +93,7 @@ fn each_loss_has_the_number_of_bases_of_the_recount() {
         Concern::QuorumLoss,
         Concern::LargerLoss,
         Concern::LargerDataLoss,
-        Concern::VitalHost,
-        Concern::VitalSite,
-        Concern::Degradation,
+        Concern::LooseCap,
         Concern::WorstLoss,
     ]);
 }
@@ -164,10 +131,7 @@ fn each_worst_loss_that_has_grown_is_named() {
         let claims = Claim::read_all(&review.drawbacks);
         for loss in after.grown_since(&before) {
             let is_warned = claims.iter().any(|claim| claim.drawback.is_warning);
-            assert!(
-                is_warned || is_only_a_note(loss, scene, &before, review),
-                "{loss:?} has grown"
-            );
+            assert!(is_warned || is_only_a_note(loss, &before, &after), "{loss:?} has grown");
             assert!(
                 claims.iter().any(|claim| claim.covers(loss, &after)),
                 "{loss:?} grows from {} to {}: {:?}",

@@ -8,14 +8,14 @@ mod python;
 
 use itertools::Itertools;
 use meta0::operations::Freed;
-use meta0::{DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy};
+use meta0::{Level, Plan, PrefixMapping, Strategy};
 use serde_json::{Value, json};
 
 use self::python::Cases;
 use super::forged::{FORGERIES, Forger, reorder_changes};
 use crate::figures;
 use crate::instance::{Cluster, Instance, Policy, Size, first_seed, for_all, satisfiable};
-use crate::notation::{digits, filled, mapping, topology};
+use crate::notation::{self, decommissioning, digits, filled, mapping, rebalancing, topology};
 
 /// A plan, and a word for its kind, which becomes part of the names of its files.
 struct NamedPlan {
@@ -35,7 +35,7 @@ fn rebalances(instance: &Instance) -> Vec<NamedPlan> {
     let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let services = instance.some_services();
     let (held, drained) = services.split_at(services.len() / 2);
-    let whole = RebalanceOptions::new(*rules).tolerance(*tolerance);
+    let whole = rebalancing(*rules).tolerance(*tolerance);
     let draining = whole.clone().drain(drained);
     let holding = draining.clone().hold(held);
     let holding_bases = holding.clone().hold_bases(instance.some_bases());
@@ -96,8 +96,8 @@ fn decommissions(instance: &Instance, seed: u64) -> Vec<NamedPlan> {
 fn both_verifiers_count_no_more_replicas_than_there_are() {
     let topology = topology("a=h.v1 b=h.v2*500");
     let mapping = filled(1, &["a"], "");
-    let rules = Rules::new(1).unwrap().level(Level::Host);
-    let options = RebalanceOptions::new(rules).tolerance("1".parse().unwrap());
+    let rules = notation::rules(1, 1).level(Level::Host);
+    let options = rebalancing(rules).tolerance("1".parse().unwrap());
     let plan = mapping.rebalance(&topology, &options).unwrap();
     assert_eq!(plan.moves(), 15);
 
@@ -116,7 +116,7 @@ fn both_verifiers_count_no_more_replicas_than_there_are() {
 fn both_verifiers_refuse_a_negative_bound_of_a_limited_plan_beside_a_hold() {
     let topology = topology("a=h1 b=h2 c=h3");
     let mapping = filled(1, &["a", "b", "c"], "");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap()).hold(["a"]).max_moves(3);
+    let options = rebalancing(notation::rules(2, 1)).hold(["a"]).max_moves(3);
     let plan = mapping.rebalance(&topology, &options).unwrap();
     assert_eq!(plan.lower_bound(), Some(0));
 
@@ -139,9 +139,9 @@ fn both_verifiers_ignore_the_bands_of_domains_only_if_a_decommission_says_so() {
     let mapping = cluster.bootstrap(digits(2), 0);
     cluster.add_host(1);
     let topology = cluster.topology();
-    let options = DecommissionOptions::new(cluster.rules());
+    let options = decommissioning(cluster.rules());
     let plan = mapping.decommission(&topology, cluster.host(0), &options).unwrap();
-    let held = RebalanceOptions::new(cluster.rules()).hold(cluster.host(0));
+    let held = rebalancing(cluster.rules()).hold(cluster.host(0));
     let rebalance = mapping.rebalance(&topology, &held).unwrap();
 
     let mut cases = Cases::new("domains");
@@ -279,7 +279,7 @@ fn both_verifiers_refuse_the_same_forged_plans_of_other_kinds() {
 fn the_python_verifier_exits_with_0_if_valid_1_if_refused_and_2_if_unreadable() {
     let topology = topology("a=a.v b=b.v");
     let mapping = mapping(0, ": a");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap());
+    let options = rebalancing(notation::rules(2, 1));
     let valid = mapping.rebalance(&topology, &options).unwrap().to_json();
     let wrong_count = valid.replace("\"moves\":1", "\"moves\":2");
 

@@ -2,12 +2,10 @@
 //! is consistent and has exactly one fault.
 
 use meta0::plans::{Verified, VerifyError};
-use meta0::{
-    DecommissionOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy, Topology,
-};
+use meta0::{Plan, PrefixMapping, Strategy, Topology};
 use serde_json::{Value, json};
 
-use crate::notation::{digits, mapping, rules, topology};
+use crate::notation::{self, decommissioning, digits, mapping, rebalancing, rules, topology};
 
 /// A valid plan, and the input that it was made for.
 struct Example {
@@ -21,7 +19,7 @@ impl Example {
     fn draining_a_and_b(cluster: &str, row: &str) -> Self {
         let topology = topology(cluster);
         let before = mapping(0, &format!(": {row}"));
-        let options = RebalanceOptions::new(rules(2, 2)).drain(["a", "b"]);
+        let options = rebalancing(rules(2, 2)).drain(["a", "b"]);
         let plan = before.rebalance(&topology, &options).unwrap();
         assert!(plan.verify(&before, &topology).unwrap().is_minimal());
         Self { topology, before, plan }
@@ -92,7 +90,7 @@ fn a_base_may_not_break_a_rule_between_two_waves() {
 fn a_base_may_not_get_a_service_that_it_already_has() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let before = mapping(1, "0: a b | 1: b c");
-    let options = DecommissionOptions::new(Rules::new(2).unwrap()).strategy(Strategy::FewestBases);
+    let options = decommissioning(notation::rules(2, 1)).strategy(Strategy::FewestBases);
     let plan = before.decommission(&topology, ["a"], &options).unwrap();
     let receiver = plan.changes().next().unwrap().to.unwrap();
     let planned_change = format!("0000: a -> {receiver}");
@@ -108,7 +106,7 @@ fn a_held_base_may_not_move_and_come_back() {
     let topology = topology("a=h1 b=h2 c=h3");
     let before = mapping(1, "0: a b | 1: a b | 2: a b");
     let held = before.digits().base(1).unwrap();
-    let options = RebalanceOptions::new(Rules::new(2).unwrap()).hold_bases([held]).max_moves(9);
+    let options = rebalancing(notation::rules(2, 1)).hold_bases([held]).max_moves(9);
     let plan = before.rebalance(&topology, &options).unwrap();
 
     let example = Example { topology, before, plan };
@@ -126,7 +124,7 @@ fn the_penalty_for_missed_bands_may_not_be_claimed_as_moves() {
 
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let before = mapping(1, "0: a b | 1: a b | 2: a b | 3: a b | 4: a b");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap()).hold(["a", "c"]).max_moves(1);
+    let options = rebalancing(notation::rules(2, 1)).hold(["a", "c"]).max_moves(1);
     let options = options.hold_bases(digits(1).bases().skip(10));
     let plan = before.rebalance(&topology, &options).unwrap();
     assert!(plan.verify(&before, &topology).is_ok());

@@ -8,9 +8,7 @@ mod forgeries;
 
 use meta0::plans::Verified;
 use meta0::proof::Goal;
-use meta0::{
-    CheckOptions, CheckReport, DecommissionError, Plan, PrefixMapping, RebalanceOptions, Topology,
-};
+use meta0::{CheckOptions, CheckReport, DecommissionError, Plan, PrefixMapping, Topology};
 
 pub(crate) use self::forger::Forger;
 pub(crate) use self::forgeries::{FORGERIES, reorder_changes};
@@ -18,7 +16,7 @@ use self::forgeries::{Forgery, append_exchange};
 use crate::bands::{Bands, Distance, Kept};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{assert_valid_and_balanced, loads};
-use crate::notation::with_services;
+use crate::notation::{rebalancing, with_services};
 use crate::{domains, figures};
 
 #[test]
@@ -142,7 +140,7 @@ fn plan_without_limits(instance: &Instance, goal: &Goal) -> Option<Plan> {
     let Instance { topology, mapping, .. } = instance;
     match goal {
         Goal::Rebalance(options) => {
-            let unlimited = RebalanceOptions::new(options.get_rules())
+            let unlimited = rebalancing(options.get_rules())
                 .tolerance(options.get_tolerance())
                 .drain(options.get_drain())
                 .hold(options.get_hold())
@@ -208,7 +206,7 @@ fn a_plan_that_takes_an_unknown_name_for_a_service_id_is_refused() {
         services[0] = first.clone().with_id(unknown_name);
         let with_false_id = with_services(topology, services);
 
-        let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
+        let options = rebalancing(*rules).tolerance(*tolerance);
         let plan = mapping.rebalance(&with_false_id, &options).unwrap();
         let uses_true_id = mapping.names().any(|name| first.id() == Some(name));
         if uses_true_id {

@@ -6,11 +6,11 @@ mod edited;
 pub(crate) mod forged;
 
 use meta0::plans::Verified;
-use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy};
+use meta0::{Level, Plan, PrefixMapping, Strategy};
 
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{digits, topology};
+use crate::notation::{self, digits, rebalancing, topology};
 
 /// Verifies a plan, and panics unless the result has the moves and the bound of the plan.
 #[track_caller]
@@ -27,7 +27,7 @@ fn assert_verifies(instance: &Instance, plan: &Plan) -> Verified {
 fn a_rebalance_verifies_as_minimal_and_clean() {
     for size in [Size::TINY, Size::SMALL, Size::MIDDLE] {
         for_all(1_400, satisfiable(size), |instance, _| {
-            let options = RebalanceOptions::new(instance.rules).tolerance(instance.tolerance);
+            let options = rebalancing(instance.rules).tolerance(instance.tolerance);
             let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
             let verified = assert_verifies(&instance, &plan);
             assert!(verified.is_minimal());
@@ -43,8 +43,7 @@ fn a_rebalance_with_holds_drains_or_limits_verifies() {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let services = instance.some_services();
         let (held, drained) = services.split_at(services.len() / 2);
-        let mut options =
-            RebalanceOptions::new(*rules).tolerance(*tolerance).hold(held).drain(drained);
+        let mut options = rebalancing(*rules).tolerance(*tolerance).hold(held).drain(drained);
         if seed % 2 == 0 {
             options = options.hold_bases(instance.some_bases());
         }
@@ -87,8 +86,7 @@ fn the_planner_uses_the_whole_cap_of_a_rack() {
     let services = "a=s.r1.h1.v b=s.r1.h2.v c=s.r2.h3.v d=s.r2.h4.v e=s.r3.h5.v f=s.r3.h6.v";
     let cluster = topology(services);
     let before = two_replicas_in_a_rack();
-    let with_rack_cap =
-        |cap| RebalanceOptions::new(Rules::new(3).unwrap().at_most(Level::Rack, cap).unwrap());
+    let with_rack_cap = |cap| rebalancing(notation::rules(3, 1).at_most(Level::Rack, cap).unwrap());
     assert!(before.rebalance(&cluster, &with_rack_cap(2)).unwrap().is_empty());
     assert!(before.rebalance(&cluster, &with_rack_cap(1)).unwrap().moves() > 100);
 

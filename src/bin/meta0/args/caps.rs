@@ -10,11 +10,25 @@ use super::{parse_level, whole};
 const EXPECTED: &str = "expected a maximum for some levels or locations, like site=2,host=1 or \
                         main=2,backup=1, or for all four levels, like 2.2.1.1";
 
-/// The maximum number of replicas of a base in a domain.
+/// The maximum number of replicas of a base in a domain. `None` is `auto`: it takes a stated cap back.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Caps {
-    pub(crate) levels: BTreeMap<Level, u16>,
-    pub(crate) domains: BTreeMap<String, NonZeroU16>,
+    pub(crate) levels: BTreeMap<Level, Option<u16>>,
+    pub(crate) domains: BTreeMap<String, Option<NonZeroU16>>,
+}
+
+impl Caps {
+    /// The caps that several values state. A later cap replaces that of the same level or name.
+    pub(crate) fn merged(values: &[Self]) -> Self {
+        let mut merged = Self::default();
+        for caps in values {
+            merged.levels.extend(&caps.levels);
+            merged.domains.extend(caps.domains.clone());
+        }
+        merged.levels.retain(|_, cap| cap.is_some());
+        merged.domains.retain(|_, cap| cap.is_some());
+        merged
+    }
 }
 
 /// Parses `site=2,backup=1` or `2.2.1.1`. A name that is no level is that of a domain.
@@ -27,11 +41,13 @@ pub(crate) fn at_most(text: &str) -> Result<Caps, String> {
             return Err(EXPECTED.to_owned());
         }
         let name = name.trim();
-        let cap = whole::<NonZeroU16>(number)
-            .map_err(|_| format!("{part}: expected a whole number, 1 to {}", u16::MAX))?;
+        let invalid = |_| format!("{part}: expected a whole number, 1 to {}, or auto", u16::MAX);
+        let is_default = number.trim().eq_ignore_ascii_case("auto");
+        let cap =
+            if is_default { None } else { Some(whole::<NonZeroU16>(number).map_err(invalid)?) };
 
         let is_repeated = match parse_level(name) {
-            Ok(level) => caps.levels.insert(level, cap.get()).is_some(),
+            Ok(level) => caps.levels.insert(level, cap.map(NonZeroU16::get)).is_some(),
             Err(_) => caps.domains.insert(name.to_owned(), cap).is_some(),
         };
         if is_repeated {

@@ -1,12 +1,15 @@
 //! The options that confirm input that looks like a mistake, and the hints that name them.
 //!
 //! Commands that can write a plan reject such input unless an option confirms it. Other commands
-//! print a warning.
+//! print a warning, unless their figures would be wrong.
 
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use meta0::files::Setup;
 use meta0::review::{Mistake, Wish};
-use meta0::{Base, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{
+    Base, DeadBases, Digits, Level, MissingBases, PrefixMapping, RebalanceOptions, Rules, Topology,
+};
 
 use crate::cluster::locations::level_remedy;
 use crate::cluster::topology::has_level;
@@ -40,12 +43,12 @@ const DEAD: [&str; 2] = [
 #[command(next_help_heading = "Input that looks like a mistake")]
 pub(crate) struct ConfirmArgs {
     /// What to do if the mapping lacks bases, as a truncated dump does
-    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
-    pub(crate) missing: Missing,
+    #[arg(long, value_name = "ANSWER", value_parser = missing(), default_value = "refuse")]
+    pub(crate) missing: MissingBases,
 
     /// What to do with dead bases: none of their services is up, so nothing can be copied
-    #[arg(long, value_enum, value_name = "ANSWER", default_value_t)]
-    pub(crate) dead: Dead,
+    #[arg(long, value_name = "ANSWER", value_parser = dead(), default_value = "refuse")]
+    pub(crate) dead: DeadBases,
 
     /// What to do if more than a tenth of all replicas are on services that are missing from
     /// --services, as in a truncated list
@@ -57,24 +60,23 @@ pub(crate) struct ConfirmArgs {
     pub(crate) coarser: Coarser,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-pub(crate) enum Missing {
-    /// Reject the input
-    #[default]
-    Refuse,
-    /// A rebalance gives them services; a decommission leaves them out
-    Place,
+fn missing() -> impl TypedValueParser<Value = MissingBases> {
+    let values = [
+        PossibleValue::new("refuse").help("Reject the input"),
+        PossibleValue::new("place")
+            .help("A rebalance gives them services; a decommission leaves them out"),
+    ];
+    PossibleValuesParser::new(values).try_map(|word| serde_json::from_value(word.into()))
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-pub(crate) enum Dead {
-    /// Reject the input
-    #[default]
-    Refuse,
-    /// They keep their services, which may come back up
-    Leave,
-    /// They start empty on other services. Their old data is lost
-    Recreate,
+fn dead() -> impl TypedValueParser<Value = DeadBases> {
+    let values = [
+        PossibleValue::new("refuse").help("Reject the input"),
+        PossibleValue::new("leave").help("They keep their services, which may come back up"),
+        PossibleValue::new("recreate")
+            .help("They start empty on other services. Their old data is lost"),
+    ];
+    PossibleValuesParser::new(values).try_map(|word| serde_json::from_value(word.into()))
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
@@ -122,24 +124,23 @@ impl ConfirmArgs {
         mistakes.iter().filter_map(|mistake| inspector.warning(mistake)).collect()
     }
 
-    /// Like [`Self::warnings`], for a command that can change every base.
-    pub(crate) fn inspect(self, setup: &Setup) -> Vec<Note> {
-        self.warnings(setup, &setup.mistakes(&Wish::rebalance()))
+    /// Like [`Self::warnings`], for a question that can change every base. Fails if the mapping
+    /// contradicts the default number of replicas, since each figure would be wrong.
+    pub(crate) fn inspect(self, setup: &Setup) -> Result<Vec<Note>, Failure> {
+        let mistakes = setup.mistakes(&Wish::rebalance());
+        let warnings = self.warnings(setup, &mistakes);
+        if mistakes.iter().any(|mistake| matches!(mistake, Mistake::OtherReplicas { .. })) {
+            reject(&warnings)?;
+        }
+        Ok(warnings)
     }
 
     fn confirms(self, mistake: &Mistake) -> bool {
         match mistake {
-            Mistake::MissingBases { .. } => self.missing == Missing::Place,
             Mistake::FewerDigits { .. } => self.coarser == Coarser::Split,
             Mistake::UnknownServices { .. } => self.unknown == Unknown::Evacuate,
-            Mistake::DeadBases { .. } => self.dead != Dead::Refuse,
             _ => false,
         }
-    }
-
-    /// Passes `--dead recreate` on to the library.
-    pub(crate) fn apply(self, setup: Setup) -> Setup {
-        if self.dead == Dead::Recreate { setup.recreate_dead_bases() } else { setup }
     }
 }
 
@@ -152,9 +153,11 @@ impl Inspector<'_> {
         unchanged: Vec<Base>,
         states_digits: bool,
     ) -> Vec<Note> {
-        let old_options = RebalanceOptions::default().hold_bases(unchanged);
-        let old_mistakes = self.mapping.mistakes(self.cluster, &old_options);
-        let new_mistakes = new.mistakes(self.cluster, &RebalanceOptions::default());
+        let options =
+            RebalanceOptions::default().dead(self.confirm.dead).missing(self.confirm.missing);
+        let old_mistakes =
+            self.mapping.mistakes(self.cluster, &options.clone().hold_bases(unchanged));
+        let new_mistakes = new.mistakes(self.cluster, &options);
 
         let mut warnings = Vec::new();
         if let Some(warning) = self.truncation_warning(&old_mistakes, &new_mistakes) {

@@ -13,7 +13,6 @@ use crate::args::name;
 use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
 use crate::cluster::added::added_text;
-use crate::cluster::locations::location_mistakes;
 use crate::cluster::planned::{Added, parse_pattern};
 use crate::failure::{Failure, Kind};
 use crate::input::{Cluster, FileKind, Input};
@@ -64,7 +63,9 @@ impl InputArgs {
 
     /// Reads the cluster as it is listed, and the mapping. Service IDs become addresses.
     pub(crate) fn read_listed(&self) -> Result<(Cluster, PrefixMapping), Failure> {
-        self.cluster.read_with(&self.rules, self.mapping()?, self.rules.digits())
+        let (cluster, mapping) =
+            self.cluster.read_with(&self.rules, self.mapping()?, self.rules.digits())?;
+        Ok((cluster, self.rules.with_digits(mapping)))
     }
 
     /// Reads the cluster with the weights and limits of the rules, and the mapping.
@@ -75,8 +76,6 @@ impl InputArgs {
 
     /// Reads the input of the library.
     pub(crate) fn setup(&self) -> Result<(Cluster, Setup), Failure> {
-        // Invalid rules are reported before the services and the mapping are parsed.
-        self.rules.to_rules()?;
         let (listed, mapping) = self.read_listed()?;
         self.setup_with(&self.rules, listed, mapping)
     }
@@ -89,8 +88,8 @@ impl InputArgs {
         mapping: PrefixMapping,
     ) -> Result<(Cluster, Setup), Failure> {
         let cluster = rules.applied_to(listed, Some(&mapping))?;
-        let setup = rules.setup(cluster.topology.clone(), mapping)?;
-        Ok((cluster, self.confirm.apply(setup)))
+        let setup = rules.setup(cluster.topology.clone(), mapping, self.confirm)?;
+        Ok((cluster, setup))
     }
 
     /// Like [`Self::setup`], with the [warnings](Self::warnings) of a question in the cluster.
@@ -99,21 +98,21 @@ impl InputArgs {
         cluster
             .notes
             .extend(added_text(&cluster.topology, None).map(|text| Note::fact("added", text)));
-        let warnings = self.warnings(&cluster, &setup);
+        let warnings = self.warnings(&cluster, &setup)?;
         Ok((Cluster { warnings, ..cluster }, setup))
     }
 
     /// The warnings of a report without notes about the services: those of the cluster and its
     /// locations, the mistakes, the obsolete names of the rules file, and an unused
     /// `--location-from-address`.
-    pub(crate) fn warnings(&self, cluster: &Cluster, setup: &Setup) -> Vec<Note> {
+    pub(crate) fn warnings(&self, cluster: &Cluster, setup: &Setup) -> Result<Vec<Note>, Failure> {
         let slips = Drawback::of_locations(&cluster.topology, setup.options.get_drain());
         let mut warnings = cluster.location_warnings(&slips);
-        warnings.extend(location_mistakes(&cluster.topology));
-        warnings.extend(self.confirm.inspect(setup));
+
+        warnings.extend(self.confirm.inspect(setup)?);
         warnings.extend(cluster.obsolete.clone());
         warnings.extend(host_option_note(cluster));
-        warnings
+        Ok(warnings)
     }
 
     /// Asks the services of a running namespace, and treats those that don't answer as down.

@@ -26,9 +26,7 @@ use meta0::parts::{LocationError, RulesError};
 use meta0::{Level, Rules};
 
 pub(crate) use self::caps::{Caps, at_most};
-pub(crate) use self::confirm::{
-    ConfirmArgs, DIGITS, Dead, Inspector, Unknown, reject, require_level,
-};
+pub(crate) use self::confirm::{ConfirmArgs, DIGITS, Inspector, Unknown, reject, require_level};
 pub(crate) use self::input::{ClusterArgs, InputArgs, ServicesArgs, missing_input};
 pub(crate) use self::output::{
     DEFAULT_NAMESPACE, Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
@@ -41,7 +39,7 @@ pub(crate) use self::weight::{Weight, weight};
 use crate::input::Input;
 
 /// The everyday options for a cluster with a mapping.
-const INPUT: &str = "services mapping namespace proxy rules digits replicas min-dist";
+const INPUT: &str = "services mapping namespace proxy rules digits replicas";
 
 /// Sets the place of an option in the help of a command. `everyday` names the everyday options in
 /// their order. The word `INPUT` there stands for those of [`INPUT`].

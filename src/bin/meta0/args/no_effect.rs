@@ -4,13 +4,9 @@ use std::collections::BTreeMap;
 
 use meta0::{Level, Rules, Topology};
 
-use crate::args::caps::Caps;
 use crate::input::Cluster;
 use crate::text::note::Note;
-use crate::text::words::{first_n, plural};
-
-/// The caps of `--at-most` as they are given. The rules drop those that a base can't exceed.
-pub(crate) type GivenCaps<'a> = Option<&'a Caps>;
+use crate::text::words::first_n;
 
 /// The subject of these notes.
 const NO_EFFECT: &str = "no_effect";
@@ -33,14 +29,9 @@ pub(crate) fn host_option_note(cluster: &Cluster) -> Option<Note> {
     cluster.is_host_option_unused.then(|| Note::new(NO_EFFECT, text))
 }
 
-/// Notes about rules that forbid nothing that `--min-dist` and `--replicas` allow.
-pub(crate) fn loose_rule_notes(
-    caps: GivenCaps<'_>,
-    rules: Rules,
-    cluster: &Topology,
-) -> impl Iterator<Item = Note> {
-    let named = loose_named_caps_note(rules, cluster);
-    [loose_caps_note(caps, rules), named, loose_degradation_note(rules)].into_iter().flatten()
+/// Notes about the rules in force that forbid nothing which the others allow.
+pub(crate) fn loose_rule_notes(rules: Rules, cluster: &Topology) -> impl Iterator<Item = Note> {
+    [loose_named_caps_note(rules, cluster), loose_degradation_note(rules)].into_iter().flatten()
 }
 
 /// A note about the caps of single domains that are no lower than those of their levels.
@@ -49,7 +40,9 @@ fn loose_named_caps_note(rules: Rules, cluster: &Topology) -> Option<Note> {
     let mut loose = Vec::new();
     for level in Level::ALL {
         for domain in cluster.domains(level) {
-            let cap = caps.get(domain.name()).filter(|cap| cap.get() >= rules.cap(level));
+            let cap = caps
+                .get(domain.name())
+                .filter(|cap| cap.get() > rules.cap(level) || cap.get() >= rules.replicas());
             loose.extend(cap.map(|cap| format!("{}={cap}", domain.name())));
         }
     }
@@ -58,30 +51,6 @@ fn loose_named_caps_note(rules: Rules, cluster: &Topology) -> Option<Note> {
         first_n(3, loose.iter())
     );
     (!loose.is_empty()).then(|| Note::new(NO_EFFECT, text))
-}
-
-/// A note if no cap of `--at-most` has an effect. Some of them may well have none, as in `2.2.1.1`.
-fn loose_caps_note(caps: GivenCaps<'_>, rules: Rules) -> Option<Note> {
-    let Caps { levels, domains } = caps?;
-    if !domains.is_empty() {
-        return None;
-    }
-    let &coarsest = levels.keys().next()?;
-
-    // From this level down, `--min-dist` allows only one replica of a base in a domain.
-    let apart = rules.get_min_dist().level();
-    let has_effect = levels.iter().any(|(&level, &cap)| level < apart && cap < rules.replicas());
-    if has_effect {
-        return None;
-    }
-
-    let reason = if coarsest < apart {
-        format!("a base has only {}", plural(rules.replicas(), "replica"))
-    } else {
-        format!("replicas are on different {apart}s anyway")
-    };
-    let parts: Vec<_> = levels.iter().map(|(level, cap)| format!("{level}={cap}")).collect();
-    Some(Note::new(NO_EFFECT, format!("--at-most {} limits nothing: {reason}", parts.join(","))))
 }
 
 /// A note if `--degradation` applies to a level whose domains have one replica of a base anyway.

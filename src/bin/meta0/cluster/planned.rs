@@ -235,7 +235,7 @@ fn pattern_parts(pattern: &str) -> Vec<&str> {
 
 #[cfg(test)]
 mod tests {
-    use meta0::review::Drawback;
+    use meta0::review::{Drawback, Slip};
 
     use super::*;
 
@@ -245,7 +245,8 @@ mod tests {
         let listed = Topology::new(listed.split_whitespace().map(service)).unwrap();
         let locations = Location::expand(pattern).unwrap();
         let cluster = listed.imagine(locations.clone()).unwrap();
-        Drawback::of_locations(&cluster, &[]).first()?;
+        let findings = Drawback::of_locations(&cluster, &[]);
+        findings.iter().find(|finding| finding.slip == Some(Slip::LackingPart))?;
         Completion::guess(&cluster, &locations[0]).complete(&cluster, pattern)
     }
 

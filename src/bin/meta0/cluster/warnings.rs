@@ -2,31 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use meta0::review::{Concern, Drawback};
+use meta0::review::{Drawback, Slip};
 use meta0::{Location, Service, Topology};
 
-use super::locations::location_note;
+use super::locations::{location_note, slip_remedy};
 use super::planned::{Added, short_location_note};
-use super::topology::{domain_level, find_service, part_count};
+use super::topology::{find_service, part_count};
 use crate::text::note::{Hint, Note};
 
-/// The kinds of [`Concern::Location`], which its names tell apart.
-enum Slip<'a> {
-    /// The locations of planned services that lack a part.
-    Short(BTreeSet<&'a Location>),
-    AddedAndDrained,
-    /// One of the spellings of a domain.
-    Spelling(&'a str),
-}
-
-impl<'a> Slip<'a> {
-    fn of(warning: &'a Drawback, cluster: &'a Topology) -> Self {
-        let Some(first_name) = warning.names.first() else { return Self::AddedAndDrained };
-        let services = warning.names.iter().filter_map(|name| find_service(cluster, name));
-        let planned: BTreeSet<_> =
-            services.filter(|service| service.is_imagined()).map(Service::location).collect();
-        if planned.is_empty() { Self::Spelling(first_name) } else { Self::Short(planned) }
-    }
+/// The locations of the planned services that a warning names.
+fn planned_locations<'a>(warning: &Drawback, cluster: &'a Topology) -> BTreeSet<&'a Location> {
+    warning
+        .names
+        .iter()
+        .filter_map(|name| find_service(cluster, name))
+        .map(Service::location)
+        .collect()
 }
 
 /// The notes for those `drawbacks` that are about locations. They come first in a report, since it
@@ -37,21 +28,21 @@ pub(crate) fn location_warnings(
     added: &[Added],
 ) -> Vec<Note> {
     let mut notes = Vec::new();
-    for warning in drawbacks.iter().filter(|drawback| drawback.concern == Concern::Location) {
-        match Slip::of(warning, cluster) {
-            Slip::Short(locations) => notes.extend(short_notes(&locations, cluster, added)),
-            Slip::AddedAndDrained => {
-                let hint = "name only the old hosts or services as those to empty";
-                let note = Note::with_hint("added", warning.fact(), hint);
-                notes.push(Note { reason: warning.reason().map(str::to_owned), ..note });
+    for warning in drawbacks {
+        let remedy = || Hint::from(slip_remedy(warning, cluster));
+        let reason = warning.reason().map(str::to_owned);
+        match warning.slip {
+            None => {}
+            Some(Slip::LackingPart) => {
+                notes.extend(short_notes(&planned_locations(warning, cluster), cluster, added));
             }
-            Slip::Spelling(name) => {
-                let level = domain_level(cluster, name).map(|level| level.to_string());
-                let domain = level.as_deref().unwrap_or("domain");
-                let text = format!("if this is one {domain}, write its name in one way everywhere");
-                let hint = Hint { remark: warning.reason().map(str::to_owned), ..text.into() };
-                notes.push(location_note(warning.fact().to_owned(), hint));
+            Some(Slip::AddedAndDrained) => {
+                notes.push(Note { reason, ..Note::with_hint("added", warning.fact(), remedy()) });
             }
+            Some(_) => notes.push(location_note(
+                warning.fact().to_owned(),
+                Hint { remark: reason, ..remedy() },
+            )),
         }
     }
     notes.into_iter().map(Note::warning).collect()
@@ -83,7 +74,7 @@ fn shortest<'a>(locations: impl IntoIterator<Item = &'a Location>) -> Option<&'a
 /// The warning about a planned location that lacks a part, as the hint of an error.
 pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Hint> {
     let warnings = Drawback::of_locations(cluster, &[]);
-    let Slip::Short(locations) = Slip::of(warnings.first()?, cluster) else { return None };
-    let note = short_location_note(cluster, shortest(locations)?, None);
+    let warning = warnings.iter().find(|warning| warning.slip == Some(Slip::LackingPart))?;
+    let note = short_location_note(cluster, shortest(planned_locations(warning, cluster))?, None);
     Some(note.hints.into_iter().next()?.with_remark(note.text))
 }

@@ -1,9 +1,9 @@
 //! `meta0 diff`: the changes from one mapping to another.
 
 use clap::{Arg, Args, ValueHint};
-use meta0::{Base, PrefixMapping, Topology};
+use meta0::{Base, DeadBases, PrefixMapping, Topology};
 
-use crate::args::{ConfirmArgs, Dead, Inspector, ReportArgs, RuleArgs, WaveArgs, order, reject};
+use crate::args::{ConfirmArgs, Inspector, ReportArgs, RuleArgs, WaveArgs, order, reject};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::output::{Named, Output, reject_shared_stdin};
@@ -95,6 +95,9 @@ impl DiffArgs {
         let (cluster, list_notes) = list.unzip();
         let old = self.old.read_mapping(self.rules.digits(), cluster.as_ref())?;
         let new = self.new.read_mapping(self.rules.digits(), cluster.as_ref())?;
+        // Two mappings that show different digits contradict each other, which a warning says.
+        let fewest = [&old, &new].map(|mapping| self.rules.with_digits(mapping.clone()));
+        let [old, new] = if fewest[0].digits() == fewest[1].digits() { fewest } else { [old, new] };
         Ok(Content { old, new, cluster, list_notes: list_notes.unwrap_or_default() })
     }
 }
@@ -137,7 +140,7 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     if args.waves.plan.is_some() {
         reject(&warnings)?;
         // A dead base has no replica to copy, so a change would start it empty.
-        if args.confirm.dead != Dead::Recreate && !changed_dead.is_empty() {
+        if args.confirm.dead != DeadBases::Recreate && !changed_dead.is_empty() {
             plan = plan.without_bases(&old, &changed_dead)?;
             new = old.apply(&plan)?;
         }

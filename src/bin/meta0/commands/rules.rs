@@ -20,7 +20,7 @@ const EVERYDAY: &str = "rules namespace proxy digits replicas min-dist level deg
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:
-  meta0 rules --digits 4 --replicas 3 --min-dist 2 --drain par1.r01 -o rules.json
+  meta0 rules --drain par1.r01 -o rules.json
   meta0 rebalance --services services.json --mapping mapping.json --rules rules.json
 
 Example: add a drained host to that file:
@@ -31,8 +31,8 @@ Example: remove the host from the file, after it has left the namespace:
 
 /// Print a rules file, which other commands read with --rules.
 ///
-/// With such a file, no run forgets --digits or fills a drained service again. --proxy and --at-most
-/// replace the whole list of the file.
+/// With such a file, no plan forgets a cap or fills a drained service again. --proxy
+/// replaces the whole list of the file.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, EVERYDAY)))]
@@ -103,6 +103,9 @@ impl RulesArgs {
             let mut old = loaded.untyped.clone();
             // Only an explicit `=false` removes this key.
             old.location_from_address = false;
+            // Only `auto` removes a cap.
+            old.at_most = None;
+            old.at_most_in.clear();
             let hint = "an option replaces the whole list. To keep these values, name them too, \
                         as in A,B";
             return self.dropped_from(old, hint);

@@ -131,20 +131,18 @@ impl Wording<'_> {
     fn action(self, setting: &Setting, advice: &Advice) -> Action {
         use Action::{Options, Step};
         match setting {
-            Setting::Rebalance(names) => Options(repeated_option("--drain", names)),
-            Setting::Hold(names) => Options(repeated_option("--hold", names)),
-            // A cap of all replicas is no rule, but it has to override those of a rules file.
-            Setting::AtMost(levels, domains) if levels.is_empty() && domains.is_empty() => {
-                Options(format!("--at-most site={}", self.options.get_rules().replicas()))
+            Setting::Rebalance(names) | Setting::Drain(names) => {
+                Options(repeated_option("--drain", names))
             }
+            Setting::Hold(names) => Options(repeated_option("--hold", names)),
             Setting::AtMost(levels, domains) => {
-                Options(format!("--at-most {}", joined_caps(levels, domains)))
+                Options(format!("--at-most {}", joined_caps(levels.clone(), domains)))
             }
             Setting::Spread(true) => Options("--spread".into()),
             Setting::Spread(false) => Options("--spread=false".into()),
             Setting::MinDist(min_dist) => Options(format!("--min-dist {min_dist}")),
-            Setting::Level(Some(level)) => Options(format!("--level {level}")),
-            Setting::Level(None) => Options("--level cluster".into()),
+
+            Setting::ClusterLevel => Options("--level cluster".into()),
             Setting::Degradation(lost) => Options(format!("--degradation {lost}")),
             Setting::Replicas(replicas) => Options(format!("--replicas {replicas}")),
             Setting::MaxLoad(needed) => {
@@ -236,7 +234,7 @@ fn has_sizes(advice: &Advice) -> bool {
 /// has only the first line.
 pub(crate) fn risk_lines(risks: &[Drawback]) -> Vec<String> {
     let (mild, others): (Vec<_>, Vec<_>) = risks.iter().partition(|risk| {
-        matches!(risk.concern, Concern::Waiting | Concern::OddWeight)
+        matches!(risk.concern, Concern::Waiting | Concern::OddWeight | Concern::Room)
             || (risk.relevance == Relevance::Minor && !risk.is_warning)
     });
     let less_safe = others.into_iter().map(|risk| format!("less safe: {risk}"));

@@ -26,6 +26,8 @@ pub(crate) struct Cluster {
     pub(crate) is_host_option_unused: bool,
     /// The list as JSON, which has the numbers for --weight-from.
     pub(crate) list: String,
+    /// The column with the sizes, if they are the weights by default.
+    pub(crate) size_key: Option<String>,
     /// The columns of the list that have different sizes with units.
     pub(crate) size_columns: Vec<String>,
     /// The unit of the column of --weight-from, if it has sizes with units.
@@ -50,6 +52,7 @@ impl Cluster {
             notes: Vec::new(),
             is_host_option_unused: false,
             list: "[]".to_owned(),
+            size_key: None,
             size_columns: Vec::new(),
             unit: None,
             bare_weight: None,
@@ -85,7 +88,11 @@ impl Input {
     /// Reads a list of services for a command that doesn't need their locations. Also returns the
     /// notes about the list.
     pub(crate) fn read_topology(&self) -> Result<(Topology, Vec<Note>), Failure> {
-        let options = ListOptions { without_location: MissingLocation::UseHost, weight_from: None };
+        let options = ListOptions {
+            without_location: MissingLocation::UseHost,
+            weight_from: None,
+            uses_sizes: false,
+        };
         let cluster = self.read_cluster(options)?;
         Ok((cluster.topology, cluster.notes))
     }
@@ -116,12 +123,22 @@ impl Input {
         let ListOptions { without_location, .. } = options;
         let mut list = List { json: self.read(FileKind::SERVICES)?, ..List::default() };
         let mut services = meta0::read_services(&list.json, without_location);
+        let size_key = |services: &Result<ServiceList, _>| {
+            let is_wanted = options.uses_sizes && options.weight_from.is_none();
+            services.as_ref().ok()?.size_key().filter(|_| is_wanted).map(str::to_owned)
+        };
         if let Err(ServiceListError::Syntax { .. }) = services
-            && let Some(rows) = self.read_rows(&list.json, options)?
+            && let Some(mut rows) = self.read_rows(&list.json, options)?
         {
+            services = meta0::read_services(&rows.json, without_location);
+            // The cells of a column that is used are read more strictly, and with their units.
+            if let Some(key) = size_key(&services) {
+                let options = ListOptions { weight_from: Some(&key), ..options };
+                rows = self.read_rows(&list.json, options)?.unwrap_or(rows);
+            }
             list = rows;
-            services = meta0::read_services(&list.json, without_location);
         }
+        let size_key = size_key(&services);
         let services = services.map_err(|error| self.invalid_services(&list, &error))?;
         if services.services().is_empty() {
             return Err(self.without_services(&services, &list.notes));
@@ -143,6 +160,7 @@ impl Input {
             notes: list.notes,
             is_host_option_unused,
             list: list.json,
+            size_key,
             size_columns: list.size_columns,
             unit: list.unit,
             bare_weight: list.bare_weight,

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU64;
 
-use meta0::{Level, Rules, Service, Topology};
+use meta0::{Service, Topology};
 
 use super::Cluster;
 use crate::text::note::Note;
@@ -22,22 +22,23 @@ pub(crate) fn blank_weight_note(cluster: &Topology) -> Option<Note> {
 }
 
 /// A column with different sizes, unless the rules give all services weights in its place.
-pub(crate) fn size_column_note(cluster: &Cluster, rules: Rules) -> Option<Note> {
+pub(crate) fn size_column_note(cluster: &Cluster) -> Option<Note> {
     let has_weights = cluster.topology.has_weights();
     let has_default =
         |service: &Service| service.unscaled_weight().whole() == Some(NonZeroU64::MIN);
     let is_weighed = has_weights && !cluster.topology.services().iter().any(has_default);
-    if is_weighed || cluster.unit.is_some() || cluster.size_columns.is_empty() {
+    if is_weighed
+        || cluster.size_key.is_some()
+        || cluster.unit.is_some()
+        || cluster.size_columns.is_empty()
+    {
         return None;
     }
-    // A degradation applies to the level, so another level would drop its cap.
-    let needs_level = rules.get_degradation() > 0 && rules.get_level() < Level::Volume;
-    let level = if needs_level || rules.is_cluster_level() { "" } else { " --level cluster" };
     // A weight that stays would be read in the unit of the column.
     let in_place = if has_weights { " in place of your weights" } else { "" };
     let hint = |column: &String| {
         let option = quoted_option("--weight-from", column);
-        format!("{option}{level}{in_place} gives larger disks more bases")
+        format!("{option}{in_place} gives larger disks more bases")
     };
     let text = "the list has different sizes, but the loads ignore them";
     let note = Note::new("sizes", text).hints(cluster.size_columns.iter().map(hint));

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use meta0::review::{Concern, Review};
 use meta0::{CheckReport, Level, Rules, Service, Topology};
 
-use crate::args::no_effect::{GivenCaps, host_option_note, loose_rule_notes};
+use crate::args::no_effect::{host_option_note, loose_rule_notes};
 use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, level_remedy,
-    location_mistakes, location_note,
 };
 use crate::cluster::states::state_text;
 use crate::cluster::topology::has_level;
@@ -15,8 +15,12 @@ use crate::input::Cluster;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_n, plural, sorted_names};
 
-/// The notes about a list of services.
-pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules) -> Vec<Note> {
+/// The subject of the note that all services fail together.
+pub(crate) const SINGLE_DOMAIN: &str = "single_domain";
+
+/// The notes about the list of services of a review.
+pub(crate) fn service_notes(cluster: &Cluster, review: &Review) -> Vec<Note> {
+    let rules = review.rules();
     let topology = &cluster.topology;
     let mut notes = state_notes(topology);
     if let Some(note) = &cluster.obsolete {
@@ -30,10 +34,8 @@ pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules
     if let Some(text) = address_mistake(topology) {
         notes.push(Note::new("address", text));
     }
-    let mistakes = location_mistakes(topology);
     // A mistake in the locations is the likely cause of a single domain.
-    let has_mistakes = !mistakes.is_empty();
-    notes.extend(mistakes);
+    let has_mistakes = review.find(Concern::Location).is_some();
     if let Some(note) = single_domain_note(topology, rules) {
         notes.push(if has_mistakes { note.minor() } else { note });
     }
@@ -41,7 +43,7 @@ pub(crate) fn service_notes(cluster: &Cluster, caps: GivenCaps<'_>, rules: Rules
     if let Some(note) = host_option_note(cluster) {
         notes.push(note);
     }
-    notes.extend(loose_rule_notes(caps, rules, &cluster.topology));
+    notes.extend(loose_rule_notes(rules, &cluster.topology));
     notes
 }
 
@@ -103,7 +105,7 @@ fn single_domain_note(cluster: &Topology, rules: Rules) -> Option<Note> {
             "locations have one part, like {}: they don't say which services fail together",
             services[0].location(),
         );
-        return Some(location_note(text, level_remedy(cluster, Level::Host)));
+        return Some(Note::with_hint(SINGLE_DOMAIN, text, level_remedy(cluster, Level::Host)));
     }
 
     let is_undivided = |level: Level| level < Level::Volume && cluster.domains(level).len() == 1;
@@ -113,11 +115,11 @@ fn single_domain_note(cluster: &Topology, rules: Rules) -> Option<Note> {
         let text = format!("every service is in {level} {name}, whose loss stops every base");
         let remedy =
             format!("add services in other {level}s, or correct the {level} in the locations");
-        return Some(location_note(text, remedy));
+        return Some(Note::with_hint(SINGLE_DOMAIN, text, remedy));
     }
     if rules.is_cluster_level() {
         return None;
     }
     let text = format!("no location has a {level}, so this level is the whole cluster");
-    Some(location_note(text, level_remedy(cluster, level)))
+    Some(Note::with_hint(SINGLE_DOMAIN, text, level_remedy(cluster, level)))
 }

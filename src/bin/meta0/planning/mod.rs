@@ -156,15 +156,15 @@ impl<'a> PlanContext<'a> {
             assessment.bound = verified.and_then(|verified| verified.lower_bound());
         }
 
-        let mut notes =
-            service_notes(&self.cluster, rule_args.at_most.as_ref(), options.get_rules());
+        let mut notes = service_notes(&self.cluster, review);
         if confirm.unknown == Unknown::Refuse
             && let Some(note) = unknown_services_note(&safety.check_before, options.get_drain())
         {
             notes.push(note);
         }
         notes.extend_from_slice(&self.notes);
-        Assessment { notes, warnings: &self.warnings, ..assessment }
+        let weight_source = rule_args.weight_source(&self.cluster);
+        Assessment { notes, weight_source, warnings: &self.warnings, ..assessment }
     }
 }
 

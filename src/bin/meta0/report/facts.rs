@@ -22,6 +22,7 @@ pub(super) struct Facts<'a> {
     pub(super) review: &'a Review,
     pub(super) checks: Checks<'a>,
     pub(super) rule_args: &'a RuleArgs,
+    pub(super) weight_source: Option<&'a str>,
     /// The drained names that match a service.
     pub(super) drained: &'a [String],
     pub(super) held_bases: &'a [Base],
@@ -34,7 +35,7 @@ impl Facts<'_> {
     pub(super) fn all(&self) -> Vec<Fact> {
         let Self { review, rule_args, .. } = *self;
         let topology = self.checks.topology;
-        let rules = rules_lines(review.options.get_rules(), topology, rule_args.tolerance());
+        let rules = rules_lines(review.rules(), topology, rule_args);
 
         let mut facts = vec![Fact::new("cluster", self.cluster())];
         facts.extend(Fact::list("rules", rules));
@@ -47,7 +48,7 @@ impl Facts<'_> {
             facts.push(Fact::new("drained", first_names(self.drained)));
         }
         facts.extend(Fact::list("held", self.held()));
-        facts.extend(Fact::list("weights", weights_text(topology, rule_args)));
+        facts.extend(Fact::list("weights", weights_text(topology, self.weight_source)));
 
         facts.extend(self.survived_losses());
         facts.extend(self.kept_data());
@@ -85,11 +86,15 @@ impl Facts<'_> {
             }
         }
         let unavailable = if_any(states.len(), |_| format!(" ({})", states.join(", ")));
-        let digits = self.rule_args.digits();
+        let digits = self.review.plan.digits();
+        let origin = if digits == self.rule_args.digits() { "" } else { ", as in the mapping" };
         let bases = plural(digits.count(), "base");
         let space =
             self.space.map(|space| format!(", {}", space.summary(None))).unwrap_or_default();
-        format!("{services}{unavailable}, {bases} ({}){space}", plural(digits.get(), "digit"))
+        format!(
+            "{services}{unavailable}, {bases} ({}{origin}){space}",
+            plural(digits.get(), "digit")
+        )
     }
 
     /// The held services, as the user named them, and the held bases.

@@ -33,7 +33,7 @@ pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::price::load_change;
-pub(crate) use self::review::{ReviewKeys, advice_against, larger_loss};
+pub(crate) use self::review::ReviewKeys;
 pub(crate) use self::room::{Mention, RoomChange, room_figure};
 pub(crate) use self::sentences::{
     Risk, kept_data, max_load_text, minimum, rules_lines, survived_losses, weights_text,

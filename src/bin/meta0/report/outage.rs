@@ -9,7 +9,7 @@ use clap::{Arg, Args, Command};
 use itertools::Itertools;
 use meta0::parts::ServiceIndex;
 use meta0::reports::ServiceLoad;
-use meta0::review::{Advice, Review, Setting};
+use meta0::review::{Advice, Review};
 use meta0::{CheckReport, Level, Service, Topology};
 
 use crate::args::InputArgs;
@@ -17,7 +17,7 @@ use crate::cluster::topology::take_domains;
 use crate::failure::advice::{SAME_INPUT, priced_hint, risk_lines};
 use crate::report::Checks;
 use crate::text::note::{Hint, Note};
-use crate::text::words::{first_names, joined_caps, plural, quoted, quoted_name, sorted_names};
+use crate::text::words::{first_names, plural, quoted, quoted_name, sorted_names};
 
 /// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]
@@ -80,7 +80,7 @@ impl Outage {
         } else {
             "follow the hints above. Then "
         };
-        let command = repair_command(repair, warnings);
+        let command = repair_command(warnings);
         let moves = plural(repair.review.plan.moves(), "move");
         let text = format!(
             "if {they_stay} {absent}, {first_step}`{command}` plans the repair, with {moves}"
@@ -204,16 +204,11 @@ fn is_about_unknown(warning: &Note) -> bool {
 }
 
 /// The command that plans the advised repair, on the input of the running command.
-fn repair_command(repair: &Advice, warnings: &[Note]) -> String {
+fn repair_command(warnings: &[Note]) -> String {
     let mut words = vec!["meta0 rebalance".to_owned()];
     words.extend(input_options());
     if warnings.iter().any(is_about_unknown) {
         words.push("--unknown evacuate".to_owned());
-    }
-    for setting in &repair.proposal.settings {
-        if let Setting::AtMost(levels, domains) = setting {
-            words.push(format!("--at-most {}", joined_caps(levels, domains)));
-        }
     }
     // Planned services have no addresses for a plan file.
     if !words.iter().any(|word| is_option(word, "--add")) {

@@ -8,11 +8,12 @@ use meta0::reports::{Band, BreachKind, ServiceLoad, Spread};
 use meta0::{CheckReport, Level, Plan, Rules, Service, Tolerance, Topology};
 use serde::Serialize;
 
-use crate::args::RuleArgs;
+use crate::args::{Caps, RuleArgs};
 use crate::cluster::topology::{is_up, named_levels};
 use crate::input::Placement;
 use crate::system::terminal::BAD;
 use crate::text::words::{agree, escaped, grouped, if_any, plural};
+use meta0::MinDist;
 
 /// The maximum number of named domains whose caps the rules list.
 const MAX_NAMED_CAPS: usize = 6;
@@ -20,25 +21,29 @@ const MAX_NAMED_CAPS: usize = 6;
 /// The number of characters of a fact after which a list continues on the next line.
 const MAX_FACT_LENGTH: usize = 110;
 
-/// The rules in words, with those that a cluster has. Many rules take several lines.
-pub(crate) fn rules_lines(rules: Rules, cluster: &Topology, tolerance: Tolerance) -> Vec<String> {
+/// The rules in force in words, with those that a cluster has. Many rules take several lines.
+pub(crate) fn rules_lines(rules: Rules, cluster: &Topology, given: &RuleArgs) -> Vec<String> {
     let level = rules.get_level();
-    let replicas = match rules.replicas() {
-        1 => "1 replica".to_owned(),
-        replicas => format!("{replicas} replicas on different {}s", rules.get_min_dist().level()),
-    };
+    let tolerance = given.tolerance();
+    let mut replicas = plural(rules.replicas(), "replica");
+    if given.replicas.is_none() && rules.replicas() != Rules::default().replicas() {
+        replicas += " (as in the mapping)";
+    }
+    let caps = cap_phrases(rules, cluster, given);
+    if rules.replicas() > 1 && (caps.is_empty() || rules.get_min_dist() > MinDist::VOLUME) {
+        replicas = format!("{replicas} on different {}s", rules.get_min_dist().level());
+    }
     let loads = if rules.is_cluster_level() {
-        "loads by weight in the whole cluster".to_owned()
+        "loads by weight".to_owned()
     } else {
         format!("equal loads on all {level}s")
     };
 
-    let mut phrases = vec![replicas, loads];
+    let mut phrases = [vec![replicas], caps, vec![loads]].concat();
     if rules.get_degradation() > 0 {
         let lost = plural(rules.get_degradation(), level);
         phrases.push(format!("every base survives the loss of {lost}"));
     }
-    phrases.extend(cap_phrases(rules, cluster));
     if let Some(max_load) = max_load_text(cluster) {
         phrases.push(format!("a maximum load of {max_load}"));
     }
@@ -51,13 +56,19 @@ pub(crate) fn rules_lines(rules: Rules, cluster: &Topology, tolerance: Tolerance
     join_into_lines(phrases)
 }
 
-/// A phrase for each cap of a level or a named domain. Only the first says what a cap counts.
-fn cap_phrases(rules: Rules, cluster: &Topology) -> Vec<String> {
+/// A phrase for each stated cap, and for each default cap that the other caps don't imply.
+fn cap_phrases(rules: Rules, cluster: &Topology, given: &RuleArgs) -> Vec<String> {
+    let stated = Caps::merged(&given.at_most).levels;
     let mut caps = Vec::new();
+    let mut outer_cap = rules.replicas();
     for level in Level::ALL {
-        if let Some(cap) = rules.get_at_most(level) {
-            caps.push((format!("a {level}"), cap));
+        let Some(cap) = rules.get_at_most(level) else { continue };
+        if stated.contains_key(&level) {
+            caps.push((format!("a {level} (stated)"), cap));
+        } else if cap < outer_cap.min(rules.default_cap(level).cap(level)) {
+            caps.push((format!("a {level} (default)"), cap));
         }
+        outer_cap = outer_cap.min(rules.cap(level));
     }
     for (name, cap) in cluster.at_most().take(MAX_NAMED_CAPS) {
         caps.push((escaped(name), cap.get()));
@@ -66,7 +77,7 @@ fn cap_phrases(rules: Rules, cluster: &Topology) -> Vec<String> {
     let mut phrases = Vec::new();
     for (domain, cap) in caps {
         if phrases.is_empty() {
-            phrases.push(format!("at most {} of a base in {domain}", plural(cap, "replica")));
+            phrases.push(format!("at most {cap} in {domain}"));
         } else {
             phrases.push(format!("{cap} in {domain}"));
         }
@@ -115,15 +126,15 @@ pub(crate) fn max_load_text(cluster: &Topology) -> Option<String> {
     Some(text)
 }
 
-/// The smallest and the largest weight, if they differ.
-pub(crate) fn weights_text(topology: &Topology, rule_args: &RuleArgs) -> Option<String> {
+/// The smallest and the largest weight, if they differ, and the column or tag that has them.
+pub(crate) fn weights_text(topology: &Topology, source: Option<&str>) -> Option<String> {
     let weights = topology.services().iter().map(Service::unscaled_weight);
     let smallest = weights.clone().min()?;
     let largest = weights.max()?;
     if !topology.has_weights() {
         return None;
     }
-    match &rule_args.weight_from {
+    match source {
         Some(tag) => Some(format!("{smallest} to {largest}, from {}", escaped(tag))),
         None => Some(format!("{smallest} to {largest}")),
     }

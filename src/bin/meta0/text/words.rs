@@ -100,16 +100,19 @@ pub(crate) fn caps_text<'a>(
     named: impl IntoIterator<Item = (&'a str, NonZeroU16)>,
 ) -> String {
     let levels =
-        Level::ALL.into_iter().filter_map(|level| Some((level, rules.get_at_most(level)?)));
+        Level::ALL.into_iter().filter_map(|level| Some((level, Some(rules.get_at_most(level)?))));
     joined_caps(levels, named)
 }
 
 /// The value of `--at-most` for pairs of a level or a domain and its cap, quoted for a shell.
 pub(crate) fn joined_caps(
-    levels: impl IntoIterator<Item = (impl Display, impl Display)>,
+    levels: impl IntoIterator<Item = (Level, Option<u16>)>,
     named: impl IntoIterator<Item = (impl Display, impl Display)>,
 ) -> String {
-    let levels = levels.into_iter().map(|(level, cap)| format!("{level}={cap}"));
+    let levels = levels.into_iter().map(|(level, cap)| match cap {
+        Some(cap) => format!("{level}={cap}"),
+        None => format!("{level}=auto"),
+    });
     let named = named.into_iter().map(|(name, cap)| format!("{name}={cap}"));
     let caps: Vec<_> = levels.chain(named).collect();
     let text = caps.join(",");

@@ -80,7 +80,8 @@ impl Keys {
             spread: self.spread.take().unwrap_or_default(),
         };
         let invalid = |error: RulesError| Invalid::new(Path::key(error.key()), error.to_string());
-        rules.try_into().map_err(invalid)
+        // A plan means the caps that it has. Nothing is derived for it.
+        rules.try_into().map(Rules::without_default_caps).map_err(invalid)
     }
 
     fn services(&mut self) -> Result<GoalServices, Invalid> {

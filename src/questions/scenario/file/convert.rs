@@ -42,7 +42,9 @@ impl Scenario {
 
         let naming = Naming { cluster: &whole_cluster, mapping: mapping.as_ref() };
         let gone = rules.gone(naming);
-        let mut rules = rules.clone();
+        let states_replicas = rules.replicas.is_some();
+        let mut rules =
+            mapping.as_ref().map_or_else(|| rules.clone(), |given| rules.completed_by(given));
         rules.remove_names(&gone);
 
         let in_rules = |error: InputError| error.under("rules");
@@ -51,8 +53,9 @@ impl Scenario {
         let held = addresses(naming, "held", &rules.held).map_err(in_rules)?;
 
         let Split { existing, joining } = Split::new(&weighted, &joins);
-        let scenario =
+        let mut scenario =
             Self::initial(&rules, existing, mapping, &drained, held).map_err(in_rules)?;
+        scenario.states_replicas = states_replicas;
         let rounds = scenario.resolve_rounds(rounds, joining, rules, &drained)?;
         Ok((scenario, rounds))
     }
@@ -84,12 +87,10 @@ impl Scenario {
         };
         let held_bases = held_bases(file, mapping.digits())?;
 
-        let mut scenario = Self::new(topology, mapping, rules)
+        Ok(Self::new(topology, mapping, rules)
             .tolerance(file.tolerance.unwrap_or_default())
             .hold(held)
-            .hold_bases(held_bases);
-        scenario.states_replicas = file.replicas.is_some();
-        Ok(scenario)
+            .hold_bases(held_bases))
     }
 
     /// Converts the rounds that follow this initial scenario. Each round resolves its names among
@@ -244,10 +245,8 @@ fn resolve_round(
     rules.change_rules(changed);
     let new_rules = rules.rules().map_err(|error| InputError::of(&error).under("rules"))?;
     let mut round = round.rules(new_rules);
-    // Without the key `at_most`, the caps of single domains stay as they are.
-    if changed.at_most.is_some() {
-        round.caps = Some(naming.caps(changed).map_err(|error| error.under("rules"))?);
-    }
+    round.caps = naming.caps(changed).map_err(|error| error.under("rules"))?;
+    round.takes_caps_back = changed.takes_caps_back();
     Ok(round)
 }
 

@@ -94,7 +94,7 @@ impl ScenarioFile {
         &self,
         mut read: impl FnMut(&str) -> io::Result<String>,
     ) -> Result<Vec<Outcome>, InputError> {
-        let rules = match &self.rules {
+        let mut rules = match &self.rules {
             Some(part) => parse_rules(&part.text(&mut read)?)?,
             None => RulesFile::default(),
         };

@@ -155,10 +155,10 @@ fn distance(load: u64, band: Band) -> u64 {
 
 #[test]
 fn a_tolerance_widens_a_band() {
-    use crate::notation::{digits, topology};
+    use crate::notation::{self, digits, topology};
 
     let topology = topology("a=h1.v b=h2.v c=h3.v d=h3.w");
-    let rules = Rules::new(1).unwrap();
+    let rules = notation::rules(1, 1);
     let bands_of_a_and_h3 = |tolerance: &str| {
         let bands = Bands::new(&topology, digits(1), rules, tolerance.parse().unwrap()).unwrap();
         [bands.services[0], bands.domains(Level::Host)[2]].map(|band| band.floor..=band.ceil)

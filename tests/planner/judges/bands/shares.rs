@@ -241,7 +241,7 @@ mod tests {
     #[test]
     fn a_capped_site_leaves_the_rest_to_the_other_site() {
         let topology = topology("a=s1.r1.h1.v b=s1.r1.h2.v c=s1.r2.h3.v d=s2.r3.h4.v");
-        let rules = Rules::new(3).unwrap().at_most(Level::Site, 2).unwrap();
+        let rules = notation::rules(3, 1).at_most(Level::Site, 2).unwrap();
         let shares = shares(&topology, digits(1), rules).unwrap();
         let third = Exact::new(32, 3);
         let wanted = [("a", third), ("b", third), ("c", third), ("d", Exact::whole(16))];
@@ -252,7 +252,7 @@ mod tests {
     #[test]
     fn a_share_follows_its_weight_until_the_service_has_every_base() {
         let shares = |replicas, level| {
-            let rules = Rules::new(replicas).unwrap().level(level);
+            let rules = notation::rules(replicas, 1).level(level);
             shares_of("a=h1.v*3 b=h2.v c=h3.v*2 d=h4.v", rules).unwrap()
         };
         let sevenths = |weight: i128| Exact::new(16 * weight, 7);
@@ -264,7 +264,7 @@ mod tests {
     #[test]
     fn absent_replicas_need_no_room() {
         let topology = topology("a=h1.v b=h2.v");
-        let rules = Rules::new(3).unwrap();
+        let rules = notation::rules(3, 1);
         let share_of_a = |absent| {
             let kept = Kept { absent, ..Kept::default() };
             Some(shares_beside(&topology, digits(1), rules, &kept)?["a"])
@@ -279,7 +279,7 @@ mod tests {
     #[test]
     fn a_unit_with_held_replicas_gets_more_when_the_others_have_as_many() {
         let topology = topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v d=r3.h4.v");
-        let rules = Rules::new(2).unwrap().level(Level::Rack);
+        let rules = notation::rules(2, 1).level(Level::Rack);
         let shares = |load| {
             let kept = Kept { held: [("a".to_owned(), load)].into(), ..Kept::default() };
             shares_beside(&topology, digits(1), rules, &kept).unwrap().into_values().collect_vec()
@@ -290,7 +290,7 @@ mod tests {
 
     #[test]
     fn named_caps_and_maximum_loads_leave_the_rest_to_the_others() {
-        let shares = |services| shares_of(services, Rules::new(2).unwrap());
+        let shares = |services| shares_of(services, notation::rules(2, 1));
         let whole = |shares: [usize; 4]| Some(shares.map(Exact::whole).to_vec());
         assert_eq!(shares("a=h1.v<2 b=h1.w c=h1.x d=h2.v"), whole([2, 10, 10, 10]));
         assert_eq!(shares("a=h1.v<2 b=h1.w c=h1.x d=h2.v @h1=1"), whole([2, 7, 7, 16]));

@@ -102,7 +102,7 @@ impl<'a> Caps<'a> {
         let mut of_level = self.even.iter().filter(|even| even.level == level);
         let even = of_level.find(|even| even.member.location().shares(member.location(), level));
         let caps = [
-            self.rules.get_at_most(level).map(usize::from),
+            crate::notation::limiting_cap(self.rules, level).map(usize::from),
             self.named.of(level, member),
             even.map(|even| even.cap),
         ];
@@ -137,10 +137,10 @@ pub(crate) fn crowded_by(
 
 #[test]
 fn named_and_even_caps_differ_between_domains() {
-    use crate::notation::{digits, topology};
+    use crate::notation::{self, digits, topology};
 
     let topology = topology("a=h1.v1 b=h1.v2 c=h2.v1 d=h2.v2 e=h2.v3 f=h3.v1 @h1=1");
-    let rules = Rules::new(3).unwrap();
+    let rules = notation::rules(3, 1);
     let of_hosts = |rules, drained: &[&str]| {
         let caps = Caps::draining(&topology, digits(1), rules, drained.iter().copied());
         ["a", "c", "f"].map(|name| caps.of(Level::Host, domains::find(&topology, name).unwrap()))

@@ -94,12 +94,12 @@ mod tests {
     use meta0::Level;
 
     use super::*;
-    use crate::notation::{mapping, topology};
+    use crate::notation::{self, mapping, topology};
 
     #[test]
     fn loads_are_measured_against_their_bands() {
         let topology = topology("a=h1.v1 b=h1.v2 c=h2.v1");
-        let rules = Rules::new(1).unwrap().level(Level::Volume);
+        let rules = notation::rules(1, 1).level(Level::Volume);
         let two_bases = mapping(1, "0: a | 1: b");
         let distance = distance_from_bands(&two_bases, &topology, rules, Tolerance::default());
         // The bands are 5 to 6 for each service and for h2, 10 to 11 for h1, and 16 for the site

@@ -94,7 +94,7 @@ pub(crate) fn judge_services(services: &[&Service], caps: &Caps<'_>) -> Result<(
 
 #[test]
 fn every_fault_is_found() {
-    use crate::notation::{digits, mapping, topology};
+    use crate::notation::{self, digits, mapping, topology};
 
     let topology = topology("a#i=h1.v1 b=h1.v2 c=h2.v1 d=h2.v2 e=h3.v1!0");
     let fault = |rules: Rules, row: &str| {
@@ -103,7 +103,7 @@ fn every_fault_is_found() {
         let caps = Caps::new(&topology, digits(0), rules);
         judge_base(&mapping, &caps, base).err().unwrap_or_default()
     };
-    let rules = Rules::new(3).unwrap();
+    let rules = notation::rules(3, 1);
     assert_eq!(fault(rules, "a b c"), "");
     assert_eq!(fault(rules, "a b"), "has 2 replicas");
     assert_eq!(fault(rules, "a b x"), "has x, which is unknown");

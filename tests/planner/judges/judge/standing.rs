@@ -87,7 +87,7 @@ mod tests {
     use meta0::Level;
 
     use super::*;
-    use crate::notation::{digits, topology};
+    use crate::notation::{self, digits, topology};
 
     #[test]
     fn each_rule_has_its_own_kind_of_breach() {
@@ -96,7 +96,7 @@ mod tests {
             let standing = Standing::of(row.split(' '), &Caps::new(&topology, digits(0), rules));
             standing.breaches.into_keys().join(", ")
         };
-        let rules = Rules::new(3).unwrap();
+        let rules = notation::rules(3, 1);
         let distant = rules.min_dist(2.try_into().unwrap());
         assert_eq!(breaches(distant, "a b c"), "too_close");
 
@@ -112,7 +112,7 @@ mod tests {
     /// The services `x` and `y` are unknown, and `d` is up but unavailable.
     fn is_worse(before: &str, after: &str) -> bool {
         let topology = topology("a=h1 b=h2 c=h3 d=h4!0");
-        let rules = Rules::new(3).unwrap();
+        let rules = notation::rules(3, 1);
         let caps = Caps::new(&topology, digits(0), rules);
         let before = Standing::of(before.split_whitespace(), &caps);
         let after = Standing::of(after.split_whitespace(), &caps);

@@ -249,7 +249,7 @@ pub(crate) fn crossed_hosts() -> (Topology, PrefixMapping) {
 #[test]
 fn a_valid_replica_moves_to_make_room() {
     let (topology, mapping) = crossed_hosts();
-    let rules = Rules::new(2).unwrap().min_dist(2.try_into().unwrap());
+    let rules = notation::rules(2, 2);
     // Three replicas leave a0. A fourth replica, of another service, makes room for them.
     assert_eq!(least_moves(&mapping, &topology, rules, Tolerance::default()), 4);
 }

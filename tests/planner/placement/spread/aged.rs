@@ -7,18 +7,15 @@ use std::ops::Range;
 
 use itertools::Itertools;
 use meta0::proxy::{Step, StepKind};
-use meta0::{
-    BootstrapOptions, DecommissionOptions, MinDist, Plan, PrefixMapping, RebalanceOptions, Rules,
-    Service, Topology,
-};
+use meta0::{BootstrapOptions, Plan, PrefixMapping, Rules, Service, Topology};
 
 use super::even_caps::EvenCaps;
-use crate::notation::digits;
+use crate::notation::{self, decommissioning, digits, rebalancing};
 
 const NO_LIMIT: usize = usize::MAX;
 
 fn rules() -> Rules {
-    Rules::new(3).unwrap().min_dist(MinDist::HOST)
+    notation::rules(3, 2)
 }
 
 /// A service whose address is the number of its host.
@@ -42,11 +39,11 @@ fn small_bootstrap(topology: &Topology) -> PrefixMapping {
 }
 
 fn complete_plan(mapping: &PrefixMapping, topology: &Topology) -> Plan {
-    mapping.rebalance(topology, &RebalanceOptions::new(rules())).unwrap()
+    mapping.rebalance(topology, &rebalancing(rules())).unwrap()
 }
 
 fn limited_plan(mapping: &PrefixMapping, topology: &Topology, max_moves: usize) -> Plan {
-    mapping.rebalance(topology, &RebalanceOptions::new(rules()).max_moves(max_moves)).unwrap()
+    mapping.rebalance(topology, &rebalancing(rules()).max_moves(max_moves)).unwrap()
 }
 
 fn count_crowded(mapping: &PrefixMapping, topology: &Topology) -> usize {
@@ -186,12 +183,12 @@ fn small_racks_that_grow_in_turn_end_without_crowded_bases() {
 fn no_way_to_drain_a_host_crowds_a_base() {
     let topology = hosts(0..20, 5);
     let mapping = bootstrap(&topology);
-    let drain = RebalanceOptions::new(rules()).drain(["0"]);
+    let drain = rebalancing(rules()).drain(["0"]);
     let plans = [
         mapping.rebalance(&topology, &drain).unwrap(),
         mapping.rebalance(&topology, &drain.clone().max_moves(100)).unwrap(),
         mapping.rebalance(&topology, &drain.max_moves(400)).unwrap(),
-        mapping.decommission(&topology, ["0"], &DecommissionOptions::new(rules())).unwrap(),
+        mapping.decommission(&topology, ["0"], &decommissioning(rules())).unwrap(),
     ];
 
     let remaining = topology.without_named(["0"]).unwrap();
@@ -219,7 +216,7 @@ fn a_small_growth_and_a_limit_per_base_take_one_wave() {
     let mapping = bootstrap(&hosts(0..24, 4));
     assert_eq!(complete_plan(&mapping, &hosts(0..27, 4)).waves().len(), 1);
 
-    let options = RebalanceOptions::new(rules()).max_moves_per_base(1);
+    let options = rebalancing(rules()).max_moves_per_base(1);
     let plan = mapping.rebalance(&hosts(0..32, 4), &options).unwrap();
     assert_eq!(plan.waves().len(), 1);
     assert!(plan.is_minimal());
@@ -235,7 +232,7 @@ fn sender(copy: &Step) -> String {
 fn all_peers_share_the_copies_of_a_dead_service() {
     let topology = hosts(0..16, 4);
     let mapping = small_bootstrap(&topology);
-    let plan = mapping.rebalance(&topology, &RebalanceOptions::new(rules()).drain(["0"])).unwrap();
+    let plan = mapping.rebalance(&topology, &rebalancing(rules()).drain(["0"])).unwrap();
     let topology = topology.with_up("0", false).unwrap();
     let plan = plan.max_per_live_service(3, &mapping, &topology);
     assert_eq!(plan.moves(), 48);

@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 
 use crate::bands;
-use crate::notation::digits;
+use crate::notation::{self, digits};
 
 #[derive(Debug, Clone)]
 pub(super) struct Case {
@@ -56,7 +56,7 @@ fn rules() -> impl Strategy<Value = Rules> {
     let at_most = prop::option::weighted(0.25, (capped_level, 1..4_u16));
 
     (2..6_u16, min_dist, level, at_most).prop_map(|(replicas, min_dist, level, at_most)| {
-        let rules = Rules::new(replicas).unwrap().min_dist(min_dist);
+        let rules = notation::rules(replicas, min_dist.get());
         let rules = match level {
             Some(level) => rules.level(level),
             None => rules.cluster_level(),

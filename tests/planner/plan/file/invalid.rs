@@ -1,14 +1,14 @@
 //! Tests that the reader refuses invalid files, and that its message names the key and the cause.
 //! Each case edits the file of a valid plan.
 
-use meta0::{DecommissionOptions, Digits, Plan, PrefixMapping, Rules};
+use meta0::{Digits, Plan, PrefixMapping};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Map, Value, json};
 
 use super::example_file;
 use crate::depth;
-use crate::notation::{mapping, topology};
+use crate::notation::{self, decommissioning, mapping, topology};
 
 /// The message with which the reader refuses a text, without the offset.
 #[track_caller]
@@ -262,7 +262,7 @@ fn values_that_contradict_each_other_are_refused() {
 #[test]
 fn values_that_contradict_a_decommission_are_refused() {
     let topology = topology("a=h1.d b=h2.d c=h3.d");
-    let options = DecommissionOptions::new(Rules::new(2).unwrap());
+    let options = decommissioning(notation::rules(2, 1));
     let plan = mapping(0, ": a b").decommission(&topology, ["a"], &options).unwrap();
     let file = serde_json::to_value(&plan).unwrap();
 

@@ -1,11 +1,11 @@
 //! A cluster, and what can happen to it. Each host has one service, whose address is its location.
 
 use itertools::Itertools;
-use meta0::{Level, MinDist, RebalanceOptions, Rules, Topology};
+use meta0::{Level, RebalanceOptions, Topology};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use crate::notation::topology;
+use crate::notation::{self, rebalancing, topology};
 
 /// A number of a rack or a host wraps around.
 #[derive(Debug, Clone)]
@@ -94,11 +94,11 @@ impl Cluster {
     }
 
     pub(super) fn options(&self) -> RebalanceOptions {
-        let mut rules = Rules::new(self.replicas).unwrap().min_dist(MinDist::HOST).cluster_level();
+        let mut rules = notation::rules(self.replicas, 2).cluster_level();
         if self.has_caps && self.sites != 2 {
             let level = if self.sites == 1 { Level::Rack } else { Level::Site };
             rules = rules.at_most(level, self.replicas / 2).unwrap();
         }
-        RebalanceOptions::new(rules).drain(&self.drained)
+        rebalancing(rules).drain(&self.drained)
     }
 }

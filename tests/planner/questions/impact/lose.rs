@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use meta0::questions::{Harm, Loss, LossOptions};
-use meta0::{CheckOptions, CheckReport, Level, Plan, PrefixMapping, RebalanceOptions, Topology};
+use meta0::{CheckOptions, CheckReport, Level, Plan, PrefixMapping, Topology};
 
 use super::hurt_bases;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
+use crate::notation::rebalancing;
 
 #[test]
 fn a_loss_agrees_with_a_recount_and_with_a_rebalance() {
@@ -59,10 +60,14 @@ fn assert_is_as_if_unlisted(
         assert_eq!(loss.meanwhile().tolerated(level), report.tolerated(level), "{level}");
     }
 
-    let options = RebalanceOptions::new(*rules).tolerance(*tolerance);
+    // The repair gives up no data.
+    let options = rebalancing(*rules)
+        .tolerance(*tolerance)
+        .dead(meta0::DeadBases::Leave)
+        .hold_bases(mapping.missing_bases());
     if let Ok(plan) = mapping.rebalance(remaining, &options) {
         assert_eq!(loss.plan().map(Plan::moves), Some(plan.moves()));
-        assert!(loss.after().is_some_and(CheckReport::is_clean));
+        assert_eq!(loss.after().map(CheckReport::is_clean), Some(plan.shortfall().is_none()));
     } else {
         assert!(loss.plan().is_none());
         assert!(loss.after().is_none());

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use itertools::{Itertools, iproduct};
 use meta0::questions::{DomainsLost, Harm, WorstLosses, WorstOptions};
-use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Rules, Topology};
+use meta0::{BootstrapOptions, Level, PrefixMapping, Topology};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::subsequence;
@@ -13,7 +13,7 @@ use proptest::sample::subsequence;
 use super::hurt_bases;
 use crate::depth;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::notation::{digits, topology};
+use crate::notation::{self, digits, topology};
 
 /// The number of best losses, and of worst losses, that an answer lists.
 const EXAMPLES: usize = 4;
@@ -127,7 +127,7 @@ fn the_worst_losses_of_a_new_mapping_are_those_of_the_recount() {
         [(7, 3), (8, 3), (9, 4), (8, 5)].into_iter().step_by(depth::pick(3, 1))
     {
         let topology = hosts(host_count, "d");
-        let options = BootstrapOptions::new(Rules::new(replicas).unwrap());
+        let options = BootstrapOptions::new(notation::rules(replicas, 1));
         let mapping = PrefixMapping::bootstrap(&topology, digits(2), &options).unwrap();
         for (harm, count) in iproduct!([Harm::WithoutQuorum, Harm::Dead], 1..=5) {
             let all_losses = every_loss(&mapping, &topology, Level::Host, count, harm);
@@ -179,7 +179,7 @@ proptest! {
 #[test]
 fn more_steps_find_a_worse_loss_within_the_same_bound() {
     let topology = hosts(40, "v");
-    let options = BootstrapOptions::new(Rules::new(7).unwrap().min_dist(MinDist::HOST));
+    let options = BootstrapOptions::new(notation::rules(7, 2));
     let mapping = PrefixMapping::bootstrap(&topology, digits(2), &options).unwrap();
     let search = |steps| {
         let options = WorstOptions::new(Level::Host, 6).max_steps(steps);

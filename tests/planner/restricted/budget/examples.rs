@@ -4,10 +4,10 @@
 
 use itertools::Itertools;
 use meta0::reports::BreachKind;
-use meta0::{CheckOptions, Level, PrefixMapping, RebalanceOptions, Rules};
+use meta0::{CheckOptions, Level, PrefixMapping};
 
 use crate::depth;
-use crate::notation::{digits, filled, rules, topology};
+use crate::notation::{self, digits, filled, rebalancing, rules, topology};
 use crate::restricted::{lettered, read_fixture, read_topology, rebalanced, reported_budget};
 
 /// Both racks are in their bands. The services `a` and `c` have one replica too many, and `b` and
@@ -20,7 +20,7 @@ use crate::restricted::{lettered, read_fixture, read_topology, rebalanced, repor
 fn the_best_move_is_not_made_if_it_makes_a_load_worse() {
     let topology = topology("a=r1.h1.v b=r1.h2.v x=r1.h2.w c=r2.h3.v d=r2.h4.v y=r2.h4.w");
     let mapping = lettered("ax ax ax ax ax ab ab cy cy cy cy cy cd cd bd bd");
-    let options = RebalanceOptions::new(rules(2, 2).level(Level::Volume));
+    let options = rebalancing(rules(2, 2).level(Level::Volume));
     let curve = mapping.rebalance_curve(&topology, &options).unwrap();
     assert_eq!(curve.moves(), 2);
     assert_eq!(curve.after(1).misplaced(), 1);
@@ -42,7 +42,7 @@ fn the_best_move_is_not_made_if_it_makes_a_load_worse() {
 fn a_quorum_is_restored_before_other_bases_are_repaired() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let mapping = filled(1, &["a", "b", "x"], "0: b x y");
-    let options = RebalanceOptions::new(Rules::new(3).unwrap());
+    let options = rebalancing(notation::rules(3, 1));
     for (max_moves, without_quorum, invalid) in [(0, 1, 16), (1, 0, 16), (2, 0, 15), (16, 0, 1)] {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         let after = mapping.apply(&plan).unwrap();
@@ -67,7 +67,7 @@ fn excess_replicas_make_room_for_a_short_base() {
     let other_bases = "bcd abcd abcd abc bcd cda dab abc bcd cda dab abc bcd cda dab";
     let budget = |first_base: &str, max_moves| {
         let mapping = lettered(&format!("{first_base} {other_bases}"));
-        let options = RebalanceOptions::new(rules(3, 3)).max_moves(max_moves);
+        let options = rebalancing(rules(3, 3)).max_moves(max_moves);
         reported_budget(&mapping.rebalance(&topology, &options).unwrap())
     };
 
@@ -86,7 +86,7 @@ fn excess_replicas_make_room_for_a_short_base() {
 fn a_budget_that_repairs_only_some_bases_claims_no_more_than_is_proven() {
     let topology = topology("a=h0.d0 b=h1.d0 c=h1.d1");
     let mapping = lettered("bc a bc ac ab ab ab ac bc ab ac a bc ab a ac");
-    let options = RebalanceOptions::new(rules(2, 2)).max_moves(2);
+    let options = rebalancing(rules(2, 2)).max_moves(2);
 
     let budget = reported_budget(&mapping.rebalance(&topology, &options).unwrap());
     assert_eq!(budget.to_mend(), 5);
@@ -102,7 +102,7 @@ fn a_budget_that_repairs_only_some_bases_claims_no_more_than_is_proven() {
 fn another_base_makes_room_for_one_without_quorum() {
     let topology = topology("a=h1 b=h2 c=h3");
     let mapping = filled(1, &["b", "c"], "0: x y | 1: x y | 2: x y | 3: x y | D: a x");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap());
+    let options = rebalancing(notation::rules(2, 1));
     for (max_moves, to_revive) in [(1, 1), (2, 0), (5, 0)] {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         assert!(plan.moves() <= max_moves);
@@ -118,7 +118,7 @@ fn every_move_repairs_a_base_while_some_are_invalid() {
     let json = read_fixture("mapping-1000-too-close.digits3.json");
     let mapping = PrefixMapping::from_json(&json, digits(3)).unwrap();
     for max_moves in depth::pick(vec![100], vec![10, 50, 100, 200]) {
-        let limited = RebalanceOptions::new(rules(3, 4)).max_moves(max_moves);
+        let limited = rebalancing(rules(3, 4)).max_moves(max_moves);
         for options in [
             limited.clone(),
             limited.clone().max_moves_per_base(99),
@@ -142,7 +142,7 @@ fn every_move_repairs_a_base_while_some_are_invalid() {
 fn a_missing_base_gets_one_replica_if_the_limit_is_one_move() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let mapping = lettered("ab ac - bc bd cd ab ac ad bc bd cd ab ac ad bc");
-    let options = RebalanceOptions::new(Rules::new(2).unwrap());
+    let options = rebalancing(notation::rules(2, 1));
 
     let plan = mapping.rebalance(&topology, &options.clone().max_moves(1)).unwrap();
     let changes = plan.changes().collect_vec();
@@ -167,7 +167,7 @@ fn a_missing_base_gets_one_replica_if_the_limit_is_one_move() {
 fn a_dead_base_does_not_count_as_a_quorum_to_restore() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5 f=h6");
     let mapping = filled(1, &["a", "b", "c"], "0: a x y | 1: x y z | 2: x y z");
-    let options = RebalanceOptions::new(Rules::new(3).unwrap()).max_moves(3);
+    let options = rebalancing(notation::rules(3, 1)).max_moves(3);
     for options in [options.clone(), options.max_moves_per_base(1)] {
         let budget = reported_budget(&mapping.rebalance(&topology, &options).unwrap());
         assert_eq!(budget.to_revive_before(), 1);
@@ -182,7 +182,7 @@ fn moves_go_only_to_as_many_bases_as_can_get_a_quorum() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4 e=h5 f=h6 g=h7");
     let without_quorum = (0..10).map(|base| format!("{base}: a v w x y")).join(" | ");
     let mapping = filled(1, &["a", "b", "c", "d", "e"], &without_quorum);
-    let options = RebalanceOptions::new(Rules::new(5).unwrap()).max_moves(10);
+    let options = rebalancing(notation::rules(5, 1)).max_moves(10);
     for options in [options.clone(), options.hold(["b"])] {
         let after = rebalanced(&mapping, &topology, &options);
         assert_eq!(after.bases_without_quorum(&topology).len(), 5);
@@ -194,7 +194,7 @@ fn the_text_of_a_budget_states_the_result_and_the_bound() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
     let mapping = filled(1, &["a", "b", "x"], "");
     let text = |max_moves| {
-        let options = RebalanceOptions::new(Rules::new(3).unwrap()).max_moves(max_moves);
+        let options = rebalancing(notation::rules(3, 1)).max_moves(max_moves);
         reported_budget(&mapping.rebalance(&topology, &options).unwrap()).to_string()
     };
     assert_eq!(
@@ -218,7 +218,7 @@ fn the_first_move_restores_a_quorum() {
     let topology = topology.with_up("a0", false).unwrap().with_up("a4", false).unwrap();
     let mapping = filled(1, &["a2", "a5", "a6"], "E: a6 a7 | F: a0 a4 a5");
     for max_moves in 1..4 {
-        let options = RebalanceOptions::new(rules(3, 3)).max_moves(max_moves);
+        let options = rebalancing(rules(3, 3)).max_moves(max_moves);
         let after = rebalanced(&mapping, &topology, &options);
         assert_eq!(after.bases_without_quorum(&topology), [], "{max_moves} moves");
     }

@@ -3,13 +3,13 @@
 
 use itertools::Itertools;
 use meta0::proof::{Certificate, Goal};
-use meta0::{Domain, Level, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{Domain, Level, PrefixMapping, Topology};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
-use crate::notation::{digits, topology};
+use crate::notation::{self, digits, rebalancing, topology};
 
 /// The name of a domain in a certificate: all tokens down to its level. A missing token is empty.
 fn domain_name(topology: &Topology, domain: &Domain) -> String {
@@ -44,7 +44,7 @@ fn no_certificate_proves_more_than_the_optimum() {
     let mut judged = 0;
     for_all(2_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
         let Instance { topology, mapping, rules, .. } = &instance;
-        let mut options = RebalanceOptions::new(*rules);
+        let mut options = rebalancing(*rules);
         if seed % 3 == 0 {
             options = options.hold(instance.some_services()).hold_bases(instance.some_bases());
         }
@@ -80,7 +80,7 @@ fn a_written_certificate_is_read_back_unchanged() {
 fn numbers_for_unknown_names_are_refused() {
     let topology = topology("a=h.v");
     let mapping = PrefixMapping::new(digits(0));
-    let goal = Goal::Rebalance(RebalanceOptions::new(Rules::new(1).unwrap()));
+    let goal = Goal::Rebalance(rebalancing(notation::rules(1, 1)));
 
     let known_host = Certificate::default().with_domain(Level::Host, "..h", 1).unwrap();
     assert_eq!(known_host.lower_bound(&mapping, &topology, &goal), Ok(1));

@@ -1,13 +1,14 @@
 //! Holds the JSON of a plan while a test edits it, and updates the values that depend on the edit.
 
 use meta0::plans::Verified;
-use meta0::{Base, Plan, PrefixMapping, RebalanceOptions};
+use meta0::{Base, Plan, PrefixMapping};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use crate::instance::Instance;
+use crate::notation::rebalancing;
 
 /// A plan as JSON, and the instance that it was made for.
 pub(crate) struct Forger {
@@ -135,7 +136,7 @@ impl Forger {
 fn honest_plan(instance: &Instance, seed: u64) -> Option<Plan> {
     let Instance { topology, mapping, rules, tolerance, .. } = instance;
     let services = instance.some_services();
-    let whole = RebalanceOptions::new(*rules).tolerance(*tolerance);
+    let whole = rebalancing(*rules).tolerance(*tolerance);
     // The callers use the lowest bit of the seed for the size of the instance.
     match seed / 2 % 4 {
         0 => mapping.rebalance(topology, &whole).ok(),

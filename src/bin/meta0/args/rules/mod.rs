@@ -12,7 +12,7 @@ use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use itertools::Itertools;
 use meta0::files::{Degradation, Setup};
-use meta0::parts::{Naming, ServiceIndex};
+use meta0::parts::{Naming, RulesError, ServiceIndex};
 use meta0::{
     Base, Digits, Level, Location, MinDist, MissingLocation, Plan, PrefixMapping, RebalanceError,
     RebalanceOptions, Rules, Tolerance, Topology,
@@ -22,7 +22,8 @@ pub(crate) use self::removal::{longer_name_note, removed_note};
 use self::rules_file::current_names;
 pub(crate) use self::rules_file::{RulesSource, default_rules_file};
 use crate::args::{
-    Caps, LoadLevel, Weight, at_most, file, load_level, max_load, name, replicas, weight, whole,
+    Caps, ConfirmArgs, LoadLevel, Weight, at_most, file, load_level, max_load, name, replicas,
+    weight, whole,
 };
 use crate::cluster::lookup::Lookup;
 use crate::cluster::planned::Added;
@@ -37,7 +38,7 @@ use crate::output::Named;
 #[command(next_help_heading = "Rules")]
 pub(crate) struct RuleArgs {
     /// File with rules, as `meta0 rules` prints it. Options on the command line override it;
-    /// --drain, --hold, --hold-base, --weight and --max-load add to it [default: `$META0_RULES`]
+    /// --at-most, --drain, --hold, --hold-base, --weight and --max-load add to it [default: `$META0_RULES`]
     #[arg(long = "rules", value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(value_parser = file())]
     pub(crate) file: Option<Input>,
@@ -53,21 +54,22 @@ pub(crate) struct RuleArgs {
     #[arg(skip)]
     pub(crate) typed_level: Option<Level>,
 
-    /// Number of replicas of each base [default: 3]
+    /// Number of replicas of each base [default: 3, or more if all bases of the mapping have more]
     #[arg(long, value_name = "N", value_parser = replicas, allow_negative_numbers = true)]
     pub(crate) replicas: Option<u16>,
 
-    /// Number of hex digits that name a base: `ns.meta1_digits` of the namespace [default: 4]
+    /// Number of hex digits that name a base: `ns.meta1_digits` of the namespace [default: from the
+    /// mapping, or 4]
     #[arg(long, value_name = "N", value_parser = whole::<Digits>, allow_negative_numbers = true)]
     pub(crate) digits: Option<Digits>,
 
-    /// Put replicas of a base on different volumes (1), hosts (2), racks (3) or sites (4)
-    /// [default: 1]
+    /// Require replicas of a base on different volumes (1), hosts (2), racks (3) or sites (4). They
+    /// are as far apart as the cluster allows anyway [default: 1]
     #[arg(long, value_name = "N", value_parser = whole::<MinDist>, allow_negative_numbers = true)]
     pub(crate) min_dist: Option<MinDist>,
 
     /// Give all domains of this level equal loads. With `cluster`, each service gets a load by its
-    /// weight, wherever it is [default: level of --min-dist]
+    /// weight, wherever it is [default: cluster]
     ///
     /// OpenIO's name for this option is --balanced-level, which works too.
     #[arg(long, alias = "balanced-level", value_name = "LEVEL", value_parser = load_level())]
@@ -81,10 +83,13 @@ pub(crate) struct RuleArgs {
     #[arg(allow_negative_numbers = true)]
     pub(crate) degradation: Option<Degradation>,
 
-    /// Maximum number of replicas of a base in a failure domain: site=2,host=1, or 2.2.1.1 from site to
-    /// volume, or main=2,backup=1 for named domains. A later --at-most replaces all earlier caps
+    /// Maximum number of replicas of a base in a failure domain: rack=2,host=1, or 2.2.1.1 from site to
+    /// volume, or backup=1 for a named domain. Can be repeated [default: the tightest caps that fit]
+    ///
+    /// The cap of a level replaces its default, and rack=auto restores that. With 3 replicas, rack=3
+    /// means no cap. A later cap replaces only that of the same level or domain.
     #[arg(long, value_name = "CAPS", value_parser = at_most, allow_hyphen_values = true)]
-    pub(crate) at_most: Option<Caps>,
+    pub(crate) at_most: Vec<Caps>,
 
     /// Maximum number of bases on each service, or on those of an address, ID or location. Can be
     /// repeated
@@ -92,7 +97,8 @@ pub(crate) struct RuleArgs {
     pub(crate) max_load: Vec<(String, NonZeroU32)>,
 
     /// Make crowded bases invalid, so that a rebalance spreads each base over sites, racks and
-    /// hosts as a bootstrap does. By default, plans spread bases only where this costs no move
+    /// hosts as a bootstrap does. By default, plans spread bases beyond their caps only where
+    /// this costs no move
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "true", hide_possible_values = true)]
     #[arg(value_parser = BoolishValueParser::new())]
@@ -116,13 +122,13 @@ pub(crate) struct RuleArgs {
     pub(crate) hold_base: Vec<String>,
 
     /// Weight of a service, such as 2 or 3.64. If the sizes in the list have units, 960GB works too.
-    /// Within a domain of --level, twice the weight gives twice the bases. Address, ID or location;
-    /// can be repeated [default: 1]
+    /// Twice the weight gives twice the bases. Address, ID or location; can be repeated [default: from
+    /// the list, or 1]
     #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
     pub(crate) weight: Vec<(String, Weight)>,
 
     /// Take the weights from a number in the list of services, such as tag.capacity or a column of
-    /// CSV. --weight overrides it
+    /// CSV. --weight overrides it [default: the column weight, or the only column size or capacity]
     ///
     /// `openio cluster list` prints tags only with --tags, and statistics only with --stats. Before
     /// OpenIO 7, it has no --tags: read the list with --namespace instead.
@@ -146,6 +152,7 @@ impl RuleArgs {
         ("--rules", self.file.as_ref())
     }
 
+    /// The digits of a first mapping, or of a namespace.
     pub(crate) fn digits(&self) -> Digits {
         self.digits.unwrap_or_default()
     }
@@ -159,6 +166,7 @@ impl RuleArgs {
         ListOptions {
             without_location: self.missing_location(),
             weight_from: self.weight_from.as_deref(),
+            uses_sizes: true,
         }
     }
 
@@ -237,10 +245,17 @@ impl RuleArgs {
 
     /// The rules, if they are valid.
     pub(crate) fn to_rules(&self) -> Result<Rules, Failure> {
-        self.to_file().rules().map_err(|error| {
-            let option = error.key().replace('_', "-");
-            Failure::because(format_args!("--{option}"), &error)
-        })
+        self.to_file().rules().map_err(invalid_rules)
+    }
+
+    /// The rules with the replicas of a mapping, unless they state some.
+    pub(crate) fn rules_for(&self, mapping: &PrefixMapping) -> Result<Rules, Failure> {
+        self.to_file().rules_for(mapping).map_err(invalid_rules)
+    }
+
+    /// A mapping that was read with [`Self::digits`], with its own digits unless some are stated.
+    pub(crate) fn with_digits(&self, mapping: PrefixMapping) -> PrefixMapping {
+        if self.digits.is_some() { mapping } else { mapping.with_fewest_digits() }
     }
 
     /// The input of the library. The topology has to have the weights of these rules.
@@ -248,13 +263,16 @@ impl RuleArgs {
         &self,
         topology: Topology,
         mapping: PrefixMapping,
+        confirm: ConfirmArgs,
     ) -> Result<Setup, Failure> {
         let naming = Naming { cluster: &topology, mapping: Some(&mapping) };
-        let options = RebalanceOptions::new(self.to_rules()?)
+        let options = RebalanceOptions::new(self.rules_for(&mapping)?)
             .tolerance(self.tolerance())
             .hold_bases(self.held_bases(mapping.digits())?)
             .drain(self.drained(naming)?)
-            .hold(self.held(naming)?);
+            .hold(self.held(naming)?)
+            .dead(confirm.dead)
+            .missing(confirm.missing);
         let mut setup = Setup::new(topology, mapping, options);
         setup.states_replicas = self.replicas.is_some();
         setup.states_digits = self.digits.is_some();
@@ -303,17 +321,20 @@ impl RuleArgs {
         }
         let topology = stored.weigh(listed, mapping).ok()?;
         let has_sizes = topology.services().iter().any(|service| service.weight().get() > 1);
-        (has_sizes || self.weight_from.is_some()).then_some(topology)
+        (has_sizes || self.weight_source(listed).is_some()).then_some(topology)
     }
 
     /// The cluster with all caps of these rules, for an old plan.
     pub(crate) fn cap(&self, plan: &Plan, cluster: &Topology) -> Result<Topology, Failure> {
-        self.to_file().cap_for(plan, cluster).or_else(|mut error| {
-            // Invalid rules have a better message.
-            self.to_rules()?;
-            error.key = self.origin("--at-most");
-            Err(error.into())
-        })
+        self.with_exact_caps(Naming { cluster, mapping: None })
+            .to_file()
+            .cap_for(plan, cluster)
+            .or_else(|mut error| {
+                // Invalid rules have a better message.
+                self.to_rules()?;
+                error.key = self.origin("--at-most");
+                Err(error.into())
+            })
     }
 
     /// Like [`Self::restrict`], for a plan that is already made. It doesn't depend on these names, so a
@@ -341,11 +362,12 @@ impl RuleArgs {
             weight.check_unit(name, unit)?;
         }
         let naming = Naming { cluster: &cluster.topology, mapping };
-        let weighed = naming.weigh(&self.to_file_for(naming), &cluster.list, None);
+        let weighed = naming.weigh(&self.to_file_for(cluster, mapping), &cluster.list, None);
         let weighed = weighed.map_err(|error| {
             let mut error = cluster.with_cause(error);
             // The library names the key of a rules file, but the user may have typed an option.
             error.key = match error.key.strip_prefix("weight_from") {
+                Some(tag) if self.weight_from.is_none() => format!("the sizes in{tag}"),
                 Some(tag) => format!("--weight-from{tag}"),
                 None if error.key == "at_most" => self.origin("--at-most"),
                 None if error.key == "max_load" => self.origin("--max-load"),
@@ -356,9 +378,14 @@ impl RuleArgs {
         Ok(self.with_unit(cluster, weighed))
     }
 
+    /// The column or tag with the weights: that of `--weight-from`, or else the sizes of the list.
+    pub(crate) fn weight_source<'a>(&'a self, listed: &'a Cluster) -> Option<&'a str> {
+        self.weight_from.as_deref().or(listed.size_key.as_deref())
+    }
+
     /// The unit of the weights of a list: that of its cells, or else that in the name of its column.
     fn unit(&self, listed: &Cluster) -> Option<Unit> {
-        listed.unit.or_else(|| Unit::in_name(self.weight_from.as_ref()?))
+        listed.unit.or_else(|| Unit::in_name(self.weight_source(listed)?))
     }
 
     /// Gives the unit of a list to a topology that has its weights.
@@ -368,4 +395,8 @@ impl RuleArgs {
             None => weighed,
         }
     }
+}
+
+fn invalid_rules(error: RulesError) -> Failure {
+    Failure::because(format_args!("--{}", error.key().replace('_', "-")), &error)
 }

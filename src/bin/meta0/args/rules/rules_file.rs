@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::{env, fmt};
+use std::{env, fmt, mem, slice};
 
-use meta0::Topology;
 use meta0::files::{DecimalWeight, RulesFile};
 use meta0::parts::Naming;
+use meta0::{PrefixMapping, Topology};
 use serde::Serialize;
 
 use super::RuleArgs;
@@ -16,7 +16,7 @@ use crate::args::gone::gone_note;
 use crate::args::{Caps, LoadLevel};
 use crate::cluster::topology::find_service;
 use crate::failure::Failure;
-use crate::input::{FileKind, Input};
+use crate::input::{Cluster, FileKind, Input};
 use crate::text::note::Note;
 use crate::text::words::escaped;
 
@@ -141,9 +141,7 @@ impl RuleArgs {
         let mut names = self.drain.clone();
         names.extend_from_slice(&self.hold);
         names.extend(self.weight.iter().map(|(name, _)| name.clone()));
-        if let Some(caps) = &self.at_most {
-            names.extend(caps.domains.keys().cloned());
-        }
+        names.extend(self.at_most.iter().flat_map(|caps| caps.domains.keys().cloned()));
         names.extend(self.max_load.iter().map(|(name, _)| name.clone()));
         names
     }
@@ -173,9 +171,12 @@ impl RuleArgs {
         if !loaded.max_load.is_empty() {
             record("--max-load", "max_load", self.max_load.len());
         }
-        // `--at-most` replaces all caps of the file, so caps never have both origins.
-        if self.at_most.is_none() {
-            record("--at-most", "at_most", 0);
+        if !loaded.at_most_in.is_empty() {
+            record(
+                "--at-most",
+                "at_most",
+                self.at_most.iter().map(|caps| caps.domains.len()).sum(),
+            );
         }
         origins
     }
@@ -198,10 +199,6 @@ impl RuleArgs {
             None if loaded.cluster_level => Some(LoadLevel::Cluster),
             None => None,
         };
-        let caps = loaded
-            .at_most
-            .clone()
-            .map(|levels| Caps { levels, domains: loaded.at_most_in.clone() });
         // `false` is also the value of a file without this key, so it counts as no value.
         let uses_hosts = loaded.location_from_address.then_some(true);
 
@@ -210,11 +207,26 @@ impl RuleArgs {
         merge.fill("min_dist", &mut self.min_dist, loaded.min_dist);
         merge.fill("level", &mut self.level, level);
         merge.fill("degradation", &mut self.degradation, loaded.degradation);
-        merge.fill("at_most", &mut self.at_most, caps);
+        self.add_caps(loaded, merge);
         merge.fill("spread", &mut self.spread, loaded.spread);
         merge.fill("tolerance", &mut self.tolerance, loaded.tolerance);
         merge.fill("weight_from", &mut self.weight_from, loaded.weight_from.clone());
         merge.fill("location_from_address", &mut self.location_from_address, uses_hosts);
+    }
+
+    /// Puts the caps of the file before those of the options, which replace the ones that they name.
+    fn add_caps(&mut self, loaded: &RulesFile, merge: &mut Merge) {
+        let Some(levels) = loaded.at_most.clone() else { return };
+        let domains =
+            loaded.at_most_in.iter().map(|(name, &cap)| (name.clone(), Some(cap))).collect();
+        let stored = Caps::merged(&[Caps { levels, domains }]);
+        self.at_most.insert(0, stored.clone());
+        let all = Caps::merged(&self.at_most);
+        let is_kept = stored.levels.iter().all(|(level, cap)| all.levels.get(level) == Some(cap))
+            && stored.domains.iter().all(|(name, cap)| all.domains.get(name) == Some(cap));
+        if !is_kept {
+            merge.overridden.push("at_most");
+        }
     }
 
     /// Adds the weights, maximum loads, services and bases of the file to those of the options.
@@ -278,10 +290,10 @@ impl RuleArgs {
         file.cluster_level = level == Some(LoadLevel::Cluster);
         file.degradation = degradation;
         file.tolerance = tolerance;
-        if let Some(caps) = at_most {
-            file.at_most = Some(caps.levels);
-            file.at_most_in = caps.domains;
-        }
+        let Caps { levels, domains } = Caps::merged(&at_most);
+        file.at_most = (!levels.is_empty()).then_some(levels);
+        file.at_most_in =
+            domains.into_iter().filter_map(|(name, cap)| Some((name, cap?))).collect();
 
         file.max_load = max_load.into_iter().collect();
         set_weights(&mut file, weight);
@@ -295,11 +307,39 @@ impl RuleArgs {
         file
     }
 
-    /// The rules file with these arguments, without obsolete names.
-    pub(crate) fn to_file_for(&self, naming: Naming<'_>) -> RulesFile {
+    /// The same rules with the whole name of each capped domain, if a later cap may replace an earlier
+    /// one that has another name for it.
+    pub(super) fn with_exact_caps(&self, naming: Naming<'_>) -> Self {
+        let mut rules = self.clone();
+        if self.at_most.iter().filter(|caps| !caps.domains.is_empty()).count() < 2 {
+            return rules;
+        }
+        let is_domain = |name: &String| !naming.cluster.in_location(name).is_empty();
+        for caps in &mut rules.at_most {
+            for (name, cap) in mem::take(&mut caps.domains) {
+                // A wrong name stays as it is, for its error.
+                let exact = naming.all("at_most", slice::from_ref(&name)).ok();
+                for name in exact.filter(|names| names.iter().all(is_domain)).unwrap_or(vec![name])
+                {
+                    let smallest = caps.domains.entry(name).or_insert(cap);
+                    *smallest = cap.min(*smallest);
+                }
+            }
+        }
+        rules
+    }
+
+    /// The rules file with these arguments for a list of services, without obsolete names.
+    pub(crate) fn to_file_for(
+        &self,
+        listed: &Cluster,
+        mapping: Option<&PrefixMapping>,
+    ) -> RulesFile {
+        let naming = Naming { cluster: &listed.topology, mapping };
+        let mut rules = self.with_exact_caps(naming);
+        rules.weight_from = self.weight_source(listed).map(str::to_owned);
         // A service can have one number by ID and one by address. The last counts, but a file has
         // no order, so both get the same key.
-        let mut rules = self.clone();
         let obsolete = self.obsolete(naming);
         rules.weight = with_plain_names(&self.weight, &obsolete, naming);
         rules.max_load = with_plain_names(&self.max_load, &obsolete, naming);

@@ -5,7 +5,7 @@ use meta0::review::Wish;
 use meta0::{CheckOptions, PrefixMapping};
 
 use crate::args::no_effect::ignored_note;
-use crate::args::{ClusterArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
+use crate::args::{ClusterArgs, ConfirmArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::input::weights::size_column_note;
@@ -16,7 +16,7 @@ use crate::report::{Assessment, Fact, Report, Snapshot, Verdict, kept_data, surv
 use crate::text::note::Note;
 use crate::text::words::escaped;
 
-const EVERYDAY: &str = "services namespace proxy rules digits replicas min-dist level at-most \
+const EVERYDAY: &str = "services namespace proxy rules digits replicas at-most \
                         weight-from upload output html format";
 
 const FIRST_CONTAINER: &str =
@@ -28,8 +28,8 @@ then: `meta0 bootstrap --services FILE -o mapping.json` writes a mapping for fur
 
 const HELP: &str = "\
 Examples: first look at the result, then write the mapping:
-  meta0 bootstrap --services services.json --min-dist 2
-  meta0 bootstrap --services services.json --min-dist 2 -o mapping.json
+  meta0 bootstrap --services services.json
+  meta0 bootstrap --services services.json -o mapping.json
 
 With --namespace and --proxy, the services and the digits are those of a running namespace, and
 --upload gives it the mapping. Upload only to a namespace that has never had a mapping.";
@@ -78,7 +78,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let topology = &args.rules.restrict(&cluster.topology, None)?;
 
     let empty = PrefixMapping::new(args.rules.digits());
-    let setup = args.rules.setup(cluster.topology.clone(), empty)?;
+    let setup = args.rules.setup(cluster.topology.clone(), empty, ConfirmArgs::default())?;
     let review = &setup.review(&Wish::bootstrap(args.seed)).map_err(|refusal| {
         Failure::refused(&refusal, &setup, &[], &args.rules.max_load)
             .with_list_warnings(&cluster.notes)
@@ -87,13 +87,14 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
 
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
-    let mut notes = service_notes(&cluster, args.rules.at_most.as_ref(), setup.options.get_rules());
-    notes.extend(size_column_note(&cluster, setup.options.get_rules()));
+    let mut notes = service_notes(&cluster, review);
+    notes.extend(size_column_note(&cluster));
     notes.extend(ignored);
     let warnings = &cluster.location_warnings(&review.drawbacks);
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));
     let assessment = Assessment::of_mapping("bootstrap", review, subject, &args.rules);
-    let assessment = Assessment { warnings, notes, ..assessment };
+    let weight_source = args.rules.weight_source(&cluster);
+    let assessment = Assessment { weight_source, warnings, notes, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;
 

@@ -13,8 +13,8 @@ use crate::report::Verdict;
 
 const HELP: &str = "\
 Examples: first look at the result, then write the plan:
-  meta0 decommission par1.r01 --services services.json --mapping mapping.json --min-dist 2
-  meta0 decommission par1.r01 --services services.json --mapping mapping.json --min-dist 2 \\
+  meta0 decommission par1.r01 --services services.json --mapping mapping.json
+  meta0 decommission par1.r01 --services services.json --mapping mapping.json \\
     --plan plan.json --namespace OPENIO
 
 Next: carry out the plan. Name every proxy of the namespace:
@@ -23,7 +23,7 @@ Next: carry out the plan. Name every proxy of the namespace:
 `meta0 rebalance --drain` also empties services. It repairs and balances the rest of the mapping
 too, which takes more moves.
 
-Keep the emptied services in --drain or in the rules file. Otherwise the next rebalance fills them
+Keep the emptied services in --drain or in the rules file. Otherwise the next plan fills them
 again.";
 
 /// Move the replicas of some services away, and nothing else.
@@ -70,7 +70,7 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
     let wish = Wish::decommission(&args.leavers).strategy(args.strategy);
     let review = match &args.base {
         Some(names) => {
-            let bases = bases("--base", names, args.input.rules.digits())?;
+            let bases = bases("--base", names, context.setup.mapping.digits())?;
             // The services keep their other bases, so they don't count as leavers.
             context.review(wish.bases(bases), &[])?
         }

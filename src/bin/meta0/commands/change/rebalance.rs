@@ -14,21 +14,21 @@ use crate::report::{Cell, Chart, Fact, Report, Section, Table, Verdict};
 use crate::system::terminal::STRONG;
 use crate::text::words::{agree, if_any, plural};
 
-const EVERYDAY: &str = "INPUT level at-most weight weight-from add down drain max-moves \
+const EVERYDAY: &str = "INPUT at-most weight weight-from add down drain max-moves \
      max-per-service plan output html format";
 
 const HELP: &str = "\
 Examples: first look at the result of draining a host, then write the plan:
-  meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
+  meta0 rebalance --services services.json --mapping mapping.json \\
     --drain par1.r01.h01
-  meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
+  meta0 rebalance --services services.json --mapping mapping.json \\
     --drain par1.r01.h01 --plan plan.json --namespace OPENIO
 
 Next: carry out the plan. Name every proxy of the namespace:
   meta0 plan run plan.json --proxy http://10.0.0.1:6006 --proxy http://10.0.0.2:6006
 
 Example: show the plan to others as a web page:
-  meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
+  meta0 rebalance --services services.json --mapping mapping.json \\
     --drain par1.r01.h01 --html plan.html
 
 `meta0 decommission` moves only the replicas of the drained services. It needs fewer moves, but

@@ -23,7 +23,7 @@ use crate::text::note::Note;
 const HELP: &str = "\
 Example: see what a new host would receive, before it exists:
   meta0 replace par1.r01.h01 par1.r01.h99 --add \"par1.r01.h99.d{1..5}\" \\
-    --services services.json --mapping mapping.json --min-dist 2
+    --services services.json --mapping mapping.json
 
 Example: two new hosts take over from two old ones, and nothing else moves:
   meta0 replace par1.r01.h01 par1.r01.h98 par1.r01.h02 par1.r01.h99 --only \\

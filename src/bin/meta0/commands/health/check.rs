@@ -29,19 +29,18 @@ use crate::text::note::{Note, Severity, to_text};
 use crate::text::words::escaped;
 
 const HELP: &str = "\
-Example: can the cluster lose any site?
-  meta0 check --services services.json --mapping mapping.json --min-dist 2 \\
-    --level site --degradation 1
+Example: are the replicas as far apart as the cluster allows, and the loads even?
+  meta0 check --services services.json --mapping mapping.json
 
-Example: does any site have more than 2 replicas of a base?
-  meta0 check --services services.json --mapping mapping.json --at-most site=2
+Example: can the cluster lose any site?
+  meta0 check --services services.json --mapping mapping.json --at-most site=1
 
 Example: list the bases to repair first:
   meta0 check --services services.json --mapping mapping.json --quiet \\
     --list dead,without_quorum > broken.txt
 
 Example: a line for cron, which prints nothing while all replicas are up and valid:
-  meta0 check --services services.json --mapping mapping.json --min-dist 2 \\
+  meta0 check --services services.json --mapping mapping.json \\
     --cron --fail-on rules
 
 The exit status is 1 if a base is invalid, a load is outside its band, a meta0 service of a
@@ -286,7 +285,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     if let Some(mark) = &meta0.mark {
         setup = setup.with_mark(mark.clone(), unix_time());
     }
-    let mistakes = args.input.confirm.inspect(&setup);
+    let mistakes = args.input.confirm.inspect(&setup)?;
     let topology = &rule_args.restrict(&cluster.topology, Some(&setup.mapping))?;
     let review = &review(setup, &with_holds)?;
     let warnings = [cluster.location_warnings(&review.drawbacks), mistakes].concat();
@@ -300,14 +299,15 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let mut found = mapping_findings(state, is_changing);
     found.extend(namespace_findings(&meta0, &proxies));
 
-    let mut notes = service_notes(&cluster, rule_args.at_most.as_ref(), rules);
+    let mut notes = service_notes(&cluster, review);
     notes.extend(args.unknown_note(review, &warnings));
-    notes.extend(size_column_note(&cluster, rules));
+    notes.extend(size_column_note(&cluster));
     notes.extend(ignored);
     notes.extend(unseen_meta0_note(&meta0));
     let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {
         verdict: args.verdict(review, &found),
+        weight_source: rule_args.weight_source(&cluster),
         warnings: &warnings,
         notes,
         stale_meta0: &meta0.stale_meta0,
@@ -324,7 +324,7 @@ fn review(mut setup: Setup, rules: &RuleArgs) -> Result<Review, Failure> {
     let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
     // A wrong name is an error only in the commands that use it.
     let held = rules.held(naming).unwrap_or_default();
-    let bases = rules.held_bases(rules.digits()).unwrap_or_default();
+    let bases = rules.held_bases(setup.mapping.digits()).unwrap_or_default();
     setup.options = setup.options.hold(held).hold_bases(bases);
     setup.review(&Wish::check()).map_err(|refusal| Failure::refused(&refusal, &setup, &[], &[]))
 }

@@ -26,7 +26,7 @@ use crate::text::words::{agree, first_bases, quoted_path};
 
 const HELP: &str = "\
 Example: write a plan, verify it, and carry it out:
-  meta0 rebalance --services services.json --mapping mapping.json --min-dist 2 \\
+  meta0 rebalance --services services.json --mapping mapping.json \\
     --drain 10.0.1.1:6111 --plan plan.json
   meta0 plan verify plan.json --services services.json --mapping mapping.json
   meta0 plan run plan.json --namespace OPENIO --proxy http://10.0.0.1:6006";

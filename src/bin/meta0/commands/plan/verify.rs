@@ -9,9 +9,12 @@ use meta0::review::ToleranceDrop;
 use meta0::{Plan, PrefixMapping, RebalanceOptions, Topology};
 use serde::Serialize;
 
+use crate::args::RuleArgs;
 use crate::args::{ClusterArgs, FormatArgs};
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
+use crate::input::Cluster;
+
 use crate::notes::plan::plain_note;
 use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
@@ -73,7 +76,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
 
     let (plan, plan_text) = args.file.plan.read_plan_and_text()?;
     let (cluster, mapping) = args.cluster.read_with(&rules, args.file.mapping()?, plan.digits())?;
-    let topology = &rules.weigh(&cluster, Some(&mapping))?;
+    let topology = &weighed_as_planned(&plan, &rules, cluster.clone(), &mapping)?;
     let obsolete = rules.obsolete_note(Naming { cluster: topology, mapping: Some(&mapping) });
     if let (_, Some(file)) = services_input {
         reject_other_cluster(&plan, file, service_names(topology))?;
@@ -175,4 +178,25 @@ impl Json {
         });
         format!("{}\n{steps}", self.verified)
     }
+}
+
+/// The cluster with the weights of the rules. A plan has its own weights, so the sizes of the list
+/// count only if the rules give some services other weights than the plan has without them.
+fn weighed_as_planned(
+    plan: &Plan,
+    rules: &RuleArgs,
+    mut listed: Cluster,
+    mapping: &PrefixMapping,
+) -> Result<Topology, Failure> {
+    let size_key = listed.size_key.take();
+    let without_sizes = rules.weigh(&listed, Some(mapping));
+    let differs = |topology: &Topology| {
+        let weighted = topology.services().iter().filter(|service| service.weight().get() > 1);
+        topology.has_weights()
+            && weighted.map(|service| (service.address(), service.weight())).ne(plan.weights())
+    };
+    if size_key.is_none() || without_sizes.as_ref().is_ok_and(|topology| !differs(topology)) {
+        return without_sizes;
+    }
+    rules.weigh(&Cluster { size_key, ..listed }, Some(mapping))
 }

@@ -25,10 +25,10 @@ use crate::text::words::{escaped, first_bases, if_any, plural};
 const HELP: &str = "\
 Example: where is a container, and why is it not on another host?
   meta0 explain --container AUTH_demo/photos --services services.json \\
-    --mapping mapping.json --min-dist 2 --all
+    --mapping mapping.json --all
 
 Example: why does a rack have this load?
-  meta0 explain par1.r01 --services services.json --mapping mapping.json --min-dist 2
+  meta0 explain par1.r01 --services services.json --mapping mapping.json
 
 Give the rules of the namespace: the answers depend on them.";
 

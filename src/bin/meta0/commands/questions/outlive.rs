@@ -1,12 +1,12 @@
 //! `meta0 outlive`: changes with which a cluster survives a loss.
 
 use clap::Args;
+use itertools::Itertools;
 use meta0::files::Setup;
 use meta0::questions::Way;
 use meta0::reports::Addition;
 use meta0::{CheckOptions, CheckReport, Level, RebalanceOptions, Rules, Topology};
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use crate::args::{InputArgs, PageArgs, ReportArgs, level, order, require_level, up_to};
 use crate::failure::Failure;
@@ -16,12 +16,12 @@ use crate::report::{Medium, Mention, Report, Risk, RoomChange, Snapshot, Verdict
 use crate::text::hardware::{purchase, trial};
 use crate::text::note::{Hint, Note};
 use crate::text::selection::Detail;
-use crate::text::words::{agree, caps_text, if_any, plural};
+use crate::text::words::{agree, if_any, joined_caps, plural};
 
 const HELP: &str = "\
 Example: how can the cluster survive the loss of any site? Of any 2 racks?
-  meta0 outlive 1 site --services services.json --mapping mapping.json --min-dist 2
-  meta0 outlive 2 racks --services services.json --mapping mapping.json --min-dist 2";
+  meta0 outlive 1 site --services services.json --mapping mapping.json
+  meta0 outlive 2 racks --services services.json --mapping mapping.json";
 
 /// Find the smallest changes with which the cluster survives a loss.
 ///
@@ -57,7 +57,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     let (list, setup) = args.input.setup_for_question()?;
     let Setup { topology: cluster, mapping, options, .. } = &setup;
     let rule_args = &args.input.rules;
-    let rules = rule_args.to_rules()?;
+    let rules = options.get_rules();
     require_level(cluster, args.lost)?;
 
     let ways = setup
@@ -216,26 +216,22 @@ impl Outlived<'_> {
 /// The options of a way that differ from the current rules.
 fn changed_options(way: &Way, old: Rules, cluster: &Topology) -> String {
     let new = way.outlook().rules();
-    let named_caps = way.outlook().plan().at_most();
-    // Each key of the JSON of the rules is the name of an option.
-    let old_keys = json!(old);
-    let new_keys = json!(new);
     let mut options = Vec::new();
-    for (key, value) in new_keys.as_object().into_iter().flatten().rev() {
-        let has_other_named_caps = key == "at_most" && named_caps.clone().ne(cluster.at_most());
-        // A way never changes the level, but its default depends on the minimum distance.
-        if key == "level" || (old_keys.get(key) == Some(value) && !has_other_named_caps) {
-            continue;
-        }
-        let argument = match value {
-            // This cap allows everything. It only overrides the caps of a rules file.
-            Value::Object(caps) if caps.is_empty() && cluster.at_most().next().is_none() => {
-                format!("{}={}", Level::Site, new.replicas())
-            }
-            Value::Object(_) => caps_text(new, named_caps.clone()),
-            value => value.to_string(),
-        };
-        options.push(format!("--{} {argument}", key.replace('_', "-")));
+    if new.replicas() != old.replicas() {
+        options.push(format!("--replicas {}", new.replicas()));
+    }
+    if new.get_min_dist() != old.get_min_dist() {
+        options.push(format!("--min-dist {}", new.get_min_dist()));
+    }
+    if new.get_degradation() != old.get_degradation() {
+        options.push(format!("--degradation {}", new.get_degradation()));
+    }
+    let levels =
+        Level::ALL.into_iter().filter(|&level| new.get_at_most(level) != old.get_at_most(level));
+    let named = way.outlook().plan().at_most().filter(|cap| !cluster.at_most().contains(cap));
+    let caps = joined_caps(levels.map(|level| (level, new.get_at_most(level))), named);
+    if !caps.is_empty() {
+        options.push(format!("--at-most {caps}"));
     }
     options.join(" ")
 }
@@ -260,7 +256,7 @@ fn changes_in_words(way: &Way, old: Rules, cluster: &Topology) -> String {
         if new.get_at_most(level) != old.get_at_most(level) {
             changes.push(match new.get_at_most(level) {
                 Some(cap) => format!("at most {} of a base in a {level}", plural(cap, "replica")),
-                None => format!("any number of replicas of a base in a {level}"),
+                None => format!("the default cap for {level}s"),
             });
         }
     }

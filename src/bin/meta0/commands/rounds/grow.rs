@@ -2,7 +2,6 @@
 
 use clap::Args;
 use meta0::CheckOptions;
-use meta0::parts::Naming;
 use meta0::questions::{RoundFile, RoundRebalance};
 
 use crate::args::{InputArgs, PageArgs, ReportArgs, order};
@@ -15,7 +14,7 @@ use crate::report::{Snapshot, Verdict};
 const HELP: &str = "\
 Example: add a rack, then a second one:
   meta0 grow \"par1.r09.h{1..4}.d{1,2}\" \"rbx2.r09.h{1..4}.d{1,2}\" \\
-    --services services.json --mapping mapping.json --min-dist 2";
+    --services services.json --mapping mapping.json";
 
 /// Show the moves of several extensions, one after the other.
 ///
@@ -48,13 +47,12 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     // This checks the rules too, so that errors name the options and not the keys of a rules file.
     let (cluster, setup) = args.input.setup_with(rules, listed.clone(), mapping.clone())?;
     rules.restrict(&cluster.topology, Some(&mapping))?;
-    let warnings = args.input.warnings(&cluster, &setup);
+    let warnings = args.input.warnings(&cluster, &setup)?;
 
-    let naming = Naming { cluster: &listed.topology, mapping: Some(&mapping) };
-    let rules_file = rules.to_file_for(naming);
+    let rules_file = rules.to_file_for(&listed, Some(&mapping));
     let round_files = round_files(&args.steps);
     let (mut scenario, rounds) =
-        prepare(&rules_file, &round_files, &listed, Some(mapping), confirm.dead)?;
+        prepare(&rules_file, &round_files, &listed, Some(mapping), *confirm)?;
     let mut played = play(&mut scenario, rounds)?;
 
     let grown = rules.with_unit(&listed, scenario.topology().clone());
@@ -62,7 +60,7 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     let sizes = cluster.unresized.as_ref().unwrap_or(&cluster.topology);
     let check = setup.mapping.check(sizes, &CheckOptions::new(setup.options.get_rules()));
     let before = Snapshot::new("before", &check, (&setup.mapping, sizes));
-    played.add_room(before, end, scenario.rules());
+    played.add_room(before, end);
     played.report(
         Source::Steps(&args.steps),
         &warnings,

@@ -11,10 +11,10 @@ use meta0::plans::Shortfall;
 use meta0::questions::{ExpectedOutcome, Outcome, Round, RoundFile, Scenario};
 use meta0::reports::{ServiceLoad, UsableSpace};
 use meta0::review::{Concern, Drawback};
-use meta0::{Level, PrefixMapping, Rules};
+use meta0::{Level, PrefixMapping};
 use serde::Serialize;
 
-use crate::args::{Dead, PageArgs, ReportArgs};
+use crate::args::{ConfirmArgs, PageArgs, ReportArgs};
 use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
@@ -73,7 +73,7 @@ impl Source<'_> {
     }
 }
 
-/// A warning or the larger loss of a repair, and the place of its round.
+/// A warning or a larger loss, and the place of its round.
 struct Warning<'a> {
     place: usize,
     drawback: &'a Drawback,
@@ -85,14 +85,12 @@ pub(crate) fn prepare(
     files: &[RoundFile],
     cluster: &Cluster,
     mapping: Option<PrefixMapping>,
-    dead: Dead,
+    confirm: ConfirmArgs,
 ) -> Result<(Scenario, Vec<NamedRound>), InputError> {
-    let (mut scenario, rounds) =
+    let (scenario, rounds) =
         Scenario::of_files(rules, files, &cluster.topology, &cluster.list, mapping)
             .map_err(|error| cluster.with_cause(error))?;
-    if dead == Dead::Recreate {
-        scenario = scenario.recreate_dead_bases();
-    }
+    let scenario = scenario.dead(confirm.dead).missing(confirm.missing);
     let mut named = Vec::new();
     for (place, (round, file)) in rounds.into_iter().zip(files).enumerate() {
         named.push(NamedRound { name: file.title(place), round, expected: file.expect.clone() });
@@ -186,7 +184,7 @@ impl PlayedRound {
 impl PlayedRounds {
     /// Adds the room after each round, and the domains that limit it at the end, if the sizes are
     /// known. `end` is the cluster after the last round, so it has all services that join.
-    pub(crate) fn add_room(&mut self, before: Snapshot<'_>, end: Placement<'_>, rules: Rules) {
+    pub(crate) fn add_room(&mut self, before: Snapshot<'_>, end: Placement<'_>) {
         for round in &mut self.rounds {
             round.space = Snapshot::new("", round.outcome.report(), end).sized_space();
         }
@@ -199,10 +197,8 @@ impl PlayedRounds {
         let (mapping, topology) = end;
         let closed = check.loads().iter().filter(|load| !load.is_available());
         let open = topology.drained(&closed.filter_map(ServiceLoad::service).collect::<Vec<_>>());
-        let spread = mapping.spread(&open, rules);
-        let mut notes = Drawback::of_rules(&open, mapping.digits(), rules, check, &spread);
-        notes.retain(|note| matches!(note.concern, Concern::Unequal | Concern::Weight));
-        self.where_to_buy = notes.iter().map(plain_note).collect();
+        self.where_to_buy =
+            Drawback::of_shares(&open, mapping.digits(), check).iter().map(plain_note).collect();
     }
 
     /// `NOT OK` unless all rounds ended as expected.

@@ -88,7 +88,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     let last_sizes = rules.with_unit(&listed, scenario.topology().clone());
     let end = (scenario.mapping(), &last_sizes);
     let before = Snapshot::new("", &first_check, (&first_mapping, &first_sizes));
-    played.add_room(before, end, scenario.rules());
+    played.add_room(before, end);
 
     let slips = Drawback::of_locations(scenario.topology(), &[]);
     let added = rules.planned(scenario.topology(), &added)?;
@@ -181,18 +181,22 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     rules.location_from_address = typed.or(rules.location_from_address);
     let cluster = services_input.read_cluster(rules.list_options())?;
     let mapping = match &mapping_input {
-        Some(input) => Some(input.read_mapping(rules.digits(), Some(&cluster.topology))?),
+        Some(input) => {
+            Some(rules.with_digits(input.read_mapping(rules.digits(), Some(&cluster.topology))?))
+        }
         None => None,
     };
-    let (scenario, rounds) =
-        prepare(&rules.to_file(), &file.rounds, &cluster, mapping, args.confirm.dead)
-            .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
+    let mut rules_file = rules.to_file();
+    rules_file.weight_from = rules.weight_source(&cluster).map(str::to_owned);
+    let (scenario, rounds) = prepare(&rules_file, &file.rounds, &cluster, mapping, args.confirm)
+        .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
 
     // Only a mapping of the user can have mistakes. Otherwise the scenario has made a new one.
     let mut warnings = Vec::new();
     if mapping_input.is_some() {
-        let setup = rules.setup(scenario.topology().clone(), scenario.mapping().clone())?;
-        warnings = args.confirm.inspect(&setup);
+        let setup =
+            rules.setup(scenario.topology().clone(), scenario.mapping().clone(), args.confirm)?;
+        warnings = args.confirm.inspect(&setup)?;
     }
     let added = file.rounds.into_iter().flat_map(|round| round.add).collect();
     Ok(Story { scenario, rounds, rules, warnings, listed: cluster, added })

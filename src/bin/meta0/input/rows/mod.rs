@@ -47,6 +47,8 @@ use crate::text::words::grouped;
 pub(crate) struct ListOptions<'a> {
     pub(crate) without_location: MissingLocation,
     pub(crate) weight_from: Option<&'a str>,
+    /// Whether the sizes of the list are the weights, unless `weight_from` names others.
+    pub(crate) uses_sizes: bool,
 }
 
 /// A list of services as JSON, and what is known of the rows that it was made from.

@@ -1,14 +1,14 @@
 //! The first lines of an assessment: the verdict with the fact that matters most, and the plan.
 
 use meta0::Plan;
-use meta0::review::{self, Concern, Drawback};
+use meta0::questions::Harm;
+use meta0::review::{self, Concern, Drawback, Relevance, WorstLoss};
 
 use super::Assessment;
 use crate::notes::plan::first_line_text;
-use crate::report::review::larger_loss;
 use crate::report::sentences::proof_text;
 use crate::text::note::Note;
-use crate::text::words::{escaped, first_n, fitting};
+use crate::text::words::{escaped, first_n, fitting, plural};
 
 const CLEAN: &str = "every base is valid, every load is in its band";
 
@@ -48,19 +48,20 @@ impl Assessment<'_> {
                 detail: self.plan_line(),
             };
         }
-        // A plan that leaves work has no `BUT`. Bases that have stopped are worse than those that can.
-        if let Some(loss) = larger_loss(self.review)
-            && self.subject.check.without_quorum() == 0
-            && !findings.iter().any(Note::is_warning)
-            && matches!(self.review.verdict, review::Verdict::Done | review::Verdict::Partly)
-        {
-            let headline = format!("{verdict}: {}", escaped(loss.fact()));
-            return Head { headline, detail: self.plan_line() };
-        }
         match self.plan() {
             Some(plan) => self.plan_head(plan),
             None => self.mapping_head(),
         }
+    }
+
+    /// The line about the loss that a plan makes harmless. It is the reason for the moves of a repair.
+    pub(super) fn gain_line(&self) -> Option<String> {
+        let WorstLoss { level, harm, before, .. } = self.review.safety.prevented.as_ref()?;
+        let verb = if *harm == Harm::Dead { "destroy" } else { "stop" };
+        let bases = plural(*before, "base");
+        Some(format!(
+            "safer: the loss of one {level} can {verb} {bases} now, and none after this plan\n"
+        ))
     }
 
     /// Whether a warning matters more than the problems that a plan leaves.
@@ -78,22 +79,21 @@ impl Assessment<'_> {
         if !self.verdict.is_plain_ok() {
             return None;
         }
-        if let Some(loss) = self.review.preventable_data_loss() {
+        let loose_cap =
+            self.review.find(Concern::LooseCap).filter(|note| note.relevance == Relevance::Main);
+        if let Some(loss) = loose_cap.filter(|loss| loss.destroys_bases()) {
             return Some(escaped(loss.fact()));
         }
         // A mistake in the input takes the first line, since it may be the cause of the rest.
         if !self.warnings.is_empty() || findings.iter().any(Note::is_warning) {
             return None;
         }
-        if let Some(loss) = larger_loss(self.review) {
-            return Some(escaped(loss.fact()));
-        }
         let unmatched = self.drains().unmatched;
         if !unmatched.is_empty() {
             let names = first_n(2, unmatched.iter());
             return Some(format!("the drain of {names} matches no service"));
         }
-        Some(escaped(self.review.preventable_surprise()?.fact()))
+        Some(escaped(loose_cap?.fact()))
     }
 
     /// The head of a report without a plan: the worst problem, after its cause if both fit.

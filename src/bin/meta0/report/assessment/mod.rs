@@ -10,14 +10,15 @@ use meta0::parts::Naming;
 use meta0::plans::Shortfall;
 use meta0::reports::{Spread, UsableSpace};
 use meta0::review::{Concern, Drawback, Relevance, Review};
-use meta0::{Base, CheckReport, Digits, Plan, PrefixMapping, Rules, Tolerance};
+use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Tolerance};
 use serde::Serialize;
 
-use crate::args::{RuleArgs, RulesSource};
+use crate::args::{Caps, RuleArgs, RulesSource};
 use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::notes::holds::{lock_hints, stored_hold_hint};
 use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
+use crate::notes::services::SINGLE_DOMAIN;
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
@@ -43,6 +44,8 @@ pub(crate) struct Assessment<'a> {
     pub(crate) subject: Snapshot<'a>,
     /// The rules as the user gave them. With --keep-tolerance, those of the review are stricter.
     pub(crate) rule_args: &'a RuleArgs,
+    /// The column or tag with the weights.
+    pub(crate) weight_source: Option<&'a str>,
     /// The proven minimum of moves.
     pub(crate) bound: Option<usize>,
     pub(crate) copies: Option<Copies>,
@@ -72,6 +75,7 @@ impl<'a> Assessment<'a> {
             before: None,
             subject,
             rule_args,
+            weight_source: None,
             bound: None,
             copies: None,
             warnings: &[],
@@ -113,7 +117,7 @@ impl<'a> Assessment<'a> {
     }
 
     fn rules(&self) -> Rules {
-        self.review.options.get_rules()
+        self.review.rules()
     }
 
     fn checks(&self) -> Checks<'a> {
@@ -126,12 +130,15 @@ impl<'a> Assessment<'a> {
         let has_but = self.caveat(&findings).is_some();
         let verdict = if has_but { self.verdict.with_but() } else { self.verdict };
         let room_line = self.room_line();
-        let head = self.head(&findings).into_text() + room_line.as_deref().unwrap_or_default();
+        let head = self.head(&findings).into_text()
+            + self.gain_line().as_deref().unwrap_or_default()
+            + room_line.as_deref().unwrap_or_default();
         let mut report = Report::new(self.command, verdict, head);
         let facts = Facts {
             review: self.review,
             checks: self.checks(),
             rule_args: self.rule_args,
+            weight_source: self.weight_source,
             drained: &self.drains().matched,
             held_bases: self.held_bases(),
             copies: self.copies,
@@ -162,15 +169,16 @@ impl<'a> Assessment<'a> {
         let is_new = !self.is_check();
         let spread_before = if before.is_some() { Some(&safety.spread_before) } else { None };
         Json {
-            digits: rule_args.digits(),
+            digits: self.review.plan.digits(),
             rules: self.rules(),
+            stated_caps: Caps::merged(&rule_args.at_most).levels.into_keys().collect(),
             at_most_in: topology.at_most().collect(),
             tolerance: rule_args.tolerance.filter(|&tolerance| tolerance != Tolerance::ZERO),
             kept: rule_args.loaded.as_ref(),
             drained: &rule_args.drain,
             held: &rule_args.hold,
             held_bases: self.held_bases(),
-            bases: rule_args.digits().count(),
+            bases: self.review.after.num_bases(),
             before: if is_new { before } else { Some(state) },
             after: is_new.then_some(state),
             spread_before: if is_new { spread_before } else { Some(&safety.spread_after) },
@@ -194,7 +202,7 @@ impl<'a> Assessment<'a> {
         for drawback in &self.review.drawbacks {
             match drawback.concern {
                 // These are the hints of the first problem, or among the mistakes of the input.
-                Concern::Unfinished | Concern::OtherRules | Concern::Location => {}
+                Concern::Unfinished | Concern::Location => {}
                 Concern::Limit | Concern::Hold => problems.push(self.note_for(drawback).problem()),
                 _ if drawback.is_warning => warnings.push(self.note_for(drawback)),
                 _ => notes.push(self.note_for(drawback)),
@@ -219,7 +227,7 @@ impl<'a> Assessment<'a> {
         }
 
         // Wrong locations can be the cause of the notes about losses and loads.
-        let is_cause = |note: &Note| note.is_warning() || note.about == "location";
+        let is_cause = |note: &Note| note.is_warning() || note.about == SINGLE_DOMAIN;
         let (mut causes, other_notes): (Vec<_>, Vec<_>) =
             self.notes.iter().cloned().partition(is_cause);
         causes.extend(self.restrictions());
@@ -336,7 +344,7 @@ impl<'a> Assessment<'a> {
             return Vec::new();
         }
 
-        let mut hints = self.other_rules_hints();
+        let mut hints = Vec::new();
         if let Some(repair) = repair {
             hints.push(self.wording().hint(repair));
         }
@@ -356,28 +364,6 @@ impl<'a> Assessment<'a> {
             );
         }
         hints
-    }
-
-    /// The hints for a mapping that fails the check, but passes it with other rules.
-    fn other_rules_hints(&self) -> Vec<Hint> {
-        let Some(advice) = advice_against(self.review, Concern::OtherRules) else {
-            return Vec::new();
-        };
-        let mut hint = self.wording().hint(advice);
-        if let Some(drawback) = &advice.drawback {
-            hint.text = format!("{drawback}: {}", hint.text);
-        }
-        if self.plan().is_some() {
-            return vec![hint];
-        }
-
-        let store_rules = if self.rule_args.loaded.is_some() {
-            "if these are your rules, store them in the rules file with `meta0 rules`"
-        } else {
-            "every command needs the rules of the bootstrap: `meta0 rules` stores them for \
-             --rules FILE"
-        };
-        vec![hint, store_rules.into()]
     }
 
     /// Notes about the holds that leave work undone.
@@ -421,8 +407,11 @@ struct Drains {
 #[derive(Debug, Serialize)]
 struct Json<'a> {
     digits: Digits,
+    /// The rules in force.
     #[serde(flatten)]
     rules: Rules,
+    /// The levels whose caps are no defaults.
+    stated_caps: Vec<Level>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     at_most_in: BTreeMap<&'a str, NonZeroU16>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -12,13 +12,14 @@ use self::table::Destroyed;
 use crate::args::{InputArgs, PageArgs, ReportArgs, RuleArgs, default_rules_file, file, order};
 use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
-use crate::failure::{Failure, Kind};
+use crate::failure::Failure;
+use crate::input::Cluster;
 use crate::input::{Input, Placement};
 use crate::notes::plan::first_line_text;
 use crate::output::reject_overwrites;
 use crate::report::{
-    Assessment, Fact, Medium, Report, Risk, RoomChange, Snapshot, Verdict, larger_loss,
-    max_load_text, rules_lines, weights_text,
+    Assessment, Fact, Medium, Report, Risk, RoomChange, Snapshot, Verdict, max_load_text,
+    rules_lines, weights_text,
 };
 use crate::text::note::Note;
 use crate::text::selection::Detail;
@@ -26,8 +27,7 @@ use crate::text::words::{caps_text, escaped, grouped, if_any, plural, quoted_pat
 
 const HELP: &str = "\
 Example: what do 2 more replicas cost, and what do they give?
-  meta0 rules --digits 4 --replicas 3 --min-dist 2 -o rules.json
-  meta0 compare --rules rules.json --replicas 5 --services services.json --mapping mapping.json";
+  meta0 compare --replicas 5 --services services.json --mapping mapping.json";
 
 /// Compare the costs and benefits of other rules.
 ///
@@ -37,8 +37,8 @@ Example: what do 2 more replicas cost, and what do they give?
 #[command(after_long_help = HELP)]
 #[command(mut_args(|option| order(option, "from-rules INPUT level degradation at-most format")))]
 pub(crate) struct CompareArgs {
-    /// File with the old rules. All other options give the new rules [default: `$META0_RULES`, or
-    /// else the file of --rules]
+    /// File with the old rules. All other options give the new rules [default: `$META0_RULES`, the
+    /// file of --rules, or else the default rules]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
     #[arg(help_heading = "Rules")]
     from_rules: Option<Input>,
@@ -55,31 +55,18 @@ pub(crate) struct CompareArgs {
 
 impl CompareArgs {
     /// The file with the old rules. Without --from-rules, they are the rules that are in force.
-    fn old_rules_file(&self) -> Result<Input, Failure> {
-        let file = self
-            .from_rules
-            .clone()
-            .or_else(|| default_rules_file().map(Input::File))
-            .or_else(|| self.input.rules.file.clone());
-        file.ok_or_else(|| {
-            let text = "the old rules are missing: --rules <FILE> or --from-rules <FILE>";
-            // A file with a usual name, such as rules.json, may exist, and -o would replace it.
-            let hints = [
-                "`meta0 rules -o compared.json` stores the old rules, with the options of the \
-                 bootstrap",
-                "then add --rules compared.json, and the options that change",
-            ];
-            Failure::new(text).of_kind(Kind::Usage).hints(hints)
-        })
+    fn old_rules_file(&self) -> Option<Input> {
+        let file = self.from_rules.clone().or_else(|| default_rules_file().map(Input::File));
+        file.or_else(|| self.input.rules.file.clone())
     }
 }
 
 /// Reads the file of the old rules, and that of the new rules if there is one. Either can have the
 /// digits and `location_from_address`, since they belong to the namespace.
-fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure> {
-    let from = RuleArgs::read(from_file)?;
+fn read_rules(from_file: Option<&Input>, to: &mut RuleArgs) -> Result<RuleArgs, Failure> {
+    let from = from_file.map(RuleArgs::read).transpose()?.unwrap_or_default();
     to.read_file()?;
-    if let (Some(old), Some(new)) = (from.digits, to.digits)
+    if let (Some(from_file), Some(old), Some(new)) = (from_file, from.digits, to.digits)
         && old != new
     {
         return Err(Failure::new(format!(
@@ -94,14 +81,13 @@ fn read_rules(from_file: &Input, to: &mut RuleArgs) -> Result<RuleArgs, Failure>
 }
 
 pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
-    let from_file = &args.old_rules_file()?;
+    let from_file = args.old_rules_file();
+    let from_file = from_file.as_ref();
     let from = read_rules(from_file, &mut args.input.rules)?;
     args.input.fetch()?;
     let mut inputs = args.input.inputs().to_vec();
-    inputs.push(("--from-rules", Some(from_file)));
+    inputs.push(("--from-rules", from_file));
     reject_overwrites(&inputs, &args.page.outputs())?;
-    let old_rules = from.to_rules()?;
-    let new_rules = args.input.rules.to_rules()?;
 
     let to = &args.input.rules;
     let (listed, mapping) = args.input.read_listed()?;
@@ -109,11 +95,11 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let (cluster, new) = args.input.setup_with(to, listed, mapping.clone())?;
     let review = &args.input.rebalance(&new)?;
 
-    let mut warnings = args.input.warnings(&cluster, &new);
+    let mut warnings = args.input.warnings(&cluster, &new)?;
     // Both sets of rules can be from one file.
     let is_new = |note: &Note| warnings.iter().all(|other| other.text != note.text);
     warnings.extend(old_cluster.obsolete.filter(is_new));
-    warnings.extend(restrictions_note(from_file, &from, to));
+    warnings.extend(from_file.and_then(|file| restrictions_note(file, &from, to)));
 
     let comparison = &old.compare(review).map_err(|error| Failure::because("no answer", &error))?;
     let planned = (&review.after, &new.topology);
@@ -124,9 +110,10 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let had_sizes = before.sized_space().is_some();
     if had_sizes && after.sized_space().is_none() {
         after.sizes = &old.topology;
-    } else if !had_sizes || from.weight_from != to.weight_from {
+    } else if !had_sizes || from.weight_source(&cluster) != to.weight_source(&cluster) {
         before.sizes = cluster.unresized.as_ref().unwrap_or(&new.topology);
     }
+    let [old_rules, new_rules] = comparison.rules();
     let compared = Compared {
         space: after.room_since(Some(before)),
         comparison,
@@ -134,8 +121,8 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
         findings: Assessment::of_plan("compare", review, &mapping, to).findings(),
         destroyed: Destroyed::all(comparison, (&mapping, &new.topology)),
         risk: Risks::new((&mapping, &old.topology), planned),
-        from: Side { rule_args: &from, rules: old_rules, cluster: &old.topology },
-        to: Side { rule_args: to, rules: new_rules, cluster: &new.topology },
+        from: Side { rule_args: &from, rules: old_rules, cluster: &old.topology, listed: &cluster },
+        to: Side { rule_args: to, rules: new_rules, cluster: &new.topology, listed: &cluster },
     };
     let mut report = compared.report(from_file).warnings(&warnings).notes(cluster.notes.clone());
     report.facts.extend(Fact::list("added", added_text(&new.topology, Some(check))));
@@ -159,15 +146,18 @@ struct Setting {
 #[derive(Debug, Clone, Copy)]
 struct Side<'a> {
     rule_args: &'a RuleArgs,
+    /// The rules in force.
     rules: Rules,
     cluster: &'a Topology,
+    listed: &'a Cluster,
 }
 
 impl Side<'_> {
     /// The rules and the weights in words.
     fn lines(self) -> Vec<String> {
-        let mut lines = rules_lines(self.rules, self.cluster, self.rule_args.tolerance());
-        if let Some(weights) = weights_text(self.cluster, self.rule_args) {
+        let mut lines = rules_lines(self.rules, self.cluster, self.rule_args);
+        if let Some(weights) = weights_text(self.cluster, self.rule_args.weight_source(self.listed))
+        {
             lines.push(format!("weights {weights}"));
         }
         lines
@@ -175,14 +165,15 @@ impl Side<'_> {
 
     /// All rules, in the same order for both sides.
     fn settings(self) -> [Setting; 9] {
-        let Self { rule_args, rules, cluster } = self;
+        let Self { rule_args, rules, cluster, listed } = self;
         let level =
             if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
         let caps = caps_text(rules, cluster.at_most());
         let caps = if caps.is_empty() { "none".to_owned() } else { caps };
         let has_weights = !rule_args.weight.is_empty() || rule_args.weight_from.is_some();
         let max_load = max_load_text(cluster).unwrap_or("none".to_owned());
-        let weights = weights_text(cluster, rule_args).unwrap_or("equal".to_owned());
+        let weights =
+            weights_text(cluster, rule_args.weight_source(listed)).unwrap_or("equal".to_owned());
         let degradation = rules.get_degradation().to_string();
         let setting = |name, is_given, value| Setting { name, is_given, value };
         [
@@ -190,7 +181,7 @@ impl Side<'_> {
             setting("min_dist", rule_args.min_dist.is_some(), rules.get_min_dist().to_string()),
             setting("level", rule_args.level.is_some(), level),
             setting("degradation", rule_args.degradation.is_some(), degradation),
-            setting("at_most", rule_args.at_most.is_some(), caps),
+            setting("at_most", !rule_args.at_most.is_empty(), caps),
             setting("max_load", !rule_args.max_load.is_empty(), max_load),
             setting("spread", rule_args.spread.is_some(), rules.is_spread().to_string()),
             setting("tolerance", rule_args.tolerance.is_some(), rule_args.tolerance().to_string()),
@@ -248,7 +239,6 @@ impl Compared<'_> {
     /// Both verdicts have exit status 0, since the command only answers a question.
     fn verdict(&self) -> Verdict {
         let is_worse = self.changes().iter().any(|change| change.is_worse);
-        let is_worse = is_worse || larger_loss(self.review).is_some();
         let is_ok = !is_worse && Verdict::for_plan(self.review.verdict) == Verdict::OK;
         if is_ok { Verdict::OK } else { Verdict::OK_BUT }
     }
@@ -263,7 +253,7 @@ impl Compared<'_> {
         let change = changes.iter().find(|change| change.is_worse).or(changes.first());
         let data = self.destroyed.iter().find(|loss| loss.now > 0 || loss.to > 0);
         let first = match (main, change, data) {
-            (Some(main), _, _) if main.is_warning() || larger_loss(self.review).is_some() => {
+            (Some(main), _, _) if main.is_warning() => {
                 format!("{verdict} {}", escaped(&first_line_text(main)))
             }
             (_, Some(Survival { text, subject, is_worse: true }), _) => {
@@ -290,7 +280,7 @@ impl Compared<'_> {
     }
 
     /// A note about the old rules that fall back to their defaults, since the new ones omit them.
-    fn omissions_note(&self, from_file: &Input) -> Option<Note> {
+    fn omissions_note(&self, from_file: Option<&Input>) -> Option<Note> {
         let mut omitted = Vec::new();
         for (old, new) in self.from.settings().into_iter().zip(self.to.settings()) {
             if old.is_given && !new.is_given && old.value != new.value {
@@ -304,7 +294,7 @@ impl Compared<'_> {
         };
 
         let mut note = Note::new("rules", omitted.join(", ")).because(reason);
-        if let Input::File(path) = from_file
+        if let Some(Input::File(path)) = from_file
             && self.to.rule_args.file.is_none()
         {
             note = note.hint(format!("--rules {} starts from the old rules", quoted_path(path)));
@@ -313,7 +303,7 @@ impl Compared<'_> {
     }
 
     /// The report. `from_file` has the old rules.
-    fn report<'a>(&self, from_file: &Input) -> Report<'a> {
+    fn report<'a>(&self, from_file: Option<&Input>) -> Report<'a> {
         let mut report = Report::new("compare", self.verdict().as_finding(), self.head());
         // Omitted rules can be the cause of the findings.
         report.notes.extend(self.omissions_note(from_file));

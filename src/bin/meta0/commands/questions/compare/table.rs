@@ -2,7 +2,7 @@
 
 use meta0::questions::{Comparison, DomainsLost, Harm, Outlook, WorstOptions};
 use meta0::reports::{Band, ServiceLoad};
-use meta0::{CheckReport, Level, Plan, PrefixMapping, Rules, Topology};
+use meta0::{CheckReport, Level, Plan, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::cluster::topology::named_levels;
@@ -78,7 +78,6 @@ pub(super) fn sections(
 /// A mapping of the table.
 #[derive(Clone, Copy)]
 struct Column<'a> {
-    rules: Rules,
     /// The plan that leads to the mapping. The current mapping has none.
     plan: Option<&'a Plan>,
     report: &'a CheckReport,
@@ -86,15 +85,14 @@ struct Column<'a> {
 
 impl<'a> Column<'a> {
     const fn of(outlook: &'a Outlook) -> Self {
-        Self { rules: outlook.rules(), plan: Some(outlook.plan()), report: outlook.report() }
+        Self { plan: Some(outlook.plan()), report: outlook.report() }
     }
 }
 
 /// A column for each mapping, and a row for each value.
 fn table(comparison: &Comparison, destroyed: &[Destroyed], cluster: &Topology) -> Table {
-    let [old_rules, _] = comparison.rules();
     let columns = [
-        Some(Column { rules: old_rules, plan: None, report: comparison.now() }),
+        Some(Column { plan: None, report: comparison.now() }),
         comparison.from().map(Column::of),
         Some(Column::of(comparison.to())),
         comparison.anew().map(Column::of),
@@ -108,7 +106,7 @@ fn table(comparison: &Comparison, destroyed: &[Destroyed], cluster: &Topology) -
     rows.extend(row("problems", &columns, |column| Some(column.report.breaches())));
     for level in named_levels(cluster) {
         rows.extend(row(&format!("{level}s that can fail"), &columns, |column| {
-            Some(tolerated(column.rules.tolerated(level), column.report, level))
+            Some(tolerated(column.report.rules().tolerated(level), column.report, level))
         }));
     }
     for loss in destroyed {

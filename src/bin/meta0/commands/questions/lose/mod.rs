@@ -8,11 +8,13 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::files::Setup;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
-use meta0::review::{self, Concern, Setting, Wish};
-use meta0::{CheckOptions, Level, PrefixMapping, Topology};
+use meta0::review::{self, Setting, Wish};
+use meta0::{CheckOptions, DeadBases, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
-use crate::args::{Dead, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level};
+use crate::args::{
+    ConfirmArgs, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level,
+};
 use crate::cluster::lookup::Lookup;
 use crate::cluster::topology::{domain_level, with_changed};
 use crate::failure::Failure;
@@ -21,7 +23,7 @@ use crate::input::{Cluster, Placement};
 use crate::output::reject_overwrites;
 use crate::report::{
     ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section, Snapshot, Verdict,
-    Worst, advice_against, outlive_hint, survived_losses,
+    Worst, outlive_hint, survived_losses,
 };
 use crate::text::note::{Hint, Note, Role};
 use crate::text::selection::Detail;
@@ -33,7 +35,7 @@ const LEVEL: &str =
 
 const HELP: &str = "\
 Example: what happens if a rack fails? Which 2 hosts would be the worst loss?
-  meta0 lose par1.r01 --services services.json --mapping mapping.json --min-dist 2
+  meta0 lose par1.r01 --services services.json --mapping mapping.json
   meta0 lose --any 2 --services services.json --mapping mapping.json
 
 Example: plan a rolling restart of a site, during which every base stays available:
@@ -173,7 +175,7 @@ impl LoseArgs {
         }
 
         // Only the picture of a page needs the check.
-        let options = CheckOptions::new(self.input.rules.to_rules()?);
+        let options = CheckOptions::new(self.input.rules.rules_for(mapping)?);
         let check = self.page.is_requested().then(|| mapping.check(topology, &options));
         let losses =
             mapping.worst_losses(topology, &WorstOptions::new(level, count).harm(self.harm));
@@ -206,10 +208,11 @@ impl LoseArgs {
         let loss = &self.loss((mapping, before), &services)?;
         let outage = Outage { loss, mapping, before, after, already_down };
 
-        let mut setup = rules.setup(current.topology.with_down(&services), mapping.clone())?;
-        if confirm.dead != Dead::Leave {
-            setup = setup.recreate_dead_bases();
-        }
+        // The question is what a loss for good would cost, so dead bases need no confirmation.
+        let dead =
+            if confirm.dead == DeadBases::Refuse { DeadBases::Recreate } else { confirm.dead };
+        let confirm = ConfirmArgs { dead, ..*confirm };
+        let setup = rules.setup(current.topology.with_down(&services), mapping.clone(), confirm)?;
         let mut repair = setup.review(&Wish::rebalance());
         let mut report =
             self.loss_report(&outage, current).warnings(&list.warnings).notes(list.notes.clone());
@@ -306,7 +309,7 @@ impl LoseArgs {
             let level = self.lost_level(topology, loss);
             let mut hints = Vec::new();
             if loss.hurt(Harm::Dead) > 0 {
-                hints.extend(level.and_then(|level| cap_hint(current, level)));
+                hints.extend(level.and_then(|level| rebalance_hint(current, level)));
             }
             hints.extend(level.map(|level| Hint::from(outlive_hint(1, level, &[]))));
             let mut hints = hints.into_iter();
@@ -358,20 +361,22 @@ impl LoseArgs {
         (mapping, topology): Placement<'_>,
         services: &[ServiceIndex],
     ) -> Result<Loss, Failure> {
-        let options = LossOptions::new(self.input.rules.to_rules()?).temporary();
+        let options = LossOptions::new(self.input.rules.rules_for(mapping)?).temporary();
         mapping
             .lose(topology, services, &options.tolerance(self.input.rules.tolerance()))
             .map_err(|error| Failure::impossible("no repair is possible", &error))
     }
 }
 
-/// The hint with a cap under which the loss of one domain of a level destroys no base.
-fn cap_hint(current: &Setup, level: Level) -> Option<Hint> {
+/// The hint with a rebalance after which the loss of one domain of a level destroys no base.
+fn rebalance_hint(current: &Setup, level: Level) -> Option<Hint> {
     let review = current.review(&Wish::check()).ok()?;
-    let advice = advice_against(&review, Concern::DataAtRisk)?;
+    let advice = review
+        .advice
+        .iter()
+        .find(|advice| advice.review.safety.spread_after.confined(level) == 0)?;
     let wording = Wording { cluster: &review.topology, options: &review.options, max_loads: &[] };
-    // The cap of a site also limits its racks.
-    (advice.proposal.level <= level).then(|| wording.hint(advice))
+    Some(wording.hint(advice))
 }
 
 /// The names of the lost services, or their number if the names are too long for the first line.

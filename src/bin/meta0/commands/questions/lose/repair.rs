@@ -1,10 +1,10 @@
 //! The part of the report of a loss that is about its repair.
 
+use meta0::DeadBases;
 use meta0::questions::Loss;
 use meta0::review::{Concern, Review};
 
 use super::{Json, LoseArgs, Outage};
-use crate::args::Dead;
 use crate::failure::Failure;
 use crate::report::{
     Assessment, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Snapshot, Tables, Verdict,
@@ -53,7 +53,8 @@ impl LoseArgs {
     fn repair_hint(&self, loss: &Loss) -> String {
         let down = repeated_option("--down", &self.what);
         // A rebalance rejects dead bases unless it is told what to do with them.
-        let needs_answer = self.input.confirm.dead == Dead::Refuse && loss.meanwhile().dead() > 0;
+        let needs_answer =
+            self.input.confirm.dead == DeadBases::Refuse && loss.meanwhile().dead() > 0;
         let dead = if needs_answer { " --dead recreate" } else { "" };
         format!("`meta0 rebalance {down}{dead}` shows the whole repair{KEEP_OPTIONS}")
     }

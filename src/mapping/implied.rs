@@ -1,0 +1,57 @@
+//! The digits and the number of replicas that a mapping shows.
+
+use super::PrefixMapping;
+use crate::cluster::{Digits, generate_prefixes};
+
+/// # Digits and replicas of a dump
+impl PrefixMapping {
+    /// The same mapping with the fewest digits that it fits. A dump doesn't state its digits, so read
+    /// it with [`Digits::MAX`], and call this.
+    ///
+    /// A mapping whose bases are all alike shows no digits, and stays as it is.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let dump = PrefixMapping::from_json(mapping.to_json(), Digits::MAX)?;
+    /// assert_eq!(dump.num_bases(), 65_536);
+    /// assert_eq!(dump.with_fewest_digits().digits().get(), 1);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    pub fn with_fewest_digits(self) -> Self {
+        // A short file has only the first prefix of each base.
+        let complete = self.complete_digits().map(|digits| self.first_prefixes(digits));
+        let mapping = complete.as_ref().unwrap_or(&self);
+        match mapping.coarser_digits() {
+            Some(digits) if digits.get() > 0 => mapping.first_prefixes(digits),
+            None => complete.filter(|short| short.digits().get() > 0).unwrap_or(self),
+            Some(_) => self,
+        }
+    }
+
+    /// A smaller number of digits with which an incomplete mapping is complete, if there is one.
+    pub(crate) fn complete_digits(&self) -> Option<Digits> {
+        let present = self.iter().filter(|(_, services)| services.len() > 0);
+        let prefixes = present.map(|(base, _)| base.first_prefix());
+        let mut fewer_digits = (0..self.digits().get()).filter_map(Digits::new);
+        fewer_digits.find(|&digits| prefixes.clone().eq(generate_prefixes(digits)))
+    }
+
+    /// The mapping with fewer digits, in which each base has the services of its first prefix.
+    fn first_prefixes(&self, digits: Digits) -> Self {
+        let step = self.num_bases() / digits.count();
+        let rows = self.table.chunks(self.width.max(1)).step_by(step);
+        let table = rows.flatten().copied().collect();
+        Self::from_table(digits, self.names.clone(), self.width, table)
+            .with_replaced(self.replaced.clone())
+    }
+
+    /// The number of replicas that every base has, unless they differ. Missing bases don't count.
+    pub(crate) fn common_replicas(&self) -> Option<usize> {
+        let mut counts = self.rows().map(<[_]>::len).filter(|&count| count > 0);
+        let first = counts.next()?;
+        counts.all(|count| count == first).then_some(first)
+    }
+}

@@ -1,0 +1,111 @@
+//! The rules that are in force for a goal.
+
+use std::collections::BTreeSet;
+
+use super::goal::Goal;
+use crate::cluster::{Rules, ServiceIndex, Topology};
+use crate::mapping::{PrefixMapping, distinct};
+use crate::options::DecommissionOptions;
+use crate::placement::{Fixed, Held};
+use crate::util::Place;
+
+impl Goal {
+    /// The same goal with the [rules in force](Rules::in_force). The mapping must name known services by
+    /// address, and `places` has the place of each name. Drained services must be unavailable.
+    pub(crate) fn in_force(
+        mut self,
+        (mapping, places): (&PrefixMapping, &[Place]),
+        topology: &Topology,
+    ) -> Self {
+        if !self.rules().has_default_caps() {
+            return self;
+        }
+        let rules: Rules = match &self {
+            Self::Rebalance(options) => {
+                Held::new(mapping, topology, &options.hold, &[]).rules_in_force(options.rules)
+            }
+            Self::Decommission { services, options } => {
+                let drained = Names::new(topology, self.drained_names());
+                let leaving = Names::new(topology, services);
+                let fixed =
+                    fixed_beside((mapping, places), topology, [&drained, &leaving], options);
+                options.rules.in_force_beside(topology, mapping.digits(), &fixed)
+            }
+        };
+        match &mut self {
+            Self::Rebalance(options) => options.rules = rules,
+            Self::Decommission { options, .. } => options.rules = rules,
+        }
+        self
+    }
+}
+
+/// The addresses of some services, and the names themselves, which only the mapping may have.
+struct Names<'a>(BTreeSet<&'a str>);
+
+impl<'a> Names<'a> {
+    fn new(topology: &'a Topology, names: impl IntoIterator<Item = &'a String>) -> Self {
+        let mut all = BTreeSet::new();
+        for name in names {
+            all.insert(name.as_str());
+            all.extend(topology.select(name).into_iter().map(|index| topology.at(index).address()));
+        }
+        Self(all)
+    }
+}
+
+/// The replicas that a decommission leaves on services which get none. Those of drained services
+/// don't count, since they will need room on the others.
+fn fixed_beside(
+    (mapping, places): (&PrefixMapping, &[Place]),
+    topology: &Topology,
+    [Names(drained), Names(leaving)]: [&Names<'_>; 2],
+    options: &DecommissionOptions,
+) -> Fixed {
+    let mut fixed = Fixed::default();
+    let Names(held) = Names::new(topology, &options.hold);
+    let named = held.iter().chain(leaving).filter_map(|name| topology.find(name));
+    let is_closed = |&index: &ServiceIndex| {
+        let service = topology.at(index);
+        !service.is_available() || service.is_put_locked()
+    };
+    for index in topology.by_location().iter().copied().filter(is_closed).chain(named) {
+        if !drained.contains(topology.at(index).address()) {
+            fixed.loads.insert(index, 0);
+        }
+    }
+    if fixed.loads.is_empty() && !places.contains(&Place::NONE) {
+        return fixed;
+    }
+
+    let services: Vec<_> = places.iter().map(|&place| topology.index_at(place)).collect();
+    let is_leaving: Vec<_> = mapping.names().map(|name| leaving.contains(name)).collect();
+    let is_fixed = |(name, service): (&str, &Option<ServiceIndex>)| match service {
+        Some(service) => fixed.loads.contains_key(service),
+        None => !drained.contains(name),
+    };
+    let is_fixed: Vec<_> = mapping.names().zip(&services).map(is_fixed).collect();
+    let named_bases = options.bases.as_ref().map(BTreeSet::from_iter);
+
+    for (base, row) in mapping.digits().bases().zip(mapping.rows()) {
+        let is_freed = row.iter().any(|name| is_leaving[name.index()])
+            && named_bases.as_ref().is_none_or(|bases| bases.contains(&base));
+        let kept = distinct(row)
+            .filter(|name| is_fixed[name.index()] && !(is_freed && is_leaving[name.index()]))
+            .map(|name| services[name.index()]);
+        let mut replicas = Vec::new();
+        for replica in kept {
+            match replica {
+                Some(service) => *fixed.loads.entry(service).or_default() += 1,
+                None => fixed.unlisted += 1,
+            }
+            if is_freed {
+                replicas.push(replica);
+            }
+        }
+        if is_freed {
+            fixed.rows.insert(replicas);
+        }
+    }
+    fixed
+}

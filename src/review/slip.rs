@@ -1,0 +1,26 @@
+//! The ways in which locations can be wrong.
+
+use crate::cluster::{Level, Location};
+
+/// A likely mistake in the locations of a cluster. Machines are told apart by their IP addresses.
+/// Loopback addresses don't count: a sandbox has several hosts on one machine.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Slip {
+    /// The locations of some planned services lack a part. The drawback names these services.
+    LackingPart,
+    /// Planned services are drained.
+    AddedAndDrained,
+    /// Domains of this level differ only in their spelling. The drawback names them.
+    TwoSpellings(Level),
+    /// One machine is in several hosts.
+    SplitMachine,
+    /// Several machines have the same location.
+    SharedVolume,
+    /// Locations such as this one end with the host.
+    NoVolume(Location),
+    /// Some locations lack this level, and others have it.
+    NoLevel(Level),
+    /// A site with one host has almost the name of a large site. The drawback names both, in this order.
+    MisspelledSite,
+}

@@ -1,0 +1,266 @@
+//! The default rules: replicas are as far apart as the cluster allows, and no plan gives up data.
+
+use itertools::Itertools;
+use meta0::operations::{ReplaceError, ReplaceOptions};
+use meta0::{
+    BootstrapOptions, CheckOptions, DeadBases, DecommissionError, DecommissionOptions, Digits,
+    Level, MissingBases, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules, Service,
+    Topology,
+};
+
+use crate::instance::{Instance, Size, for_all, for_all_core, satisfiable};
+use crate::notation::{self, decommissioning, digits, filled, mapping, rebalancing, topology};
+use crate::{default_caps, domains, figures};
+
+const LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
+
+fn bootstrap(topology: &Topology, digits: Digits, rules: Rules) -> PrefixMapping {
+    PrefixMapping::bootstrap(topology, digits, &BootstrapOptions::new(rules)).unwrap()
+}
+
+fn caps(plan: &Plan) -> [u16; 3] {
+    LEVELS.map(|level| plan.goal().unwrap().rules().cap(level))
+}
+
+/// The number of sites, racks and hosts that can fail while some services keep their quorum.
+fn survived(row: &[&Service]) -> [usize; 3] {
+    LEVELS.map(|level| {
+        let sizes =
+            domains::group(row, level).into_iter().map(|members| members.len()).sorted().rev();
+        let lost = sizes.scan(0, |lost, size| {
+            *lost += size;
+            Some(*lost)
+        });
+        lost.take_while(|lost| 2 * (row.len() - lost) > row.len()).count()
+    })
+}
+
+/// A mapping survives what its weakest base does, so the best one has the best row in each base. Up to
+/// 6 replicas, caps can guarantee all that a row survives.
+#[test]
+fn no_mapping_survives_more_losses_than_a_default_result() {
+    let test = |instance: Instance, _| {
+        let unlimited =
+            instance.topology.services().iter().map(|service| service.clone().with_max_load(None));
+        let topology = Topology::new(unlimited).unwrap();
+        let rules = Rules::new(instance.rules.replicas()).unwrap();
+        let rows = domains::available(topology.services())
+            .into_iter()
+            .combinations(rules.replicas().into());
+        let apart = rows.filter(|row| domains::group(row, Level::Volume).len() == row.len());
+        let best = apart.map(|row| survived(&row)).max().unwrap();
+
+        let old = &instance.mapping;
+        let rebalanced =
+            old.apply(&old.rebalance(&topology, &rebalancing(rules)).unwrap()).unwrap();
+        for result in [bootstrap(&topology, old.digits(), rules), rebalanced] {
+            for (base, names) in &result {
+                let row = names.map(|name| domains::find(&topology, name).unwrap()).collect_vec();
+                let is_as_safe =
+                    survived(&row).into_iter().zip(best).all(|(own, best)| own >= best);
+                assert!(is_as_safe, "base {base} survives {:?}, not {best:?}", survived(&row));
+            }
+        }
+    };
+    for_all_core(2_000, satisfiable(Size::TINY), test);
+    for_all(4_000, satisfiable(Size::SMALL), test);
+}
+
+#[test]
+fn a_rebalance_after_a_bootstrap_or_a_rebalance_moves_nothing() {
+    for_all_core(2_000, satisfiable(Size::SMALL), |instance, seed| {
+        let mut instance = instance.with_default_rules(seed);
+        if seed.is_multiple_of(4) {
+            instance = instance.with_put_locked();
+        }
+        let Instance { topology, mapping, rules, .. } = &instance;
+        let first =
+            PrefixMapping::bootstrap(topology, mapping.digits(), &BootstrapOptions::new(*rules));
+        let plan = mapping.rebalance(topology, &rebalancing(*rules));
+        let rebalanced = plan.ok().map(|plan| mapping.apply(&plan).unwrap());
+        for result in first.ok().into_iter().chain(rebalanced) {
+            assert_eq!(result.rebalance(topology, &rebalancing(*rules)).unwrap().moves(), 0);
+        }
+    });
+}
+
+#[test]
+fn a_plan_has_the_best_caps_that_fit_beside_its_drains_and_holds() {
+    let mut loosened = 0;
+    for_all_core(4_000, satisfiable(Size::SMALL), |instance, seed| {
+        let instance = instance.with_default_rules(seed);
+        let Instance { topology, mapping, rules, .. } = &instance;
+        let held = instance.some_services();
+        let drained = instance.near_one().filter(|name| !held.contains(name));
+        let options = rebalancing(*rules).hold(&held).drain(drained);
+        let remaining = domains::drained(topology, drained);
+        let staying = default_caps::held(mapping, &remaining, held.iter().copied());
+        let expected = default_caps::in_force(&remaining, mapping.num_bases(), *rules, &staying);
+
+        // The default caps never cause a refusal.
+        let plan = match mapping.rebalance(topology, &options) {
+            Ok(plan) => plan,
+            Err(RebalanceError::Unsatisfiable(error)) if error.max_load.is_some() => return,
+            Err(_) => {
+                let uncapped = default_caps::best(*rules, |_| false);
+                return assert!(mapping.rebalance(topology, &options.rules(uncapped)).is_err());
+            }
+        };
+        assert_eq!(plan.goal().unwrap().rules(), expected);
+        assert_eq!(plan, mapping.rebalance(topology, &options.rules(expected)).unwrap());
+        loosened += u32::from(expected != rules.in_force(topology, mapping.digits()));
+    });
+    figures::coverage("loosened", loosened);
+}
+
+#[test]
+fn default_caps_leave_each_freed_replica_a_place() {
+    let mut planned = 0;
+    for_all(8_000, satisfiable(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = &instance;
+        let decommission =
+            |rules| mapping.decommission(topology, instance.near_one(), &decommissioning(rules));
+        match decommission(Rules::new(rules.replicas()).unwrap()) {
+            Ok(plan) => planned += u32::from(!plan.is_empty()),
+            Err(DecommissionError::Unsatisfiable(error)) if error.max_load.is_some() => {}
+            Err(error) => {
+                assert!(decommission(notation::rules(rules.replicas(), 1)).is_err(), "{error}");
+            }
+        }
+    });
+    figures::coverage("planned", planned);
+}
+
+const RACKS: &str = "a=r1.h1.v b=r1.h2.v c=r2.h3.v d=r2.h4.v e=r3.h5.v f=r3.h6.v";
+
+#[test]
+fn the_caps_loosen_without_a_rack_and_tighten_when_it_returns() {
+    let cluster = topology(RACKS);
+    let options = RebalanceOptions::default();
+    let first = bootstrap(&cluster, digits(1), Rules::default());
+
+    let drain = first.rebalance(&cluster, &options.clone().drain(["r3"])).unwrap();
+    assert_eq!((caps(&drain), drain.moves()), ([3, 2, 1], 16));
+    let hold = first
+        .rebalance(&cluster.with_down_named(["r3"]).unwrap(), &options.clone().hold(["r3"]))
+        .unwrap();
+    assert_eq!((caps(&hold), hold.moves()), ([3, 1, 1], 0));
+    let back = first.apply(&drain).unwrap().rebalance(&cluster, &options).unwrap();
+    assert_eq!((caps(&back), back.moves()), ([3, 1, 1], 16));
+}
+
+#[test]
+fn a_decommission_counts_the_replicas_that_are_down() {
+    let cluster = topology(RACKS).with_down_named(["r3"]).unwrap();
+    let options = DecommissionOptions::default();
+    let spread = filled(1, &["a", "c", "e"], "");
+    assert_eq!(caps(&spread.decommission(&cluster, ["a"], &options).unwrap()), [3, 1, 1]);
+
+    // The rack that is down has 16 replicas again, but none of the base that needs room.
+    let crowded = filled(1, &["b", "c", "e"], "0: a b c | 1: b e f");
+    assert_eq!(caps(&crowded.decommission(&cluster, ["a"], &options).unwrap()), [3, 2, 1]);
+}
+
+#[test]
+fn a_stated_cap_replaces_its_default_and_other_rules_only_tighten() {
+    let cluster = topology(RACKS);
+    let in_force =
+        |rules: Rules| LEVELS.map(|level| rules.in_force(&cluster, digits(1)).cap(level));
+    let rules = Rules::default();
+    assert_eq!(in_force(rules.at_most(Level::Rack, 2).unwrap()), [3, 2, 1]);
+    assert_eq!(in_force(rules.at_most(Level::Rack, 3).unwrap()), [3, 3, 1]);
+    assert_eq!(in_force(rules.min_dist(2.try_into().unwrap())), [3, 1, 1]);
+    assert_eq!(in_force(rules.level(Level::Host).degradation(1).unwrap()), [3, 1, 1]);
+}
+
+/// Five replicas survive either a site, with two in a rack, or two racks, with three in a site.
+#[test]
+fn the_loss_of_a_site_counts_before_that_of_two_racks() {
+    let cluster =
+        topology("a=s1.r1.h.v b=s1.r2.h.v c=s1.r3.h.v d=s2.r.h1.v e=s2.r.h2.v f=s3.r.h.v");
+    let rules = Rules::new(5).unwrap().in_force(&cluster, digits(1));
+    assert_eq!(LEVELS.map(|level| rules.cap(level)), [2, 2, 1]);
+}
+
+#[test]
+fn a_stored_plan_means_its_own_caps() {
+    let cluster = topology(RACKS);
+    let crowded = filled(0, &["a", "b", "c"], "");
+    let plan = crowded.rebalance(&cluster, &RebalanceOptions::default()).unwrap();
+    let json: serde_json::Value = serde_json::from_str(&plan.to_json()).unwrap();
+    assert_eq!(json["at_most"], serde_json::json!({"site": 3, "rack": 1, "host": 1}));
+
+    // A file without caps has none, although the cluster allows some.
+    let loose = crowded.rebalance(&cluster, &RebalanceOptions::new(notation::rules(3, 1))).unwrap();
+    let mut json: serde_json::Value = serde_json::from_str(&loose.to_json()).unwrap();
+    json["at_most"] = serde_json::json!({});
+    let stored = Plan::from_json(json.to_string()).unwrap();
+    assert_eq!(caps(&stored), [3, 3, 3]);
+    assert!(stored.verify(&crowded, &cluster).is_ok());
+    assert!(!crowded.check(&cluster, &CheckOptions::default()).is_valid());
+}
+
+#[test]
+fn no_operation_starts_a_base_empty_unasked() {
+    let mut refused = 0;
+    for_all(4_000, satisfiable(Size::SMALL), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = &instance;
+        let is_up = |name| domains::find(topology, name).is_some_and(Service::is_up);
+        let is_new = mapping.iter().all(|(_, row)| row.len() == 0);
+        let gives_up_data = |plan: &Plan| {
+            let mut receiving = plan.changes().filter(|change| change.to.is_some());
+            !is_new && receiving.any(|change| !mapping.services_of(change.base).any(is_up))
+        };
+
+        let options = RebalanceOptions::new(*rules);
+        let rebalance = |options: &RebalanceOptions| mapping.rebalance(topology, options).ok();
+        let asked = rebalance(&rebalancing(*rules)).unwrap();
+        assert_eq!(rebalance(&options), Some(asked).filter(|plan| !gives_up_data(plan)));
+        refused += u32::from(rebalance(&options).is_none());
+
+        let names = mapping.names().take(2).collect_vec();
+        for dead in [DeadBases::Refuse, DeadBases::Leave] {
+            let options = options.clone().dead(dead);
+            let decommission = mapping.decommission(
+                topology,
+                &names,
+                &DecommissionOptions::new(*rules).dead(dead),
+            );
+            let replacements = [false, true].map(|only| {
+                let options = ReplaceOptions::new(options.clone()).only(only);
+                mapping
+                    .replace_pairs(topology, names.iter().zip(instance.near_one()), &options)
+                    .ok()
+            });
+            let plans = [rebalance(&options), decommission.ok()].into_iter().chain(replacements);
+            assert!(!plans.flatten().any(|plan| gives_up_data(&plan)), "{dead:?}");
+        }
+    });
+    figures::coverage("refused", refused);
+}
+
+#[test]
+fn dead_and_missing_bases_are_errors_that_name_them() {
+    let cluster = topology("a=h1.v!down b=h2.v c=h3.v");
+    let options = RebalanceOptions::new(Rules::new(1).unwrap());
+    let first = notation::base(digits(1), "7");
+
+    let dead = filled(1, &["b"], "7: a | 9: a");
+    let error = RebalanceError::DeadBases { count: 2, first };
+    assert_eq!(dead.rebalance(&cluster, &options), Err(error.clone()));
+    assert_eq!(dead.replace(&cluster, "a", "c", &options), Err(ReplaceError::Rebalance(error)));
+    let left = dead.replace(&cluster, "a", "c", &options.clone().dead(DeadBases::Leave)).unwrap();
+    assert!(dead.apply(&left).unwrap().services_of(first).eq(["a"]));
+
+    let truncated = mapping(1, "0: b | 1: b | 2: b | 3: b | 4: b | 5: b | 6: b");
+    let error = RebalanceError::MissingBases { count: 9, first };
+    assert_eq!(truncated.rebalance(&cluster, &options), Err(error));
+    assert_eq!(
+        truncated
+            .rebalance(&cluster, &options.clone().missing(MissingBases::Place))
+            .unwrap()
+            .moves(),
+        9
+    );
+    assert_eq!(PrefixMapping::new(digits(1)).rebalance(&cluster, &options).unwrap().moves(), 16);
+}

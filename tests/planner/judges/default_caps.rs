@@ -1,0 +1,110 @@
+//! The default caps, by trying all caps for sites, racks and hosts.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use itertools::iproduct;
+use meta0::{Level, PrefixMapping, Rules, Service, Topology};
+
+use crate::domains::{self, NamedCaps};
+
+const LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
+
+/// The number of replicas that stay on each service which gets none, by address or unknown name.
+pub(crate) type Staying = BTreeMap<String, usize>;
+
+/// The loads of some names, and of the put-locked services.
+pub(crate) fn held<'a>(
+    mapping: &PrefixMapping,
+    topology: &'a Topology,
+    names: impl IntoIterator<Item = &'a str>,
+) -> Staying {
+    let mapping = mapping.resolve(topology);
+    let locked = domains::available(topology.services())
+        .into_iter()
+        .filter(|service| service.is_put_locked());
+    let names = names.into_iter().chain(locked.map(Service::address));
+    names.map(|name| (name.to_owned(), mapping.managed_bases(name).count())).collect()
+}
+
+/// The rules of a check, and of a rebalance that neither drains nor holds.
+pub(crate) fn of_mapping(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Rules {
+    in_force(topology, mapping.num_bases(), rules, &held(mapping, topology, []))
+}
+
+/// The rules with all caps stated. Drained services must be unavailable.
+pub(crate) fn in_force(
+    topology: &Topology,
+    bases: usize,
+    rules: Rules,
+    staying: &Staying,
+) -> Rules {
+    best(rules, |capped| fits(topology, bases, capped, staying))
+}
+
+/// The best of the caps that `fits` accepts.
+pub(crate) fn best(rules: Rules, fits: impl Fn(Rules) -> bool) -> Rules {
+    let replicas = rules.replicas();
+    let [sites, racks, hosts] =
+        LEVELS.map(|level| rules.get_at_most(level).map_or(1..=replicas, |cap| cap..=cap));
+    let with_caps = |caps: [u16; 3]| {
+        LEVELS
+            .into_iter()
+            .zip(caps)
+            .fold(rules, |rules, (level, cap)| rules.at_most(level, cap).unwrap())
+    };
+    let rank = |&(site, rack, host): &(u16, u16, u16)| {
+        let capped = with_caps([site, rack, host]);
+        let spare = usize::from((replicas - 1) / 2);
+        let mut most = usize::MAX;
+        let survived = LEVELS.map(|level| {
+            most = most.min(domains::cap(capped, level));
+            spare / most
+        });
+        (Reverse(survived), host, rack, site)
+    };
+
+    let mut all: Vec<_> = iproduct!(sites, racks, hosts).collect();
+    let loosest = *all.last().unwrap();
+    all.sort_by_cached_key(rank);
+    let caps = all.into_iter().find(|&caps| fits(with_caps(caps.into()))).unwrap_or(loosest);
+    with_caps(caps.into())
+}
+
+/// Whether the replicas of so many bases have room under the stated caps.
+pub(crate) fn fits(topology: &Topology, bases: usize, rules: Rules, staying: &Staying) -> bool {
+    let unknown = staying.iter().filter(|(name, _)| topology.find(name).is_none());
+    let services: Vec<_> = topology.services().iter().collect();
+    let space = Space { named: NamedCaps::new(topology), bases, rules, staying };
+    let room = space.room(&services, &Level::ALL) + unknown.map(|(_, load)| load).sum::<usize>();
+    room >= bases * usize::from(rules.replicas())
+}
+
+struct Space<'a> {
+    named: NamedCaps<'a>,
+    bases: usize,
+    rules: Rules,
+    staying: &'a Staying,
+}
+
+impl Space<'_> {
+    fn room(&self, services: &[&Service], levels: &[Level]) -> usize {
+        let Some((&level, finer)) = levels.split_first() else {
+            return services.iter().map(|service| self.of_service(service)).sum();
+        };
+        let of_domain = |members: &Vec<&Service>| {
+            let named = self.named.of(level, members[0]).unwrap_or(usize::MAX);
+            self.room(members, finer).min(self.bases * domains::cap(self.rules, level).min(named))
+        };
+        domains::group(services, level).iter().map(of_domain).sum()
+    }
+
+    fn of_service(&self, service: &Service) -> usize {
+        let load = self.staying.get(service.address()).copied();
+        if !domains::is_available(service) {
+            return load.unwrap_or(0);
+        }
+        let max_load = service.max_load().map_or(usize::MAX, |load| load.get() as usize);
+        load.unwrap_or(self.bases).min(max_load)
+    }
+}
