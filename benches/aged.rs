@@ -10,9 +10,7 @@ use std::num::NonZeroU64;
 use std::{array, env};
 
 use itertools::Itertools;
-use meta0::{
-    BootstrapOptions, Digits, MinDist, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
-};
+use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 
 /// A cluster whose hosts are numbered.
 struct Series {
@@ -184,7 +182,7 @@ fn main() {
         "| cluster | bases | all in one site or rack | stopped by its loss | stopped by the worst two hosts |"
     );
     println!("|---|--:|--:|--:|--:|");
-    let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST).cluster_level();
+    let rules = Rules::default();
     for series in SERIES {
         let digits = Digits::try_from(series.digits).unwrap();
         let bootstrap = |hosts, seed| {

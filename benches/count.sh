@@ -51,6 +51,20 @@ done
 
 cat <<END
 
+## Default caps
+
+The cases above state their caps. These have the default rules, or state the same caps, for 1000x3. The *neighbours* have mixed
+weights, and each base is on services that follow each other in the list.
+
+| case | default | stated |
+|---|--:|--:|
+END
+for it in bootstrap check rebalance-join rebalance-neighbours decommission; do
+    row "$it" "$it-default-1000x3" "$it-stated-1000x3"
+done
+
+cat <<END
+
 ## Limited plans
 
 A limited plan can take longer than the complete plan. It also solves the complete flow, to say how many moves are left.
@@ -112,12 +126,12 @@ for count in 1000 1100; do
         printf "site%d.rack%d.host%d.disk%d\n", host % 5, host / 40, host, n % 4 } }' |
         services > $count.json
 done
-"$program" bootstrap --services 1000.json --min-dist 2 --quiet --output mapping.json
+"$program" bootstrap --services 1000.json --quiet --output mapping.json
 command_row '100 services join five sites of 200, with --plan' \
-    rebalance --services 1100.json --mapping mapping.json --min-dist 2 --plan plan.json
+    rebalance --services 1100.json --mapping mapping.json --plan plan.json
 
 printf '%s.d0\n' a.r0.h0 a.r1.h0 a.r2.h0 a.r2.h1 a.r2.h2 a.r3.h0 b.r0.h0 c.r0.h0 c.r0.h1 c.r0.h2 \
     c.r0.h3 c.r1.h0 c.r1.h1 c.r2.h0 c.r2.h1 d.r0.h0 d.r0.h1 d.r0.h2 d.r0.h3 | services > 19.json
-"$program" bootstrap --services 19.json --min-dist 2 --quiet --output mapping.json
+"$program" bootstrap --services 19.json --quiet --output mapping.json
 command_row '19 services in four unequal sites get five replicas' \
-    rebalance --services 19.json --mapping mapping.json --min-dist 2 --replicas 5
+    rebalance --services 19.json --mapping mapping.json --replicas 5

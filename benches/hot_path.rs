@@ -1,4 +1,5 @@
-//! The hot path, which `cargo bench` times: 65,536 prefixes with 3 replicas on 1,000 services.
+//! The hot path, which `cargo bench` times: 65,536 prefixes with 3 replicas on 1,000 services, with the
+//! default rules.
 #![expect(clippy::unwrap_used, reason = "a bench that can't go on fails")]
 
 mod fixture;
@@ -9,7 +10,7 @@ use std::time::Duration;
 use criterion::{Criterion, SamplingMode};
 use meta0::{
     BootstrapOptions, CheckOptions, DecommissionOptions, Digits, PrefixMapping, RebalanceOptions,
-    generate_prefixes,
+    Rules, generate_prefixes,
 };
 
 fn main() {
@@ -18,7 +19,7 @@ fn main() {
         .warm_up_time(Duration::from_millis(500))
         .measurement_time(Duration::from_secs(2))
         .configure_from_args();
-    let (digits, rules) = (Digits::MAX, fixture::rules(3));
+    let (digits, rules) = (Digits::MAX, Rules::default());
     let (cluster, grown) = (fixture::cluster(1000), fixture::cluster(1100));
     let mapping = fixture::mapping(1000);
     let json = mapping.to_json();

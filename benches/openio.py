@@ -45,7 +45,7 @@ def services(sites: int, racks: int) -> Services:
 
 def run(program: str, cluster: Services, arguments: str) -> None:
     Path("services.json").write_text(json.dumps(cluster))
-    options = "--services services.json --min-dist 2 --quiet"
+    options = "--services services.json --quiet"
     subprocess.run([program, *f"{arguments} {options}".split()], check=True)
 
 

@@ -48,10 +48,10 @@ def measure(program):
     for count in 1000, 1100:
         with open(f"{count}.json", "w") as file:
             json.dump([service(index) for index in range(count)], file)
-    seconds([program] + "bootstrap --services 1000.json --min-dist 2 --output old.json".split())
+    seconds([program] + "bootstrap --services 1000.json --output old.json".split())
     print("| `meta0 …` | ms | times `cp` |\n|---|--:|--:|")
     for case in CASES:
-        command = [program] + f"{case} --services 1100.json --mapping old.json --min-dist 2".split()
+        command = [program] + f"{case} --services 1100.json --mapping old.json".split()
         pairs = [(seconds(command), seconds(["cp", "old.json", "copy.json"])) for _ in range(ROUNDS)]
         own = statistics.median(own for own, _ in pairs)
         ratio = statistics.median(own / copy for own, copy in pairs)

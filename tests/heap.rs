@@ -7,7 +7,6 @@ mod case;
 #[expect(dead_code, reason = "there are no random cases here")]
 #[path = "../src/util/depth.rs"]
 mod depth;
-#[expect(dead_code, reason = "the cases make their own mappings")]
 #[path = "../benches/fixture/mod.rs"]
 mod fixture;
 

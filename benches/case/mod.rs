@@ -8,6 +8,7 @@ mod check;
 mod cluster;
 mod codec;
 mod decommission;
+mod defaults;
 mod explain;
 mod limited;
 mod lose;
@@ -18,7 +19,7 @@ mod unequal;
 
 use std::any::Any;
 
-use meta0::{BootstrapOptions, Digits, PrefixMapping, Rules};
+use meta0::{BootstrapOptions, Digits, Level, MinDist, PrefixMapping, Rules};
 
 use crate::fixture;
 
@@ -34,8 +35,10 @@ impl Size {
         Self { services, replicas }
     }
 
+    /// Replicas are on different hosts, which get equal loads. Sites and racks have no caps, so the
+    /// solver has the most choices.
     fn rules(self) -> Rules {
-        fixture::rules(self.replicas)
+        without_caps(self.replicas).min_dist(MinDist::HOST).level(Level::Host)
     }
 
     /// A balanced mapping over the first so many services of the cluster.
@@ -91,6 +94,7 @@ pub(crate) fn all() -> Vec<Case> {
             (fixture::cluster(size.services), BootstrapOptions::new(size.rules()));
         run(move || PrefixMapping::bootstrap(&topology, Digits::MAX, &options).unwrap())
     })];
+    cases.extend(defaults::CASES);
     cases.extend(check::CASES);
     cases.extend(answers::CASES);
     cases.extend(rebalance::CASES);
@@ -103,6 +107,12 @@ pub(crate) fn all() -> Vec<Case> {
     cases.extend(plan::CASES);
     cases.extend(codec::CASES);
     cases
+}
+
+/// Rules which state that sites, racks and hosts have no cap.
+fn without_caps(replicas: u16) -> Rules {
+    let state = |rules: Rules, level| rules.at_most(level, u16::MAX).unwrap();
+    [Level::Site, Level::Rack, Level::Host].into_iter().fold(Rules::new(replicas).unwrap(), state)
 }
 
 fn run<T: 'static>(work: impl Fn() -> T + 'static) -> Run {

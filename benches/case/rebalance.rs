@@ -5,7 +5,7 @@ use meta0::{
 };
 
 use super::cluster::{line, racks_of_twelve, short_chains, slices, uneven_sites};
-use super::{Case, LARGE_SIZES, MORE_SIZES, Run, SIZES, Size, bootstrap, run};
+use super::{Case, LARGE_SIZES, MORE_SIZES, Run, SIZES, Size, bootstrap, run, without_caps};
 use crate::fixture;
 
 /// Lines of 4 and of 8 hosts.
@@ -53,13 +53,12 @@ pub(super) const CASES: [Case; 27] = [
         drain_balanced(uneven_sites(), size.rules(), "site1")
     }),
     Case::new("rebalance-uneven-slices", &[Size::new(18, 3)], |_| {
-        let (topology, rules) = (uneven_sites(), Rules::new(3).unwrap());
-        let rules = rules.min_dist("4".parse().unwrap());
+        let (topology, rules) = (uneven_sites(), Rules::default());
         rebalance(slices(&topology, 3, 1), topology, options(rules))
     }),
-    Case::new("rebalance-short-chains", &[Size::new(6, 2)], |_| {
+    Case::new("rebalance-short-chains", &[Size::new(6, 2)], |size| {
         let (topology, mapping) = short_chains();
-        rebalance(mapping, topology, options(fixture::rules(2)))
+        rebalance(mapping, topology, options(size.rules()))
     }),
     Case::new("rebalance-line", LINES, |size| {
         let (topology, mapping, old) = line(usize::from(size.replicas) + 1);
@@ -107,7 +106,7 @@ pub(super) const CASES: [Case; 27] = [
     }),
     Case::new("rebalance-limited-each-of-few", &[Size::new(34, 3)], |size| {
         let topology = fixture::cluster(size.services);
-        let options = options(Rules::new(size.replicas).unwrap()).max_moves_per_base(1);
+        let options = options(without_caps(size.replicas)).max_moves_per_base(1);
         part(slices(&topology, 3, 0), topology, options)
     }),
 ];

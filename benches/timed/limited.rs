@@ -4,10 +4,13 @@
 use std::cell::LazyCell;
 
 use criterion::{BenchmarkId, Criterion, SamplingMode, Throughput};
-use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
+use meta0::{
+    BootstrapOptions, Digits, Level, PrefixMapping, RebalanceOptions, Rules, Service, Topology,
+};
 
 pub(super) fn limited(criterion: &mut Criterion) {
-    let rules = Rules::default().cluster_level();
+    // Only the named caps of `input` bind.
+    let rules = Rules::default().at_most(Level::Site, 3).unwrap().at_most(Level::Rack, 3).unwrap();
     for services in [7, 100, 1000] {
         let mut group = criterion.benchmark_group(format!("limited/{services} services"));
         group.sampling_mode(SamplingMode::Flat);

@@ -3,13 +3,13 @@
 use std::cell::LazyCell;
 
 use criterion::{Criterion, SamplingMode, Throughput};
-use meta0::{Plan, RebalanceOptions, Service, Topology};
+use meta0::{Plan, RebalanceOptions, Rules, Service, Topology};
 
 use crate::fixture;
 
 pub(super) fn what_ifs(criterion: &mut Criterion) {
     let input = LazyCell::new(|| (fixture::cluster(1000), fixture::mapping(1000)));
-    let rules = fixture::rules(3);
+    let rules = Rules::default();
     let moves = |topology: &Topology, plan: &dyn Fn(&RebalanceOptions) -> Plan| -> usize {
         let addresses = topology.services().iter().map(Service::address);
         addresses.map(|it| plan(&RebalanceOptions::new(rules).drain([it])).moves()).sum()
