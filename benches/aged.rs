@@ -134,11 +134,12 @@ impl Series {
     fn balance(
         &self,
         mut mapping: PrefixMapping,
-        hosts: (usize, usize),
+        (first, end): (usize, usize),
         rules: Rules,
     ) -> PrefixMapping {
-        let (topology, options) =
-            (self.topology(hosts), RebalanceOptions::new(rules).max_moves(self.nightly));
+        let topology = self.topology((0, end));
+        let retired = (0..first).map(|host| host.to_string());
+        let options = RebalanceOptions::new(rules).drain(retired).max_moves(self.nightly);
         loop {
             let plan = mapping.rebalance(&topology, &options).unwrap();
             mapping = mapping.apply(&plan).unwrap();

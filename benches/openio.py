@@ -4,7 +4,8 @@
 
 It needs the Python package `oio` of OpenIO SDS, which fails with Python 3.11 or later, and no
 namespace. A cluster grows by racks of 6 hosts with 2 services each, which take turns among its
-sites. It has 65,536 bases with 3 replicas on different hosts.
+sites. It has 65,536 bases with 3 replicas. `meta0` has its default rules, and `openio` a minimum
+distance of 2.
 """
 
 import json
