@@ -311,7 +311,14 @@ impl PrefixMapping {
         let default = rules.default_cap(failure.level);
         let in_force = Held::new(self, &topology.drained(&drained), &options.hold, &[])
             .rules_in_force(default);
-        if in_force.tolerated(failure.level) >= failure.losses { default } else { rules }
+        // Whoever has stated a cap has chosen against the default, which can cost further moves.
+        let is_as_cheap = options.rules.get_at_most(failure.level).is_none()
+            || in_force.cap(failure.level) == rules.cap(failure.level);
+        if is_as_cheap && in_force.tolerated(failure.level) >= failure.losses {
+            default
+        } else {
+            rules
+        }
     }
 
     /// Whether every base keeps its quorum after a plan and a failure. Bases that have no quorum
