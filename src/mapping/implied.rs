@@ -8,7 +8,8 @@ impl PrefixMapping {
     /// The same mapping with the fewest digits that it fits. A dump doesn't state its digits, so read
     /// it with [`Digits::MAX`], and call this.
     ///
-    /// A mapping whose bases are all alike shows no digits, and stays as it is.
+    /// A mapping whose bases are all alike shows no digits, and stays as it is, unless it has only the
+    /// first prefix of each base.
     ///
     /// # Examples
     ///
@@ -26,8 +27,7 @@ impl PrefixMapping {
         let mapping = complete.as_ref().unwrap_or(&self);
         match mapping.coarser_digits() {
             Some(digits) if digits.get() > 0 => mapping.first_prefixes(digits),
-            None => complete.filter(|short| short.digits().get() > 0).unwrap_or(self),
-            Some(_) => self,
+            _ => complete.filter(|short| short.digits().get() > 0).unwrap_or(self),
         }
     }
 
