@@ -138,7 +138,15 @@ impl<'a> Request<'a> {
         }
         if old.iter().any(must_leave) {
             assert!(!new.iter().any(must_leave), "base {base} leaves the services");
-            assert_eq!(judge::judge_row(after.services_of(base), caps), Ok(()), "base {base}");
+            let known = |name: &&str| domains::find(self.topology, name);
+            let staying =
+                old.iter().filter(|name| !must_leave(name)).filter_map(known).collect_vec();
+            // Without the leaving services, a default cap can be tighter than the one that the base had.
+            if judge::crowded_by(&[], &staying, caps).is_empty() {
+                assert_eq!(judge::judge_row(after.services_of(base), caps), Ok(()), "base {base}");
+            }
+            let services = new.iter().filter_map(known).collect_vec();
+            assert_eq!(judge::crowded_by(&staying, &services, caps), [].into(), "base {base}");
         }
     }
 }

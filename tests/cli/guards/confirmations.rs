@@ -34,9 +34,9 @@ fn mistakes() -> [Mistake; 5] {
     let whole = circle(1, "a b c d", 3);
     let truncated = PrefixMapping::from_rows(whole.digits(), whole.iter().take(9)).unwrap();
     [
-        mistake("digits", "a b c d z", whole, ["", "{}"]),
+        mistake("digits", "a b c d z", whole, ["--digits 2", r#"{"digits": 2}"#]),
         mistake("missing", "a b c d z", truncated, digits),
-        mistake("replicas", "a b c d e f z", circle(1, "a b c d e f", 5), digits),
+        mistake("replicas", "a b c d e f z", circle(1, "a b c d e f", 2), digits),
         mistake("unknown", "a b c d z", circle(1, "a b c d e f", 3), digits),
         mistake("dead", "a!down b!down c d e f z", circle(1, "a b c d e f", 2), both),
     ]
@@ -55,8 +55,7 @@ fn folder_of(mistake: &Mistake) -> TempDir {
 
 #[test]
 fn every_command_asks_the_same_in_the_same_words() {
-    // Without --digits, the first mistake plans 65,536 bases.
-    for mistake in mistakes().into_iter().skip(depth::pick(1, 0)).step_by(depth::pick(3, 1)) {
+    for mistake in mistakes().into_iter().step_by(depth::pick(2, 1)) {
         let (about, folder) = (mistake.about, folder_of(&mistake));
         let given = format!("--services s.json --mapping m.json {}", mistake.options);
         let files = names_in(folder.path());
@@ -83,6 +82,11 @@ fn every_command_asks_the_same_in_the_same_words() {
             "scenario",
         ] {
             let given = if command == "scenario" { "story.json" } else { &given };
+            // Figures for other replicas than those of the mapping would be no answer.
+            if about == "replicas" {
+                assert_eq!(refused(&format!("{command} {given}")), asked, "{command}");
+                continue;
+            }
             let run = |format: &str| {
                 let mut command = meta0(&format!("{command} {given} {format}"));
                 let output = command.current_dir(&folder).output().unwrap();

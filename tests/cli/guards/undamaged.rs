@@ -52,7 +52,7 @@ proptest! {
 
         let (folder, path) = folder_with("m.json", &short_json(&before));
         fs::write(path.with_file_name("s.json"), json!(services).to_string()).unwrap();
-        let rebalance = "rebalance --services s.json --mapping m.json --digits 1 -o n.json --format json";
+        let rebalance = &format!("rebalance --services s.json --mapping m.json --digits 1 {NO_CAPS} -o n.json --format json");
         let report: Value = serde_json::from_str(&answer(meta0(rebalance).current_dir(&folder), 0)).unwrap();
         let after = fs::read(path.with_file_name("n.json")).unwrap();
         let after = PrefixMapping::from_json(after, digits(1)).unwrap();

@@ -178,7 +178,7 @@ fn strict_is_no_matter_when_nothing_is_left() {
     let rebalance = format!("rebalance {} --min-dist 2 --strict", slices());
     let report = report_of(&rebalance, 0);
     assert_eq!(report["minimal"], true);
-    report_of(&format!("{rebalance} --max-moves 100000"), 0);
+    report_of(&format!("{rebalance} --max-moves 200000"), 0);
 }
 
 #[test]

@@ -19,14 +19,14 @@ const CLUSTER: &str = "p=s1.r1.h1.v q=s1.r1.h1.w r=s1.r1.h2.v s=s1.r2.h3.v t=s2.
 const OPTIONS: [[&str; 2]; 11] = [
     ["--replicas 2", ""],
     ["--digits 2", ""],
-    ["--min-dist 3", NO_CAPS],
+    ["--min-dist 4", ""],
     ["--level site", ""],
     ["--degradation 1", "--level site"],
     ["--at-most site=1", ""],
     ["--max-load s1=4", ""],
     ["--tolerance 50%", ""],
     ["--drain q", ""],
-    ["--hold v", ""],
+    ["--hold v", NO_CAPS],
     ["--hold-base 0,1,2,3", ""],
 ];
 

@@ -11,6 +11,7 @@ use std::path::Path;
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
 use meta0::review::{Review, Verdict, Wish};
+use meta0::{DeadBases, MissingBases};
 
 use serde_json::{Value, json};
 
@@ -41,7 +42,10 @@ fn all_commands_and_the_library_agree() {
             assert_explain_agrees(&files, &review);
             assert_outlive_agrees(&files, &setup);
             let plain_plan = setup.mapping.rebalance(&setup.topology, &setup.options).unwrap();
-            assert!(plain_plan.changes().eq(review.plan.changes()), "a review has the plain plan");
+            // A review leaves out the bases that OpenIO can't change.
+            let can_change_all = setup.mapping.bases_without_quorum(&setup.topology).is_empty()
+                && setup.mapping.missing_bases().count() == 0;
+            assert!(!can_change_all || plain_plan.changes().eq(review.plan.changes()));
         }
 
         let old = nth_service(&instance.topology, seed / 3).address();
@@ -81,7 +85,9 @@ impl<'a> Files<'a> {
     /// The files as the library reads them. `None` if it rejects them.
     fn setup(&self) -> Option<Setup> {
         let rules: RulesFile = serde_json::from_str(&self.read("r.json")).unwrap();
-        rules.apply(&self.read("s.json"), &self.read("m.json")).ok()
+        let mut setup = rules.apply(&self.read("s.json"), &self.read("m.json")).ok()?;
+        setup.options = setup.options.dead(DeadBases::Leave).missing(MissingBases::Place);
+        Some(setup)
     }
 
     /// The JSON report of a command on these files.

@@ -41,8 +41,9 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
         };
         let hosts_per_rack = rng.random_range(least_hosts..=least_hosts + 2);
         let mut cluster = Cluster::regular(racks, hosts_per_rack, rng.random_range(1..=3));
-        // Half of the clusters with two sites have a backup site.
-        let has_backup = racks.len() == 2 && rng.random();
+        // The smaller of two sites is a backup: without its cap, a person has to decide when its loss
+        // first stops a base. So is one site in half of the clusters with two equal ones.
+        let has_backup = matches!(racks, [main, other] if rng.random() || main > other);
         let file: RulesFile = serde_json::from_value(if has_backup {
             json!({"at_most": {"s1": 1}})
         } else {

@@ -60,7 +60,10 @@ fn each_step_accepts_the_result_of_the_step_before() {
 
         let retired = review(&cluster, &grown.after, &Wish::decommission(cluster.host(0))).after;
         assert_eq!(retired.managed_bases("h0d0").count(), 0, "{cluster:?}");
-        let check = review(&cluster, &retired, &Wish::check());
+        // The emptied host would count for the default caps, unless it is drained.
+        let drained = RebalanceOptions::new(cluster.rules()).drain(cluster.host(0));
+        let check =
+            Setup::new(cluster.topology(), retired, drained).review(&Wish::check()).unwrap();
         assert!(check.safety.check_after.is_valid(), "{cluster:?}");
     }
 }

@@ -3,7 +3,9 @@
 
 use meta0::questions::{Outcome, Round, Scenario, ScenarioError};
 use meta0::reports::BreachKind;
-use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Service, Tolerance};
+use meta0::{
+    Base, BootstrapOptions, CheckOptions, Level, MissingBases, PrefixMapping, Service, Tolerance,
+};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -18,7 +20,8 @@ fn hundreds_of_random_rounds_keep_every_guarantee() {
     let mut refused = 0;
     for_all(60, satisfiable(Size::SMALL), |instance, seed| {
         let mapping = instance.mapping.resolve(&instance.topology);
-        let mut scenario = Scenario::new(instance.topology.clone(), mapping, instance.rules);
+        let mut scenario = Scenario::new(instance.topology.clone(), mapping, instance.rules)
+            .missing(MissingBases::Place);
         let mut rng = StdRng::seed_from_u64(seed);
         for _ in 0..20 {
             let before = scenario.mapping().clone();

@@ -8,7 +8,9 @@ mod forgeries;
 
 use meta0::plans::Verified;
 use meta0::proof::Goal;
-use meta0::{CheckOptions, CheckReport, DecommissionError, Plan, PrefixMapping, Topology};
+use meta0::{
+    CheckOptions, CheckReport, DeadBases, DecommissionError, Plan, PrefixMapping, Topology,
+};
 
 pub(crate) use self::forger::Forger;
 pub(crate) use self::forgeries::{FORGERIES, reorder_changes};
@@ -148,7 +150,8 @@ fn plan_without_limits(instance: &Instance, goal: &Goal) -> Option<Plan> {
             Some(mapping.rebalance(topology, &unlimited).unwrap())
         }
         Goal::Decommission { services, options } => {
-            match mapping.decommission(topology, services, options) {
+            let options = options.clone().dead(DeadBases::Recreate);
+            match mapping.decommission(topology, services, &options) {
                 Err(DecommissionError::NotHeld { .. }) => None,
                 result => Some(result.unwrap()),
             }
