@@ -134,6 +134,7 @@ impl RunOptions {
 
     /// Confirms that the files of the databases that an earlier run has stopped as
     /// [damaged](crate::Hindrance::Damaged) were checked or restored, or that their data is given up.
+    /// This also gives up the data of [destroyed](crate::Hindrance::Destroyed) bases.
     ///
     /// Only a whole file on a service that has stayed up counts. If all files that are up are damaged,
     /// `OpenIO` renames them, and the database continues empty. So the files of the peers that are

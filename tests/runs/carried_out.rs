@@ -9,6 +9,7 @@ mod containers;
 mod damaged;
 mod defect;
 mod deletions;
+mod destroyed;
 mod draining;
 mod empty_starts;
 mod every_fault;

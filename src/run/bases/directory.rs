@@ -1,5 +1,6 @@
 //! A base, as its job finds it in meta0.
 
+use super::destroyed::refuse_destroyed;
 use super::load::{Receipt, load};
 use super::meta0;
 use super::state::{Bases, Handle, State, WaitingLink};
@@ -74,6 +75,10 @@ impl Directory for InMeta0 {
     async fn load(&self, receiver: &str) -> Result<(), Hindrance> {
         let receipt = Receipt { base: self.base, service: receiver, row: &self.row() };
         load(&self.replicas.handle, &receipt).await
+    }
+
+    async fn refuse_destroyed(&self) -> Result<(), Hindrance> {
+        refuse_destroyed(&self.replicas.handle).await
     }
 
     fn kept(&self) -> Peers {

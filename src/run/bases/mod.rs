@@ -2,6 +2,7 @@
 
 mod audit;
 mod checks;
+mod destroyed;
 mod directory;
 mod first_mapping;
 mod link;

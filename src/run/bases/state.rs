@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::destroyed::EmptyBases;
 use super::masterless::Masterless;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
@@ -33,6 +34,7 @@ pub(super) struct Bases {
     /// The bases that the preview has named as restored or starting empty, ascending. Without a
     /// preview, any base may be.
     pub(super) abandoned: Option<Vec<Base>>,
+    pub(super) empty_bases: EmptyBases,
     /// What an audit has found so far.
     pub(super) audit: Audit,
 }
@@ -109,6 +111,7 @@ impl Bases {
             preview: None,
             is_confirmed: false,
             abandoned: None,
+            empty_bases: EmptyBases::default(),
             audit: Audit::default(),
         }
     }

@@ -60,6 +60,11 @@ pub(in crate::run) trait Directory: Send + Sync {
         async { Ok(()) }
     }
 
+    /// Fails if a database without a file can't be merely unused.
+    fn refuse_destroyed(&self) -> impl Future<Output = Result<(), Hindrance>> + Send {
+        async { Ok(()) }
+    }
+
     /// Called before the files of former peers are removed, so that the new peers can be found.
     fn register(&self) -> impl Future<Output = ()> + Send {
         async {}

@@ -3,7 +3,7 @@
 use super::act::{act, record};
 use super::look::{inspect, look};
 use super::{AfterStep, Aim, Directory, Files, Job, PARTS, Replicas};
-use crate::plan::{CoursePoint, Peers};
+use crate::plan::{CoursePoint, Peers, has_quorum};
 use crate::run::database::{
     Action, Fact, Facts, Goal, Kind, Presence, Replica, Step, Stray, Then, decide, earlier_effects,
     is_starting_empty,
@@ -27,7 +27,18 @@ impl<D: Directory> Job<D> {
         self.refuse_damaged(facts.as_ref()).await?;
         let facts = facts?;
         self.directory.replicas().refuse_failing(&self.row())?;
+        if !is_joined && self.is_about_to_move_nothing(&facts) {
+            self.directory.refuse_destroyed().await?;
+        }
         self.follow(facts, is_joined).await
+    }
+
+    /// Whether the job is about to move a database without a file, whose data nobody has given up.
+    fn is_about_to_move_nothing(&self, facts: &Facts) -> bool {
+        let is_empty =
+            facts.holders().is_empty() && has_quorum(&self.row(), |peer| facts.lacks_file(peer));
+        let is_due = self.kind == Kind::Move && self.is_advancing() && !self.has_reached(self.aim);
+        is_empty && is_due && !self.is_repaired
     }
 
     /// Fails if damage is on record. Another check could rename the last file, and a new database looks

@@ -88,6 +88,9 @@ pub enum Hindrance {
         /// The service.
         service: String,
     },
+    /// The base has no file, although the other bases have too many containers for any to be unused. It
+    /// stays stuck until [`RunOptions::repaired`](crate::RunOptions::repaired).
+    Destroyed,
     /// A service answers only the requests that need no disk.
     DiskHangs {
         /// The service.
@@ -205,6 +208,9 @@ impl fmt::Display for Hindrance {
                 f,
                 "the file on {} was damaged, and a check of the other files could destroy them",
                 Shown(service)
+            ),
+            Self::Destroyed => f.write_str(
+                "all files are gone: the other bases have too many containers for any to be unused",
             ),
             Self::DiskFails { service, message } => {
                 write!(f, "the disk of {} fails: {}", Shown(service), Shown(message))

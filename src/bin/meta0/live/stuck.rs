@@ -283,6 +283,11 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
     match reason {
         Hindrance::SlowCopy { .. } => &[SLOW_COPY],
         Hindrance::Damaged { .. } => DAMAGED,
+        Hindrance::Destroyed => &[
+            FIND_RENAMED,
+            "otherwise restore the files from a backup, and repeat the command",
+            "to give their data up, repeat the command with --repaired. No audit then reports these bases",
+        ],
         Hindrance::MayBeDamaged { .. } => MAY_BE_DAMAGED,
         Hindrance::Unflushed => &["restart the proxy that was not flushed, and repeat the command"],
         Hindrance::Dead => &["start one of the services, or make a new plan with --dead recreate"],

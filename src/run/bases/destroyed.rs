@@ -3,10 +3,14 @@
 //! Container IDs are hashes. If bases have had `n` containers each, the chance that one has had none
 //! is `e^-n`. The version of a base rises with each container, so a sample of them gives `n`.
 
+use super::state::Handle;
 use crate::cluster::Base;
-use crate::proxy::{Answer, Request, version_in};
-use crate::run::bases::state::Handle;
+use crate::plan::has_quorum;
+use crate::proxy::{Answer, DatabaseId, Request, version_in};
 use crate::run::database::Fact;
+use crate::run::job::Replicas;
+use crate::run::report::Hindrance;
+use crate::run::times::RETRY_PAUSES;
 
 /// The version of the table that has the containers. It begins at 1.
 const VERSION_KEY: &str = "version:main.users";
@@ -25,6 +29,72 @@ const ODDS: u64 = 1000;
 /// containers each. A few containers that are created and deleted again raise the versions of their
 /// bases too.
 const MANY: u64 = 100;
+
+/// What the jobs of a plan know of its bases without a file.
+#[derive(Default, Clone, Copy)]
+pub(super) enum EmptyBases {
+    #[default]
+    Unjudged,
+    /// A job is reading the sample.
+    Pending,
+    Unused,
+    Destroyed,
+}
+
+/// Fails if even one base without a file can't be merely unused. A move would give it empty files, and
+/// no audit would report it again. The first job that meets such a base reads a sample for all.
+pub(super) async fn refuse_destroyed(handle: &Handle) -> Result<(), Hindrance> {
+    loop {
+        match handle.with(|state| state.own.empty_bases) {
+            EmptyBases::Unused => return Ok(()),
+            EmptyBases::Destroyed => return Err(Hindrance::Destroyed),
+            EmptyBases::Pending => handle.sleep(RETRY_PAUSES[0]).await,
+            EmptyBases::Unjudged => {
+                handle.with(|state| state.own.empty_bases = EmptyBases::Pending);
+                let result = judge_empty(handle).await;
+                handle.with(|state| state.own.empty_bases = result.clone().unwrap_or_default());
+                result?;
+            }
+        }
+    }
+}
+
+/// Reads evenly spaced bases, until they show that all bases are in use, or that some need not be.
+async fn judge_empty(handle: &Handle) -> Result<EmptyBases, Hindrance> {
+    let digits = handle.with(|state| state.own.mapping.digits());
+    let mut full = 0;
+    let mut empty = 0;
+    let mut result = Ok(EmptyBases::Unused);
+    for base in digits.bases().step_by(digits.count().div_ceil(MAX_SAMPLE)) {
+        match version_in_use(handle, base).await {
+            Ok(Some(version)) if is_implausible(1, digits.count(), version) => full += 1,
+            Ok(Some(_)) => return Ok(EmptyBases::Unused),
+            Ok(None) => empty += 1,
+            Err(failure) => result = Err(failure),
+        }
+        if full == MIN_SAMPLE {
+            return Ok(EmptyBases::Destroyed);
+        }
+        if empty == MIN_SAMPLE {
+            return Ok(EmptyBases::Unused);
+        }
+    }
+    result
+}
+
+/// The version of a base, if most of its services have a file. A read of any other base could create
+/// files, or wait for an election in vain.
+async fn version_in_use(handle: &Handle, base: Base) -> Result<Option<u64>, Hindrance> {
+    let replicas = Replicas { handle: handle.copy(), id: DatabaseId::Base(base) };
+    let row = handle.with(|state| state.row(base));
+    let held = replicas.files(&row).await?.held;
+    match held.first() {
+        Some(service) if has_quorum(&row, |peer| held.contains(peer)) => {
+            Ok(replicas.system(service).await?.get(VERSION_KEY).and_then(|text| version_in(text)))
+        }
+        _ => Ok(None),
+    }
+}
 
 /// Whether `empty` bases without a file are too many to be merely unused. `whole` are the bases
 /// with all their files. Unknown if too many requests fail.
@@ -69,7 +139,12 @@ fn exceeds_chance(empty: usize, bases: usize, mut versions: Vec<u64>) -> bool {
     }
     // Other writes raise a version too, so the lower quartile stands for the mean.
     versions.sort_unstable();
-    let containers = versions[versions.len() / 4].saturating_sub(1);
+    is_implausible(empty, bases, versions[versions.len() / 4])
+}
+
+/// The same, if the bases in use have this version.
+fn is_implausible(empty: usize, bases: usize, version: u64) -> bool {
+    let containers = version.saturating_sub(1);
     let is_mostly_empty = 2 * empty >= bases;
     if is_mostly_empty && containers < MANY {
         return false;

@@ -7,13 +7,11 @@
 //! Only a repair reads the peers that the copies store: a read opens a file, and up to OpenIO 7 it
 //! starts an election.
 
-mod destroyed;
-
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use self::destroyed::are_destroyed;
 use super::checks::{CheckedCluster, check_cluster};
+use super::destroyed::are_destroyed;
 use super::directory::InMeta0;
 use super::outcomes::{record, with_outcomes};
 use super::state::{Bases, Handle, State, confirm};
@@ -190,7 +188,7 @@ async fn stores_row(directory: &InMeta0) -> bool {
 
 /// The bases that were seen with a file on each of their services, and on no other.
 fn whole_bases(handle: &Handle, audit: &Audit) -> Vec<Base> {
-    let others = [&audit.differing(), &audit.unused, &audit.unseen];
+    let others = [&audit.differing(), &audit.unused, &audit.destroyed, &audit.unseen];
     let is_whole = |base: &Base| others.iter().all(|list| list.binary_search(base).is_err());
     mapped_bases(handle).into_iter().filter(is_whole).collect()
 }
