@@ -22,6 +22,7 @@ pub struct RunOptions {
     pub(super) allow_changed: bool,
     pub(super) clients_stopped: bool,
     pub(super) repaired: bool,
+    pub(super) restore: bool,
     pub(super) mark: Option<RunMark>,
     pub(super) killed: Option<RunMark>,
     pub(super) sites: Option<Topology>,
@@ -44,6 +45,7 @@ impl RunOptions {
             allow_changed: false,
             clients_stopped: false,
             repaired: false,
+            restore: false,
             mark: None,
             killed: None,
             sites: None,
@@ -142,6 +144,16 @@ impl RunOptions {
     #[must_use]
     pub fn repaired(self, repaired: bool) -> Self {
         Self { repaired, ..self }
+    }
+
+    /// Lets the run continue a database from one file that it can't check. Without this, such a
+    /// database is stuck, and stays as it is.
+    ///
+    /// A base [without a quorum](crate::Preview::restored) is then restored from a replica that may lack
+    /// the latest writes.
+    #[must_use]
+    pub fn restore(self, restore: bool) -> Self {
+        Self { restore, ..self }
     }
 
     /// Tells the run the site of each service. If no service that is up leaves a base, its file then

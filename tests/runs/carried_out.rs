@@ -27,6 +27,7 @@ mod player;
 mod progress;
 mod rare;
 mod request_log;
+mod restores;
 mod schedule;
 mod stage;
 mod stops;
@@ -86,7 +87,7 @@ fn measured(excuse: Excuse) -> u32 {
 }
 
 /// The excuses that a schedule may need if services only restart. A base with few replicas can lack its
-/// quorum when a run begins.
+/// quorum when a run begins, and some operators always allow a restore.
 fn with_restarts(excuse: Excuse) -> bool {
     excuse.is_flaw() || excuse == Excuse::Fork(ForkKind::Restored)
 }

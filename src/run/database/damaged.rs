@@ -2,7 +2,7 @@
 //! addresses. Here the link comes first. The job then finds a master, and stores the peers.
 
 use super::facts::Depth;
-use super::permit::{Link, StorePeers, check_dead, check_old_data};
+use super::permit::{Link, StorePeers, check_old_data, check_restore};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
@@ -10,7 +10,7 @@ use crate::plan::{Peers, has_quorum};
 /// Copies a database without a quorum from a survivor, and links the row `next`.
 pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {
     let View { facts, goal, row } = *view;
-    check_dead(facts, goal)?;
+    check_restore(facts, goal)?;
     let survivors = row & &facts.holders();
     let mut receivers = next - row;
     receivers.retain(|receiver| !survivors.is_empty() && !facts.is_copied(receiver));

@@ -29,6 +29,7 @@ pub(in crate::run) struct Goal<'a> {
     /// Whether the database gets its files only with its first use. If not, a database without a
     /// file is lost.
     pub(in crate::run) is_lazy: bool,
+    pub(in crate::run) restore: bool,
     pub(in crate::run) remove_kept: bool,
     pub(in crate::run) clients_stopped: bool,
 }

@@ -51,7 +51,9 @@ impl<O> State<O> {
     fn suspects(&self, hindrance: &Hindrance, members: &Peers, dropped: &Peers) -> Peers {
         match hindrance {
             Hindrance::Down { service } => Peers::from([service.clone()]),
-            Hindrance::NoQuorum | Hindrance::NoFile => members & &self.silent(),
+            Hindrance::NoQuorum | Hindrance::Unrestored | Hindrance::NoFile => {
+                members & &self.silent()
+            }
             Hindrance::NoMaster => self.election_blockers(members, dropped),
             _ => Peers::new(),
         }

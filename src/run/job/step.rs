@@ -297,6 +297,7 @@ impl<D: Directory> Job<D> {
                 is_advancing: self.is_advancing(),
                 may_abandon: may_abandon && may_begin,
                 is_lazy: D::IS_LAZY,
+                restore: state.options.restore,
                 remove_kept: state.options.remove_kept,
                 clients_stopped: state.options.clients_stopped,
             }

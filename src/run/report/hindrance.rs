@@ -20,6 +20,9 @@ pub enum Hindrance {
     },
     /// Too few replicas are up, before or after the change.
     NoQuorum,
+    /// Too few replicas are up. Their base waits for the others, or for
+    /// [`RunOptions::restore`](crate::RunOptions::restore).
+    Unrestored,
     /// Enough replicas are up, but they elect no master with the right peers.
     NoMaster,
     /// A copy doesn't reach the version of the master.
@@ -159,6 +162,9 @@ impl fmt::Display for Hindrance {
         match self {
             Self::Down { service } => write!(f, "{} is down", Shown(service)),
             Self::NoQuorum => f.write_str("too few replicas are up"),
+            Self::Unrestored => {
+                f.write_str("too few replicas are up, and these may lack the latest writes")
+            }
             Self::NoMaster => f.write_str("the replicas elect no master with the right peers"),
             Self::Behind { service } => {
                 write!(f, "the copy on {} stays behind the master", Shown(service))

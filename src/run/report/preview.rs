@@ -34,7 +34,8 @@ pub struct Preview {
     /// renames the file, and the base is empty.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub only_file: Vec<Base>,
-    /// The bases without a quorum. Each is restored from a replica that may lack the latest writes.
+    /// The bases without a quorum. Only [`RunOptions::restore`](crate::RunOptions::restore) restores them,
+    /// each from a replica that may lack the latest writes.
     pub restored: Vec<Base>,
     /// The dead bases that start empty.
     pub starting_empty: Vec<Base>,

@@ -14,7 +14,7 @@ const SHOWN: usize = 4;
 /// The number of reasons for stuck bases that a report names. Each base can have another one.
 const REASONS: usize = 10;
 
-const RESTORED: &str = "no quorum, and restored from a replica that may lack the latest writes";
+const RESTORED: &str = "no quorum. A restore takes a replica that may lack the latest writes";
 
 const RETURNING: &str = "returning to old copies, without the writes since the empty start. A \
                          client's request can overwrite these copies";

@@ -328,8 +328,9 @@ fn a_restoration_overwrites_the_file_of_its_receiver_unless_that_is_newer() {
         namespace.start("c:1");
         let file = |player: &Player| player.stage.namespace.file(base, 3).cloned().unwrap();
         let before = file(&player);
+        player.watch.may_restore = true;
 
-        let report = run(&mut player, &options()).unwrap();
+        let report = run(&mut player, &options().restore(true)).unwrap();
         assert_eq!((report.is_complete(), file(&player) == before), (!is_newer, is_newer));
         if is_newer {
             assert_eq!(report.stuck[0].reason, Hindrance::Kept { service: "d:1".to_owned() });

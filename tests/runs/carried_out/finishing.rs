@@ -153,8 +153,9 @@ fn an_unused_base_without_a_quorum_is_repaired_although_clients_ask_for_it() {
         namespace.stop("a:1");
         namespace.stop("b:1");
         player.writes = 100;
+        player.watch.may_restore = true;
 
-        let report = run(&mut player, &options()).unwrap();
+        let report = run(&mut player, &options().restore(true)).unwrap();
         assert_eq!((report.done, report.stuck.len()), (2, 0), "{release:?}: {report}");
         player.stage.namespace.write(0, base).unwrap();
     }

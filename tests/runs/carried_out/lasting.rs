@@ -226,6 +226,7 @@ prop_compose! {
         patience in select(&[60, 15, 1][..]),
         writes in select(&[0, 20, 100][..]),
         races in select(&[0, 20][..]),
+        has_defaults in any::<bool>(),
         seed in (0..1_000_000_u32).no_shrink(),
     ) -> Schedule {
         Schedule {
@@ -233,6 +234,7 @@ prop_compose! {
             release,
             drain: has_containers.then(Drain::default),
             has_unnamed_proxy,
+            has_defaults,
             patience: Some(patience),
             writes,
             faults: Faults { races, ..Faults::default() },

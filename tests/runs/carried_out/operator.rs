@@ -28,6 +28,7 @@ pub(super) struct Operator<'a> {
     pub(super) routes: Vec<String>,
     /// Whether a hint has asked for a check of the files, and then for `--repaired`.
     pub(super) has_checked_files: bool,
+
     /// The services on which a disturbed run has reported a kept copy of a container.
     pub(super) keepers: BTreeSet<String>,
     /// The faults that no move could see, and that the operator has ended.
@@ -38,6 +39,7 @@ impl<'a> Operator<'a> {
     pub(super) fn new(schedule: &'a Schedule, has_trace: bool) -> Self {
         let mut player = Player::new(Stage::new(schedule, has_trace), schedule.seed);
         player.writes = schedule.writes;
+        player.watch.may_restore = !schedule.has_defaults;
         let dead = player.stage.dead;
         Self {
             player,
@@ -45,6 +47,7 @@ impl<'a> Operator<'a> {
             dead,
             routes: Vec::new(),
             has_checked_files: false,
+
             mended: Vec::new(),
             keepers: BTreeSet::new(),
         }
@@ -159,8 +162,11 @@ impl<'a> Operator<'a> {
         let proxies = if self.schedule.has_unnamed_proxy { 1 } else { PROXIES };
         let options = RunOptions::new("NS").proxies(proxies).jobs(jobs).batch(batch);
         let mark = RunMark::new("plan", "here", self.player.stage.namespace.now().as_secs());
-        let options =
-            options.back(is_back).allow_changed(allows_changed).repaired(self.has_checked_files);
+        let options = options
+            .back(is_back)
+            .allow_changed(allows_changed)
+            .repaired(self.has_checked_files)
+            .restore(self.player.watch.may_restore);
         let options =
             if self.schedule.seed.is_multiple_of(4) { options.mark(mark) } else { options };
         options.clients_stopped(self.player.stage.namespace.has_stopped_clients)
@@ -187,6 +193,11 @@ impl<'a> Operator<'a> {
         if self.schedule.removes_kept && kinds.iter().any(|kind| kind == "kept") {
             self.player.watch.may_remove_kept = true;
             next = next.remove_kept(true);
+        }
+        // Services that only restart are up again for the next command.
+        if !self.dead.is_empty() && kinds.iter().any(|kind| kind == "unrestored") {
+            self.player.watch.may_restore = true;
+            next = next.restore(true);
         }
         if kinds.iter().any(|kind| kind == "single_replica" || kind == "clients_running") {
             self.stop_clients(true);

@@ -85,7 +85,8 @@ fn a_restoration_lets_its_receiver_join_first_whatever_it_has_waited_for() {
     player.stage.namespace.stop("a:1");
     player.stage.namespace.stop("b:1");
     player.sent = Some(Vec::new());
-    complete(&mut player, options(), false);
+    player.watch.may_restore = true;
+    complete(&mut player, options().restore(true), false);
 
     let mut paths = player.sent.unwrap().into_iter().map(|[_, path, _]| path);
     let first_join = paths.find(|path| path.contains("admin/status?type=meta1")).unwrap();

@@ -41,6 +41,8 @@ pub(super) struct Schedule {
     pub(super) ends_back: bool,
     /// Whether the operator follows the hint to remove kept copies.
     pub(super) removes_kept: bool,
+    /// Whether the operator adds `--restore` only when a hint asks for it. Others always do.
+    pub(super) has_defaults: bool,
     /// Whether the dead services return one at a time, and the operator repeats the command.
     pub(super) returns_singly: bool,
     pub(super) sequel: Option<Sequel>,
@@ -273,10 +275,10 @@ fn habits() -> impl Strategy<Value = Schedule> {
     let pace = (select(&[1, 2, 8][..]), select(&[200, 2, 1][..]), patience);
     let sequel = (vec(0..3_usize, 0..=3), vec(legs(), 0..=1));
     let sequel = sequel.prop_map(|(dying, legs)| Sequel { dying, legs });
-    let choices = [0.2, 0.3, 0.6, 0.5].map(prop::bool::weighted);
+    let choices = [0.2, 0.3, 0.6, 0.5, 0.6].map(prop::bool::weighted);
     (pace, choices, prop::option::weighted(0.3, sequel)).prop_map(|(pace, choices, sequel)| {
         let (jobs, batch, patience) = pace;
-        let [allows_changed, ends_back, removes_kept, returns_singly] = choices;
+        let [allows_changed, ends_back, removes_kept, returns_singly, has_defaults] = choices;
         Schedule {
             jobs,
             batch,
@@ -285,6 +287,7 @@ fn habits() -> impl Strategy<Value = Schedule> {
             ends_back,
             removes_kept,
             returns_singly,
+            has_defaults,
             sequel,
             ..Schedule::default()
         }

@@ -334,6 +334,7 @@ fn a_repair_does_not_wait_for_the_dead_receiver_of_an_earlier_plan() {
 
     let repaired = mapping(1, "A: a b d");
     let repair = lab.namespace().mapping().diff(&repaired).unwrap();
-    lab.run(&repair, options(), None);
+    lab.player.watch.may_restore = true;
+    lab.run(&repair, options().restore(true), None);
     assert_eq!(lab.namespace().mapping(), repaired);
 }

@@ -4,7 +4,7 @@
 //!
 //! | excuse | the write |
 //! |---|---|
-//! | `Restored`, `StartedEmpty` | was acknowledged before that link, and the survivors lacked it |
+//! | `Restored`, `StartedEmpty` | was acknowledged before that link, for which the operator has asked, and the survivors lacked it |
 //! | `WayBack` | was acknowledged since the empty start, and the old services lack it |
 //! | `RolledBack` | is missing in a copy that kept a rolled-back change, and OpenIO prefers it |
 //! | `ReturnedPeer` | reached only one side of copies that diverged at such a link |
@@ -60,6 +60,8 @@ pub(super) struct Watch {
     pub(super) copies: Vec<Duration>,
     /// Whether the operator has saved the kept copies, and asked to remove them.
     pub(super) may_remove_kept: bool,
+    /// Whether the operator has asked to restore bases without a quorum.
+    pub(super) may_restore: bool,
 }
 
 impl Watch {
@@ -135,6 +137,10 @@ impl Watch {
         if fork.kind != ForkKind::WayBack && !self.announced.contains(&(fork.run, base, fork.kind))
         {
             self.see_risk(namespace, base, "a base loses its peers without an announcement");
+            return;
+        }
+        if fork.kind == ForkKind::Restored && !self.may_restore {
+            self.see_risk(namespace, base, "a base is restored unasked");
             return;
         }
         let left = self.left.entry(base).or_default();

@@ -210,7 +210,13 @@ pub(crate) fn stuck_hints(
         Hindrance::NoQuorum | Hindrance::NoFile => {
             vec![format!("start {}, and repeat the command", service_list(restart))]
         }
-        // Only the plan that has dropped a master knows this service.
+        Hindrance::Unrestored => vec![
+format!("start {}, and repeat the command", service_list(restart)),
+"only if they are gone for good, run `sqlite3 COPY 'PRAGMA integrity_check'` on a copy of each \
+                remaining file, and repeat the command with --restore. Clients then lose the writes that \
+                these files lack".to_owned(),
+],
+// Only the plan that has dropped a master knows this service.
         Hindrance::NoMaster if stuck == Stuck::Bases => vec![
             no_master_hint(restart),
             "if the run of an earlier plan was killed, run that plan with --settle instead of the restarts".to_owned(),

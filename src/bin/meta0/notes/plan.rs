@@ -112,7 +112,10 @@ const fn general_hint(concern: Concern) -> Option<&'static str> {
         Concern::Waiting => "start the peer first, or repeat `meta0 plan run` when it is up",
         Concern::WithoutQuorum => "bring back one of their services, or add services",
         Concern::Missing => "`meta0 rebalance --missing place` places bases that aren't held",
-        Concern::LastCopies => "if the services that are down can return soon, wait for them",
+        Concern::LastCopies => {
+            "if the services that are down can return, start them. Otherwise `meta0 plan run` needs \
+             --restore"
+        }
         Concern::Peak => "check that the disks have room for this load before you run the plan",
         Concern::Waves => "carry out all waves without a long break",
         _ => return None,

@@ -319,7 +319,7 @@ impl Agenda {
         for Standing { base, row, course, .. } in self.standings(&state.own.mapping) {
             let is_copied = course.has_copies && !self.starts_empty(base);
             let lacks_quorum = !has_quorum(&row, |service| !state.services.dead.contains(service));
-            if is_copied && lacks_quorum && state.may_abandon(base) {
+            if is_copied && lacks_quorum && state.options.restore && state.may_abandon(base) {
                 receivers.extend(&course.services() - &row);
             }
         }

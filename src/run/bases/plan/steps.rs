@@ -17,7 +17,7 @@ use crate::run::options::RunOptions;
 /// # Steps
 impl Plan {
     /// Returns the requests that a [`Run`](crate::Run) sends after its checks, if all goes well and every base
-    /// is in use. Its options are the defaults, with the [sites](RunOptions::sites) of `topology`.
+    /// is in use. It may [restore](RunOptions::restore), and knows the [sites](RunOptions::sites) of `topology`.
     /// In its first 65 s, a run also repeats the reads of a base before it removes a file.
     ///
     /// They are for review. **Don't send them as a list:** a run decides by the answers whether it
@@ -144,7 +144,7 @@ impl Plan {
         let courses = Courses::starting_at(plan, mapping.clone()).with_senders(&down, sites);
         let mut agenda = Agenda::whole(courses, order, down.clone());
         agenda.left_out = left_out.into_iter().map(|(base, _)| base).collect();
-        Ok(Rehearsal::new(agenda, &RunOptions::new(""), namespace, mapping, down))
+        Ok(Rehearsal::new(agenda, &RunOptions::new("").restore(true), namespace, mapping, down))
     }
 }
 

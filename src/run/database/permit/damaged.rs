@@ -49,7 +49,7 @@ impl Link {
         next: &Peers,
     ) -> Check<Self> {
         let row = row(facts)?;
-        check_dead(facts, goal)?;
+        check_restore(facts, goal)?;
         let survivors: Peers = row.iter().filter(|peer| facts.is_up(peer)).cloned().collect();
         // A survivor outside the new row could elect a second master with a peer that returns.
         require(!survivors.is_disjoint(next), Hindrance::NoQuorum)?;
@@ -138,12 +138,18 @@ impl StorePeers {
 
 /// Fails unless the silent services of the row may be given up. The operator knows only of the
 /// services that were down at the start. A service that stopped later may only be restarting.
-pub(in crate::run::database) fn check_dead(facts: &Facts, goal: &Goal<'_>) -> Check<()> {
+fn check_dead(facts: &Facts, goal: &Goal<'_>) -> Check<()> {
     let row = row(facts)?;
     let is_dead = |peer: &String| facts.is_dead(peer) && !facts.is_awaited(peer);
     let is_lost = !has_quorum(row, |peer| facts.is_up(peer));
     let is_sure = row.iter().all(|peer| facts.is_up(peer) || is_dead(peer));
     require(goal.may_abandon && is_lost && is_sure, Hindrance::NoQuorum)
+}
+
+/// Fails unless the operator has asked for a restore. The silent services may return with later writes.
+pub(in crate::run::database) fn check_restore(facts: &Facts, goal: &Goal<'_>) -> Check<()> {
+    check_dead(facts, goal)?;
+    require(goal.restore, Hindrance::Unrestored)
 }
 
 /// Fails unless the old services of a database that started empty can serve its old data.

@@ -18,7 +18,7 @@ mod files;
 mod ordinary;
 mod request;
 
-pub(super) use self::damaged::{check_dead, check_old_data};
+pub(super) use self::damaged::{check_old_data, check_restore};
 pub(in crate::run) use self::deleted::{Leftovers, Remains, Unlink};
 pub(super) use self::files::{is_kept, needs_reading};
 pub(super) use self::ordinary::{Check, check_lists, refuse_late, row};

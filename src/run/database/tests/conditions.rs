@@ -208,7 +208,7 @@ impl World<'_> {
         let known = World { seen, ..*self }.lists().into_iter().fold(0, |all, list| all | list);
         let unused = if survivors & !self.empty() == 0 { self.empty() } else { 0 };
         let ready = row | self.also.copied & self.holders() | known | unused;
-        is_lost && survivors & new != 0 && new & !ready == 0
+        is_lost && !self.also.permissions.lacks_restore && survivors & new != 0 && new & !ready == 0
     }
 
     pub(super) fn may_copy(&self, from: Set, to: Set) -> bool {

@@ -88,10 +88,12 @@ pub(super) struct Circumstances {
 }
 
 #[derive(Debug, Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each varies by itself")]
 pub(super) struct Permissions {
     pub(super) remove_kept: bool,
     pub(super) clients_stopped: bool,
     pub(super) is_unannounced: bool,
+    pub(super) lacks_restore: bool,
 }
 
 /// A master, which is current.
@@ -132,7 +134,8 @@ impl World<'_> {
     }
 
     pub(super) fn goal<'a>(&self, course: &'a Course) -> Goal<'a> {
-        let Permissions { remove_kept, clients_stopped, is_unannounced } = self.also.permissions;
+        let Permissions { remove_kept, clients_stopped, is_unannounced, lacks_restore } =
+            self.also.permissions;
         Goal {
             course,
             kind: self.kind,
@@ -145,6 +148,7 @@ impl World<'_> {
             is_advancing: true,
             may_abandon: !is_unannounced && !self.also.is_container,
             is_lazy: !self.also.is_container,
+            restore: !lacks_restore,
             remove_kept,
             clients_stopped,
         }
@@ -267,6 +271,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { kept: [0, all], ..usual },
         Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
         Circumstances { copied: all, ..allowed(Permissions { is_unannounced: true, ..none }) },
+        Circumstances { copied: all, ..allowed(Permissions { lacks_restore: true, ..none }) },
         Circumstances { copied: all, checked: all, is_raised: true, ..usual },
         Circumstances { unloaded: 0b01000, checked: all, is_raised: true, ..usual },
         allowed(Permissions { clients_stopped: true, ..none }),

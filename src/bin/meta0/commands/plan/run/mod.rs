@@ -85,6 +85,9 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Parts")]
     settle: bool,
 
+    /// Restore bases without a quorum from a replica that may lack the latest writes
+    #[arg(long, help_heading = "Safety")]
+    restore: bool,
     /// Also remove the kept copies of the plan's bases, which may have the only copy of some writes
     #[arg(long, help_heading = "Safety")]
     remove_kept: bool,
@@ -237,6 +240,7 @@ impl RunArgs {
             .patience(self.patience)
             .back(self.back)
             .settle(self.settle)
+            .restore(self.restore)
             .remove_kept(self.remove_kept)
             .repaired(self.repaired)
             .allow_changed(self.allow_changed)

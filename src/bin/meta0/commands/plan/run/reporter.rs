@@ -201,6 +201,11 @@ impl Reporter<'_> {
                 let hint = "these bases change only with --clients-stopped";
                 Note::with_hint(LAST_COPIES, text, hint).warning()
             }
+            "restored" if !self.args.restore => {
+                let hints =
+                    ["start their services", "otherwise these bases change only with --restore"];
+                Note::new(LAST_COPIES, text).hints(hints).warning()
+            }
             "restored" | "starting_empty" | "returning" | "single" => {
                 Note::new(LAST_COPIES, text).warning()
             }
