@@ -37,9 +37,12 @@ pub(crate) const PEERS_KEY: &str = "sys.peers";
 /// The property of a base that names services whose old copies may have data that the base lacks.
 pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 
-/// The property of a base that names the receiver of its latest copy.
+/// The property of a base that names the receiver of its latest copy. A comma ends the name.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 
+/// The properties that have the number of all pages of a file, and of its free ones.
+pub(crate) const PAGES_KEY: &str = "stats.page_count";
+pub(crate) const FREE_PAGES_KEY: &str = "stats.freelist_count";
 /// The property of a container that has the time of its creation.
 pub(crate) const CREATED_KEY: &str = "sys.m2.ctime";
 

@@ -51,8 +51,8 @@ pub struct Workload {
     /// Those of them that report errors of their disks, each with its message.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failing: BTreeMap<String, String>,
-    /// Whether the first container of a move has a single replica. If OpenIO finds such a file damaged,
-    /// it renames the file, and the container is lost.
+    /// Whether the first container of a move has a single replica, and OpenIO can't probe it. Such
+    /// containers move only with [`RunOptions::restore`](crate::RunOptions::restore).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_file: bool,
     /// See [`Preview::removes_unread`](crate::run::Preview::removes_unread). This is checked only if
@@ -83,8 +83,8 @@ impl Workload {
         let receiver = few_names(self.receiver.as_slice());
         let mut warnings = Vec::new();
         if self.only_file {
-            let text = "containers have a single replica. If such a file is damaged, its copy makes \
-                        OpenIO rename it, and the container is lost";
+            let text = "containers have a single replica, whose file can't be probed. If it is \
+                damaged, its copy empties the container";
             warnings.push(("only_file", text.to_owned()));
         }
         if !self.down.is_empty() {

@@ -83,7 +83,8 @@ pub(super) async fn start(handle: &Handle, operation: &mut Operation) -> Result<
         && let Some(first) = first
         && let Ok(Some(found)) = reference::find(handle, &first).await
     {
-        workload.only_file = found.known.links.len() == 1;
+        let has_probe = handle.with(|state| state.services.has_local_reads());
+        workload.only_file = found.known.links.len() == 1 && !has_probe;
         let may_have_old_files = !found.known.row().contains(from) && !workload.down.contains(from);
         workload.removes_unread =
             may_have_old_files && !handle.with(|state| state.services.has_local_reads());

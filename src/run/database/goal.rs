@@ -30,6 +30,8 @@ pub(in crate::run) struct Goal<'a> {
     /// file is lost.
     pub(in crate::run) is_lazy: bool,
     pub(in crate::run) restore: bool,
+    /// Whether the operator has checked the files, and has declared them whole.
+    pub(in crate::run) repaired: bool,
     pub(in crate::run) remove_kept: bool,
     pub(in crate::run) clients_stopped: bool,
 }

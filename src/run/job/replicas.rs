@@ -6,8 +6,8 @@ use crate::cluster::Base;
 use crate::plan::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{
-    Answer, CREATED_KEY, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY,
-    Request, names_in, version_in,
+    Answer, CREATED_KEY, Cause, DatabaseId, FREE_PAGES_KEY, History, KEPT_KEY, PAGES_KEY,
+    PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, names_in, version_in,
 };
 use crate::run::database::only;
 use crate::run::engine::{Handle, hanging};
@@ -57,10 +57,19 @@ pub(in crate::run) struct Properties {
     pub(in crate::run) receiver: Option<String>,
     /// Whether it takes no writes of clients. A deletion begins by freezing the container.
     pub(in crate::run) is_frozen: bool,
+    /// Only OpenIO after 7 shows them.
+    pub(in crate::run) pages: Option<Pages>,
     /// The time at which the container was created. A base and an empty file have none.
     created: Option<String>,
     /// The number of writes to each table.
     versions: BTreeMap<String, u64>,
+}
+
+/// The size of a file.
+#[derive(Debug, Clone, Copy)]
+pub(in crate::run) struct Pages {
+    pub(super) all: u64,
+    pub(super) free: u64,
 }
 
 impl Properties {
@@ -74,11 +83,14 @@ impl Properties {
             return None;
         }
         let names = |key| system.get(key).map_or_else(Peers::new, |text| names_in(text).collect());
+        let number = |key| system.get(key)?.parse().ok();
+        let pages = number(PAGES_KEY).zip(number(FREE_PAGES_KEY));
         let peers = names(PEERS_KEY);
         Some(Self {
             peers: if peers.is_empty() { None } else { Some(peers) },
             kept: names(KEPT_KEY),
-            receiver: system.get(RECEIVER_KEY).filter(|name| !name.is_empty()).cloned(),
+            receiver: system.get(RECEIVER_KEY).and_then(|text| names_in(text).next()),
+            pages: pages.map(|(all, free)| Pages { all, free }),
             is_frozen: system.get("sys.status").is_some_and(|status| status != "0"),
             created: system.get(CREATED_KEY).cloned(),
             versions,

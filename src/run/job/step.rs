@@ -298,6 +298,7 @@ impl<D: Directory> Job<D> {
                 may_abandon: may_abandon && may_begin,
                 is_lazy: D::IS_LAZY,
                 restore: state.options.restore,
+                repaired: state.options.repaired,
                 remove_kept: state.options.remove_kept,
                 clients_stopped: state.options.clients_stopped,
             }

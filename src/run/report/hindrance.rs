@@ -73,6 +73,17 @@ pub enum Hindrance {
     /// The base has a single replica, and OpenIO can't move it safely while clients write: see
     /// [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
     SingleReplica,
+    /// The database has a single replica, whose file OpenIO can't probe. A copy empties such a database
+    /// if the file is damaged: see [`RunOptions::restore`](crate::RunOptions::restore).
+    Unprobed {
+        /// The service of the file.
+        service: String,
+    },
+    /// A vacuum has failed on the file of a single replica, so its copy could empty the database.
+    FailedProbe {
+        /// The service of the file.
+        service: String,
+    },
     /// The base started empty. While it returns to its old copies, the request of a client can
     /// overwrite them: see [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
     ClientsRunning,
@@ -201,6 +212,16 @@ impl fmt::Display for Hindrance {
             }
             Self::SingleReplica => f.write_str(
                 "this version of OpenIO can lose writes while it moves a single replica",
+            ),
+            Self::Unprobed { service } => write!(
+                f,
+                "this version of OpenIO can't probe the only file on {}, and its copy destroys a damaged one",
+                Shown(service)
+            ),
+            Self::FailedProbe { service } => write!(
+                f,
+                "the only file on {} is damaged, or there is no room for its vacuum",
+                Shown(service)
             ),
             Self::Refused { service, message } => {
                 write!(f, "{} refused {}", Shown(service), Shown(message))

@@ -30,8 +30,8 @@ pub struct Preview {
     /// The services among [`down`](Self::down) that report errors of their disks, each with its message.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failing: BTreeMap<String, String>,
-    /// The bases that are copied from their only file that is up. If OpenIO finds this file damaged, it
-    /// renames the file, and the base is empty.
+    /// The bases whose only file that is up can't be probed. If its copy finds damage, OpenIO renames the
+    /// file, and the base is empty. They change only with [`RunOptions::restore`](crate::RunOptions::restore).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub only_file: Vec<Base>,
     /// The bases without a quorum. Only [`RunOptions::restore`](crate::RunOptions::restore) restores them,

@@ -23,8 +23,8 @@ const STALE_META0: &str = "meta0 is out of date, and the run updates it first";
 
 const CLOSED_RECEIVERS: &str = "replicas go to services that are drained, held or locked";
 
-const ONLY_FILE: &str = "copied from the only file that is up. If that file is damaged, OpenIO \
-                         renames it, and the base is empty";
+const ONLY_FILE: &str = "only one file is up, and it can't be probed. If it is damaged, its copy \
+    empties the base";
 
 impl Preview {
     /// Whether a person should read the preview before the run goes on: bases can lose writes or are

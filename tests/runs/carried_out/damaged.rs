@@ -55,6 +55,8 @@ struct Case {
     is_container: bool,
     /// The chance in percent that a client writes before a request.
     writes: u8,
+    /// Whether the operator adds `--restore`, whatever the files are like.
+    restores: bool,
     /// What happens to the first run, after a number of requests.
     incident: Option<(usize, Incident)>,
 }
@@ -62,7 +64,8 @@ struct Case {
 /// The limits that the manual states. In each, no order of requests is safe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Excuse {
-    /// The only file that is up fails the check of its copy. The preview has warned.
+    /// The only file that is up has no probe, and fails the check of its copy. The operator has added
+    /// `--restore` without looking at the file.
     OnlyFile,
     /// All files fail the quick check, and OpenIO checks each while it replaces the first.
     AllFiles,
@@ -107,7 +110,16 @@ fn count_whole(files: &[Option<Damage>]) -> usize {
 impl Case {
     fn new(rows: Rows, peers: &[Peer], master: Id) -> Self {
         let (peers, release) = (peers.to_vec(), Release::Master);
-        Self { rows, peers, master, release, is_container: false, writes: 0, incident: None }
+        Self {
+            rows,
+            peers,
+            master,
+            release,
+            is_container: false,
+            writes: 0,
+            restores: false,
+            incident: None,
+        }
     }
 
     /// `None` if the master can't be in the election.
@@ -137,6 +149,7 @@ impl Case {
             namespace.write(0, base).ok();
         }
         player.writes = self.writes;
+        player.watch.may_restore = self.restores;
         is_possible.then_some((player, base))
     }
 
@@ -168,6 +181,7 @@ impl Case {
     /// hint says so.
     fn carry_out(&self, player: &mut Player) -> Verdict<Told> {
         let (mut told, mut incident) = (Told::default(), self.incident);
+        let options = || options().restore(self.restores);
         for row in &self.rows[1..] {
             let Stage { namespace, plan, .. } = &mut player.stage;
             *plan = namespace.mapping().diff(&mapping(1, &format!("A: {row}"))).unwrap();
@@ -230,10 +244,10 @@ impl Case {
         spared: &Writes,
     ) -> Verdict<Excuse> {
         let is_doomed = before.iter().all(|damage| *damage == Some(Visible));
+        let has_probe = self.peers.len() == 1 && self.release == Release::Master;
+        let is_warned = self.is_container || !told.all("only_file").is_empty();
         let excuse = match before {
-            [_] if is_doomed && (self.is_container || !told.all("only_file").is_empty()) => {
-                Excuse::OnlyFile
-            }
+            [_] if is_doomed && self.restores && is_warned && !has_probe => Excuse::OnlyFile,
             [_, _, ..] if is_doomed && (self.writes > 0 || !self.release.has_check_types()) => {
                 Excuse::AllFiles
             }
@@ -323,9 +337,13 @@ fn all_cases() -> impl Iterator<Item = Case> {
         let peers = vec![states.clone(); replicas].into_iter().multi_cartesian_product();
         // A majority has each acknowledged write.
         let peers = peers.filter(|all| all.iter().filter(|it| matches!(it, Behind(_))).count() < 2);
-        iproduct!(peers, 0..replicas, [Release::Master, Release::V6], [0, 100])
+        iproduct!(peers, 0..replicas, [Release::Master, Release::V6], [0, 100], [false, true])
             .filter(|(peers, master, ..)| matches!(peers[*master], Up(_)))
-            .map(move |(peers, master, release, writes)| Case {
+            .filter(move |(peers, .., restores)| {
+                !restores || replicas == 1 || peers.contains(&Dead)
+            })
+            .map(move |(peers, master, release, writes, restores)| Case {
+                restores,
                 release,
                 is_container,
                 writes,
@@ -346,8 +364,45 @@ fn the_losses_that_a_real_namespace_has_shown_do_not_occur() {
         Case::new(MOVE, &[visible; 3], 0),
         Case::new(TO_ONE, &[whole, whole, hidden], 0),
         Case::new(SINGLE, &[visible], 0),
+        Case { release: Release::V6, ..Case::new(SINGLE, &[visible], 0) },
     ]);
-    assert_eq!(excuses, [(None, 7), (Some(Excuse::OnlyFile), 1)].into());
+    assert_eq!(excuses, [(None, 9)].into());
+}
+
+/// Runs the move of a single replica once. Returns the kind of its problem, if it has one.
+fn problem_of(case: &Case, player: &mut Player, options: &RunOptions) -> Option<String> {
+    let mut told = Told::default();
+    case.command(player, options, None, &mut told).unwrap();
+    let reasons = told.json.iter().flat_map(|it| [&it["reason"], &it["stuck"][0]["reason"]]);
+    let kind = reasons.filter_map(|reason| reason["kind"].as_str()).next().map(str::to_owned);
+    assert_eq!(kind.is_none(), told.is_done);
+    kind
+}
+
+#[test]
+fn a_single_replica_is_copied_only_after_its_probe_or_on_request() {
+    for (is_container, restores) in iproduct!([false, true], [false, true]) {
+        let problem = |release, damage| {
+            let case = Case { is_container, release, ..Case::new(SINGLE, &[Up(damage)], 0) };
+            problem_of(&case, &mut case.set_up().unwrap().0, &options().restore(restores))
+        };
+        assert_eq!(problem(Release::Master, None), None);
+        assert_eq!(problem(Release::Master, Some(Visible)).unwrap(), "failed_probe");
+        assert_eq!(problem(Release::Master, Some(Hidden)).unwrap(), "failed_probe");
+        assert_eq!(problem(Release::V6, None).as_deref(), (!restores).then_some("unprobed"));
+    }
+}
+
+#[test]
+fn a_single_replica_leaves_a_full_volume_only_without_its_probe() {
+    let case = Case::new(SINGLE, &[Up(None)], 0);
+    let (mut player, _) = case.set_up().unwrap();
+    player.stage.namespace.defects.full.insert(0);
+
+    for options in [options(), options().repaired(true), options().restore(true)] {
+        assert_eq!(problem_of(&case, &mut player, &options).unwrap(), "failed_probe");
+    }
+    assert_eq!(problem_of(&case, &mut player, &options().repaired(true).restore(true)), None);
 }
 
 #[test]

@@ -244,9 +244,11 @@ fn a_read_only_volume_is_drained_or_its_bases_stay_writable() {
 }
 
 #[test]
-fn a_single_replica_with_a_damaged_file_is_stuck_until_it_is_repaired() {
+fn a_single_replica_that_its_copy_has_emptied_is_stuck_until_it_is_repaired() {
     let before = mapping(1, "A: a");
-    let fresh = || player(&before, before.diff(&mapping(1, "A: d")).unwrap(), Settings::default());
+    let settings = Settings { release: Release::V6, ..Settings::default() };
+    let fresh = || player(&before, before.diff(&mapping(1, "A: d")).unwrap(), settings);
+    let options = || options().restore(true);
     let mut player = fresh();
     run(&mut player, &options()).unwrap();
     let copy = player.routes.iter().position(|route| route == "admin/copy").unwrap();

@@ -195,7 +195,8 @@ impl<'a> Operator<'a> {
             next = next.remove_kept(true);
         }
         // Services that only restart are up again for the next command.
-        if !self.dead.is_empty() && kinds.iter().any(|kind| kind == "unrestored") {
+        let gives_up = !self.dead.is_empty() && kinds.iter().any(|kind| kind == "unrestored");
+        if gives_up || kinds.iter().any(|kind| kind == "unprobed" || kind == "single_replica") {
             self.player.watch.may_restore = true;
             next = next.restore(true);
         }

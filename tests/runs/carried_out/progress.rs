@@ -58,6 +58,9 @@ impl Operator<'_> {
         self.player.stage.namespace.settings.faults = self.schedule.faults;
         let needs_stop = self.schedule.release == Release::V4_8 && self.schedule.replicas <= 2;
         self.stop_clients(needs_stop);
+        // The preview asks for this.
+        self.player.watch.may_restore |=
+            self.schedule.release < Release::Master && self.schedule.replicas == 1;
         let first = &self.schedule.legs[0];
         let repeat = Leg { scope: first.scope, ..Leg::default() };
 

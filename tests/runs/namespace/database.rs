@@ -29,6 +29,8 @@ pub(crate) struct File {
     /// shows them.
     pub(crate) missed: [Writes; 3],
     pub(crate) damage: Option<Damage>,
+    /// The pages that a long property has taken. Only a vacuum returns them.
+    pub(super) extra_pages: usize,
 }
 
 impl File {
@@ -42,7 +44,13 @@ impl File {
         branch: 0,
         missed: [Writes::NONE; 3],
         damage: None,
+        extra_pages: 0,
     };
+
+    /// The pages that its properties fill.
+    pub(super) fn property_pages(&self) -> usize {
+        self.keys.iter().map(|(_, value)| value.len() / 4096).sum()
+    }
 
     /// Whether a table has a higher version in the other file. This can hold both ways.
     pub(super) fn is_behind(&self, other: &Self) -> bool {

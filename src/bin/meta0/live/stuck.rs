@@ -20,10 +20,11 @@ const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 
 pub(crate) const RENAMED: &str = "check this disk. Keep the files of stuck databases, and old \
     copies that may have unique writes. The other files were replaced by those of their peers";
 
+/// How to copy the only file of a database, if the run can't probe it.
 pub(crate) const ONLY_FILE: [&str; 2] = [
-    "no order of requests avoids this",
-    "first run `sqlite3 COPY 'PRAGMA integrity_check'` on a copy of each file, and repair the \
-     damaged ones",
+    "save a COPY of each such FILE, and run `sqlite3 COPY 'PRAGMA integrity_check'`. Repair a damaged \
+     one as \"Damaged files\" of docs/recovery.md shows",
+    "only if each file is ok, add --restore to the command",
 ];
 
 /// A count reads an index, so it also counts the rows on the damaged pages of a table. The table
@@ -316,7 +317,18 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
             "save these files: they may be the only data, and no option removes them",
             "if the directory is out of date, restart its services and repeat the command",
         ],
-        Hindrance::SingleReplica | Hindrance::ClientsRunning => {
+        Hindrance::Unprobed { .. } => &ONLY_FILE,
+        Hindrance::FailedProbe { .. } => &[
+            "stop the clients if you can: a request that meets the damage empties the database",
+            ONLY_FILE[0],
+            "if the file is ok, free space on the disks of its host. Then repeat the command",
+            "only if it is ok and fails again, add --restore --repaired, which copies without a probe",
+        ],
+        Hindrance::SingleReplica => &[
+            ONLY_FILE[0],
+            "only if each file is ok, stop all clients, and repeat the command with --clients-stopped --restore",
+        ],
+        Hindrance::ClientsRunning => {
             &["stop all clients, and repeat the command with --clients-stopped"]
         }
         Hindrance::Undeleted => &[

@@ -78,6 +78,7 @@ pub(super) struct Circumstances {
     /// The list that all services had at an earlier look.
     pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
+    pub(super) lacks_probe: bool,
     /// Whether the look has compared no file outside the row.
     pub(super) are_strays_unasked: bool,
     /// The services that the job has seen leave as current peers.
@@ -149,6 +150,7 @@ impl World<'_> {
             may_abandon: !is_unannounced && !self.also.is_container,
             is_lazy: !self.also.is_container,
             restore: !lacks_restore,
+            repaired: false,
             remove_kept,
             clients_stopped,
         }
@@ -169,6 +171,7 @@ impl World<'_> {
                 receiver: self.also.receiver.map(name),
                 writes: 0,
                 is_frozen: false,
+                shows_pages: !self.also.lacks_probe,
                 version: if self.master.is_some() { Fact::Known(version) } else { Fact::Unknown },
             }),
         };
@@ -272,6 +275,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
         Circumstances { copied: all, ..allowed(Permissions { is_unannounced: true, ..none }) },
         Circumstances { copied: all, ..allowed(Permissions { lacks_restore: true, ..none }) },
+        Circumstances { lacks_probe: true, ..allowed(Permissions { lacks_restore: true, ..none }) },
         Circumstances { copied: all, checked: all, is_raised: true, ..usual },
         Circumstances { unloaded: 0b01000, checked: all, is_raised: true, ..usual },
         allowed(Permissions { clients_stopped: true, ..none }),

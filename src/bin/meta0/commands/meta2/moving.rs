@@ -36,6 +36,9 @@ pub(super) struct MoveArgs {
     #[command(flatten)]
     common: CommonArgs,
 
+    /// Up to OpenIO 7, copy single replicas, which empties a container whose file is damaged
+    #[arg(long, help_heading = "Safety", hide_short_help = true)]
+    restore: bool,
     /// Also remove or overwrite old copies that may have data that exists nowhere else
     #[arg(long, help_heading = "Safety", hide_short_help = true)]
     remove_kept: bool,
@@ -46,12 +49,13 @@ pub(super) struct MoveArgs {
 }
 
 pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
-    let MoveArgs { from, to, named, common, remove_kept, clients_stopped } = args;
+    let MoveArgs { from, to, named, common, restore, remove_kept, clients_stopped } = args;
     let namespace = common.target.read()?.find(COMMAND)?;
     let containers = named.read(&namespace)?;
     let uses_index = containers.is_none();
     let options = common
         .options(&namespace)
+        .restore(*restore)
         .remove_kept(*remove_kept)
         .clients_stopped(*clients_stopped)
         .repaired(named.repaired);
