@@ -111,7 +111,8 @@ impl RunOptions {
 
     /// Also removes or overwrites the old copies of bases that were restored, started empty or
     /// reduced to one replica. These copies may have data that exists nowhere else. So may the stray
-    /// files of an audit that are as many as a quorum, the files that [`Self::repaired`] keeps, and
+    /// files of an audit that are as many as a quorum, the files that [`Self::repaired`] keeps, those that
+    /// OpenIO up to version 7 doesn't show, and
     /// [newer copies](crate::RunReport::newer_copies). With this option, no old copy is read.
     #[must_use]
     pub fn remove_kept(self, remove_kept: bool) -> Self {

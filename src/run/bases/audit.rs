@@ -92,12 +92,10 @@ pub(super) async fn audit(handle: &Handle, services: Peers) -> Result<RunReport,
 
     let repairs = audit.repairs();
     let down = handle.with(|state| state.silent().into_iter().collect());
-    let removes_unread =
-        !audit.stray.is_empty() && !handle.with(|state| state.services.has_local_reads());
     let changes = repairs.len();
     let mut others = whole_bases(handle, &audit);
     others.retain(|base| !repairs.contains_key(base));
-    confirm(handle, Preview { changes, down, removes_unread, audit: Some(audit), ..preview }).await;
+    confirm(handle, Preview { changes, down, audit: Some(audit), ..preview }).await;
     Ok(repair(handle, &repairs, &others).await)
 }
 

@@ -126,7 +126,7 @@ impl Run {
     /// [other peers](RunReport::other_peers) than the mapping. The preview doesn't count these bases.
     ///
     /// A stray file is read first, and kept if it is [newer](RunReport::newer_copies). Later writes can
-    /// hide that, and [older releases](Preview::removes_unread) don't show the file.
+    /// hide that. OpenIO up to version 7 doesn't show the file, so there it is always kept.
     ///
     /// # Examples
     ///

@@ -55,10 +55,6 @@ pub struct Workload {
     /// containers move only with [`RunOptions::restore`](crate::RunOptions::restore).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_file: bool,
-    /// See [`Preview::removes_unread`](crate::run::Preview::removes_unread). This is checked only if
-    /// the first container of a move has left the service already, as after the return of that service.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub removes_unread: bool,
     /// The rdir services that have the index of the service.
     pub rdirs: Vec<String>,
     /// The rdir services whose replica of the index can't be listed, each with the reason.

@@ -79,15 +79,12 @@ pub(super) async fn start(handle: &Handle, operation: &mut Operation) -> Result<
         None => count_index(handle, &replicas, &mut workload).await?,
     };
     // A namespace gives all containers the same number of replicas.
-    if let Operation::Move { from, .. } = &*operation
+    if operation.is_move()
         && let Some(first) = first
         && let Ok(Some(found)) = reference::find(handle, &first).await
     {
         let has_probe = handle.with(|state| state.services.has_local_reads());
         workload.only_file = found.known.links.len() == 1 && !has_probe;
-        let may_have_old_files = !found.known.row().contains(from) && !workload.down.contains(from);
-        workload.removes_unread =
-            may_have_old_files && !handle.with(|state| state.services.has_local_reads());
     }
     Ok(Checked { source, workload })
 }

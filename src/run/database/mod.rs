@@ -28,7 +28,8 @@
 //! older list. Without a file, the dropped service would create the database again and accept them.
 //!
 //! The peers can lose writes while a dropped service is away. So its file is read before it is removed
-//! or overwritten, unless the job has seen it leave as a current peer. A newer file is kept.
+//! or overwritten, unless the job has seen it leave as a current peer. A newer file is kept, and so is
+//! one that OpenIO doesn't show.
 //!
 //! A version doesn't show that a file is readable. [`succession`] keeps damage from spreading, and
 //! [`loss`] notices a database that has lost its data.

@@ -54,10 +54,6 @@ pub struct Preview {
     /// move only with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub single: Vec<Base>,
-    /// Whether the run may remove old files without reading them, as it has to up to OpenIO 7. Such a
-    /// file can have writes that its base has lost.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub removes_unread: bool,
     /// The meta0 services that may serve an old mapping. The rest of the preview may then be out of
     /// date too. If you go on, the run first brings them up to date, or gives up.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -83,7 +79,7 @@ impl fmt::Debug for Preview {
             changes, done_before, down, hanging, failing, only_file: Brief(only_file),
             restored: Brief(restored), starting_empty: Brief(starting_empty),
             returning: Brief(returning), blocked: Brief(blocked), foreign: Brief(foreign),
-            single: Brief(single), removes_unread, stale_meta0, down_meta0, meta0_failure, mark,
+            single: Brief(single), stale_meta0, down_meta0, meta0_failure, mark,
             audit, closed_receivers,
         }}
     }

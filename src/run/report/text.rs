@@ -43,9 +43,7 @@ impl Preview {
             changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
             foreign, single, stale_meta0, down_meta0, meta0_failure, mark, audit, failing, only_file,
             closed_receivers,
-            // It holds for each run on an older release, so it would leave no run without a risk.
-            removes_unread: _,
-        } = self;
+            } = self;
         let meta0_failure = meta0_failure
             .as_ref()
             .map(|failure| format!("meta0 could not be compared: {}", Shown(failure)));

@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 
 use crate::depth;
-use crate::namespace::{Faults, Namespace, Release, Request, Settings};
+use crate::namespace::{Faults, Namespace, Release, Request, Set, Settings};
 use crate::notation::{digits, filled};
 
 const SERVICES: [&str; 5] = ["a:1", "b:1", "c:1", "d:1", "e:1"];
@@ -264,7 +264,10 @@ impl Case {
             } else if !needs_repair || self.is_peer_down() || audit.stranded.contains(&base) {
                 assert_eq!(state, before.describe(base));
             } else if self.down.is_none() {
-                assert_eq!(after.holders(base), after.row(base), "{state}");
+                // Older releases can't compare a stray file.
+                let kept =
+                    if self.release < Release::Master { before.holders(base) } else { Set::EMPTY };
+                assert_eq!(after.holders(base), after.row(base) | kept, "{state}");
                 let writes_of = |service| &after.file(base, service).unwrap().writes;
                 assert_eq!(writes_of(1), writes_of(0), "{state}");
                 assert_eq!(writes_of(2), writes_of(0), "{state}");

@@ -132,9 +132,8 @@ impl Operator<'_> {
             if let Outcome::Stuck { reason, .. } = &it.outcome {
                 self.judge_cause(reason);
             }
-            let kept = it.old_copies.iter().filter(|(_, reason)| **reason == Retention::Kept);
-            self.keepers.extend(kept.map(|(service, _)| service.clone()));
         }
+        self.note_keepers(&runs.handled);
         self.player.note(|| format!("{:?}", runs.handled));
         self.routes = std::mem::take(&mut self.player.routes);
         self.player.pass(Duration::from_secs(leg.pause.into()))?;
@@ -150,19 +149,28 @@ impl Operator<'_> {
         Ok(has_hung || was_receiver || runs.down.contains(&from))
     }
 
-    /// An undisturbed move. Returns its report and its problems, and does what their hints ask for.
+    pub(super) fn note_keepers(&mut self, handled: &[Handled]) {
+        let old_copies = handled.iter().flat_map(|it| &it.old_copies);
+        let kept = old_copies.filter(|(_, reason)| **reason == Retention::Kept);
+        self.player.watch.keepers.extend(kept.map(|(service, _)| service.clone()));
+    }
+
+    /// An undisturbed move. Returns its report, and its problems and kept copies, and does what their hints ask for.
     fn calm_move(&mut self, drain: Drain, from: Id) -> Verdict<(RunReport, Vec<Handled>)> {
         self.player.pass(CALM)?;
         self.player.note(|| format!("=== undisturbed move from {from}"));
         // Only this option empties a service with a kept copy.
         let source = ADDRESSES[from % (self.schedule.services() - 1)];
-        let mut runs = Runs::of([self.mover(drain, from, self.keepers.contains(source))]);
+        let mut runs =
+            Runs::of([self.mover(drain, from, self.player.watch.keepers.contains(source))]);
         let report = match self.player.drive(&mut runs, &[])?.unwrap() {
             Ok(report) => report,
             Err(error) => return fail("an undisturbed run fails", error),
         };
         self.player.note(|| format!("{:?}", runs.handled));
-        runs.handled.retain(Handled::is_problem);
+        self.note_keepers(&runs.handled);
+        runs.handled
+            .retain(|it| it.is_problem() || it.old_copies.get(source) == Some(&Retention::Kept));
         let is_single = |it: &Handled| {
             matches!(it.outcome, Outcome::Stuck { reason: Hindrance::SingleReplica, .. })
         };
@@ -200,7 +208,9 @@ impl Operator<'_> {
             let mut is_complete = true;
             for &from in services {
                 let (report, left) = self.calm_move(drain, from)?;
-                is_complete &= report.is_complete();
+                is_complete &= report.is_complete() && left.is_empty();
+                // The hint for a kept copy names its container.
+                drain.is_named |= left.iter().any(|it| !it.old_copies.is_empty());
                 drain.has_receiver &= left.iter().all(|it| it.outcome != Outcome::OnReceiver);
                 problems.extend(left);
             }

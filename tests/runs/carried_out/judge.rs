@@ -121,9 +121,9 @@ fn is_justified(
     let holders = namespace.holders(base);
     match &*kind_of(reason) {
         "kept" => {
-            // Without a master, older releases can't tell whether the file of a receiver is kept.
-            let is_unknown =
-                namespace.settings.release < Release::Master && !up.is_majority_of(row);
+            // Older releases can't compare the file of a receiver.
+            let is_unknown = namespace.settings.release < Release::Master
+                && !((holders & subject.goal(way)) - row).is_empty();
             let may_be_kept = may_keep_copies(watch, subject)
                 || watch.reduced.contains(&base)
                 || !(watch.newer(base) & subject.goal(way)).is_empty();
@@ -209,7 +209,12 @@ fn leaves_no_stray_file(
     } else {
         watch.newer(base) & named_as_kept(namespace, base)
     };
-    let strays = (namespace.holders(base) & involved) - subject.goal(way) - kept;
+    let mut strays = (namespace.holders(base) & involved) - subject.goal(way) - kept;
+    if namespace.settings.release < Release::Master && !way.removes_kept {
+        // These releases can't compare an old file, so a report has to name it as kept.
+        strays =
+            strays.iter().filter(|it| !watch.keepers.contains(namespace.address(*it))).collect();
+    }
     if !strays.is_empty() {
         return fail("a stray file is left", namespace.describe(base));
     }

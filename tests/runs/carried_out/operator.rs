@@ -1,7 +1,6 @@
 //! The operator of a schedule starts its runs, follows the hints of the program, and starts the
 //! services that are down. Of the bases, it knows only what the reports say.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -29,8 +28,6 @@ pub(super) struct Operator<'a> {
     /// Whether a hint has asked for a check of the files, and then for `--repaired`.
     pub(super) has_checked_files: bool,
 
-    /// The services on which a disturbed run has reported a kept copy of a container.
-    pub(super) keepers: BTreeSet<String>,
     /// The faults that no move could see, and that the operator has ended.
     pub(super) mended: Vec<FaultAtRest>,
 }
@@ -49,7 +46,6 @@ impl<'a> Operator<'a> {
             has_checked_files: false,
 
             mended: Vec::new(),
-            keepers: BTreeSet::new(),
         }
     }
 

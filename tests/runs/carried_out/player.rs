@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use meta0::proxy::Answer;
-use meta0::run::{Call, Next, Preview, Run, RunError, RunOptions, RunReport};
+use meta0::run::{Call, Next, Preview, Retention, Run, RunError, RunOptions, RunReport};
 use meta0::{Base, PrefixMapping};
 
 use super::defect::Defect;
@@ -223,6 +223,9 @@ impl Player {
                 Next::Done(outcome) => {
                     self.note(|| format!("the run ends: {outcome:?}"));
                     self.log.add(|| format!("{outcome:?}"));
+                    let old_copies = outcome.iter().flat_map(|report| &report.old_copies);
+                    let kept = old_copies.filter(|copies| copies.reason == Retention::Kept);
+                    self.watch.keepers.extend(kept.map(|copies| copies.service.clone()));
                     return Ok(Some(outcome));
                 }
             }

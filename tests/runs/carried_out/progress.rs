@@ -206,6 +206,7 @@ impl Operator<'_> {
             let mut runs = Runs::of([self.on_containers(leg.scope)]);
             let result = self.player.drive_through(&mut runs, &leg.incidents)?;
             containers = runs.handled;
+            self.note_keepers(&containers);
             result
         } else {
             self.run(&self.options(false), leg)?
@@ -235,7 +236,10 @@ impl Operator<'_> {
         problems.extend(report.failure.iter().map(|failure| json!({"reason": failure})));
 
         let has_old_copies = report.old_copies.iter().any(|copy| copy.reason != Retention::Kept)
-            || containers.iter().any(|container| !container.old_copies.is_empty());
+            || containers
+                .iter()
+                .flat_map(|it| it.old_copies.values())
+                .any(|it| *it != Retention::Kept);
         let audit = self.player.preview.as_ref().and_then(|preview| preview.audit.as_ref());
         let has_unseen_bases = audit.is_some_and(|audit| !audit.unseen.is_empty());
         let has_absent_peer = !report.down_in_mapping.is_empty() && !report.old_copies.is_empty();

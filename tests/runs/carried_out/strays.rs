@@ -280,16 +280,13 @@ fn a_file_that_was_seen_to_be_newer_stays_kept_after_further_writes() {
 
 #[test]
 fn an_older_file_is_removed_by_one_command() {
-    for release in Release::SUPPORTED {
-        for command in [Command::Audit, Command::Replace] {
-            let mut story = Story::of_base(Loss::Nothing, release);
-            story.run(command, &options());
-            assert!(!story.has_old_file(), "{release:?}, {command:?}");
-            assert_eq!(story.player.preview.unwrap().removes_unread, release < Release::Master);
-        }
-        let mut story = Story::of_container(Loss::Nothing, release);
-        assert_eq!(story.run(Command::Replace, &options())["outcome"], "cleared");
+    for command in [Command::Audit, Command::Replace] {
+        let mut story = Story::of_base(Loss::Nothing, Release::Master);
+        story.run(command, &options());
+        assert!(!story.has_old_file(), "{command:?}");
     }
+    let mut story = Story::of_container(Loss::Nothing, Release::Master);
+    assert_eq!(story.run(Command::Replace, &options())["outcome"], "cleared");
 }
 
 #[test]
@@ -322,10 +319,23 @@ fn later_writes_hide_a_newer_file() {
 
 /// These releases show no file outside an election.
 #[test]
-fn older_releases_remove_a_newer_file_unread() {
-    let mut story = Story::of_base(Loss::Older, Release::V6);
-    assert!(story.disturb(Command::Audit, &options(), &[]).is_err());
-    assert!(!story.has_old_file());
+fn older_releases_keep_each_file_of_a_returned_service_until_it_is_given_up() {
+    for release in Release::SUPPORTED.into_iter().filter(|it| *it < Release::Master) {
+        for command in [Command::Audit, Command::Replace, Command::Back] {
+            Story::of_base(Loss::Older, release).assert_kept(command);
+        }
+        for command in [Command::Replace, Command::Back] {
+            Story::of_container(Loss::Older, release).assert_kept(command);
+        }
+        for mut story in
+            [Story::of_base, Story::of_container].map(|new| new(Loss::Nothing, release))
+        {
+            story.run(Command::Replace, &options());
+            assert!(story.has_old_file(), "{release:?}");
+            story.run(Command::Replace, &options().remove_kept(true));
+            assert!(!story.has_old_file(), "{release:?}");
+        }
+    }
 }
 
 #[test]
@@ -339,18 +349,22 @@ fn the_best_file_survives_random_faults_of_later_runs() {
         (Loss::DeclaredRepaired, true),
     ]);
     let commands = select(vec![Command::Replace, Command::Back, Command::Audit]);
-    let schedules = (losses, any::<u64>(), prop::collection::vec((commands, legs()), 1..4));
+    let releases = select(&[Release::Master, Release::V6][..]);
+    let schedules =
+        (losses, releases, any::<u64>(), prop::collection::vec((commands, legs()), 1..4));
     let cases = super::number_in("META0_SCHEDULES").unwrap_or_else(|| depth::cases(2000));
-    let result = super::runner(cases, 0).run(&schedules, |((loss, has_containers), seed, runs)| {
-        let mut story = Story::new(loss, Settings { seed, has_containers, ..Settings::default() });
-        let best = story.player.stage.namespace.file(story.base, DEAD).cloned();
-        story.player.most_down = 1;
-        for (command, leg) in runs {
-            story.disturb(command, &options(), &leg.incidents).unwrap();
-        }
-        story.player.pass(CALM).unwrap();
-        prop_assert_eq!(story.player.stage.namespace.file(story.base, DEAD), best.as_ref());
-        Ok(())
-    });
+    let result =
+        super::runner(cases, 0).run(&schedules, |((loss, has_containers), release, seed, runs)| {
+            let mut story =
+                Story::new(loss, Settings { seed, release, has_containers, ..Settings::default() });
+            let best = story.player.stage.namespace.file(story.base, DEAD).cloned();
+            story.player.most_down = 1;
+            for (command, leg) in runs {
+                story.disturb(command, &options(), &leg.incidents).unwrap();
+            }
+            story.player.pass(CALM).unwrap();
+            prop_assert_eq!(story.player.stage.namespace.file(story.base, DEAD), best.as_ref());
+            Ok(())
+        });
     result.unwrap();
 }

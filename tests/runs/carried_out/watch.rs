@@ -50,6 +50,8 @@ pub(super) struct Watch {
     pub(super) reduced: BTreeSet<Base>,
     /// For each base, the services outside the row that have shown a newer file than the master.
     newer: BTreeMap<Base, Set>,
+    /// The services on which a report has named a kept copy.
+    pub(super) keepers: BTreeSet<String>,
     /// The forks that each run has announced, by its number.
     announced: BTreeSet<(usize, Base, ForkKind)>,
     /// The writes that were acknowledged when meta0 stopped naming a service.

@@ -28,8 +28,8 @@ use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
 use self::stale::empty_list_note;
 pub(crate) use self::stuck::{
-    FIND_RENAMED, GET_DATA_BACK, ONLY_FILE, RENAMED, REPAIRED, SAVE_UNREAD, Stuck, leftover_notes,
-    newer_clause, newer_text, stuck_hints, stuck_notes, unread_note,
+    FIND_RENAMED, GET_DATA_BACK, ONLY_FILE, RENAMED, REPAIRED, SAVE_KEPT, Stuck, WHY_KEPT,
+    leftover_notes, newer_clause, newer_text, stuck_hints, stuck_notes,
 };
 pub(crate) use self::upload::Uploaded;
 use crate::failure::Failure;

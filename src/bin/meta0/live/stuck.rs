@@ -84,9 +84,12 @@ pub(crate) const GET_DATA_BACK: [&str; 6] = [
     "when you need no kept copy any more, repeat the command with --remove-kept",
 ];
 
-/// What to do before a command removes the files of a service that has returned, on older releases.
-pub(crate) const SAVE_UNREAD: &str = "if the service returns, save its files first: up to OpenIO 7, \
-    they are removed unread, even if they have writes that the other files have lost";
+/// How to save kept copies.
+pub(crate) const SAVE_KEPT: &str = "to save these files, stop their service, and copy its volume";
+
+/// Why old copies are kept.
+pub(crate) const WHY_KEPT: &str = "such a copy may have data that its database lacks, or be the last \
+    backup of a single replica. Up to OpenIO 7, no old copy can be compared";
 
 /// The evidence that an old copy is newer than its master.
 pub(crate) fn newer_text(database: impl Display, newer: &NewerTable) -> String {
@@ -101,13 +104,6 @@ pub(crate) fn newer_text(database: impl Display, newer: &NewerTable) -> String {
 pub(crate) fn newer_clause(report: &RunReport) -> String {
     let bases: BTreeSet<_> = report.newer_copies.values().flat_map(BTreeMap::keys).collect();
     if_any(bases.len(), |count| format!("; {} may have lost writes", plural(count, "base")))
-}
-
-/// The note before a run that can't compare old files with their databases.
-pub(crate) fn unread_note() -> Note {
-    Note::new("unread", "the old files of a service that has returned are removed unread")
-        .because("OpenIO up to 7.x doesn't show them")
-        .hint("if other files were lost or damaged while it was away, save its files first")
 }
 
 /// What is stuck. The ways around a service differ.
@@ -261,7 +257,8 @@ fn no_master_hint(restart: &BTreeSet<String>) -> String {
 fn kept_hints(stuck: Stuck) -> Vec<String> {
     let change_receiver = stuck.change_receiver();
     vec![
-        "save the old files, which may have the only copy of some writes".to_owned(),
+        "save the old files, which may have the only copy of some writes: stop their service, and copy \
+         its volume".to_owned(),
         "if the quorum is lost, try to start the peers and repeat the command".to_owned(),
         format!(
             "otherwise {change_receiver}, or add --remove-kept, which destroys the kept copies of \
@@ -349,7 +346,7 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
 }
 
 /// Notes about old copies that remain, renamed files, and slow copies.
-pub(crate) fn leftover_notes(report: &RunReport, removes_unread: bool) -> Vec<Note> {
+pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let mut notes = Vec::new();
     for (service, by_base) in &report.newer_copies {
         notes.extend(newer_note(service, by_base));
@@ -365,7 +362,7 @@ pub(crate) fn leftover_notes(report: &RunReport, removes_unread: bool) -> Vec<No
         by_reason.entry(copies.reason).or_default().push(copies);
     }
     for (reason, copies) in by_reason {
-        notes.push(old_copies_note(reason, &copies, removes_unread));
+        notes.push(old_copies_note(reason, &copies));
     }
 
     // A base that is stuck for a slow copy has the same hint already.
@@ -395,25 +392,19 @@ fn newer_note(service: &str, by_base: &BTreeMap<Base, NewerTable>) -> Option<Not
 }
 
 /// The note about all old copies that stay for one reason.
-fn old_copies_note(reason: Retention, old_copies: &[&OldCopies], removes_unread: bool) -> Note {
+fn old_copies_note(reason: Retention, old_copies: &[&OldCopies]) -> Note {
     let count: usize = old_copies.iter().map(|copies| copies.bases.len()).sum();
     let subject = agree(count, "old copy stays", "old copies stay");
     let services = first_names(old_copies.iter().map(|copies| &copies.service));
     let note = Note::new("old_copies", format!("{subject} on {services}"));
     match reason {
-        Retention::Kept => note
-            .because(
-                "such a copy may have data that its base lacks, or be the last backup of a single \
-                 replica",
-            )
-            .hint("save these files if you need their data: --remove-kept then destroys them"),
-        Retention::PeerDown => note.because("a service that keeps the base is down").hint(
+        Retention::Kept => note.because(WHY_KEPT).hint(SAVE_KEPT).hint("when you need none of their data, repeat the command with --remove-kept, which destroys them"),
+Retention::PeerDown => note.because("a service that keeps the base is down").hint(
             "repeat the command as soon as the service is up: it then gets the new peers, and the \
              old copies are removed",
         ),
         _ => note
             .because("nothing can be removed from a service that is down")
-            .hints(removes_unread.then_some(SAVE_UNREAD))
             .hint(
                 "if the service returns, `meta0 audit --repair` removes its old copies, and the \
                  stray files of other services",
@@ -424,13 +415,6 @@ fn old_copies_note(reason: Retention, old_copies: &[&OldCopies], removes_unread:
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_hint_to_save_unread_files_comes_before_the_hint_that_removes_them() {
-        let hints = |removes_unread| old_copies_note(Retention::Down, &[], removes_unread).hints;
-        assert_eq!(hints(true)[0].text, SAVE_UNREAD);
-        assert_eq!(hints(false).len(), 1);
-    }
 
     #[test]
     fn only_the_file_of_a_service_that_is_up_allows_the_repeat() {

@@ -406,7 +406,7 @@ impl Agenda {
             down: state.services.dead.iter().cloned().collect(),
             foreign: self.left_out.clone(),
             closed_receivers: self.closed_receivers(state),
-            removes_unread: self.bases().next().is_some() && !state.services.has_local_reads(),
+
             ..Preview::default()
         };
         for standing in self.standings(&state.own.mapping) {

@@ -111,17 +111,23 @@ fn check_not_newer(facts: &Facts, goal: &Goal<'_>, service: &str) -> Check<()> {
         return Ok(());
     }
     match facts.strays.get(service) {
-        // If hidden files stayed, no returned service could be cleaned up. The preview names the risk.
-        Some(Stray::Superseded | Stray::Hidden) => Ok(()),
+        Some(Stray::Superseded) => Ok(()),
+        Some(Stray::Hidden) if is_own_copy(facts, service) => Ok(()),
         Some(Stray::Unknown(cause)) => Err(Hindrance::Failed {
             message: format!(
                 "the old file on {service} can't be compared with the master: {cause}"
             ),
         }),
-        Some(Stray::Newer(_) | Stray::Earlier | Stray::Renamed) | None => {
+        Some(Stray::Newer(_) | Stray::Earlier | Stray::Hidden | Stray::Renamed) | None => {
             Err(Hindrance::Kept { service: service.to_owned() })
         }
     }
+}
+
+/// Whether the file of a service is the copy of an unfinished change, by this run or an earlier one.
+fn is_own_copy(facts: &Facts, service: &str) -> bool {
+    let is_named = |lead: Lead<'_>| lead.content.receiver.as_deref() == Some(service);
+    facts.memory.copies.contains_key(service) || facts.lead().is_some_and(is_named)
 }
 
 /// Chooses the sender for a database without a master.
@@ -203,7 +209,8 @@ pub(in crate::run::database) fn is_kept(
     if goal.gives_up_kept(service) {
         return false;
     }
-    if facts.kept(content).contains(service) {
+    let is_hidden = facts.strays.get(service) == Some(&Stray::Hidden);
+    if facts.kept(content).contains(service) || (is_hidden && !is_own_copy(facts, service)) {
         return true;
     }
     // A single replica that has lost its file starts anew, and the old copy is then all that is left.

@@ -10,7 +10,8 @@ use meta0::run::Retention;
 
 use crate::input::volume::Volume;
 use crate::live::{
-    FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, SAVE_UNREAD, Stuck, newer_text, stuck_hints,
+    FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, SAVE_KEPT, Stuck, WHY_KEPT, newer_text,
+    stuck_hints,
 };
 use crate::text::note::Note;
 use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
@@ -107,9 +108,9 @@ impl OldCopy {
             ]
         } else if self.reason == Retention::Kept {
             [
-                "the files may have data that exists nowhere else, so save them before you \
-                 delete them",
-                "`meta0 meta2 index VOLUME` prints their paths",
+                SAVE_KEPT,
+                "when you need none of their data, `meta0 meta2 index VOLUME` prints the command that removes \
+                 them. Add --remove-kept to it",
             ]
         } else {
             [
@@ -139,8 +140,6 @@ pub(super) struct Groups {
     first_newer: Option<String>,
     /// The containers with an old copy of an earlier container, by the service of that copy.
     earlier: BTreeMap<String, Group>,
-    /// Whether old files are removed without a comparison.
-    pub(super) removes_unread: bool,
     pub(super) index_faults: BTreeSet<IndexFault>,
     /// The meta1 services that did not answer.
     pub(super) down_meta1: BTreeSet<String>,
@@ -274,12 +273,9 @@ impl Groups {
     pub(super) fn old_copy_notes(&self) -> impl Iterator<Item = Note> {
         self.old_copies.iter().take(PROBLEMS).map(|(old_copy, group)| {
             let fact = format!("{} may still have an old file", old_copy.service);
-            let is_at_risk =
-                self.removes_unread && old_copy.reason == Retention::Down && !old_copy.is_deleted;
-            group
-                .note("old_copies", fact)
-                .hints(is_at_risk.then_some(SAVE_UNREAD))
-                .hints(old_copy.hints())
+            let note = group.note("old_copies", fact).hints(old_copy.hints());
+            let is_kept = old_copy.reason == Retention::Kept && !old_copy.is_deleted;
+            if is_kept { note.because(WHY_KEPT) } else { note }
         })
     }
 

@@ -8,7 +8,7 @@ use super::{CommonArgs, LIST_ALL, NamedArgs, warnings};
 use crate::args::name;
 use crate::failure::Failure;
 use crate::live::running::conf_note;
-use crate::live::unread_note;
+
 use crate::report::Verdict;
 use crate::text::note::{LAST_COPIES, Note};
 use crate::text::words::{escaped, plural, quoted};
@@ -71,17 +71,14 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
 
     let mut risks = warnings(&workload);
     risks.extend(conf_note(&namespace));
-    risks.extend(workload.removes_unread.then(unread_note));
+
     if *remove_kept {
         let text = "--remove-kept removes old copies that may have data that exists nowhere else";
         risks.push(Note::new(LAST_COPIES, text).warning());
     }
     // --from can be a location, so the name that the run has found is preferred.
     let source = workload.service.as_ref().unwrap_or(from);
-    let files = format!(
-        "the files of the moved containers on {}. Up to OpenIO 7.x, older files are removed unread",
-        escaped(source)
-    );
+    let files = format!("the files of the moved containers on {}", escaped(source));
     common.confirm(&work_text(source, &workload), Some(&files), &namespace, &risks)?;
 
     let mut tally = Tally::new(COMMAND, common, &namespace, risks);

@@ -165,7 +165,6 @@ impl<'a> Tally<'a> {
 
     /// Adds the notes and the numbers of a run that has ended.
     fn add_report(&mut self, report: RunReport, workload: &Workload) {
-        self.groups.removes_unread |= workload.removes_unread;
         self.groups.down_meta1.extend(report.down_in_directory.iter().cloned());
         self.other_problems.extend(unflushed_notes(self.namespace, &report));
         // A stopped run may not have reached the containers that name the service.

@@ -20,7 +20,7 @@ use crate::live::stale::{
 };
 use crate::live::{
     Driver, Event, Namespace, ProgressBar, REPAIRED, YES, confirm, leftover_notes, newer_clause,
-    stuck_notes, unix_time, unread_note,
+    stuck_notes, unix_time,
 };
 use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict};
@@ -37,8 +37,7 @@ OpenIO 7, this starts the election of each base that is in use.
 
 --repair reads each stray file, and keeps it if a data table has a higher version than on the
 master. Later writes to the base can hide this. OpenIO up to 7.x doesn't show a stray file, so there
-it is removed unread. If a base has lost files while a service was away, save the files of this
-service.
+it is always kept.
 
 Exit status:
   0  all files are where the mapping says, or were repaired
@@ -204,15 +203,13 @@ struct Survey<'a> {
     run: Option<Note>,
     /// Whether this run is under way.
     is_running: bool,
-    /// The note that a repair can't read the stray files.
-    unread: Option<Note>,
 }
 
 impl<'a> Survey<'a> {
     fn new(preview: Preview, namespace: &'a Namespace) -> Self {
         let meta0_note =
             stale_meta0_note(&preview.stale_meta0).or_else(|| unseen_meta0_note(&preview));
-        let unread = preview.removes_unread.then(unread_note);
+
         let disk_note = failing_note(&preview);
         let Preview { audit, down, changes, stale_meta0, down_meta0, mark, .. } = preview;
         let audit = audit.unwrap_or_default();
@@ -240,7 +237,6 @@ impl<'a> Survey<'a> {
             findings,
             run,
             is_running,
-            unread,
         }
     }
 
@@ -315,12 +311,10 @@ impl<'a> Survey<'a> {
             let files = plural(count, "stray file");
             let limit = if remove_kept {
                 "even those that may have the only copy of some writes"
-            } else if self.unread.is_some() {
-                "except kept copies"
             } else {
-                "except kept copies and files with a higher version than their base"
+                "except kept copies, and those that are newer than their base or can't be compared"
             };
-            format!("{}the repair will delete {files}, {limit}\n", to_text(&self.unread))
+            format!("the repair will delete {files}, {limit}\n")
         });
         let summary = summary(audit, self.namespace);
         let peers = "the repair will read all copies, and correct the peers that they store\n";
@@ -346,12 +340,12 @@ impl<'a> Survey<'a> {
         problems.extend(stuck_notes(&report.stuck, &report.down_in_directory));
         problems.extend(unseen_note(&self.audit, &self.down));
 
-        let mut result = Report::new("audit", verdict, head)
+        let result = Report::new("audit", verdict, head)
             .notes(problems.into_iter().map(Note::problem))
             .notes(other_peers_note(report))
-            .notes(leftover_notes(report, self.unread.is_some()))
+            .notes(leftover_notes(report))
             .notes([versions_note()]);
-        result.earlier_notes.extend(self.unread.clone());
+
         result.print(&self.json(Some(report)), format, false)
     }
 }

@@ -15,7 +15,7 @@ use crate::failure::Failure;
 use crate::live::running::{STOP_FOR_REPAIR, conf_note, killed_hint, mark_note, unflushed_notes};
 use crate::live::stale::{down_meta0_note, empty_list_note, is_about_empty_list, stale_meta0_note};
 use crate::live::{
-    Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes, unread_note,
+    Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes,
 };
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
@@ -174,10 +174,6 @@ impl Reporter<'_> {
             notes.extend(self.risk_note(preview, field, text));
         }
         notes.extend(conf_note(self.namespace));
-        // Only a repeat meets the old files of this plan.
-        if preview.removes_unread && preview.done_before > 0 {
-            notes.push(unread_note());
-        }
         if !self.has_sites {
             let unchecked = if self.args.allow_changed { ", and no cap is checked" } else { "" };
             let text = format!(
@@ -233,15 +229,8 @@ impl Reporter<'_> {
     /// the risks for data.
     pub(super) fn print_preview(&self, preview: &Preview, asks: bool) -> Result<(), Failure> {
         let text = if asks {
-            let unread = if preview.removes_unread {
-                ", and overwrite old files on receivers unread"
-            } else {
-                ""
-            };
             let preview = self.preview(preview);
-            format!(
-                "{preview}the run will delete the files of the services that leave a base{unread}\n"
-            )
+            format!("{preview}the run will delete the files of the services that leave a base\n")
         } else if is_quiet() {
             to_text(self.risks(preview).iter().filter(|note| note.is_warning()))
         } else {
@@ -333,7 +322,7 @@ impl Reporter<'_> {
         let mut result = Report::new(COMMAND, verdict, head)
             .notes(problems)
             .notes(under_replicated_note(report))
-            .notes(leftover_notes(report, preview.removes_unread));
+            .notes(leftover_notes(report));
         result.earlier_notes = self.risks(preview);
         result.insists = true;
         result.print(&self.json(preview, Some(report)), self.args.report.format, false)
