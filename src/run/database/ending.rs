@@ -6,7 +6,7 @@ use super::permit::{self, Check, RemoveFile, StorePeers};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
 use crate::plan::Peers;
-use crate::run::report::Retention;
+use crate::run::report::{Hindrance, Retention};
 
 /// Ends the work on a database that has no file.
 pub(super) fn end_unused(view: &View<'_>) -> Decision {
@@ -60,7 +60,13 @@ pub(super) fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
     for service in outsiders.into_iter().filter(|service| !facts.lacks_file(service)) {
         match retention(view, lead, &service) {
             Some(reason) => old_copies.push((service, reason)),
-            None => actions.push(Action::Remove(RemoveFile::check(facts, goal, &service)?)),
+            None => match RemoveFile::check(facts, goal, &service) {
+                // This is the last condition, so the settings are read just before the removal.
+                Err(Hindrance::ResolverCache { .. }) if !facts.caches.contains_key(&service) => {
+                    return Ok(Step::inspect(Inspection::Settings(service)));
+                }
+                permit => actions.push(Action::Remove(permit?)),
+            },
         }
     }
     if may_forget_receiver(view, lead)? {

@@ -44,6 +44,8 @@ pub(in crate::run) struct Facts {
     pub(in crate::run) replicas: BTreeMap<String, Replica>,
     /// The services outside the row whose files this look has compared with those of the row.
     pub(in crate::run) strays: BTreeMap<String, Stray>,
+    /// The services whose settings this look has read, each with whether it has a resolver cache.
+    pub(in crate::run) caches: BTreeMap<String, bool>,
     pub(in crate::run) depth: Depth,
     /// The master on which the services agree.
     pub(in crate::run) master: Fact<String>,

@@ -29,6 +29,8 @@ pub(in crate::run) struct Goal<'a> {
     /// Whether the database gets its files only with its first use. If not, a database without a
     /// file is lost.
     pub(in crate::run) is_lazy: bool,
+    /// Whether a removal can crash a service that has a resolver cache, as it does in meta1.
+    pub(in crate::run) fears_caches: bool,
     pub(in crate::run) restore: bool,
     /// Whether the operator has checked the files, and has declared them whole.
     pub(in crate::run) repaired: bool,

@@ -63,6 +63,8 @@ pub(in crate::run) enum Inspection {
     Master(Peers),
     /// Compares the files of these services outside the row with that of the master.
     Strays { master: String, services: Peers },
+    /// Reads the settings of a service.
+    Settings(String),
 }
 
 impl Step {

@@ -9,7 +9,7 @@ use crate::cluster::Digits;
 use crate::plan::Peers;
 use crate::proxy::status::{AVOIDED, is_hanging, is_silence};
 use crate::proxy::{AdminRequest, Answer, Cause, Request};
-use crate::run::report::RunError;
+use crate::run::report::{Hindrance, RunError};
 
 /// The setting that chooses how a service checks a file before it sends the file. 0 is no check.
 const CHECK_TYPE_KEY: &str = "sqliterepo.dump.check_type";
@@ -228,13 +228,30 @@ impl ServiceSettings {
     }
 
     /// Fails if one of these meta1 services reports a setting with which a removal can crash it.
-    /// Unknown settings pass, so that bases can leave a failing service.
+    /// Unknown settings pass, so that bases can leave a failing service. Each removal asks again.
     pub(in crate::run) fn check_caches(&self, services: Peers) -> Result<(), RunError> {
-        let cache_of = |service: &String| self.0.get(service)?.properties()?.get(CACHE_KEY);
-        let has_cache = |service: &String| cache_of(service).is_some_and(|value| value == "on");
-        let services: Vec<String> = services.into_iter().filter(has_cache).collect();
+        let settings = |service: &String| self.0.get(service)?.properties();
+        let services: Vec<String> = services
+            .into_iter()
+            .filter(|service| settings(service).is_some_and(has_cache))
+            .collect();
         if services.is_empty() { Ok(()) } else { Err(RunError::ResolverCache { services }) }
     }
+}
+
+/// Whether a service has a resolver cache now.
+pub(in crate::run) async fn read_cache_setting<O: Send>(
+    handle: &Handle<O>,
+    service: &str,
+) -> Result<bool, Hindrance> {
+    let answer = handle.send(settings_of(service)).await;
+    answer.properties().map(has_cache).ok_or_else(|| Hindrance::Failed {
+        message: format!("forward/config on {service} failed: {answer}"),
+    })
+}
+
+fn has_cache(settings: &BTreeMap<String, String>) -> bool {
+    settings.get(CACHE_KEY).is_some_and(|value| value == "on")
 }
 
 fn settings_of(service: &str) -> Request {

@@ -10,6 +10,7 @@ use crate::run::database::{
     Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Stray, Version, only,
     single,
 };
+use crate::run::engine::checks::read_cache_setting;
 use crate::run::report::Hindrance;
 
 /// Asks services for their files. This changes nothing. `seen` are the files that need no question.
@@ -38,6 +39,7 @@ pub(super) async fn look(
         without_proxy: Peers::new(),
         replicas: present,
         strays: BTreeMap::new(),
+        caches: BTreeMap::new(),
         depth: Depth::Files,
         master: Fact::Unknown,
         late: state.late.of(*id),
@@ -90,6 +92,11 @@ pub(super) async fn inspect(
         }
         Inspection::Strays { master, services } => {
             add_strays(replicas, facts, &master, services).await;
+            Ok(())
+        }
+        Inspection::Settings(service) => {
+            let has_cache = read_cache_setting(&replicas.handle, &service).await?;
+            facts.caches.insert(service, has_cache);
             Ok(())
         }
     }

@@ -4,6 +4,7 @@ use super::act::{act, record};
 use super::look::{inspect, look};
 use super::{AfterStep, Aim, Directory, Files, Job, PARTS, Replicas};
 use crate::plan::{CoursePoint, Peers, has_quorum};
+use crate::proxy::DatabaseId;
 use crate::run::database::{
     Action, Fact, Facts, Goal, Kind, Presence, Replica, Step, Stray, Then, decide, earlier_effects,
     is_starting_empty,
@@ -297,6 +298,7 @@ impl<D: Directory> Job<D> {
                 is_advancing: self.is_advancing(),
                 may_abandon: may_abandon && may_begin,
                 is_lazy: D::IS_LAZY,
+                fears_caches: matches!(self.directory.replicas().id, DatabaseId::Base(_)),
                 restore: state.options.restore,
                 repaired: state.options.repaired,
                 remove_kept: state.options.remove_kept,

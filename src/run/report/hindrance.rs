@@ -96,6 +96,12 @@ pub enum Hindrance {
         /// The request, and the answer.
         message: String,
     },
+    /// A meta1 service keeps an old file, since its setting `resolver.cache.enabled` can make a removal
+    /// crash it.
+    ResolverCache {
+        /// The service.
+        service: String,
+    },
     /// The database has lost its data: its services have added `.corrupted` to the names of all its
     /// files. It stays stuck until [`RunOptions::repaired`](crate::RunOptions::repaired).
     Damaged {
@@ -226,6 +232,11 @@ impl fmt::Display for Hindrance {
             Self::Refused { service, message } => {
                 write!(f, "{} refused {}", Shown(service), Shown(message))
             }
+            Self::ResolverCache { service } => write!(
+                f,
+                "{} has resolver.cache.enabled=on, so the removal of its old file could crash it",
+                Shown(service)
+            ),
             Self::Damaged { service } => write!(
                 f,
                 "the data is gone: OpenIO renames damaged files to *.corrupted, as on {}",

@@ -290,6 +290,39 @@ fn an_older_file_is_removed_by_one_command() {
 }
 
 #[test]
+fn no_removal_crashes_a_meta1_service_that_has_a_resolver_cache() {
+    let mut story = Story::of_base(Loss::Nothing, Release::Master);
+    story.namespace().defects.caching = Set::of(DEAD);
+
+    let audit = story.run(Command::Audit, &options().remove_kept(true));
+    // The service is down when the run checks the settings.
+    let mut player = story.player;
+    let mut repeat = Run::new(&player.stage.plan, &options());
+    player.most_down = 1;
+    let incidents = [("settings", Incident::Down(0)), ("flush", Incident::Up)];
+    let incidents = incidents.map(|(at, incident)| (Moment::At(at.to_owned()), incident));
+    let report = player.drive_through(&mut repeat, &incidents).unwrap().unwrap().unwrap();
+
+    for report in [audit, json!(report)] {
+        assert_eq!(
+            report["stuck"][0]["reason"],
+            json!({"kind": "resolver_cache", "service": "a:1"})
+        );
+    }
+    assert!(player.stage.namespace.up().has(DEAD));
+    player.stage.namespace.defects.caching = Set::EMPTY;
+    assert!(run(&mut player, &options()).unwrap().is_complete());
+    assert!(!player.stage.namespace.holders(story.base).has(DEAD));
+}
+
+#[test]
+fn the_resolver_cache_of_a_meta2_service_is_harmless() {
+    let mut story = Story::of_container(Loss::Nothing, Release::Master);
+    story.namespace().defects.caching = Set::of(DEAD);
+    assert_eq!(story.run(Command::Replace, &options())["outcome"], "cleared");
+}
+
+#[test]
 fn an_unreadable_file_stays_until_it_is_given_up() {
     let mut story = Story::of_base(Loss::Nothing, Release::Master);
     story.namespace().defects.unreadable = Set::of(DEAD);

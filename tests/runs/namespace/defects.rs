@@ -29,6 +29,8 @@ pub(crate) struct Defects {
     pub(crate) immutable: Set,
     /// The services with `sqliterepo.dump.check_type=0`. They check a file only if a fetch asks for it.
     pub(crate) unchecking: Set,
+    /// The meta1 services with `resolver.cache.enabled=on`. The removal of a file crashes them.
+    pub(crate) caching: Set,
     /// The services whose own proxies are dead. They can't read the mapping.
     pub(crate) without_proxy: Set,
     /// The services that have their files, and can't open them.

@@ -171,8 +171,9 @@ impl Namespace {
             "forward/config" => {
                 let check_type = u8::from(!self.defects.unchecking.has(service));
                 let digits = self.digits.get();
+                let cache = if self.defects.caching.has(service) { "on" } else { "off" };
                 format!(
-                    r#"{{"sqliterepo.dump.check_type":"{check_type}","ns.meta1_digits":"{digits}"}}"#
+                    r#"{{"resolver.cache.enabled":"{cache}","sqliterepo.dump.check_type":"{check_type}","ns.meta1_digits":"{digits}"}}"#
                 )
             }
             _ if release <= Release::V4_8 => format!(r#"{{"replication":"{mode}"}}"#),
@@ -438,6 +439,10 @@ impl Namespace {
     }
 
     fn remove(&mut self, base: usize, service: Id) -> Said {
+        if self.defects.caching.has(service) && !self.settings.has_containers {
+            self.stop(&self.address(service).to_owned());
+            return Said::status(3, "Connection reset by peer");
+        }
         match self.remove_file(base, service) {
             had_file if self.settings.release == Release::Master => {
                 Said::done(format!(r#"{{"deleted":{had_file}}}"#))

@@ -231,7 +231,11 @@ format!("start {}, and repeat the command", service_list(restart)),
             format!("if {service} is being emptied, kill it, and repeat the command"),
             format!("otherwise repair its disk first, or {}", stuck.replace_service(service)),
         ],
-        Hindrance::Kept { .. } => kept_hints(stuck),
+        Hindrance::ResolverCache { service } => vec![format!(
+"set resolver.cache.enabled=off in the sds.conf of {service}, restart this service, and \
+             repeat the command"
+)],
+Hindrance::Kept { .. } => kept_hints(stuck),
         reason => plain_hints(reason).iter().map(|&hint| hint.to_owned()).collect(),
     }
 }

@@ -40,6 +40,9 @@ impl IdealNamespace {
         match request {
             Request::List { .. } => Answer::Mapping(self.mapping.clone()),
             Request::Meta0Services => Answer::Addresses(vec![META0.to_owned()]),
+            Request::Admin(AdminRequest::ServiceGetLiveConfig { .. }) => {
+                Answer::Properties(BTreeMap::new())
+            }
             Request::Admin(request) => self.answer_for_meta0(request),
             Request::Link { rows } => self.link(rows),
             Request::Load { base, .. } => self.load(*base),

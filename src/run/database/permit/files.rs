@@ -173,7 +173,7 @@ impl FetchFile {
 
 impl RemoveFile {
     /// Fails unless each service of the row has the version of the master, and this service is not
-    /// ahead of them.
+    /// ahead of them, and survives the removal.
     pub(in crate::run::database) fn check(
         facts: &Facts,
         goal: &Goal<'_>,
@@ -193,6 +193,10 @@ impl RemoveFile {
             Hindrance::Kept { service: service.clone() },
         )?;
         check_not_newer(facts, goal, service)?;
+        require(
+            !goal.fears_caches || facts.caches.get(service) == Some(&false),
+            Hindrance::ResolverCache { service: service.clone() },
+        )?;
         Ok(Self { service: service.clone() })
     }
 }

@@ -254,6 +254,7 @@ impl World<'_> {
     pub(super) fn may_remove(&self, service: Set) -> bool {
         self.is_quiet(service, |_| false)
             && self.row & service == 0
+            && (self.also.caches[0] | self.also.caches[1]) & service == 0
             && !(is_single(self.row) && self.also.is_unflushed)
             && self.lists_of_master() == Some([self.row; 2])
             && self.row & !self.current() == 0

@@ -79,6 +79,8 @@ pub(super) struct Circumstances {
     pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
     pub(super) lacks_probe: bool,
+    /// The services with a resolver cache, and those whose settings were not read.
+    pub(super) caches: [Set; 2],
     /// Whether the look has compared no file outside the row.
     pub(super) are_strays_unasked: bool,
     /// The services that the job has seen leave as current peers.
@@ -149,6 +151,7 @@ impl World<'_> {
             is_advancing: true,
             may_abandon: !is_unannounced && !self.also.is_container,
             is_lazy: !self.also.is_container,
+            fears_caches: !self.also.is_container,
             restore: !lacks_restore,
             repaired: false,
             remove_kept,
@@ -224,6 +227,10 @@ impl World<'_> {
             strays: (0..SERVICES)
                 .filter_map(|service| Some((name(service), self.stray(service)?)))
                 .collect(),
+            caches: (0..SERVICES)
+                .filter(|service| also.caches[1] >> service & 1 == 0)
+                .map(|service| (name(service), also.caches[0] >> service & 1 == 1))
+                .collect(),
             depth: Depth::Master,
             master: self.master.map_or(Fact::Unknown, |master| Fact::Known(name(master.service))),
             late: late.into_iter().collect(),
@@ -270,6 +277,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { is_row_unknown: true, ..usual },
         Circumstances { is_directory_silent: true, copied: all, is_raised: true, ..usual },
         Circumstances { is_unflushed: true, copied: all, checked: all, is_raised: true, ..usual },
+        Circumstances { caches: [0b00101, 0b11010], ..usual },
         Circumstances { kept: [all, 0], ..usual },
         Circumstances { kept: [0, all], ..usual },
         Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
