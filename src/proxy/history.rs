@@ -8,6 +8,11 @@ pub(crate) struct History {
     /// Whether the service was the master, and gave that role up by leaving the election. A service
     /// also leaves when it renames its file.
     pub(crate) has_resigned: bool,
+    /// The service has run, and has kept its session with ZooKeeper, since this time on its own clock. It
+    /// is 0 if the service has also fetched a file since, so that nothing earlier matters.
+    pub(crate) unbroken_since: u64,
+    /// The time of the latest event.
+    pub(crate) latest: u64,
 }
 
 /// The latest attempt of a service to fetch the file of a master.
@@ -27,6 +32,7 @@ pub(crate) enum Fetch {
 
 /// An entry of the log.
 struct Transition<'a> {
+    time: Option<u64>,
     old_state: &'a str,
     event: &'a str,
     new_state: &'a str,
@@ -35,22 +41,40 @@ struct Transition<'a> {
 impl<'a> Transition<'a> {
     fn parse(entry: &'a str) -> Option<Self> {
         let mut parts = entry.split(':');
-        let _time = parts.next()?;
+        let time = parts.next()?.parse().ok();
         let old_state = parts.next()?;
         let event = parts.next()?;
         let new_state = parts.next()?;
-        Some(Self { old_state, event, new_state })
+        Some(Self { time, old_state, event, new_state })
     }
 }
 
 impl History {
     pub(super) fn read(log: &[String]) -> Self {
         if log.is_empty() {
-            return Self { fetch: Fetch::Unlogged, has_resigned: false };
+            return Self::default();
         }
         let transitions: Vec<_> = log.iter().filter_map(|entry| Transition::parse(entry)).collect();
-        Self { fetch: latest_fetch(&transitions), has_resigned: has_resigned(&transitions) }
+        Self {
+            fetch: latest_fetch(&transitions),
+            has_resigned: has_resigned(&transitions),
+            unbroken_since: unbroken_since(&transitions),
+            latest: transitions.first().and_then(|transition| transition.time).unwrap_or(0),
+        }
     }
+}
+
+/// A restart empties the log. So any entry shows that its service has run ever since.
+fn unbroken_since(latest_first: &[Transition<'_>]) -> u64 {
+    let mut since = u64::MAX;
+    for transition in latest_first {
+        match transition.event {
+            "DISCONNECTED" => break,
+            "SYNC_OK" => return 0,
+            _ => since = transition.time.unwrap_or(since),
+        }
+    }
+    since
 }
 
 fn latest_fetch(latest_first: &[Transition<'_>]) -> Fetch {
@@ -94,7 +118,23 @@ mod tests {
             (&["1:MASTER:LEFT_SELF:CREATING", "other"], Fetch::Never, false),
         ] {
             let log: Vec<_> = log.iter().map(ToString::to_string).collect();
-            assert_eq!(History::read(&log), History { fetch, has_resigned }, "{log:?}");
+            let history = History::read(&log);
+            assert_eq!((history.fetch, history.has_resigned), (fetch, has_resigned), "{log:?}");
+        }
+    }
+
+    #[test]
+    fn a_log_is_unbroken_back_to_the_end_of_a_session_or_to_a_fetch() {
+        let (joined, lost) = ("7:NONE:NONE:CREATING", "5:SLAVE:DISCONNECTED:NONE");
+        for (log, since) in [
+            (&["9:ASKING:MASTER_OK:SLAVE", joined][..], 7),
+            (&[joined, lost, "3:SYNCING:SYNC_OK:SLAVE"], 7),
+            (&["8:SYNCING:SYNC_OK:SLAVE", joined, lost], 0),
+            (&["8:SYNCING:SYNC_KO:SLAVE", joined], 7),
+            (&[lost, "1:NONE:NONE:CREATING"], u64::MAX),
+        ] {
+            let log: Vec<_> = log.iter().map(ToString::to_string).collect();
+            assert_eq!(History::read(&log).unbroken_since, since, "{log:?}");
         }
     }
 }

@@ -37,7 +37,8 @@ pub(crate) const PEERS_KEY: &str = "sys.peers";
 /// The property of a base that names services whose old copies may have data that the base lacks.
 pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 
-/// The property of a base that names the receiver of its latest copy. A comma ends the name.
+/// The property of a base that names the receiver of its latest copy. After a comma, it can have
+/// `SERVICE=TIME` for each peer: the latest entry of its election log before that copy.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 
 /// The properties that have the number of all pages of a file, and of its free ones.

@@ -27,6 +27,7 @@ mod player;
 mod progress;
 mod rare;
 mod request_log;
+mod restarts;
 mod restores;
 mod schedule;
 mod stage;

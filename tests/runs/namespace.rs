@@ -152,6 +152,8 @@ pub(crate) struct Namespace {
     /// The answers of jobs that have failed, by their number.
     failed_jobs: Vec<(usize, Reply)>,
     now: Duration,
+    /// The time of the latest entry in the log of any election.
+    log_time: u64,
     dice: Dice,
 }
 
@@ -190,6 +192,7 @@ impl Namespace {
             started_jobs: 0,
             failed_jobs: Vec::new(),
             now: Duration::ZERO,
+            log_time: 0,
             dice: Dice::new(settings.seed),
         };
         namespace.meta0s.was_new = mapping.names().next().is_none();
@@ -306,6 +309,12 @@ impl Namespace {
                 return;
             }
         }
+    }
+
+    /// The time for a new entry in the log of an election.
+    fn next_log_time(&mut self) -> u64 {
+        self.log_time += 1;
+        self.log_time
     }
 
     /// Returns the number of the job.

@@ -69,7 +69,7 @@ pub(super) fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
             },
         }
     }
-    if may_forget_receiver(view, lead)? {
+    if may_forget_receiver(view, lead, &old_copies)? {
         actions.push(Action::ForgetReceiver);
     }
     // The database has to forget the kept copies that are removed.
@@ -104,11 +104,20 @@ fn retention(view: &View<'_>, lead: &Lead<'_>, service: &str) -> Option<Retentio
 
 /// Whether to delete the stored name of the receiver. While it stays, each later run waits for a copy
 /// to that receiver.
-fn may_forget_receiver(view: &View<'_>, lead: &Lead<'_>) -> Check<bool> {
+fn may_forget_receiver(
+    view: &View<'_>,
+    lead: &Lead<'_>,
+    old_copies: &[(String, Retention)],
+) -> Check<bool> {
     let View { facts, goal, row } = *view;
     let Some(receiver) = &lead.content.receiver else { return Ok(false) };
     // A repair can run beside a move, and must not delete the name of that move's receiver.
     if goal.kind == Kind::Repair {
+        return Ok(false);
+    }
+    // Up to OpenIO 7, only the name tells the repeat of a stuck change that this file is its own copy.
+    let has_old_copy = old_copies.iter().any(|(service, _)| service == receiver);
+    if has_old_copy && !goal.is_advancing && !goal.has_local_reads {
         return Ok(false);
     }
     // A silent receiver may hold its copy in a socket, or have a file that a later run has to find.

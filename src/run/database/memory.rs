@@ -16,6 +16,10 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) passed: Peers,
     /// The latest fetch, until a look shows its result.
     pub(in crate::run) fetching: Option<Succession>,
+    /// Whether it has seen the database with a receiver and at least four peers.
+    pub(in crate::run) had_fourth_peer: bool,
+    /// For each service, the latest entry of its election log up to which it was [steady](super::restarts).
+    pub(in crate::run) log_times: BTreeMap<String, u64>,
     /// The services that were seen to have fetched a file.
     pub(in crate::run) fetchers: Peers,
     /// The peers that have renamed their files.

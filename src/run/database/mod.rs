@@ -32,7 +32,8 @@
 //! one that OpenIO doesn't show.
 //!
 //! A version doesn't show that a file is readable. [`succession`] keeps damage from spreading, and
-//! [`loss`] notices a database that has lost its data.
+//! [`loss`] notices a database that has lost its data. With four peers, it doesn't even show that two
+//! copies have the same writes: see [`restarts`].
 //!
 //! # Situations
 //!
@@ -73,6 +74,7 @@ mod goal;
 mod loss;
 mod memory;
 pub(super) mod permit;
+mod restarts;
 mod situation;
 mod step;
 mod succession;

@@ -40,18 +40,42 @@ impl Succession {
 pub(super) fn pending(facts: &Facts, goal: &Goal<'_>) -> Result<Option<Succession>, Hindrance> {
     let Some(row) = facts.row.known() else { return Ok(None) };
     let Some(lead) = facts.lead() else { return Ok(None) };
-    if goal.kind != Kind::Move || !goal.is_advancing || !lead.has_only(row) {
+    if goal.kind != Kind::Move || !lead.has_only(row) {
         return Ok(None);
+    }
+    if !goal.is_advancing {
+        return for_restarted(facts, goal, row, &lead);
     }
     // A peer that is restarting may have the only whole file.
     if let Some(service) = facts.first_awaited(row, goal.course.last()) {
         return Err(Hindrance::Down { service: service.clone() });
+    }
+    if let Some(refresh) = for_restarted(facts, goal, row, &lead)? {
+        return Ok(Some(refresh));
     }
     let required = match goal.surplus(row) {
         Some(leaver) => for_reduction(facts, goal, row, leaver)?,
         None => for_receiver(facts, goal, row, &lead)?,
     };
     Ok(required.filter(|succession| !succession.is_done(facts, &lead)))
+}
+
+/// The fetch of a peer that stays, and may have [other data](super::restarts) than its version says.
+fn for_restarted(
+    facts: &Facts,
+    goal: &Goal<'_>,
+    row: &Peers,
+    lead: &Lead<'_>,
+) -> Result<Option<Succession>, Hindrance> {
+    let mut heirs = row & &goal.target;
+    heirs.retain(|peer| facts.is_current(peer) && facts.may_differ(peer));
+    if heirs.is_empty() {
+        return Ok(None);
+    }
+    let is_master_fit = !facts.may_differ(lead.master) && facts.memory.renamed.is_empty();
+    let source = if is_master_fit { lead.master.clone() } else { source(facts, goal, row)? };
+    heirs.remove(&source);
+    Ok(heirs.pop_first().map(|heir| Succession { source, heir }))
 }
 
 /// The fetch that checks a remaining file before `leaver` is dropped without a replacement.
@@ -147,6 +171,8 @@ pub(super) fn source(facts: &Facts, goal: &Goal<'_>, peers: &Peers) -> Result<St
 struct Rank {
     /// It would have to fetch first, which replaces its file by that of a peer.
     is_behind: bool,
+    /// It may have other data. Such a slave returns after its peers, so the latest return is the worst.
+    returned_at: Option<u64>,
     /// It has failed to send a copy, and would probably fail again.
     has_refused: bool,
     may_begin_chain: bool,
@@ -180,6 +206,7 @@ impl Rank {
         };
         Self {
             is_behind: !is_fit(facts, service),
+            returned_at: facts.may_differ(service).then(|| facts.history(service).unbroken_since),
             has_refused: facts.memory.refused.contains(service),
             may_begin_chain: may_begin_chain(facts, goal, service),
             role,

@@ -243,9 +243,17 @@ fn compare(slave: &Properties, before: &Properties, after: &Properties) -> Versi
 fn set_content(facts: &mut Facts, service: &str, read: Properties, version: Fact<Version>) {
     if let Some(replica) = facts.replicas.get_mut(service) {
         let writes = read.writes();
-        let Properties { peers, kept, receiver, is_frozen, pages, .. } = read;
+        let Properties { peers, kept, receiver, log_times, is_frozen, pages, .. } = read;
         let shows_pages = pages.is_some();
-        replica.content =
-            Fact::Known(Content { peers, kept, receiver, version, writes, is_frozen, shows_pages });
+        replica.content = Fact::Known(Content {
+            peers,
+            kept,
+            receiver,
+            log_times,
+            version,
+            writes,
+            is_frozen,
+            shows_pages,
+        });
     }
 }

@@ -55,6 +55,8 @@ pub(in crate::run) struct Properties {
     pub(in crate::run) kept: Peers,
     /// The receiver of the latest copy.
     pub(in crate::run) receiver: Option<String>,
+    /// See [`Content::log_times`](crate::run::database::Content::log_times).
+    pub(super) log_times: BTreeMap<String, u64>,
     /// Whether it takes no writes of clients. A deletion begins by freezing the container.
     pub(in crate::run) is_frozen: bool,
     /// Only OpenIO after 7 shows them.
@@ -85,11 +87,16 @@ impl Properties {
         let names = |key| system.get(key).map_or_else(Peers::new, |text| names_in(text).collect());
         let number = |key| system.get(key)?.parse().ok();
         let pages = number(PAGES_KEY).zip(number(FREE_PAGES_KEY));
+        let log_time = |entry: String| {
+            let (service, time) = entry.rsplit_once('=')?;
+            Some((service.to_owned(), time.parse().ok()?))
+        };
         let peers = names(PEERS_KEY);
         Some(Self {
             peers: if peers.is_empty() { None } else { Some(peers) },
             kept: names(KEPT_KEY),
             receiver: system.get(RECEIVER_KEY).and_then(|text| names_in(text).next()),
+            log_times: names(RECEIVER_KEY).into_iter().filter_map(log_time).collect(),
             pages: pages.map(|(all, free)| Pages { all, free }),
             is_frozen: system.get("sys.status").is_some_and(|status| status != "0"),
             created: system.get(CREATED_KEY).cloned(),

@@ -80,6 +80,7 @@ impl<D: Directory> Job<D> {
         loop {
             if matches!(self.kind, Kind::Move | Kind::Repair) {
                 self.memory.watch_files(&facts)?;
+                self.memory.watch_logs(&facts);
             }
             self.remember(&facts, is_joined);
             let Step { actions, then } = self.decide(&mut facts);

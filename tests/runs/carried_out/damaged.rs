@@ -458,3 +458,17 @@ fn a_whole_file_is_handed_on_wherever_the_run_is_killed_or_an_answer_is_lost() {
     });
     assert!(assert_all_hold(cases.step_by(depth::pick(131, 1))).keys().eq([&None]));
 }
+
+/// The peer fetches the file of the master, unless OpenIO finds that damaged.
+#[test]
+fn a_restart_during_a_move_spreads_no_damage_that_the_full_check_finds() {
+    let cases = iproduct!(20..80, 0..4, 0..3, [Visible, Hidden]);
+    let cases = cases.map(|(request, restarting, damaged, damage)| {
+        let peers = [0, 1, 2].map(|peer| Up((peer == damaged).then_some(damage)));
+        Case {
+            incident: Some((request, Incident::Restart(restarting))),
+            ..Case::new(MOVE, &peers, 0)
+        }
+    });
+    assert!(assert_all_hold(cases.step_by(depth::pick(37, 1))).keys().eq([&None]));
+}

@@ -15,7 +15,7 @@ use super::operator::{CALM, COMMANDS, Operator};
 use super::player::Procedure;
 use super::schedule::{Drain, Incident, Leg, Scope, State};
 use super::stage::{ADDRESSES, Stage, Subject};
-use crate::namespace::{Faults, Id, RDIRS, Set, container_name};
+use crate::namespace::{Faults, Id, RDIRS, Release, Set, container_name};
 
 /// Runs on containers that work at the same time, and what they have told.
 pub(super) struct Runs {
@@ -161,8 +161,11 @@ impl Operator<'_> {
         self.player.note(|| format!("=== undisturbed move from {from}"));
         // Only this option empties a service with a kept copy.
         let source = ADDRESSES[from % (self.schedule.services() - 1)];
-        let mut runs =
-            Runs::of([self.mover(drain, from, self.player.watch.keepers.contains(source))]);
+        let keepers = &self.player.watch.keepers;
+        // Older releases also keep the old file of a receiver.
+        let removes_kept = keepers.contains(source)
+            || (self.schedule.release < Release::Master && !keepers.is_empty());
+        let mut runs = Runs::of([self.mover(drain, from, removes_kept)]);
         let report = match self.player.drive(&mut runs, &[])?.unwrap() {
             Ok(report) => report,
             Err(error) => return fail("an undisturbed run fails", error),

@@ -286,7 +286,8 @@ fn the_steps_of_a_plan_are_the_requests_of_a_run_in_which_all_goes_well() {
     // Which services a request names, and how often they are asked, depends on who is the master.
     let outline = |path: &str, body: &str| {
         let path = path.split("&service_id=").next().unwrap();
-        let is_fixed = !path.contains("/copy");
+        // The name of a receiver comes with the times of election logs.
+        let is_fixed = !path.contains("/copy") && !body.contains(r#""sys.meta0.copy":"d"#);
         // No step shows the requests for single meta0 services.
         let is_shown = !["/leave", "/forward/", "meta0&"].iter().any(|part| path.contains(part));
         is_shown.then(|| format!("{path} {}", if is_fixed { body } else { "" }))

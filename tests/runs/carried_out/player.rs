@@ -342,6 +342,11 @@ impl Player {
             Incident::FreezeMeta0(service) => namespace.freeze_meta0(service),
             Incident::PushLost(service) => namespace.drop_a_push(service),
             Incident::RestartMeta0 => namespace.restart_meta0(),
+            Incident::Restart(service) => namespace.restart(service),
+            Incident::Mislead(place) => {
+                self.struck -=
+                    usize::from(!namespace.mislead_slave(self.stage.subjects[0].base, place));
+            }
             Incident::LateLink => namespace.delays_a_link = true,
             Incident::LateCopy => namespace.delays_a_copy = true,
             Incident::LateCopyAndRestarts(count) => {

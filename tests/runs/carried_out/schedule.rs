@@ -171,6 +171,11 @@ pub(super) enum Incident {
     LateCopy,
     /// The same, and meanwhile the master of its base restarts this number of times.
     LateCopyAndRestarts(u8),
+    /// This service stops, and starts at once.
+    Restart(usize),
+    /// If the first base has four peers, the slave at this place keeps a write that is rolled back, and
+    /// misses the next one.
+    Mislead(usize),
     /// A load balancer answers with this HTTP status, and doesn't pass the request on.
     PageInstead(u16),
     /// It passes the request on, and answers with this status without waiting.

@@ -149,7 +149,9 @@ impl Lab {
     fn rebalance(&mut self, replicas: u16, kill: Option<usize>) -> Plan {
         let goal = RebalanceOptions::new(rules(replicas));
         let plan = self.namespace().mapping().rebalance(&self.today(), &goal).unwrap();
-        self.run(&plan, options(), kill);
+        // A half-changed base can have two of its four peers on the dead host.
+        self.player.watch.may_restore = true;
+        self.run(&plan, options().restore(true), kill);
         plan
     }
 

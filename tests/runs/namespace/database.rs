@@ -74,6 +74,9 @@ pub(super) struct Replica {
 pub(super) struct Member {
     /// Whether the service has dealt with this election since its start.
     pub(super) exists: bool,
+    /// The times of the first entry in its log, and of the latest end of its session with `ZooKeeper`.
+    pub(super) created_at: u64,
+    pub(super) disconnected_at: Option<u64>,
     /// The cached peers, with the service itself. Empty unless it is in the queue.
     pub(super) peers: Set,
     /// Whether it has compared its version with that of the first in the queue.
@@ -96,6 +99,7 @@ pub(super) struct Member {
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Fetch {
+    pub(super) at: u64,
     pub(super) is_done: bool,
     /// Whether the service has looked for a master since.
     pub(super) is_past: bool,

@@ -82,6 +82,28 @@ impl Namespace {
         self.defects.orphaned.insert(service);
     }
 
+    /// Three faults leave a slave with other data under the version of its master. The slave is given by
+    /// its place among the peers. Nothing happens unless the base has a master and three slaves.
+    pub(crate) fn mislead_slave(&mut self, base: Base, place: usize) -> bool {
+        let Some(master) = self.master(base) else { return false };
+        let peers = self.databases[base.index()].cached_peers(master);
+        let slaves = (peers & self.up & self.holders(base)) - Set::of(master);
+        let Some(slave) = slaves.iter().nth(place).filter(|_| slaves.len() == 3) else {
+            return false;
+        };
+        let misled = self.address(slave).to_owned();
+        let others: Vec<_> =
+            (slaves - Set::of(slave)).iter().map(|it| self.address(it).to_owned()).collect();
+
+        others.iter().for_each(|address| self.stop(address));
+        self.write(0, base).ok();
+        self.stop(&misled);
+        others.iter().for_each(|address| self.start(address));
+        self.write(0, base).ok();
+        self.start(&misled);
+        true
+    }
+
     /// Whether a frozen service answers a request all the same.
     pub(super) fn needs_no_disk(&self, service: Id, request: Request<'_>) -> bool {
         self.defects.hung.has(service)

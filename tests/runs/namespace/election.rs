@@ -89,8 +89,11 @@ impl Namespace {
             Some(peers) if !member.exists && self.settings.release.passes_peers() => peers,
             _ => self.look_up_peers(base, service)?,
         };
+        let time = self.next_log_time();
         let database = &mut self.databases[base];
-        database.member(service).exists = true;
+        if !std::mem::replace(&mut database.member(service).exists, true) {
+            database.member(service).created_at = time;
+        }
         if !self.defects.orphaned.has(service) {
             database.delete_orphan(service);
         }
@@ -266,7 +269,8 @@ impl Namespace {
             (None, Some(_)) => Check::Quick,
         };
         let is_done = self.overwrite(base, first, slave, check);
-        self.databases[base].member(slave).fetch = Some(Fetch { is_done, is_past: false });
+        let at = self.next_log_time();
+        self.databases[base].member(slave).fetch = Some(Fetch { at, is_done, is_past: false });
         if self.databases[base].queue.first() != Some(&first) {
             self.settle(base);
         }

@@ -50,11 +50,13 @@ impl Namespace {
         self.hosts[service].known_at = self.now + self.dice.time_up_to(NOTICE);
         self.fall_asleep(Sleeper::Service(service), time);
         self.abort_transfers(service);
+        let time = self.next_log_time();
         for base in 0..self.databases.len() {
             let database = &mut self.databases[base];
             let was_master = database.master == Some(service);
             if database.dequeue(service) {
                 database.member(service).has_resigned &= !was_master;
+                database.member(service).disconnected_at = Some(time);
                 self.settle(base);
                 self.leave_traces(base, service, was_master);
             }

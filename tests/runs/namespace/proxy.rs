@@ -3,6 +3,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
+use itertools::Itertools;
 use meta0::Base;
 use serde_json::Value;
 
@@ -409,19 +410,30 @@ impl Namespace {
         } else {
             self.write_list(&mut text, member.peers - Set::of(service));
         }
-        // The latest event comes first.
-        text.push_str(r#","log":["#);
-        if let Some(fetch) = member.fetch {
-            if fetch.is_past || !member.is_slave {
-                text.push_str(r#""3:SLAVE:LEFT_MASTER:LISTING","#);
-            }
-            let result = if fetch.is_done { "OK" } else { "KO" };
-            write!(text, r#""2:SYNCING:SYNC_{result}:SLAVE","#).unwrap();
-        }
+        let mut log = vec![(member.created_at, "NONE:NONE:CREATING")];
         if member.has_resigned && state != "MASTER" {
-            text.push_str(r#""1:MASTER:LEAVE_REQ:LEAVING","#);
+            log.push((member.created_at, "MASTER:LEAVE_REQ:LEAVING"));
         }
-        Said::done(text + r#""1:NONE:NONE:CREATING"]}"#)
+        if let Some(fetch) = member.fetch {
+            log.push((
+                fetch.at,
+                if fetch.is_done { "SYNCING:SYNC_OK:SLAVE" } else { "SYNCING:SYNC_KO:SLAVE" },
+            ));
+            if fetch.is_past || !member.is_slave {
+                log.push((fetch.at, "SLAVE:LEFT_MASTER:LISTING"));
+            }
+        }
+        if let Some(time) = member.disconnected_at {
+            log.extend([(time, "SLAVE:DISCONNECTED:NONE"), (time, "NONE:NONE:CREATING")]);
+        }
+        log.sort_by_key(|(time, _)| *time);
+        // The latest event comes first.
+        let entries = log
+            .iter()
+            .rev()
+            .format_with(",", |(time, event), f| f(&format_args!("\"{time}:{event}\"")));
+        write!(text, r#","log":[{entries}]}}"#).unwrap();
+        Said::done(text)
     }
 
     /// The answer doesn't tell whether the fetch works.

@@ -278,7 +278,7 @@ impl Database {
             _ => {}
         }
         let fetch = if *service == self.receiver { self.fetch } else { Fetch::Never };
-        answer.history = History { fetch, has_resigned: false };
+        answer.history = History { fetch, ..History::default() };
         answer
     }
 }

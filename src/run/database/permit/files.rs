@@ -165,8 +165,10 @@ impl FetchFile {
         require(facts.is_current(heir), Hindrance::Behind { service: heir.clone() })?;
         let source = lead.master.clone();
         check_twin(facts, &source)?;
-        // A file that has passed ends any chain of renames, so no stricter check may remove it.
-        let full_check = !facts.memory.passed.contains(&source);
+        // A file that has passed ends any chain of renames, so no stricter check may remove it. But a peer
+        // that has restarted gives up a file of its own, which may be whole.
+        let full_check = !facts.memory.passed.contains(&source)
+            || (facts.may_differ(heir) && lead.content.receiver.as_ref() != Some(heir));
         Ok(Self { source, heir: heir.clone(), peers: row.clone(), full_check })
     }
 }

@@ -113,6 +113,7 @@ impl World<'_> {
             && self.keeps_enough(new)
             && self.serves_clients(new)
             && self.has_inherited(new)
+            && self.keeps_no_restarted_peer(new)
             && !(is_single(new) && self.also.is_unflushed)
             && (unseen & !given_up == 0 || is_known || lists.contains(&new))
             && lists.iter().all(|list| is_near(*list, new))
@@ -230,6 +231,15 @@ impl World<'_> {
             && self.lists_of_master() == Some([self.row; 2])
             && self.master.is_some_and(|master| 1 << master.service != heir)
             && self.row & self.current() & heir != 0
+    }
+
+    /// A move drops no service while a slave that stays has restarted, and has not fetched since.
+    fn keeps_no_restarted_peer(&self, new: Set) -> bool {
+        let master = self.master.map_or(0, |master| 1 << master.service);
+        let is_drop = self.kind == Kind::Move
+            && self.row & !new != 0
+            && self.lists_of_master() == Some([self.row; 2]);
+        !is_drop || self.also.restarted & self.current() & self.row & self.target & !master == 0
     }
 
     /// A move drops a service only after a check of the master. That master is the dropped service, if

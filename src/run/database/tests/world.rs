@@ -1,5 +1,7 @@
 //! All that can be known of a database with five services, as sets of bits.
 
+use std::collections::BTreeMap;
+
 use crate::plan::{Course, Peers};
 use crate::proxy::{Fetch, History};
 use crate::run::database::{
@@ -79,6 +81,8 @@ pub(super) struct Circumstances {
     pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
     pub(super) lacks_probe: bool,
+    /// The services that have restarted since the database got a fourth peer.
+    pub(super) restarted: Set,
     /// The services with a resolver cache, and those whose settings were not read.
     pub(super) caches: [Set; 2],
     /// Whether the look has compared no file outside the row.
@@ -164,7 +168,11 @@ impl World<'_> {
         let cached = self.master.map_or(0, |master| master.cached);
         let with_file = |stored: Set, cached: Set, version| Replica {
             presence: Presence::WithFile,
-            history: History { fetch: Fetch::FromMaster, has_resigned: false },
+            history: History {
+                fetch: Fetch::FromMaster,
+                unbroken_since: (self.also.restarted >> service & 1).into(),
+                ..History::default()
+            },
             election: Fact::Known(
                 (cached.count_ones() > 1 && cached >> service & 1 == 1).then(|| peers(cached)),
             ),
@@ -172,6 +180,7 @@ impl World<'_> {
                 peers: Some(peers(stored)),
                 kept: peers(self.also.kept[0]),
                 receiver: self.also.receiver.map(name),
+                log_times: BTreeMap::new(),
                 writes: 0,
                 is_frozen: false,
                 shows_pages: !self.also.lacks_probe,
@@ -237,6 +246,7 @@ impl World<'_> {
             memory: Memory {
                 copies: peers(also.copied).into_iter().map(|peer| (peer, Copied::Done)).collect(),
                 checked: checked.map(|master| name(master.service)),
+                had_fourth_peer: also.restarted != 0,
                 kept: peers(also.kept[1]),
                 current: peers(also.seen_leaving),
                 lists: (0..SERVICES)
@@ -273,6 +283,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { is_container: true, ..usual },
         Circumstances { receiver: Some(3), ..usual },
         Circumstances { receiver: Some(3), checked: all, ..usual },
+        Circumstances { receiver: Some(3), checked: all, restarted: 0b00100, ..usual },
         Circumstances { is_container: true, copied: all, kept: [0, all], ..usual },
         Circumstances { is_row_unknown: true, ..usual },
         Circumstances { is_directory_silent: true, copied: all, is_raised: true, ..usual },

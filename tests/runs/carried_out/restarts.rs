@@ -1,0 +1,96 @@
+//! With a fourth peer, restarts can leave a slave with other data under the version of its master.
+
+use itertools::iproduct;
+use meta0::meta2::{Container, Maintenance, Operation};
+use meta0::run::{Run, RunOptions};
+
+use super::draining::Runs;
+use super::examples::{mapping, options, player};
+use super::player::Player;
+use super::schedule::Incident;
+use crate::namespace::{Release, Settings};
+use crate::{depth, figures};
+
+fn moving(release: Release, has_containers: bool) -> Player {
+    let before = mapping(1, "");
+    let settings =
+        Settings { release, has_containers, has_short_links: true, ..Settings::default() };
+    player(&before, before.diff(&mapping(1, "A: b c d")).unwrap(), settings)
+}
+
+/// Returns whether the run is complete.
+fn run(player: &mut Player, options: &RunOptions, incidents: &[(usize, Incident)]) -> bool {
+    let outcome = if player.stage.namespace.settings.has_containers {
+        let container: Container = player.stage.subjects[0].base.cid().parse().unwrap();
+        let operation = Operation::Move { from: "a:1".into(), to: Some("d:1".into()) };
+        player.drive(
+            &mut Runs::of([Maintenance::new(operation, options, 0).of([container])]),
+            incidents,
+        )
+    } else {
+        player.drive(&mut Run::new(&player.stage.plan, options), incidents)
+    };
+    outcome.unwrap().is_some_and(|report| report.unwrap().is_complete())
+}
+
+/// Each of the releases and kinds of databases, with the number of requests of its move.
+fn moves() -> impl Iterator<Item = (Release, bool, usize)> + Clone {
+    iproduct!([Release::Master, Release::V6], [false, true]).map(|(release, has_containers)| {
+        let mut calm = moving(release, has_containers);
+        assert!(run(&mut calm, &options(), &[]));
+        (release, has_containers, calm.routes.len())
+    })
+}
+
+#[test]
+fn each_file_ends_with_all_writes_wherever_a_slave_is_misled() {
+    let cases = moves().flat_map(|(release, has_containers, requests)| {
+        iproduct!([(release, has_containers)], 0..requests, 0..3, [false, true])
+    });
+    let mut misled = 0;
+    for case @ ((release, has_containers), request, place, is_killed) in
+        cases.step_by(depth::pick(7, 1))
+    {
+        let mut player = moving(release, has_containers);
+        let mut incidents = vec![(request, Incident::Mislead(place))];
+        incidents.extend(is_killed.then_some((0, Incident::Kill)));
+
+        let is_complete = run(&mut player, &options(), &incidents);
+        // The limit of the manual: the run is killed after it has stored the last peers.
+        let (base, namespace) = (player.stage.subjects[0].base, &player.stage.namespace);
+        if is_killed && namespace.file(base, 3).is_some_and(|file| !file.peers.has(0)) {
+            continue;
+        }
+        misled += usize::from(player.struck == incidents.len());
+        assert!(is_complete || run(&mut player, &options(), &[]), "{case:?}");
+
+        let namespace = &player.stage.namespace;
+        for service in namespace.row(base).iter() {
+            let lacks =
+                namespace.acknowledged(base) - &namespace.file(base, service).unwrap().writes;
+            assert!(lacks.is_empty(), "{case:?}: {}", namespace.describe(base));
+        }
+    }
+    figures::coverage("misled slaves", misled);
+}
+
+/// A fetch could replace a whole file by a damaged one.
+#[test]
+fn no_peer_that_stays_fetches_without_a_restart_even_after_a_kill() {
+    for (release, has_containers, requests) in moves() {
+        for request in (0..=requests).step_by(depth::pick(5, 1)) {
+            let mut player = moving(release, has_containers);
+            player.sent = Some(Vec::new());
+            if !run(&mut player, &options(), &[(request, Incident::Kill)]) {
+                assert!(run(&mut player, &options(), &[]));
+            }
+
+            let mut fetches =
+                player.sent.iter().flatten().filter(|[_, path, _]| path.contains("admin/sync"));
+            assert!(
+                fetches.all(|[_, path, _]| path.contains("service_id=d")),
+                "{release:?} {request}"
+            );
+        }
+    }
+}
