@@ -86,6 +86,8 @@ pub(crate) mod status {
     pub(crate) const NO_BASE: u16 = 431;
     /// A meta1 service hasn't loaded the prefix.
     pub(crate) const NOT_LOADED: u16 = 450;
+    /// The conscience doesn't know a type of services.
+    pub(crate) const NO_SUCH_TYPE: u16 = 453;
 
     /// Whether a status means that the service did not answer.
     pub(crate) const fn is_silence(status: u16) -> bool {

@@ -3,6 +3,9 @@
 
 use std::fmt::Write;
 
+use itertools::Itertools;
+use sha2::{Digest, Sha256};
+
 use crate::cluster::{Base, Digits, MissingLocation};
 
 /// A row in a table of requests.
@@ -134,6 +137,29 @@ impl Reference {
     #[must_use]
     pub fn named(account: impl Into<String>, name: impl Into<String>) -> Self {
         Self::Named { account: account.into(), name: name.into() }
+    }
+
+    /// The reference that names the rdir services of a meta2 or rawx service.
+    pub(crate) fn of_index(service: &str) -> Self {
+        Self::named("_RDIR", service)
+    }
+
+    /// The container ID. That of a name is the SHA-256 hash of the account, a zero byte and the name.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// let id = meta0::proxy::Reference::named("_RDIR", "NS-meta2-1").cid();
+    /// assert!(id.starts_with("E8F5DA32") && id.len() == 64);
+    /// ```
+    #[must_use]
+    pub fn cid(&self) -> String {
+        match self {
+            Self::Cid(cid) => cid.clone(),
+            Self::Named { account, name } => {
+                format!("{:02X}", Sha256::digest(format!("{account}\0{name}")).iter().format(""))
+            }
+        }
     }
 
     pub(super) fn add_to(&self, query: Query) -> Query {

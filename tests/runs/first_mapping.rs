@@ -10,6 +10,16 @@ use serde_json::{Value, json};
 /// Checks a namespace with 4 digits and a single meta0 that looks new. `status` is the answer of a
 /// service about any file. Returns the objection, and the number of requests.
 fn check(services: usize, status: impl Fn(&str) -> Value) -> (Option<RunError>, usize) {
+    check_with(services, |name, _| status(name), "")
+}
+
+/// `status` also gets the path. A request fails with 400 if its path ends with `failing`, unless that
+/// is empty.
+fn check_with(
+    services: usize,
+    status: impl Fn(&str, &str) -> Value,
+    failing: &str,
+) -> (Option<RunError>, usize) {
     let listed =
         (0..services).map(|n| json!({"addr": format!("s{n}:1"), "score": 9})).collect_vec();
     let mut run = Run::check_empty_list(&RunOptions::new("NS"));
@@ -25,14 +35,24 @@ fn check(services: usize, status: impl Fn(&str) -> Value) -> (Option<RunError>, 
             Next::Done(result) => return (result.err(), requests),
             Next::Confirm(preview) => panic!("{preview}"),
         };
+        let path = call.path();
+        if !failing.is_empty() && path.ends_with(failing) {
+            let error = br#"{"status": 400, "message": "Bad request"}"#;
+            run.answer(&call, call.request().answer(400, error));
+            continue;
+        }
         let body = match call.request() {
+            _ if path.ends_with("type=meta2") => {
+                json!([{"addr": "h:1", "score": 9, "tags": {"tag.service_id": "NS-meta2-1"}}])
+            }
+            _ if path.ends_with("type=rawx") => json!([{"addr": "10.0.0.1:6200", "score": 0}]),
             Request::Config => json!({"ns.meta1_digits": "4"}),
             Request::Meta0Services => json!([{"addr": "m:1", "score": 9}]),
             Request::Meta2(_) => json!(listed),
             Request::Info { .. } => json!({"replication": "QUORUM", "version": "7.0.1"}),
             Request::Has { services, .. } => services
                 .iter()
-                .map(|name| (name.clone(), json!({"status": status(name)})))
+                .map(|name| (name.clone(), json!({"status": status(name, &path)})))
                 .collect(),
             _ => json!({"properties": {}, "system": {"version:main.meta1": "1:0"}}),
         };
@@ -49,7 +69,7 @@ fn no_file() -> Value {
 fn a_thousand_services_are_all_asked_with_a_bounded_number_of_requests() {
     let (objection, requests) = check(1_000, |_| no_file());
     assert_eq!(objection, None);
-    assert!(requests <= 4_096 + 1_000 + 10, "{requests}");
+    assert!(requests <= 4_096 + 2 * 63 + 1_000 + 12, "{requests}");
 
     let of_last = |name: &str| if name == "s9:1" { json!({"status": 200}) } else { no_file() };
     let (objection, _) = check(1_000, of_last);
@@ -67,5 +87,31 @@ fn an_error_does_not_show_that_a_service_has_no_file() {
         let (objection, _) =
             check(3, |name| if name == "s1:1" { error.clone() } else { no_file() });
         assert!(matches!(objection, Some(RunError::UnseenMeta1 { .. })), "{error}: {objection:?}");
+    }
+}
+
+/// The bases are those of `_RDIR/NS-meta2-1` and of `_RDIR/10.0.0.1:6200`.
+#[test]
+fn a_namespace_without_containers_is_known_by_the_references_of_its_indexes() {
+    for used in ["E8F5", "C4D3"] {
+        let has_file =
+            |name: &str, path: &str| name == "s2:1" && path.contains(&format!("cid={used}"));
+        let status = |name: &str, path: &str| {
+            if has_file(name, path) { json!({"status": 200}) } else { no_file() }
+        };
+
+        let (objection, _) = check_with(3, status, "");
+
+        assert!(
+            matches!(objection, Some(RunError::LostMapping { base, .. }) if base.to_string() == used)
+        );
+    }
+}
+
+#[test]
+fn a_request_that_is_rejected_skips_no_check() {
+    for failing in ["/config", "type=meta2", "type=rawx"] {
+        let (objection, _) = check_with(3, |_, _| no_file(), failing);
+        assert!(matches!(objection, Some(RunError::Proxy { .. })), "{failing}: {objection:?}");
     }
 }

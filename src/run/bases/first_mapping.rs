@@ -4,18 +4,19 @@
 //! and one with a damaged first page starts anew. But only a mapping leads a client to a meta1
 //! service. So if such a service has the file of a base, the namespace has had a mapping.
 
-use itertools::iproduct;
+use itertools::{Itertools, iproduct};
 
 use super::state::Handle;
-use crate::cluster::Base;
+use crate::cluster::{Base, Digits};
 use crate::plan::Peers;
-use crate::proxy::status::{BAD_REQUEST, NO_BASE, OK};
-use crate::proxy::{Answer, Cause, Meta2Request, Request};
+use crate::proxy::status::{NO_BASE, NO_SUCH_TYPE, OK};
+use crate::proxy::{Answer, Cause, ContainerId, Meta2Request, Reference, Request};
 use crate::run::engine::Retry;
 use crate::run::engine::checks::{ask, digits_in, find_down};
 use crate::run::report::{Hindrance, RunError};
 
-/// The maximum number of requests for files. IDs are hashes, so the first bases are a fair sample.
+/// The maximum number of requests for the bases of indexes, and again for other bases. IDs are hashes,
+/// so the first bases are a fair sample.
 const MAX_REQUESTS: usize = 4096;
 
 /// The maximum number of services in one request. A proxy asks them in turn.
@@ -23,16 +24,12 @@ const GROUP: usize = 16;
 
 /// Fails if a meta1 service has the file of a base in the sample, or if too few services answer.
 pub(super) async fn check_unused(handle: &Handle) -> Result<(), RunError> {
-    let settings = ask(handle, 0, &Request::Config).await;
-    // Every proxy of OpenIO has this route. A mock that was written for 0.9.0 knows only meta0.
-    if settings.error() == Some(BAD_REQUEST) && settings.is_from_proxy() {
-        return Ok(());
-    }
-    let digits = digits_in(0, &settings)?;
+    let digits = digits_in(0, &ask(handle, 0, &Request::Config).await)?;
     let services = running_services(handle).await?;
-    let sample: Vec<_> =
-        iproduct!(digits.bases(), services.chunks(GROUP)).take(MAX_REQUESTS).collect();
-
+    let groups = || services.chunks(GROUP);
+    let likely = iproduct!(bases_of_indexes(handle, digits).await?, groups()).take(MAX_REQUESTS);
+    let first = iproduct!(digits.bases(), groups()).take(MAX_REQUESTS);
+    let sample: Vec<_> = likely.chain(first).unique().collect();
     let has = |&(base, group): &(Base, &[String])| Request::Has { base, services: group.to_vec() };
     for batch in sample.chunks(handle.with(|state| state.options.jobs)) {
         let answers = handle.send_all(batch.iter().map(has).collect()).await;
@@ -52,6 +49,25 @@ pub(super) async fn check_unused(handle: &Handle) -> Result<(), RunError> {
         }
     }
     Ok(())
+}
+
+/// The bases that name the rdir services of the meta2 and rawx services. A namespace uses them even if
+/// it has few containers.
+async fn bases_of_indexes(handle: &Handle, digits: Digits) -> Result<Vec<Base>, RunError> {
+    let mut bases = Vec::new();
+    for service_type in ["meta2", "rawx"] {
+        let request = Request::Meta2(Meta2Request::services(service_type));
+        let services = match ask(handle, 0, &request).await {
+            Answer::Services(services) => services,
+            Answer::Error { status: NO_SUCH_TYPE, .. } => continue,
+            answer => return Err(RunError::proxy(0, &request, &answer)),
+        };
+        for service in services {
+            let reference = Reference::of_index(service.id().unwrap_or(service.address()));
+            bases.extend(ContainerId::parse(&reference.cid()).map(|id| id.base(digits)));
+        }
+    }
+    Ok(bases.into_iter().unique().collect())
 }
 
 /// The meta1 services that answer. Fails unless they are at least half of all.

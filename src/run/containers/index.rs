@@ -56,7 +56,7 @@ async fn find_again(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindra
 }
 
 async fn read_assignment(handle: &Handle, service: &str) -> Result<Vec<Index>, Hindrance> {
-    let shown = reference::show(handle, Reference::named("_RDIR", service), "rdir").await?;
+    let shown = reference::show(handle, Reference::of_index(service), "rdir").await?;
     let Some(shown) = shown else { return Ok(Vec::new()) };
     let rdirs = shown.known.row();
     if rdirs.iter().any(|rdir| address_of(handle, rdir).is_none()) {

@@ -7,15 +7,13 @@ use super::listing::{Listing, Opened};
 use super::operation::{Operation, ServiceNames};
 use super::reference;
 use super::state::{Handle, List};
+use crate::proxy::status::NO_SUCH_TYPE;
 use crate::proxy::{Answer, Index, Meta2Request, Request};
 use crate::run::engine::checks::{
     ServiceSettings, ask, check_services, digits_in, read_proxy_settings,
 };
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunError};
-
-/// The status for a type of services that the conscience doesn't know.
-const NO_SUCH_TYPE: u16 = 453;
 
 pub(super) enum Source {
     Named(List),

@@ -7,11 +7,11 @@ use clap::Args;
 use itertools::Itertools;
 use meta0::files::Setup;
 use meta0::parts::Naming;
+use meta0::proxy::Reference;
 use meta0::questions::{Alternative, Cost, ExplainedBase, ExplainedLoad, Obstacle, Partner};
 use meta0::reports::Band;
 use meta0::{Base, Change, Digits, Prefix, PrefixMapping, RebalanceError, Topology};
 use serde::Serialize;
-use sha2::{Digest, Sha256};
 
 use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
 use crate::cluster::lookup::Lookup;
@@ -59,15 +59,13 @@ pub(crate) struct ExplainArgs {
     report: ReportArgs,
 }
 
-/// Parses the names of a container, and returns its ID: the SHA-256 hash of its account, a zero
-/// byte and its reference.
+/// Parses the names of a container, and returns its ID.
 fn container_id(text: &str) -> Result<String, &'static str> {
     let names = text.split_once('/');
     let (account, reference) = names
         .filter(|(account, reference)| !account.is_empty() && !reference.is_empty())
         .ok_or("expected ACCOUNT/REFERENCE, like AUTH_demo/photos")?;
-    let hash = Sha256::digest(format!("{account}\0{reference}").as_bytes());
-    Ok(hash.iter().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().concat())
+    Ok(Reference::named(account, reference).cid())
 }
 
 /// The number of hex digits of a container ID.
