@@ -162,6 +162,13 @@ pub(super) async fn store(handle: &Handle, properties: Properties) -> Result<(),
     // The proxy drops some errors of a service that it was told to ask, so read the properties back.
     match handle.send(AdminRequest::GetProperties(master).into()).await {
         Answer::DatabaseProperties { system, .. } if has_all(&system, &properties) => Ok(()),
+        Answer::DatabaseProperties { system, .. } => {
+            // Another run may have stored its mark, which no further attempt may overwrite.
+            handle.with(|state| {
+                state.own.meta0.mark = mark_in(&system, state.options.killed.as_ref())
+            });
+            Err(Hindrance::failed(&request, answer))
+        }
         _ => Err(Hindrance::failed(&request, answer)),
     }
 }

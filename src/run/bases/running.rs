@@ -6,7 +6,7 @@ use super::state::Handle;
 use crate::run::engine::Retry;
 use crate::run::mark::{KEY, RunMark};
 use crate::run::report::{Hindrance, RunError, RunReport};
-use crate::run::times::MARK_RENEWAL;
+use crate::run::times::{MARK_PAUSE, MARK_RENEWAL};
 
 /// What the mark in meta0 has shown of earlier runs of this plan.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,7 +36,8 @@ pub(super) fn check(handle: &Handle) -> Result<(), RunError> {
     Ok(())
 }
 
-/// Stores the mark, unless another run has begun since the checks.
+/// Stores the mark, unless another run has begun since the checks. Of two runs that begin together, the
+/// one that stores its mark last goes on.
 pub(super) async fn begin(handle: &Handle) -> Result<EarlierRun, RunError> {
     let Some(own) = own_mark(handle) else { return Ok(EarlierRun::NoTrace) };
     // The comparison reads the mark again.
@@ -47,6 +48,9 @@ pub(super) async fn begin(handle: &Handle) -> Result<EarlierRun, RunError> {
         _ => EarlierRun::NoTrace,
     };
     renew(handle).await;
+    handle.sleep(MARK_PAUSE).await;
+    _ = meta0::compare(handle).await;
+    check(handle)?;
     Ok(earlier)
 }
 
@@ -88,12 +92,14 @@ fn may_leave_half_changed(handle: &Handle, report: &RunReport, earlier: EarlierR
 
 /// Stores a mark, or removes the mark if there is none to store.
 async fn store(handle: &Handle, mark: Option<RunMark>) -> Result<(), Hindrance> {
-    // Another run may have begun while this one could not renew its mark.
-    if check(handle).is_err() {
-        return Ok(());
-    }
     let text = mark.and_then(|mark| serde_json::to_string(&mark).ok()).unwrap_or_default();
-    let attempt = || meta0::store(handle, [(KEY.to_owned(), text.clone())].into());
+    let attempt = || async {
+        // Another run may have begun while this one could not renew its mark.
+        if check(handle).is_err() {
+            return Ok(());
+        }
+        meta0::store(handle, [(KEY.to_owned(), text.clone())].into()).await
+    };
     if !handle.with(|state| state.own.meta0.is_known) {
         // Each attempt can take 20 s, and meta0 has had its time.
         return attempt().await;

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use meta0::run::{RunMark, RunOptions};
+use meta0::run::{Next, Run, RunError, RunMark, RunOptions};
 
 use super::containers;
 use super::defect::Defect;
 use super::draining::Runs;
-use super::examples::{moving, options};
+use super::examples::{mapping, moving, options};
 use super::moment::Moment;
 use super::schedule::Incident;
-use super::stage::ADDRESSES;
+use super::stage::{ADDRESSES, Stage};
 use crate::depth;
-use crate::namespace::Settings;
+use crate::namespace::{Request, Settings};
 
 /// The number of time-outs for which a run waits if meta0 has no master. Two of them belong to its checks.
 fn waits(options: RunOptions, incidents: &[(Moment, Incident)]) -> u64 {
@@ -61,5 +61,43 @@ fn a_stop_after_a_receiver_has_failed_does_not_hide_its_copy_of_a_container() {
         assert!(is_named, "{gap}: {handled:?}");
         assert_eq!(report.done + report.left, 1, "{gap}");
         assert!(report.done == 1 || report.stopped, "{gap}");
+    }
+}
+
+#[test]
+fn of_two_runs_that_begin_together_only_one_goes_on() {
+    // The other run has seen no mark. It stores its own after this many further turns.
+    for delay in 0..3 {
+        let Stage { mut namespace, plan, .. } = moving("12: b c d", Settings::default()).stage;
+        let mut run = Run::new(&plan, &options().mark(RunMark::new("own", "here", 1000)));
+        let (mut rival, mut turns) = (None, 0);
+        let result = loop {
+            match run.next(namespace.now()) {
+                Next::Send(call) => {
+                    let (path, body) = (call.path(), call.body().unwrap_or_default());
+                    let request =
+                        Request { proxy: 0, method: call.method(), path: &path, body: &body };
+                    let reply = namespace.request(request);
+                    run.answer(&call, call.request().answer(reply.http, reply.body.as_bytes()));
+                    if rival.is_none() && body.contains("sys.meta0.run") {
+                        rival = Some((path, body.replace("own", "other")));
+                    }
+                }
+                Next::Wait(time) => namespace.pass(time),
+                Next::Confirm(_) => {}
+                Next::Done(result) => break result,
+            }
+            if let Some((path, body)) = &rival {
+                if turns == delay {
+                    namespace.request(Request { proxy: 0, method: "POST", path, body });
+                }
+                turns += 1;
+            }
+        };
+        assert!(
+            matches!(&result, Err(RunError::Running { mark }) if mark.plan == "other"),
+            "{result:?}"
+        );
+        assert_eq!(namespace.mapping(), mapping(2, ""));
     }
 }
