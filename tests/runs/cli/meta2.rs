@@ -49,7 +49,7 @@ impl Lab {
     }
 
     fn meta2(&self, arguments: &str) -> assert_cmd::Command {
-        let mut command = meta0(&format!("meta2 {arguments}"));
+        let mut command = meta0(&super::confirmed(&format!("meta2 {arguments}")));
         command
             .current_dir(&self.folder)
             .env("META0_RULES", "rules.json")
@@ -185,6 +185,7 @@ fn a_wrong_list_or_service_changes_nothing() {
 fn a_dry_run_prints_a_list_and_a_terminal_gets_a_question() {
     let lab = Lab::new();
     lab.write("list", lab.stdout("move --from a:1 --dry-run", 0));
+    assert_eq!(lab.process("move --from a:1 --list list").status().unwrap().code(), Some(2));
     for (answer, status, left) in [("n\n", 2, 16), ("y\n", 0, 0)] {
         let (mut person, screen) = terminal();
         let mut run = lab
@@ -211,7 +212,7 @@ fn a_signal_or_the_time_stops_a_move_at_a_clean_point() {
     assert_eq!(lab.json("move --from a:1 --jobs 1 --for 100ms", 1)["verdict"], "open");
     let (left, copies) = (lab.count_on("a:1"), lab.server.requests("admin/copy"));
     assert!((2..16).contains(&left), "{left}");
-    let mut run = lab.process("move --from a:1 --jobs 1").spawn().unwrap();
+    let mut run = lab.process("move --from a:1 --jobs 1 --yes").spawn().unwrap();
     lab.wait_for("admin/copy", copies + 1);
     kill_process(Pid::from_child(&run), Signal::TERM).unwrap();
     assert_eq!(run.wait().unwrap().code(), Some(143));

@@ -9,3 +9,14 @@ mod meta2;
 mod run;
 #[cfg(unix)]
 mod together;
+
+/// Adds `--yes` to a command that changes a namespace, since the tests have no terminal.
+fn confirmed(arguments: &str) -> String {
+    let changes =
+        ["plan run ", "--repair", "--upload", "meta2 "].iter().any(|part| arguments.contains(part));
+    if changes && !arguments.contains("--yes") {
+        format!("{arguments} --yes")
+    } else {
+        arguments.to_owned()
+    }
+}

@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
+use super::confirmed;
 use crate::depth;
 use crate::namespace::{Fate, Namespace, PROXIES, Reply, Request, Server, Settings};
 use crate::notation::{base, digits, filled};
@@ -114,7 +115,7 @@ impl Lab {
     }
 
     fn meta0(&self, arguments: &str) -> assert_cmd::Command {
-        let mut command = meta0(arguments);
+        let mut command = meta0(&confirmed(arguments));
         command.current_dir(self.path()).timeout(Duration::from_secs(2 * 60));
         command
     }
@@ -138,6 +139,13 @@ impl Lab {
 
     /// A run to start in the background.
     fn process(&self) -> Command {
+        let mut command = self.unconfirmed();
+        command.arg("--yes");
+        command
+    }
+
+    /// The same without `--yes`.
+    fn unconfirmed(&self) -> Command {
         let mut command = program();
         command.args(["plan", "run"]).args(self.arguments("").split_whitespace());
         command.current_dir(self.path()).env("NO_COLOR", "1");
@@ -366,12 +374,27 @@ fn a_stuck_base_is_status_1_and_does_not_stop_the_others() {
 }
 
 #[test]
+fn without_a_terminal_a_change_needs_yes() {
+    let lab = Lab::with_plan_to_finish();
+    // As with `2>&1 | tee`, the input is a terminal.
+    let (_person, screen) = terminal();
+    let piped = lab.unconfirmed().stdin(screen).stderr(Stdio::piped()).output().unwrap();
+    assert_eq!(piped.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&piped.stderr).contains("hint: add --yes"));
+
+    let repair = format!("audit --repair --namespace NS --proxy {}", lab.server.address(0));
+    assert_refused(&mut meta0(&repair), 2, "add --yes");
+    lab.assert_no_changing_request();
+    assert!(lab.unconfirmed().arg("--dry-run").status().unwrap().success());
+}
+
+#[test]
 fn on_a_terminal_a_run_asks_first() {
     let lab = Lab::with_plan_to_finish();
     let status_after = |reply: &str| {
         let (mut person, screen) = terminal();
         let mut run =
-            lab.process().stdin(screen.try_clone().unwrap()).stderr(screen).spawn().unwrap();
+            lab.unconfirmed().stdin(screen.try_clone().unwrap()).stderr(screen).spawn().unwrap();
         let seen = read_until(&mut person, "[y/N] ");
         let changes = format!("{} changes", moves_to_finish());
         assert!(seen.contains(&changes) && seen.ends_with("[y/N] "), "{seen}");

@@ -143,21 +143,25 @@ impl Driver<Maintenance> {
 }
 
 /// The help of `--yes`.
-pub(crate) const YES: &str = "Don't ask before the first change. The command never asks if its input or \
-    its errors are redirected, as under cron or with 2>&1 | tee";
+pub(crate) const YES: &str = "Don't ask before the first change. Required if the input or the errors are \
+    redirected, as under cron or with 2>&1 | tee";
 
-/// Shows what a run will do. On a terminal, then asks the user, unless `yes` is set. `show` is told
-/// whether this question follows.
+/// Shows what a run will do. Unless `yes` is set, then asks the user, which needs a terminal. `show` is
+/// told whether the user has yet to confirm.
 pub(crate) fn confirm(
     yes: bool,
     show: impl FnOnce(bool) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    let asks = !yes && io::stdin().is_terminal() && io::stderr().is_terminal();
-    show(asks)?;
-    if !asks {
+    show(!yes)?;
+    if yes {
         return Ok(());
     }
-
+    if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
+        return Err(Failure::new(
+            "not confirmed, since there is no terminal to ask on: nothing was changed",
+        )
+        .hint("add --yes"));
+    }
     print_text("Go on? [y/N] ", true)?;
     let mut line = String::new();
     let is_read = io::stdin().read_line(&mut line).is_ok();

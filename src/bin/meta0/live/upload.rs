@@ -11,9 +11,11 @@ use meta0::run::{LINK_TIME, Run};
 use super::stale::{
     DEREGISTER, down_meta0_note, empty_list_note, stale_meta0_note, unseen_meta0_note,
 };
-use super::{Driver, Event, Namespace};
+use super::{Driver, Event, Namespace, confirm};
 use crate::failure::Failure;
 use crate::failure::advice::SAME_INPUT;
+use crate::output::print_text;
+use crate::system::terminal::wrap;
 use crate::text::note::Note;
 use crate::text::words::{agree, escaped, first_names, plural, repeated_option};
 
@@ -88,12 +90,26 @@ impl Namespace {
         Err(Failure::new(text).hint(hint))
     }
 
-    /// Gives the namespace its first mapping.
-    pub(crate) fn upload(&mut self, mapping: &PrefixMapping) -> Result<Uploaded, Failure> {
+    /// Gives the namespace its first mapping. Asks the user first, unless `yes` is set.
+    pub(crate) fn upload(
+        &mut self,
+        mapping: &PrefixMapping,
+        yes: bool,
+    ) -> Result<Uploaded, Failure> {
         self.check_empty_list().map_err(Failure::before_any_change)?;
         let down = self.down_services(mapping)?;
         reject_dead_bases(mapping, &down)?;
-        // The search for files takes time, in which somebody else may have uploaded a mapping.
+        confirm(yes, |asks| {
+            let text = format!(
+                "the namespace {} will get a mapping of {} on {}. If it has ever had one, its clients lose \
+                 their data\n",
+                escaped(&self.name),
+                plural(mapping.num_bases(), "base"),
+                plural(mapping.names().count(), "service")
+            );
+            if asks { print_text(&wrap(text, true), true) } else { Ok(()) }
+        })?;
+        // The search for files and the question take time, in which somebody else may have uploaded a mapping.
         self.reject_mapping()?;
         self.link(mapping)?;
         Ok(Uploaded { down, meta0_warnings: self.meta0_warnings() })

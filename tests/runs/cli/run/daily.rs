@@ -7,6 +7,7 @@ use std::{env, fs};
 use meta0::PrefixMapping;
 
 use super::{LINK_TIME, Lab};
+use crate::cli::confirmed;
 use crate::depth;
 use crate::namespace::{Namespace, Server, Settings};
 use crate::notation::digits;
@@ -89,7 +90,7 @@ fn the_daily_jobs_work_in_their_order() {
                 exports.extend([line, "\n"]);
                 continue;
             }
-            let (status, text) = lab.shell(&format!("{exports}{line}"));
+            let (status, text) = lab.shell(&format!("{exports}{}", confirmed(line)));
             let is_problem = (title, line) == ("A host is dead", "meta0 check --down h2");
             assert_eq!(status, Some(is_problem.into()), "{line}\n{text}");
         }

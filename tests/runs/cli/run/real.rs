@@ -115,7 +115,7 @@ fn bases_move_and_return_without_losing_a_write() {
     fs::write(&plan, before.diff(&after).unwrap().to_json()).unwrap();
     let (proxies, namespace) = (cluster.proxies.join(","), &cluster.namespace);
     let run = |more: &str| {
-        let arguments = format!("plan run --proxy {proxies} --namespace {namespace} {more}");
+        let arguments = format!("plan run --yes --proxy {proxies} --namespace {namespace} {more}");
         meta0(&arguments).arg(&plan).assert().success();
         cluster.mapping()
     };

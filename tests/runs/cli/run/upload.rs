@@ -8,7 +8,7 @@ use super::{LINK_TIME, Lab};
 use crate::depth;
 use crate::namespace::{Fate, Namespace, Reply, Request, Server, Settings};
 use crate::notation::{base, digits, filled};
-use crate::program::complaint;
+use crate::program::{complaint, meta0};
 
 const SERVICES: [&str; 4] = ["10.0.1.1:1", "10.0.1.2:1", "10.0.1.3:1", "10.0.1.4:1"];
 
@@ -26,6 +26,9 @@ fn a_first_mapping_is_uploaded_once() {
     lab.server.namespace().settings.lists_all_prefixes = true;
     assert!(complaint(&mut lab.live("check"), 2).contains("has no mapping yet"));
     assert!(lab.stdout("bootstrap", 0).contains("nothing changed"));
+    let unconfirmed =
+        format!("bootstrap --upload --namespace NS --proxy {}", lab.server.address(0));
+    assert!(complaint(&mut meta0(&unconfirmed), 2).contains("add --yes"));
     lab.assert_no_changing_request();
     assert!(lab.stdout("bootstrap --upload -o first.json", 0).contains("within a minute"));
     assert_eq!(lab.server.namespace().mapping().to_json(), lab.read("first.json").trim_end());

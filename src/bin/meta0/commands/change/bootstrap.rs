@@ -9,7 +9,7 @@ use crate::args::{ClusterArgs, ConfirmArgs, PageArgs, ReportArgs, RuleArgs, hide
 use crate::failure::Failure;
 use crate::input::Cluster;
 use crate::input::weights::size_column_note;
-use crate::live::{Namespace, Uploaded};
+use crate::live::{Namespace, Uploaded, YES};
 use crate::notes::services::service_notes;
 use crate::output::{Output, Staged, reject_overwrites};
 use crate::report::{Assessment, Fact, Report, Snapshot, Verdict, kept_data, survived_losses};
@@ -17,7 +17,7 @@ use crate::text::note::Note;
 use crate::text::words::escaped;
 
 const EVERYDAY: &str = "services namespace proxy rules digits replicas at-most \
-                        weight-from upload output html format";
+                        weight-from upload yes output html format";
 
 const FIRST_CONTAINER: &str =
     "the services load it within a minute: until then, no container can be created";
@@ -55,6 +55,8 @@ pub(crate) struct BootstrapArgs {
     /// Upload the mapping and read it back. Only for a namespace that has never had a mapping
     #[arg(long, help_heading = "Output")]
     upload: bool,
+    #[arg(short, long, help = YES, requires = "upload", help_heading = "Output")]
+    yes: bool,
 
     /// Write the mapping, in the format of `meta0_force`. - is standard output; the report
     /// then goes to standard error
@@ -100,7 +102,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
 
     // All files are staged first, so that a file that can't be written prevents the upload.
     if let Some(namespace) = &mut namespace {
-        report = with_upload(report, &namespace.upload(mapping)?, &assessment);
+        report = with_upload(report, &namespace.upload(mapping, args.yes)?, &assessment);
     }
     report.outcome = args.outcome(namespace.as_ref(), &files);
     report.print_and_commit(&assessment.json(), args.report.format, files)

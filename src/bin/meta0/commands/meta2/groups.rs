@@ -289,7 +289,7 @@ impl Groups {
         } else {
             // The group lacks the further names, so a dry run has to list them.
             let volume = quoted_path(Path::new(volume));
-            let moving = self.move_command(service, "--list -");
+            let moving = self.move_command(service, "--list - --yes");
             format!("meta0 meta2 index {} --dry-run {volume} | {moving}", self.target)
         };
         [

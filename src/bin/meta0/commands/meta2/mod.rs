@@ -184,7 +184,7 @@ impl CommonArgs {
         Ok(Checked { driver, workload, list_error })
     }
 
-    /// Says what is about to happen, such as `3 containers to index`. On a terminal, then says what
+    /// Says what is about to happen, such as `3 containers to index`. Without `--yes`, then says what
     /// the run `deletes`, and asks.
     fn confirm(
         &self,
