@@ -1,8 +1,9 @@
 //! Sends requests over HTTP. Nothing else in the program uses the network.
 
+use std::collections::HashMap;
 use std::str::FromStr;
 use std::sync::mpsc::{self, Receiver, Sender};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fmt, thread};
 
@@ -10,7 +11,11 @@ use meta0::PrefixMapping;
 use meta0::parts::JsonError;
 use meta0::proxy::{AdminRequest, Answer, Request};
 use meta0::run::Call;
+use ureq::config::Config;
+use ureq::http::uri::Authority;
 use ureq::http::{self, Response, Uri};
+use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
+use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
 use ureq::{Agent, Body, Error};
 
 /// The maximum sizes in bytes of a mapping and of any other answer.
@@ -170,7 +175,30 @@ fn agent(connections: usize, timeout: Duration) -> Agent {
         use ureq::tls::{RootCerts, TlsConfig};
         config.tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
     };
-    config.build().into()
+    Agent::with_parts(config.build(), DefaultConnector::new(), Addresses::default())
+}
+
+/// Resolves each host once. With a time-out, the resolver of `ureq` starts a thread for each request,
+/// and aborts the program if it gets none.
+#[derive(Debug, Default)]
+struct Addresses(Mutex<HashMap<Option<Authority>, ResolvedSocketAddrs>>);
+
+impl Resolver for Addresses {
+    fn resolve(
+        &self,
+        uri: &Uri,
+        config: &Config,
+        _: NextTimeout,
+    ) -> Result<ResolvedSocketAddrs, Error> {
+        let known = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let host = uri.authority().cloned();
+        if let Some(addresses) = known().get(&host) {
+            return Ok(addresses.clone());
+        }
+        let addresses = DefaultResolver::default().resolve(uri, config, NextTimeout::default())?;
+        known().insert(host, addresses.clone());
+        Ok(addresses)
+    }
 }
 
 impl Proxy {
