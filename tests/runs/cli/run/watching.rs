@@ -342,3 +342,20 @@ fn a_repair_says_how_many_files_it_deletes_before_it_asks() {
     assert_eq!(run.wait().unwrap().code(), Some(2));
     assert!(seen.contains("will delete 2 stray files"), "{seen}");
 }
+
+#[test]
+#[ignore = "takes a minute"]
+fn a_plugin_ends_before_nagios_kills_it() {
+    let lab = Lab::new();
+    // No request times out, but together they take minutes.
+    lab.server.before_request(|_, _| {
+        thread::sleep(Duration::from_secs(20));
+        Fate::Served
+    });
+    let mut check = lab
+        .meta0(&format!("check --format nagios --namespace NS --proxy {}", lab.server.address(0)));
+
+    let output = check.timeout(Duration::from_secs(60)).assert().code(3).get_output().clone();
+
+    assert!(output.stdout.starts_with(b"META0 UNKNOWN - no result within 50 s"), "{output:?}");
+}

@@ -264,7 +264,7 @@ fn are_moving(report: &CheckReport, mapping: &PrefixMapping, replicas: u16) -> b
 const OK: Gauge = Gauge::new("ok", "1 if --format nagios says OK, and 0 otherwise.");
 
 pub(crate) fn run(mut args: CheckArgs) -> Result<Verdict, Failure> {
-    args.format.prepare(args.cron);
+    args.format.prepare(args.cron, &mut args.input.rules.live.timeout);
     let result = check(&mut args);
     result.or_else(|failure| {
         args.format.fail(failure, OK, args.input.rules.live.namespace.as_deref())

@@ -1,6 +1,8 @@
 //! Reports for monitors: the lines of a Nagios plugin, and gauges for Prometheus.
 
 use std::fmt::Display;
+use std::time::Duration;
+use std::{process, thread};
 
 use anstream::adapter::strip_str;
 use clap::ValueEnum;
@@ -11,6 +13,15 @@ use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
 use crate::system::terminal::hide_progress;
 use crate::text::words::{escaped, if_any};
+
+/// The time of a whole plugin. After 60 s, Nagios kills it, and reports CRITICAL.
+const PLUGIN_TIME: Duration = Duration::from_secs(50);
+
+/// The time of one of its requests, so that the report can name a proxy that hangs.
+const PLUGIN_REQUEST_TIME: Duration = Duration::from_secs(35);
+
+/// The exit status of a plugin that could not check.
+const UNKNOWN: u8 = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub(crate) enum MonitorFormat {
@@ -31,8 +42,14 @@ impl MonitorFormat {
         if self == Self::Json { Format::Json } else { Format::Text }
     }
 
-    /// Hides the progress if cron or a monitor reads the output.
-    pub(crate) fn prepare(self, is_cron: bool) {
+    /// Hides the progress if cron or a monitor reads the output. Makes a plugin end in time, unless the
+    /// user has stated the `timeout` of a request.
+    pub(crate) fn prepare(self, is_cron: bool, timeout: &mut Option<Duration>) {
+        if self == Self::Nagios && timeout.is_none() {
+            *timeout = Some(PLUGIN_REQUEST_TIME);
+            // Without this thread, each request still ends in time.
+            _ = thread::Builder::new().spawn(end_plugin_in_time);
+        }
         if is_cron || matches!(self, Self::Nagios | Self::Prometheus) {
             hide_progress();
         }
@@ -59,6 +76,16 @@ impl MonitorFormat {
     }
 }
 
+fn end_plugin_in_time() {
+    thread::sleep(PLUGIN_TIME);
+    let reason = format!(
+        "no result within {} s: a proxy or a service may hang. --timeout lifts this limit",
+        PLUGIN_TIME.as_secs()
+    );
+    _ = print_unknown(&reason);
+    process::exit(UNKNOWN.into());
+}
+
 fn print(text: &str, to_stderr: bool) -> Result<(), Failure> {
     if is_quiet() { Ok(()) } else { print_text(text, to_stderr) }
 }
@@ -71,7 +98,7 @@ fn for_nagios(text: &str) -> String {
 /// Prints the line of a plugin that could not check. Returns a verdict with its exit status.
 pub(crate) fn print_unknown(reason: &str) -> Result<Verdict, Failure> {
     print(&format!("META0 UNKNOWN - {}\n", for_nagios(reason)), false)?;
-    Ok(Verdict::NOT_OK.with_status(3))
+    Ok(Verdict::NOT_OK.with_status(UNKNOWN))
 }
 
 /// The result of a Nagios plugin.

@@ -111,7 +111,7 @@ struct Json<'a> {
 const OK: Gauge = Gauge::new("audit_ok", "1 if the audit finds no problem.");
 
 pub(crate) fn run(mut args: AuditArgs) -> Result<Verdict, Failure> {
-    args.format.prepare(args.cron);
+    args.format.prepare(args.cron, &mut args.rules.live.timeout);
     let result = audit(&mut args);
     result.or_else(|failure| args.format.fail(failure, OK, args.rules.live.namespace.as_deref()))
 }
