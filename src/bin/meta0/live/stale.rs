@@ -49,8 +49,9 @@ pub(crate) fn unseen_meta0_note(preview: &Preview) -> Option<Note> {
 }
 
 /// The hint for meta1 services that keep a first mapping from being uploaded.
-pub(super) const DEREGISTER: &str = "if a service is gone, run `openio cluster deregister meta1 \
-                                     ADDR`, take it out of your list, and repeat the command";
+pub(super) const DEREGISTER: &str = "if a service is gone, make its conscience agent stop watching it: \
+    a running agent registers it again. Then run `openio cluster deregister meta1 ADDR`, take it out of \
+    your list, and repeat the command";
 
 /// Whether a run has refused a namespace that lists no base.
 pub(crate) const fn is_about_empty_list(error: &RunError) -> bool {

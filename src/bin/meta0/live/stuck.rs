@@ -195,8 +195,8 @@ pub(crate) fn stuck_hints(
         Hindrance::Meta0Hangs { service } => vec![
             format!("kill {service}, start it anew, and repeat the command"),
             format!(
-                "if its host is gone for good, run `openio cluster deregister meta0 {}` instead of \
-                 the restart",
+                "if its host is gone for good, make any conscience agent stop watching it, and run \
+                 `openio cluster deregister meta0 {}` instead of the restart",
                 quoted(service)
             ),
         ],
