@@ -245,8 +245,18 @@ pub(in crate::run) async fn read_cache_setting<O: Send>(
     service: &str,
 ) -> Result<bool, Hindrance> {
     let answer = handle.send(settings_of(service)).await;
-    answer.properties().map(has_cache).ok_or_else(|| Hindrance::Failed {
-        message: format!("forward/config on {service} failed: {answer}"),
+    if let Some(settings) = answer.properties() {
+        return Ok(has_cache(settings));
+    }
+    if !answer.is_from_proxy() || is_down(&answer) {
+        return Err(Hindrance::Failed {
+            message: format!("forward/config on {service} failed: {answer}"),
+        });
+    }
+    // Further attempts would only delay the bases that leave a failing service.
+    Err(Hindrance::Refused {
+        service: service.to_owned(),
+        message: format!("forward/config: {answer}"),
     })
 }
 

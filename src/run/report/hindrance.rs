@@ -89,7 +89,8 @@ pub enum Hindrance {
     ClientsRunning,
     /// No service that is up has a file of the container.
     NoFile,
-    /// A service has answered a copy or a removal with an error, as it does if its volume is full.
+    /// A service has answered a copy, a removal or the check before a removal with an error, as it does if
+    /// its volume is full.
     Refused {
         /// The service.
         service: String,

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::Lab;
 use crate::namespace::{Fate, Release, Reply};
+use crate::notation::digits;
 use crate::program::{answer, complaint};
 
 #[test]
@@ -65,7 +66,15 @@ fn bases_can_leave_a_service_with_unknown_settings() {
         }
         Fate::Served
     });
-    lab.run("").assert().code(0);
+
+    let report = lab.report("", 1);
+
+    // Their old files stay, since a removal could crash the service.
+    assert_eq!(lab.server.namespace().mapping(), lab.planned());
+    assert_eq!(report["stuck"][0]["reason"]["service"], "a:1");
+    let mut namespace = lab.server.namespace();
+    let service = namespace.id("a:1");
+    assert!(digits(1).bases().all(|base| namespace.holders(base).has(service)));
 }
 
 #[test]
