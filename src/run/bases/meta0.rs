@@ -160,17 +160,25 @@ pub(super) async fn store(handle: &Handle, properties: Properties) -> Result<(),
     });
     let answer = handle.send(request.clone()).await;
     // The proxy drops some errors of a service that it was told to ask, so read the properties back.
-    match handle.send(AdminRequest::GetProperties(master).into()).await {
-        Answer::DatabaseProperties { system, .. } if has_all(&system, &properties) => Ok(()),
-        Answer::DatabaseProperties { system, .. } => {
-            // Another run may have stored its mark, which no further attempt may overwrite.
-            handle.with(|state| {
-                state.own.meta0.mark = mark_in(&system, state.options.killed.as_ref())
-            });
-            Err(Hindrance::failed(&request, answer))
-        }
+    match read_master(handle, master).await {
+        Some(system) if has_all(&system, &properties) => Ok(()),
         _ => Err(Hindrance::failed(&request, answer)),
     }
+}
+
+/// Records the mark that the master of meta0 has, if it answers.
+pub(super) async fn read_mark(handle: &Handle) {
+    if let Ok(master) = find_master(handle).await {
+        read_master(handle, master).await;
+    }
+}
+
+/// Reads the properties of the master, and records its mark. No run may overwrite that of another.
+async fn read_master(handle: &Handle, master: Database) -> Option<Properties> {
+    let answer = handle.send(AdminRequest::GetProperties(master).into()).await;
+    let Answer::DatabaseProperties { system, .. } = answer else { return None };
+    handle.with(|state| state.own.meta0.mark = mark_in(&system, state.options.killed.as_ref()));
+    Some(system)
 }
 
 /// Returns the database of meta0 on its master.

@@ -49,7 +49,7 @@ pub(super) async fn begin(handle: &Handle) -> Result<EarlierRun, RunError> {
     };
     renew(handle).await;
     handle.sleep(MARK_PAUSE).await;
-    _ = meta0::compare(handle).await;
+    meta0::read_mark(handle).await;
     check(handle)?;
     Ok(earlier)
 }
