@@ -79,8 +79,8 @@ impl Defect {
     /// Whether a report names this fault, with a reason of this `kind` and this text.
     pub(super) fn is_named(self, kind: &str, text: &str) -> bool {
         let (service, kinds): (_, &[_]) = match self {
-            Self::Stopped(service) => (service, &["down", "no_quorum"]),
-            Self::Frozen(service) => (service, &["down", "no_quorum", "no_master"]),
+            Self::Stopped(service) => (service, &["down", "no_quorum", "unrestored"]),
+            Self::Frozen(service) => (service, &["down", "no_quorum", "unrestored", "no_master"]),
             Self::HungDisk(service) => (service, &["disk_hangs"]),
             Self::ReadOnlyVolume(service) => (service, &["disk_fails"]),
             Self::Immutable(service) => (service, &["refused"]),

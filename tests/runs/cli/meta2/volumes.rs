@@ -73,7 +73,7 @@ fn a_folder_that_is_no_volume_of_the_namespace_is_refused() {
 fn a_daemon_repeats_until_a_signal() {
     let lab = Lab::new();
     lab.volume("a", ["NS", "meta2", "a:1"], [1]);
-    let mut run = lab.process("index a --interval 10ms").spawn().unwrap();
+    let mut run = lab.process("index a --interval 10ms --yes").spawn().unwrap();
     lab.wait_for("/v1/rdir/meta2/push", 3 * RDIRS);
     kill_process(Pid::from_child(&run), Signal::TERM).unwrap();
     assert_eq!(run.wait().unwrap().code(), Some(0));

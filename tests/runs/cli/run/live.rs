@@ -314,7 +314,10 @@ fn a_single_replica_on_openio_4_moves_only_with_a_confirmation() {
     assert_eq!(report["stuck"][0]["reason"]["kind"], "single_replica");
     assert_eq!(["admin/copy", "admin/meta0_force"].map(|it| lab.server.requests(it)), [0, 0]);
 
-    lab.report("--namespace NS --clients-stopped", 0);
+    let report = lab.report("--namespace NS --clients-stopped", 1);
+    assert_eq!(report["stuck"][0]["reason"]["kind"], "unprobed");
+
+    lab.report("--namespace NS --clients-stopped --restore", 0);
     lab.assert_at(&with("0: b:1"));
 }
 
