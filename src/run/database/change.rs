@@ -3,6 +3,7 @@
 use super::facts::{Lead, is_adjacent, only, single};
 use super::memory::Raise;
 use super::permit::{self, Check, Link, StorePeers};
+use super::restarts::RISKY_PEERS;
 use super::step::{Action, Decision, Step, Then};
 use super::view::View;
 use crate::plan::{Peers, has_quorum};
@@ -159,6 +160,10 @@ fn store_link_and_elect(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decis
     }
     if next != row {
         actions.push(Action::Link(Link::check(facts, goal, next)?));
+        // A link takes seconds, in which peers can restart.
+        if !goal.has_local_reads && (row | next).len() >= RISKY_PEERS {
+            actions.push(Action::ReadLogs(row | next));
+        }
     }
     actions.extend(view.elect(lead, next));
     // The old copy must never win an election, and the writes of a single replica raise no version.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::restarts::Trail;
 use crate::plan::Peers;
 use crate::run::report::{Damage, NewerTable};
 
@@ -18,8 +19,8 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) fetching: Option<Succession>,
     /// Whether it has seen the database with a receiver and at least four peers.
     pub(in crate::run) had_fourth_peer: bool,
-    /// For each service, the latest entry of its election log up to which it was [steady](super::restarts).
-    pub(in crate::run) log_times: BTreeMap<String, u64>,
+    /// What the election log of each peer has shown.
+    pub(in crate::run) trails: BTreeMap<String, Trail>,
     /// The services that were seen to have fetched a file.
     pub(in crate::run) fetchers: Peers,
     /// The peers that have renamed their files.

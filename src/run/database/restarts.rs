@@ -5,33 +5,64 @@
 //! misses exactly one write, no version shows the difference. With three peers, any write that reaches
 //! a slave has its majority.
 //!
-//! A peer is *steady* if its election log reaches back to the time before the copy, or has a fetch.
-//! The database stores that time with the name of the receiver, so a later run can tell too. A log has
-//! only 32 entries, so a job also follows it from look to look.
+//! A restart empties the election log of a service. So a peer is *steady* if its log reaches back to the
+//! previous look, or has a fetch. For a later run, the database stores the times of the logs with the
+//! name of the receiver. Up to OpenIO 7, a log often ends where its service has left the election. So
+//! there a job reads the logs just before it makes peers leave, and trusts these until its next look.
 //!
 //! The old election lasts through the link that drops a peer, so the rule also holds after that link.
 //! If no peer is steady then, the source is the one that has returned first.
 
 use itertools::Itertools;
 
-use super::facts::Facts;
+use super::facts::{Fact, Facts};
 use super::memory::Memory;
 use crate::plan::Peers;
+use crate::proxy::History;
 
 /// The number of peers from which a write can fail although a slave has it.
-const RISKY_PEERS: usize = 4;
+pub(super) const RISKY_PEERS: usize = 4;
+
+/// What the election log of a peer has shown. The times are those of its entries.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::run) enum Trail {
+    /// It was steady at the latest reading, up to this time.
+    Steady(u64),
+    /// It was steady up to this time, and was not in the election at the latest reading.
+    Unseen(u64),
+    /// It was steady when the job made it leave the election.
+    Left,
+    /// It may have restarted. Its log began at this time.
+    Broken(u64),
+}
+
+impl Trail {
+    /// `log` is `None` if the peer isn't in the election.
+    const fn followed(self, log: Option<History>) -> Self {
+        match (self, log) {
+            (Self::Steady(time), None) => Self::Unseen(time),
+            (_, None) | (Self::Broken(_), Some(History { unbroken_since: 1.., .. })) => self,
+            (Self::Steady(time) | Self::Unseen(time), Some(log)) if log.unbroken_since > time => {
+                Self::Broken(log.unbroken_since)
+            }
+            (_, Some(log)) => Self::Steady(log.latest),
+        }
+    }
+}
 
 impl Facts {
-    fn is_steady(&self, service: &str) -> bool {
-        let of_master = self.master.known().and_then(|master| self.content(master));
-        let stored = of_master.and_then(|content| content.log_times.get(service));
-        let known = stored.max(self.memory.log_times.get(service)).copied().unwrap_or(0);
-        self.cached(service).is_some() && self.history(service).unbroken_since <= known
+    /// The time at which a peer has returned, if it can have other data than its version says.
+    pub(super) fn returned_at(&self, service: &str) -> Option<u64> {
+        match self.memory.trails.get(service) {
+            _ if !self.memory.had_fourth_peer => None,
+            Some(Trail::Steady(_)) => None,
+            Some(Trail::Broken(time)) => Some(*time),
+            _ => Some(u64::MAX),
+        }
     }
 
-    /// Whether a peer can have other data than its version says.
     pub(super) fn may_differ(&self, service: &str) -> bool {
-        self.memory.had_fourth_peer && !self.is_steady(service)
+        self.returned_at(service).is_some()
     }
 
     /// The value that names a receiver in a database with this row.
@@ -46,10 +77,50 @@ impl Facts {
 impl Memory {
     /// Adds the election logs of a look.
     pub(in crate::run) fn watch_logs(&mut self, facts: &Facts) {
-        let Some(lead) = facts.lead() else { return };
-        self.had_fourth_peer |= lead.content.receiver.is_some() && lead.cached.len() >= RISKY_PEERS;
-        for service in lead.cached.iter().filter(|peer| facts.is_steady(peer)) {
-            self.log_times.insert(service.clone(), facts.history(service).latest);
+        if let Some(lead) = facts.lead() {
+            let peers = &lead.stored | &lead.cached;
+            self.had_fourth_peer |= lead.content.receiver.is_some() && peers.len() >= RISKY_PEERS;
+            for service in facts.replicas.keys() {
+                if self.had_fourth_peer {
+                    let stored = lead.content.log_times.get(service).copied().unwrap_or(0);
+                    self.trails.entry(service.clone()).or_insert(Trail::Unseen(stored));
+                } else {
+                    self.trails
+                        .insert(service.clone(), Trail::Unseen(facts.history(service).latest));
+                }
+            }
+        }
+        for (service, replica) in &facts.replicas {
+            match &replica.election {
+                Fact::Known(peers) => {
+                    self.follow_log(service, peers.as_ref().map(|_| replica.history))
+                }
+                Fact::Unknown if replica.is_up() => {}
+                Fact::Unknown => self.miss_log(service),
+            }
+        }
+    }
+
+    /// Adds the log of a service that answers. It is `None` if the service isn't in the election.
+    pub(in crate::run) fn follow_log(&mut self, service: &str, log: Option<History>) {
+        if let Some(trail) = self.trails.get_mut(service) {
+            *trail = trail.followed(log);
+        }
+    }
+
+    /// Records that a service doesn't answer.
+    pub(in crate::run) fn miss_log(&mut self, service: &str) {
+        if let Some(trail) = self.trails.get_mut(service) {
+            *trail = if *trail == Trail::Left { Trail::Unseen(0) } else { trail.followed(None) };
+        }
+    }
+
+    /// Called before the job makes services leave the election.
+    pub(in crate::run) fn expect_new_logs(&mut self, services: &Peers) {
+        for (service, trail) in &mut self.trails {
+            if services.contains(service) && matches!(trail, Trail::Steady(_)) {
+                *trail = Trail::Left;
+            }
         }
     }
 }

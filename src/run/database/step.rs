@@ -29,6 +29,8 @@ pub(in crate::run) enum Action {
     Raise(String),
     /// Makes the directory name the files of these services as kept, until the database does.
     Keep(Peers),
+    /// Reads the election logs of these services, which can end where they leave.
+    ReadLogs(Peers),
     /// Fails unless each of these services confirms, or was silent before.
     Leave(Peers),
     /// Makes a service join the election.

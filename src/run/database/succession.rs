@@ -206,7 +206,7 @@ impl Rank {
         };
         Self {
             is_behind: !is_fit(facts, service),
-            returned_at: facts.may_differ(service).then(|| facts.history(service).unbroken_since),
+            returned_at: facts.returned_at(service),
             has_refused: facts.memory.refused.contains(service),
             may_begin_chain: may_begin_chain(facts, goal, service),
             role,

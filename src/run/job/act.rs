@@ -55,7 +55,24 @@ pub(super) async fn act(
             directory.keep(&services).await?;
             memory.kept.extend(services);
         }
-        Action::Leave(services) => replicas.leave(&services, up).await?,
+        Action::ReadLogs(services) => {
+            // The election that follows must not wait for this.
+            let mut elections = replicas.elections(&services).await.unwrap_or_default();
+            for service in &services {
+                match elections.remove(service) {
+                    Some(election) => {
+                        memory.follow_log(service, election.peers.map(|_| election.history))
+                    }
+                    None => memory.miss_log(service),
+                }
+            }
+        }
+        Action::Leave(services) => {
+            if !replicas.has_local_reads() {
+                memory.expect_new_logs(&services);
+            }
+            replicas.leave(&services, up).await?;
+        }
         Action::Join(service) => _ = replicas.roles(&only(&service)).await?,
         Action::Load(receiver) => directory.load(&receiver).await?,
         // Any client that reads does this.

@@ -33,22 +33,30 @@ fn run(player: &mut Player, options: &RunOptions, incidents: &[(usize, Incident)
     outcome.unwrap().is_some_and(|report| report.unwrap().is_complete())
 }
 
-/// Each of the releases and kinds of databases, with the number of requests of its move.
-fn moves() -> impl Iterator<Item = (Release, bool, usize)> + Clone {
-    iproduct!([Release::Master, Release::V6], [false, true]).map(|(release, has_containers)| {
-        let mut calm = moving(release, has_containers);
-        assert!(run(&mut calm, &options(), &[]));
-        (release, has_containers, calm.routes.len())
-    })
+/// Each request of a move, for each of the releases and kinds of databases. Up to OpenIO 7, the logs show
+/// nothing between the leave of a peer and the next look, so these requests are left out.
+fn moments() -> impl Iterator<Item = (Release, bool, usize)> + Clone {
+    iproduct!([Release::Master, Release::V6], [false, true]).flat_map(
+        |(release, has_containers)| {
+            let mut calm = moving(release, has_containers);
+            assert!(run(&mut calm, &options(), &[]));
+            let mut has_left = false;
+            let mut moments = Vec::new();
+            for (request, route) in calm.routes.iter().enumerate() {
+                has_left |= route == "admin/leave" && release < Release::Master;
+                moments.extend((!has_left).then_some((release, has_containers, request)));
+                has_left &= route != "admin/debug";
+            }
+            moments
+        },
+    )
 }
 
 #[test]
 fn each_file_ends_with_all_writes_wherever_a_slave_is_misled() {
-    let cases = moves().flat_map(|(release, has_containers, requests)| {
-        iproduct!([(release, has_containers)], 0..requests, 0..3, [false, true])
-    });
+    let cases = iproduct!(moments(), 0..3, [false, true]);
     let mut misled = 0;
-    for case @ ((release, has_containers), request, place, is_killed) in
+    for case @ ((release, has_containers, request), place, is_killed) in
         cases.step_by(depth::pick(7, 1))
     {
         let mut player = moving(release, has_containers);
@@ -77,20 +85,18 @@ fn each_file_ends_with_all_writes_wherever_a_slave_is_misled() {
 /// A fetch could replace a whole file by a damaged one.
 #[test]
 fn no_peer_that_stays_fetches_without_a_restart_even_after_a_kill() {
-    for (release, has_containers, requests) in moves() {
-        for request in (0..=requests).step_by(depth::pick(5, 1)) {
-            let mut player = moving(release, has_containers);
-            player.sent = Some(Vec::new());
-            if !run(&mut player, &options(), &[(request, Incident::Kill)]) {
-                assert!(run(&mut player, &options(), &[]));
-            }
-
-            let mut fetches =
-                player.sent.iter().flatten().filter(|[_, path, _]| path.contains("admin/sync"));
-            assert!(
-                fetches.all(|[_, path, _]| path.contains("service_id=d")),
-                "{release:?} {request}"
-            );
+    for (release, has_containers, request) in moments().step_by(depth::pick(5, 1)) {
+        let mut player = moving(release, has_containers);
+        player.sent = Some(Vec::new());
+        let is_complete = run(&mut player, &options(), &[(request, Incident::Kill)]);
+        // Up to OpenIO 7, the stored times are of no use once the peers have left the election.
+        let has_left = player.routes.iter().any(|route| route == "admin/leave");
+        if !is_complete && (release == Release::Master || !has_left) {
+            assert!(run(&mut player, &options(), &[]));
         }
+
+        let mut fetches =
+            player.sent.iter().flatten().filter(|[_, path, _]| path.contains("admin/sync"));
+        assert!(fetches.all(|[_, path, _]| path.contains("service_id=d")), "{release:?} {request}");
     }
 }

@@ -14,6 +14,7 @@ use super::Namespace;
 use super::damage::Check;
 use super::database::Fetch;
 use super::set::{Id, Set};
+use super::settings::Release;
 
 /// The number of candidates after which an election counts as undecided for now.
 const ROUNDS: usize = 20;
@@ -136,6 +137,10 @@ impl Namespace {
 
     /// Makes a service leave the queue. The others react in [`Self::settle`].
     pub(super) fn leave(&mut self, base: usize, service: Id) {
+        // On older releases, a log often ends where its service has left the election.
+        if self.settings.release < Release::Master {
+            self.databases[base].member(service).created_at = self.next_log_time();
+        }
         let database = &mut self.databases[base];
         if database.dequeue(service) && database.member(service).awaited_until > self.now {
             self.join(base, service, None);

@@ -410,9 +410,9 @@ impl Namespace {
         } else {
             self.write_list(&mut text, member.peers - Set::of(service));
         }
-        let mut log = vec![(member.created_at, "NONE:NONE:CREATING")];
+        let mut log = vec![(0, "NONE:NONE:CREATING")];
         if member.has_resigned && state != "MASTER" {
-            log.push((member.created_at, "MASTER:LEAVE_REQ:LEAVING"));
+            log.push((0, "MASTER:LEAVE_REQ:LEAVING"));
         }
         if let Some(fetch) = member.fetch {
             log.push((
@@ -427,6 +427,9 @@ impl Namespace {
             log.extend([(time, "SLAVE:DISCONNECTED:NONE"), (time, "NONE:NONE:CREATING")]);
         }
         log.sort_by_key(|(time, _)| *time);
+        for (time, _) in &mut log {
+            *time = member.created_at.max(*time);
+        }
         // The latest event comes first.
         let entries = log
             .iter()

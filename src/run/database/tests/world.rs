@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::plan::{Course, Peers};
 use crate::proxy::{Fetch, History};
+use crate::run::database::restarts::Trail;
 use crate::run::database::{
     Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Raise,
     Replica, Stray, Version,
@@ -168,11 +169,7 @@ impl World<'_> {
         let cached = self.master.map_or(0, |master| master.cached);
         let with_file = |stored: Set, cached: Set, version| Replica {
             presence: Presence::WithFile,
-            history: History {
-                fetch: Fetch::FromMaster,
-                unbroken_since: (self.also.restarted >> service & 1).into(),
-                ..History::default()
-            },
+            history: History { fetch: Fetch::FromMaster, ..History::default() },
             election: Fact::Known(
                 (cached.count_ones() > 1 && cached >> service & 1 == 1).then(|| peers(cached)),
             ),
@@ -247,6 +244,15 @@ impl World<'_> {
                 copies: peers(also.copied).into_iter().map(|peer| (peer, Copied::Done)).collect(),
                 checked: checked.map(|master| name(master.service)),
                 had_fourth_peer: also.restarted != 0,
+                trails: (0..SERVICES)
+                    .map(|service| {
+                        let has_restarted = also.restarted >> service & 1 == 1;
+                        (
+                            name(service),
+                            if has_restarted { Trail::Broken(1) } else { Trail::Steady(1) },
+                        )
+                    })
+                    .collect(),
                 kept: peers(also.kept[1]),
                 current: peers(also.seen_leaving),
                 lists: (0..SERVICES)
