@@ -8,7 +8,7 @@ pub(crate) struct History {
     /// Whether the service was the master, and gave that role up by leaving the election. A service
     /// also leaves when it renames its file.
     pub(crate) has_resigned: bool,
-    /// The service has run, and has kept its session with ZooKeeper, since this time on its own clock. It
+    /// The service has run, and has kept its session with `ZooKeeper`, since this time on its own clock. It
     /// is 0 if the service has also fetched a file since, so that nothing earlier matters.
     pub(crate) unbroken_since: u64,
     /// The time of the latest event.

@@ -45,14 +45,14 @@ pub(super) enum EmptyBases {
 /// no audit would report it again. The first job that meets such a base reads a sample for all.
 pub(super) async fn refuse_destroyed(handle: &Handle) -> Result<(), Hindrance> {
     loop {
-        match handle.with(|state| state.own.empty_bases) {
+        match handle.with(|state| state.own.without_files) {
             EmptyBases::Unused => return Ok(()),
             EmptyBases::Destroyed => return Err(Hindrance::Destroyed),
             EmptyBases::Pending => handle.sleep(RETRY_PAUSES[0]).await,
             EmptyBases::Unjudged => {
-                handle.with(|state| state.own.empty_bases = EmptyBases::Pending);
+                handle.with(|state| state.own.without_files = EmptyBases::Pending);
                 let result = judge_empty(handle).await;
-                handle.with(|state| state.own.empty_bases = result.clone().unwrap_or_default());
+                handle.with(|state| state.own.without_files = result.clone().unwrap_or_default());
                 result?;
             }
         }

@@ -34,7 +34,7 @@ pub(super) struct Bases {
     /// The bases that the preview has named as restored or starting empty, ascending. Without a
     /// preview, any base may be.
     pub(super) abandoned: Option<Vec<Base>>,
-    pub(super) empty_bases: EmptyBases,
+    pub(super) without_files: EmptyBases,
     /// What an audit has found so far.
     pub(super) audit: Audit,
 }
@@ -111,7 +111,7 @@ impl Bases {
             preview: None,
             is_confirmed: false,
             abandoned: None,
-            empty_bases: EmptyBases::default(),
+            without_files: EmptyBases::default(),
             audit: Audit::default(),
         }
     }

@@ -93,7 +93,7 @@ impl Memory {
         for (service, replica) in &facts.replicas {
             match &replica.election {
                 Fact::Known(peers) => {
-                    self.follow_log(service, peers.as_ref().map(|_| replica.history))
+                    self.follow_log(service, peers.as_ref().map(|_| replica.history));
                 }
                 Fact::Unknown if replica.is_up() => {}
                 Fact::Unknown => self.miss_log(service),

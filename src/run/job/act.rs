@@ -61,7 +61,7 @@ pub(super) async fn act(
             for service in &services {
                 match elections.remove(service) {
                     Some(election) => {
-                        memory.follow_log(service, election.peers.map(|_| election.history))
+                        memory.follow_log(service, election.peers.map(|_| election.history));
                     }
                     None => memory.miss_log(service),
                 }

@@ -180,9 +180,7 @@ impl fmt::Display for Hindrance {
         match self {
             Self::Down { service } => write!(f, "{} is down", Shown(service)),
             Self::NoQuorum => f.write_str("too few replicas are up"),
-            Self::Unrestored => {
-                f.write_str("too few replicas are up, and these may lack the latest writes")
-            }
+            Self::Unrestored => f.write_str("too few replicas are up, and they may lack writes"),
             Self::NoMaster => f.write_str("the replicas elect no master with the right peers"),
             Self::Behind { service } => {
                 write!(f, "the copy on {} stays behind the master", Shown(service))

@@ -343,10 +343,10 @@ fn all_cases() -> impl Iterator<Item = Case> {
                 !restores || replicas == 1 || peers.contains(&Dead)
             })
             .map(move |(peers, master, release, writes, restores)| Case {
-                restores,
                 release,
                 is_container,
                 writes,
+                restores,
                 ..Case::new(rows, &peers, master)
             })
     })
@@ -373,8 +373,8 @@ fn the_losses_that_a_real_namespace_has_shown_do_not_occur() {
 fn problem_of(case: &Case, player: &mut Player, options: &RunOptions) -> Option<String> {
     let mut told = Told::default();
     case.command(player, options, None, &mut told).unwrap();
-    let reasons = told.json.iter().flat_map(|it| [&it["reason"], &it["stuck"][0]["reason"]]);
-    let kind = reasons.filter_map(|reason| reason["kind"].as_str()).next().map(str::to_owned);
+    let mut reasons = told.json.iter().flat_map(|it| [&it["reason"], &it["stuck"][0]["reason"]]);
+    let kind = reasons.find_map(|reason| reason["kind"].as_str()).map(str::to_owned);
     assert_eq!(kind.is_none(), told.is_done);
     kind
 }
@@ -383,7 +383,7 @@ fn problem_of(case: &Case, player: &mut Player, options: &RunOptions) -> Option<
 fn a_single_replica_is_copied_only_after_its_probe_or_on_request() {
     for (is_container, restores) in iproduct!([false, true], [false, true]) {
         let problem = |release, damage| {
-            let case = Case { is_container, release, ..Case::new(SINGLE, &[Up(damage)], 0) };
+            let case = Case { release, is_container, ..Case::new(SINGLE, &[Up(damage)], 0) };
             problem_of(&case, &mut case.set_up().unwrap().0, &options().restore(restores))
         };
         assert_eq!(problem(Release::Master, None), None);

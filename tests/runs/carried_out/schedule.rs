@@ -291,8 +291,8 @@ fn habits() -> impl Strategy<Value = Schedule> {
             allows_changed,
             ends_back,
             removes_kept,
-            returns_singly,
             has_defaults,
+            returns_singly,
             sequel,
             ..Schedule::default()
         }

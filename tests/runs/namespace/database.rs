@@ -30,7 +30,7 @@ pub(crate) struct File {
     pub(crate) missed: [Writes; 3],
     pub(crate) damage: Option<Damage>,
     /// The pages that a long property has taken. Only a vacuum returns them.
-    pub(super) extra_pages: usize,
+    pub(super) extra_pages: u16,
 }
 
 impl File {
@@ -48,8 +48,8 @@ impl File {
     };
 
     /// The pages that its properties fill.
-    pub(super) fn property_pages(&self) -> usize {
-        self.keys.iter().map(|(_, value)| value.len() / 4096).sum()
+    pub(super) fn property_pages(&self) -> u16 {
+        self.keys.iter().map(|(_, value)| u16::try_from(value.len() / 4096).unwrap()).sum()
     }
 
     /// Whether a table has a higher version in the other file. This can hold both ways.

@@ -95,10 +95,14 @@ impl Namespace {
         let others: Vec<_> =
             (slaves - Set::of(slave)).iter().map(|it| self.address(it).to_owned()).collect();
 
-        others.iter().for_each(|address| self.stop(address));
+        for address in &others {
+            self.stop(address);
+        }
         self.write(0, base).ok();
         self.stop(&misled);
-        others.iter().for_each(|address| self.start(address));
+        for address in &others {
+            self.start(address);
+        }
         self.write(0, base).ok();
         self.start(&misled);
         true

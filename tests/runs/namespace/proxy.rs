@@ -455,7 +455,8 @@ impl Namespace {
 
     fn remove(&mut self, base: usize, service: Id) -> Said {
         if self.defects.caching.has(service) && !self.settings.has_containers {
-            self.stop(&self.address(service).to_owned());
+            let address = self.address(service).to_owned();
+            self.stop(&address);
             return Said::status(3, "Connection reset by peer");
         }
         match self.remove_file(base, service) {

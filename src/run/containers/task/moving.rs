@@ -262,7 +262,7 @@ impl Move<'_, '_> {
         self.subject.handle.with(|state| state.own.reference(self.subject.id).arrival = arrival);
 
         let job = Job::new(self.subject.directory(), claim.course(self.from), Kind::Move, 1, 0);
-        let mut result = job.carry_out().await.unwrap_or_default();
+        let mut result = Box::pin(job.carry_out()).await.unwrap_or_default();
         self.subject.old_copies.extend(result.old_copies.drain(..));
         self.subject.newer_copies.append(&mut result.newer);
         self.subject.earlier_copies.append(&mut result.earlier);
