@@ -3,7 +3,7 @@
 //! Container IDs are hashes. If bases have had `n` containers each, the chance that one has had none
 //! is `e^-n`. The version of a base rises with each container, so a sample of them gives `n`.
 
-use super::state::Handle;
+use super::state::{EmptyBases, Handle};
 use crate::cluster::Base;
 use crate::plan::has_quorum;
 use crate::proxy::{Answer, DatabaseId, Request, version_in};
@@ -29,17 +29,6 @@ const ODDS: u64 = 1000;
 /// containers each. A few containers that are created and deleted again raise the versions of their
 /// bases too.
 const MANY: u64 = 100;
-
-/// What the jobs of a plan know of its bases without a file.
-#[derive(Default, Clone, Copy)]
-pub(super) enum EmptyBases {
-    #[default]
-    Unjudged,
-    /// A job is reading the sample.
-    Pending,
-    Unused,
-    Destroyed,
-}
 
 /// Fails if even one base without a file can't be merely unused. A move would give it empty files, and
 /// no audit would report it again. The first job that meets such a base reads a sample for all.

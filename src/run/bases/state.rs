@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::destroyed::EmptyBases;
 use super::masterless::Masterless;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
@@ -37,6 +36,17 @@ pub(super) struct Bases {
     pub(super) without_files: EmptyBases,
     /// What an audit has found so far.
     pub(super) audit: Audit,
+}
+
+/// What the jobs of a plan know of its bases without a file.
+#[derive(Default, Clone, Copy)]
+pub(super) enum EmptyBases {
+    #[default]
+    Unjudged,
+    /// A job is reading the sample.
+    Pending,
+    Unused,
+    Destroyed,
 }
 
 /// What a run knows of the meta0 services.

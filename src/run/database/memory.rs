@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::restarts::Trail;
+use super::trail::Trail;
 use crate::plan::Peers;
 use crate::run::report::{Damage, NewerTable};
 

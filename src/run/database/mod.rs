@@ -80,6 +80,7 @@ mod step;
 mod succession;
 #[cfg(test)]
 mod tests;
+mod trail;
 mod view;
 
 pub(super) use decide::decide;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::plan::{Course, Peers};
 use crate::proxy::{Fetch, History};
-use crate::run::database::restarts::Trail;
+use crate::run::database::trail::Trail;
 use crate::run::database::{
     Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Raise,
     Replica, Stray, Version,
