@@ -21,6 +21,8 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) had_fourth_peer: bool,
     /// What the election log of each peer has shown.
     pub(in crate::run) trails: BTreeMap<String, Trail>,
+    /// The peers that have fetched after a restart.
+    pub(in crate::run) refreshed: Peers,
     /// The services that were seen to have fetched a file.
     pub(in crate::run) fetchers: Peers,
     /// The peers that have renamed their files.

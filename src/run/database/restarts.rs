@@ -77,9 +77,12 @@ impl Memory {
 
     /// Adds the log of a service that answers. It is `None` if the service isn't in the election.
     pub(in crate::run) fn follow_log(&mut self, service: &str, log: Option<History>) {
-        if let Some(trail) = self.trails.get_mut(service) {
-            *trail = trail.followed(log);
+        let Some(trail) = self.trails.get_mut(service) else { return };
+        let followed = trail.followed(log);
+        if let (Trail::Broken(_), Trail::Steady(_)) = (*trail, followed) {
+            self.refreshed.insert(service.to_owned());
         }
+        *trail = followed;
     }
 
     /// Records that a service doesn't answer.

@@ -393,9 +393,9 @@ impl<D: Directory> Job<D> {
         }
     }
 
-    /// A number that rises with each milestone and each finished election.
+    /// A number that rises with each milestone, each finished election, and each peer that is refreshed.
     fn achievements(&self) -> usize {
-        self.milestones.len() + self.elected.len()
+        self.milestones.len() + self.elected.len() + self.memory.refreshed.len()
     }
 
     fn milestone(&self) -> Milestone {

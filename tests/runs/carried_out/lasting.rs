@@ -400,3 +400,10 @@ fn a_base_takes_writes_after_a_repeat_although_one_peer_cannot_catch_up() {
         assert!(player.stage.namespace.file(base, 0).is_some(), "{request}");
     }
 }
+
+/// The first run ends with six peers that may all have restarted.
+#[test]
+fn the_fetches_of_many_peers_do_not_use_up_the_patience() {
+    let schedule = moving(5, &[(13, Defect::OrphanNode(0))]);
+    assert_variants_hold(&Schedule { seed: 496_396, patience: Some(1), writes: 100, ..schedule });
+}
