@@ -8,7 +8,7 @@ use super::draining::Runs;
 use super::examples::{mapping, options, player};
 use super::player::Player;
 use super::schedule::Incident;
-use crate::namespace::{Release, Settings};
+use crate::namespace::{FaultAtRest, Release, Settings};
 use crate::{depth, figures};
 
 fn moving(release: Release, has_containers: bool) -> Player {
@@ -99,4 +99,19 @@ fn no_peer_that_stays_fetches_without_a_restart_even_after_a_kill() {
             player.sent.iter().flatten().filter(|[_, path, _]| path.contains("admin/sync"));
         assert!(fetches.all(|[_, path, _]| path.contains("service_id=d")), "{release:?} {request}");
     }
+}
+
+/// The manual has this limit and its remedy.
+#[test]
+fn the_orphan_node_of_a_source_can_block_an_election_after_its_move() {
+    let mut player = moving(Release::Master, true);
+    assert!(run(&mut player, &options(), &[]));
+    let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);
+
+    namespace.add_orphan(base, 0);
+    (1..4).for_each(|peer| namespace.restart(peer));
+
+    assert_eq!(namespace.write(0, base), Err(503));
+    assert_eq!(namespace.mend_faults_at_rest(base), [FaultAtRest::OrphanNode]);
+    assert_eq!(namespace.write(0, base), Ok(()));
 }

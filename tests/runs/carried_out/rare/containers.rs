@@ -140,9 +140,8 @@ fn a_master_that_its_slaves_outrun_after_a_move_needs_an_election() {
 }
 
 #[test]
-fn the_orphan_node_of_a_source_can_block_an_election_after_its_move() {
-    assert_needs_remedy(
-        FaultAtRest::OrphanNode,
+fn a_source_that_freezes_twice_and_leaves_orphan_nodes_is_drained() {
+    assert_all_hold(&[
         r#"{"bases": [{"more_moves": 2, "past": "Written", "surplus": -1}, {"past": "Stale"},
             {"past": "Written"}], "batch": 1, "digits": 1, "drain": {"is_named": true, "other":
             3}, "faults": {"failed_fetches": 10, "late_links": 25, "orphans": 10, "races": 10,
@@ -155,5 +154,5 @@ fn the_orphan_node_of_a_source_can_block_an_election_after_its_move() {
             [["read claims, read claims, read claims, read claims, read claims, read claims",
             {"Freeze": [8, 4]}]], "pause": 9, "scope": "Audit"}], "release": "V6", "replicas":
             3, "seed": 272, "state": "Healthy", "writes": 5}"#,
-    );
+    ]);
 }
