@@ -488,7 +488,7 @@ fn the_report_of_a_restoration_asks_for_a_repeat_if_a_peer_returns() {
     lab.write("plan.json", &before().diff(&after).unwrap().to_json());
     lab.server.namespace().stop("a:1");
     lab.server.namespace().stop("c:1");
-    let output = lab.run("--namespace NS").assert().success().get_output().clone();
+    let output = lab.run("--namespace NS --restore").assert().success().get_output().clone();
     let report = String::from_utf8(output.stdout).unwrap();
     assert!(report.contains("hint: if a service returns first, repeat this run"), "{report}");
 }
