@@ -99,7 +99,7 @@ pub mod files;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod impact;
-mod old_names;
+
 mod options;
 mod placement;
 mod planner;
@@ -123,9 +123,6 @@ pub use operations::decommission::DecommissionError;
 pub use options::{DeadBases, DecommissionOptions, MissingBases, RebalanceOptions, Strategy};
 pub use plan::{Change, Plan};
 pub use planner::RebalanceError;
-
-#[doc(hidden)]
-pub use old_names::*;
 
 pub mod meta2 {
     //! Moves, rebuilds and indexes containers, without I/O. A container is a database of meta2 services.
@@ -160,14 +157,6 @@ pub mod plans {
         ApplyError, DiffError, Partial, PlanFileError, Progress, RestError, Shortfall, Verified,
         VerifyError, Wave, WavePartial, WithoutSteps,
     };
-
-    // Paths of earlier releases.
-    #[doc(hidden)]
-    pub use crate::operations::{
-        Candidate, Freed, ReaddressError, ReplaceError, ReplaceOptions, Stuck,
-    };
-    #[doc(hidden)]
-    pub use crate::questions::Prepared;
 }
 
 pub mod reports {
@@ -179,10 +168,6 @@ pub mod reports {
         ServiceLoad, Spread, UsableSpace,
     };
     pub use crate::placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
-
-    // Paths of earlier releases.
-    #[doc(hidden)]
-    pub use crate::review::{Confined, ToleranceDrop, WorstLoss};
 }
 
 /// Runs the examples of the README.

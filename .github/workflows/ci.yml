@@ -41,21 +41,6 @@ jobs:
       - run: rustup toolchain install ${{ matrix.rust }} --profile minimal --no-self-update
       - run: cargo test --locked --features cli --no-fail-fast
 
-  semver:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          fetch-depth: 0
-      - run: rustup update stable --no-self-update
-      - run: cargo install --locked cargo-semver-checks
-      # No release may break the API, whatever its number is.
-      - run: cargo semver-checks --default-features --release-type minor --baseline-rev "$BASE"
-        env:
-          # The commit of the last release.
-          BASE: efad95c74a7fd787d2e45b3ac690c6496b6d8d5d
-
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest

@@ -16,7 +16,8 @@ const EQUAL: u64 = 95;
 /// # Examples
 ///
 /// ```
-/// use meta0::{BootstrapOptions, CheckOptions, Level, PrefixMapping, Ratio, Rules, Service, Topology};
+/// use meta0::parts::Ratio;
+/// use meta0::{BootstrapOptions, CheckOptions, Level, PrefixMapping, Rules, Service, Topology};
 ///
 /// let service = |name: &str| Service::new(name, format!("{}.r.{name}.d", &name[..1]).parse().unwrap());
 /// let cluster = Topology::new(["a1", "a2", "a3", "a4", "b1"].map(service))?;

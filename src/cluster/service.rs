@@ -278,7 +278,7 @@ impl Service {
     }
 
     /// Whether the weight is 1 only because the list leaves it
-    /// [blank](crate::ServiceList::blank_weights).
+    /// [blank](crate::parts::ServiceList::blank_weights).
     #[must_use]
     pub fn has_blank_weight(&self) -> bool {
         self.blank_in_list.0

@@ -12,13 +12,5 @@ pub use crate::cluster::{DecimalWeight, DecimalWeightError};
 pub use rules_file::{Degradation, RulesFile, RulesFileError};
 pub use setup::Setup;
 
-// Paths of earlier releases.
-#[doc(hidden)]
-pub use crate::cluster::{InputError, ServiceList, ServiceListError};
-#[doc(hidden)]
-pub use crate::mapping::{JsonError, Naming, SyntaxError};
-#[doc(hidden)]
-pub use crate::plan::PlanFileError;
-
 pub(crate) use rules_file::{level_named, names, texts, truth, unquoted, whole};
 pub(crate) use setup::SeenRun;

@@ -9,12 +9,12 @@ use super::PEERS_KEY;
 use super::route::{Database, Form, Query, Route};
 
 /// A request that administers a database, a service or a proxy. Send it as a
-/// [`Request`](crate::Request).
+/// [`Request`](crate::proxy::Request).
 ///
-/// Each variant names its [`Answer`](crate::Answer), unless that is `Done`. A proxy can also answer
+/// Each variant names its [`Answer`](crate::proxy::Answer), unless that is `Done`. A proxy can also answer
 /// a write to a database with `Peers`: then each peer has its own status.
 ///
-/// These requests check nothing, and some can destroy data. [`Run`](crate::Run) moves bases safely.
+/// These requests check nothing, and some can destroy data. [`Run`](crate::run::Run) moves bases safely.
 ///
 /// # Examples
 ///
@@ -41,28 +41,28 @@ use super::route::{Database, Form, Query, Route};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AdminRequest {
-    /// Start the election, and wait for its result: [`Roles`](crate::Answer::Roles).
+    /// Start the election, and wait for its result: [`Roles`](crate::proxy::Answer::Roles).
     #[doc(alias = "election_status")]
     ElectionStatus(Database),
-    /// Make the peers leave the election: [`Peers`](crate::Answer::Peers).
+    /// Make the peers leave the election: [`Peers`](crate::proxy::Answer::Peers).
     #[doc(alias = "election_leave")]
     ElectionLeave(Database),
-    /// Start the election without waiting: [`Peers`](crate::Answer::Peers).
+    /// Start the election without waiting: [`Peers`](crate::proxy::Answer::Peers).
     #[doc(alias = "election_ping")]
     ElectionPing(Database),
-    /// Make the slaves fetch the database in the background: [`Peers`](crate::Answer::Peers). The
+    /// Make the slaves fetch the database in the background: [`Peers`](crate::proxy::Answer::Peers). The
     /// master answers 301.
     #[doc(alias = "election_sync")]
     ElectionSync(Database),
     /// Read the state and the log of the election on each peer:
-    /// [`Details`](crate::Answer::Details).
+    /// [`Details`](crate::proxy::Answer::Details).
     #[doc(alias = "election_debug")]
     ElectionDebug(Database),
-    /// Ask each peer for the path of its file: [`Details`](crate::Answer::Details). A peer without
+    /// Ask each peer for the path of its file: [`Details`](crate::proxy::Answer::Details). A peer without
     /// one answers 431.
     #[doc(alias = "has_base")]
     HasBase(Database),
-    /// Read the properties of one copy: [`DatabaseProperties`](crate::Answer::DatabaseProperties).
+    /// Read the properties of one copy: [`DatabaseProperties`](crate::proxy::Answer::DatabaseProperties).
     #[doc(alias = "get_properties")]
     GetProperties(Database),
     /// Make the master store properties, at least one. An empty value deletes its key.
@@ -106,7 +106,7 @@ pub enum AdminRequest {
         /// The receiver.
         to: String,
     },
-    /// Delete the file on the services of [`Database::on`]: [`Details`](crate::Answer::Details).
+    /// Delete the file on the services of [`Database::on`]: [`Details`](crate::proxy::Answer::Details).
     /// The proxy rejects a request without services.
     #[doc(alias = "remove_base")]
     RemoveBase(Database),
@@ -119,25 +119,25 @@ pub enum AdminRequest {
     /// Clear what the proxy has cached from meta1.
     #[doc(alias = "proxy_flush_cache")]
     ProxyFlushLowCache,
-    /// Read the sizes of both caches of the proxy: [`Caches`](crate::Answer::Caches).
+    /// Read the sizes of both caches of the proxy: [`Caches`](crate::proxy::Answer::Caches).
     #[doc(alias = "proxy_get_cache_status")]
     ProxyGetCacheStatus,
-    /// Read the settings of the proxy: [`Properties`](crate::Answer::Properties).
+    /// Read the settings of the proxy: [`Properties`](crate::proxy::Answer::Properties).
     #[doc(alias = "proxy_get_live_config")]
     ProxyGetLiveConfig,
-    /// Change settings of the proxy until it restarts: [`Accepted`](crate::Answer::Accepted).
+    /// Change settings of the proxy until it restarts: [`Accepted`](crate::proxy::Answer::Accepted).
     #[doc(alias = "proxy_set_live_config")]
     ProxySetLiveConfig {
         /// The new values, at least one.
         settings: BTreeMap<String, String>,
     },
-    /// Read the settings of a service: [`Properties`](crate::Answer::Properties).
+    /// Read the settings of a service: [`Properties`](crate::proxy::Answer::Properties).
     #[doc(alias = "service_get_live_config")]
     ServiceGetLiveConfig {
         /// The service.
         service: String,
     },
-    /// Change settings of a service until it restarts: [`Accepted`](crate::Answer::Accepted).
+    /// Change settings of a service until it restarts: [`Accepted`](crate::proxy::Answer::Accepted).
     #[doc(alias = "service_set_live_config")]
     ServiceSetLiveConfig {
         /// The service.
@@ -145,7 +145,7 @@ pub enum AdminRequest {
         /// The new values, at least one.
         settings: BTreeMap<String, String>,
     },
-    /// Read all that a service reports about itself: [`Facts`](crate::Answer::Facts).
+    /// Read all that a service reports about itself: [`Facts`](crate::proxy::Answer::Facts).
     #[doc(alias = "service_get_info")]
     ServiceGetInfo {
         /// The service.
@@ -164,7 +164,7 @@ pub enum AdminRequest {
         service: String,
     },
     /// Make a service leave elections in which it is the master:
-    /// [`Released`](crate::Answer::Released). OpenIO 4 lacks this route.
+    /// [`Released`](crate::proxy::Answer::Released). OpenIO 4 lacks this route.
     #[doc(alias = "service_balance_elections")]
     ServiceBalanceElections {
         /// The service.

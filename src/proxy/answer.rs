@@ -17,7 +17,7 @@ use crate::util::Shown;
 /// The maximum number of characters of a message.
 const MESSAGE: usize = 300;
 
-/// The answer to a [`Request`](crate::Request). Prints as the reason of a failure.
+/// The answer to a [`Request`](crate::proxy::Request). Prints as the reason of a failure.
 /// [`Answer::into_result`] makes a failure an error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -153,7 +153,7 @@ pub struct PeerAnswer {
     pub status: u16,
     /// The reason of an error, or the master of a slave.
     pub message: String,
-    /// For [`Request::Election`](crate::Request::Election): the other peers of the service, if it
+    /// For [`Request::Election`](crate::proxy::Request::Election): the other peers of the service, if it
     /// is in the election.
     pub election: Option<Vec<String>>,
     pub(crate) history: History,

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 
 use super::route::{Form, Query, Reference, Route};
 
-/// A request about a [`Reference`]. Send it as a [`Request`](crate::Request).
+/// A request about a [`Reference`]. Send it as a [`Request`](crate::proxy::Request).
 ///
-/// Each variant names its [`Answer`](crate::Answer), unless that is `Done`. A missing reference is
+/// Each variant names its [`Answer`](crate::proxy::Answer), unless that is `Done`. A missing reference is
 /// the error 406.
 ///
 /// # Examples
@@ -33,7 +33,7 @@ use super::route::{Form, Query, Reference, Route};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DirectoryRequest {
-    /// Create a reference: [`Created`](crate::Answer::Created).
+    /// Create a reference: [`Created`](crate::proxy::Answer::Created).
     Create {
         /// Its account.
         account: String,
@@ -42,7 +42,7 @@ pub enum DirectoryRequest {
         /// Its first properties.
         properties: BTreeMap<String, String>,
     },
-    /// Read the services of a reference: [`Reference`](crate::Answer::Reference).
+    /// Read the services of a reference: [`Reference`](crate::proxy::Answer::Reference).
     #[doc(alias = "show")]
     List {
         /// The reference.
@@ -50,7 +50,7 @@ pub enum DirectoryRequest {
         /// The type of the linked services to list. `None` lists all.
         service_type: Option<String>,
     },
-    /// Ask whether a reference exists: [`Exists`](crate::Answer::Exists).
+    /// Ask whether a reference exists: [`Exists`](crate::proxy::Answer::Exists).
     Has(Reference),
     /// Delete a reference.
     #[doc(alias = "destroy")]
@@ -60,7 +60,7 @@ pub enum DirectoryRequest {
         /// Whether to delete it even if it is in use.
         force: bool,
     },
-    /// Read properties: [`ReferenceProperties`](crate::Answer::ReferenceProperties).
+    /// Read properties: [`ReferenceProperties`](crate::proxy::Answer::ReferenceProperties).
     #[doc(alias = "get_properties")]
     GetProperties {
         /// The reference.
@@ -87,7 +87,7 @@ pub enum DirectoryRequest {
         keys: Vec<String>,
     },
     /// Make meta1 choose services for a reference, unless it has some:
-    /// [`Linked`](crate::Answer::Linked).
+    /// [`Linked`](crate::proxy::Answer::Linked).
     Link {
         /// The reference.
         reference: Reference,
@@ -103,7 +103,7 @@ pub enum DirectoryRequest {
         /// The type of the services, such as `meta2`.
         service_type: String,
     },
-    /// Make meta1 choose services again: [`Linked`](crate::Answer::Linked).
+    /// Make meta1 choose services again: [`Linked`](crate::proxy::Answer::Linked).
     Renew {
         /// The reference.
         reference: Reference,

@@ -4,7 +4,7 @@ use super::route::{Form, Query, Route};
 use crate::cluster::{Digits, MissingLocation};
 use crate::mapping::PrefixMapping;
 
-/// A request for the mapping or the meta1 services. Send it as a [`Request`](crate::Request).
+/// A request for the mapping or the meta1 services. Send it as a [`Request`](crate::proxy::Request).
 ///
 /// # Examples
 ///
@@ -24,19 +24,19 @@ use crate::mapping::PrefixMapping;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Meta0Request {
-    /// Read the mapping: [`Mapping`](crate::Answer::Mapping). A new namespace lacks all bases.
+    /// Read the mapping: [`Mapping`](crate::proxy::Answer::Mapping). A new namespace lacks all bases.
     #[doc(alias = "load_meta0")]
     List {
         /// The digits of the namespace.
         digits: Digits,
     },
-    /// Upload a mapping: [`Done`](crate::Answer::Done). This copies no data, so use
-    /// [`Run`](crate::Run) for bases that are in use.
+    /// Upload a mapping: [`Done`](crate::proxy::Answer::Done). This copies no data, so use
+    /// [`Run`](crate::run::Run) for bases that are in use.
     Force {
         /// The bases to change. Those that it lacks stay as they are.
         mapping: PrefixMapping,
     },
-    /// Read the meta1 services from the conscience: [`Services`](crate::Answer::Services).
+    /// Read the meta1 services from the conscience: [`Services`](crate::proxy::Answer::Services).
     #[doc(alias("conscience", "reset"))]
     Services {
         /// What to do with a service that has no location.

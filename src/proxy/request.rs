@@ -15,7 +15,7 @@ use crate::mapping::PrefixMapping;
 
 /// A request to a proxy of a namespace. Services are named by their address.
 ///
-/// Most variants are the requests of a [`Run`](crate::Run). Every [`AdminRequest`],
+/// Most variants are the requests of a [`Run`](crate::run::Run). Every [`AdminRequest`],
 /// [`DirectoryRequest`] and [`Meta0Request`] converts to a request too.
 ///
 /// # Examples

@@ -17,7 +17,7 @@ pub(super) struct Route {
     pub(super) form: Form,
 }
 
-/// The form of a successful answer. Most are named by their variant of [`Answer`](crate::Answer).
+/// The form of a successful answer. Most are named by their variant of [`Answer`](crate::proxy::Answer).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Form {
     Done,

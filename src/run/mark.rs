@@ -12,7 +12,7 @@ pub(super) const KEY: &str = "sys.meta0.run";
 
 /// Says that a plan is running on a namespace, or was interrupted. Prints as its plan and machine.
 ///
-/// A run with [`RunOptions::mark`](crate::RunOptions::mark) stores one in meta0, renews it each
+/// A run with [`RunOptions::mark`](crate::run::RunOptions::mark) stores one in meta0, renews it each
 /// minute, and removes it unless bases may be half changed.
 ///
 /// # Examples

@@ -6,7 +6,7 @@ use super::mark::RunMark;
 use super::times::DEFAULT_PATIENCE;
 use crate::cluster::Topology;
 
-/// The options of a [`Run`](crate::Run).
+/// The options of a [`Run`](crate::run::Run).
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct RunOptions {
@@ -113,7 +113,7 @@ impl RunOptions {
     /// reduced to one replica. These copies may have data that exists nowhere else. So may the stray
     /// files of an audit that are as many as a quorum, the files that [`Self::repaired`] keeps, those that
     /// OpenIO up to version 7 doesn't show, and
-    /// [newer copies](crate::RunReport::newer_copies). With this option, no old copy is read.
+    /// [newer copies](crate::run::RunReport::newer_copies). With this option, no old copy is read.
     #[must_use]
     pub fn remove_kept(self, remove_kept: bool) -> Self {
         Self { remove_kept, ..self }
@@ -128,16 +128,16 @@ impl RunOptions {
     }
 
     /// Confirms that no client uses the namespace until the run is complete. Without this, the bases
-    /// of [`Preview::single`](crate::Preview::single) and
-    /// [`Preview::returning`](crate::Preview::returning) are stuck.
+    /// of [`Preview::single`](crate::run::Preview::single) and
+    /// [`Preview::returning`](crate::run::Preview::returning) are stuck.
     #[must_use]
     pub fn clients_stopped(self, clients_stopped: bool) -> Self {
         Self { clients_stopped, ..self }
     }
 
     /// Confirms that the files of the databases that an earlier run has stopped as
-    /// [damaged](crate::Hindrance::Damaged) were checked or restored, or that their data is given up.
-    /// This also gives up the data of [destroyed](crate::Hindrance::Destroyed) bases.
+    /// [damaged](crate::run::Hindrance::Damaged) were checked or restored, or that their data is given up.
+    /// This also gives up the data of [destroyed](crate::run::Hindrance::Destroyed) bases.
     ///
     /// Only a whole file on a service that has stayed up counts. If all files that are up are damaged,
     /// `OpenIO` renames them, and the database continues empty. So the files of the peers that are
@@ -150,7 +150,7 @@ impl RunOptions {
     /// Lets the run continue a database from one file that it can't check. Without this, such a
     /// database is stuck, and stays as it is.
     ///
-    /// A base [without a quorum](crate::Preview::restored) is then restored from a replica that may lack
+    /// A base [without a quorum](crate::run::Preview::restored) is then restored from a replica that may lack
     /// the latest writes. And a single replica is copied even if OpenIO has no probe for its file, as up to
     /// version 7. The copy of a damaged file then empties the database. Together with [`Self::repaired`],
     /// no file is probed.

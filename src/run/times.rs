@@ -36,7 +36,7 @@ pub(super) const SLOW_FAILURE: Duration = Duration::from_secs(10);
 
 // When a run gives up.
 
-/// The default of [`RunOptions::patience`](crate::RunOptions::patience). It outlasts the restart of a
+/// The default of [`RunOptions::patience`](crate::run::RunOptions::patience). It outlasts the restart of a
 /// service.
 pub(super) const DEFAULT_PATIENCE: Duration = Duration::from_secs(60);
 
@@ -51,7 +51,7 @@ pub(super) const BRIEF_PATIENCE: Duration = Duration::from_millis(300);
 pub(super) const ALLOWANCE: Duration = Duration::from_secs(150);
 
 /// The further time for taking a change back. The 4 minutes of
-/// [`RunOptions::patience`](crate::RunOptions::patience) are the sum of this time, [`ALLOWANCE`], and
+/// [`RunOptions::patience`](crate::run::RunOptions::patience) are the sum of this time, [`ALLOWANCE`], and
 /// 20 s for the end of the run.
 pub(super) const RESERVE: Duration = Duration::from_secs(70);
 

@@ -151,8 +151,13 @@ mod tests {
     use std::str::FromStr;
 
     use super::*;
-    use crate::{Band, Digits, Level, Prefix, Ratio, Rules, Service};
-    use crate::{BreachKind, Harm, ServiceState, StepKind, Strategy};
+    use crate::Strategy;
+    use crate::parts::Ratio;
+    use crate::proxy::StepKind;
+    use crate::questions::{Harm, ServiceState};
+    use crate::reports::Band;
+    use crate::reports::BreachKind;
+    use crate::{Digits, Level, Prefix, Rules, Service};
 
     fn assert_reads<T>(all: &[T])
     where

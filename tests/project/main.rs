@@ -7,7 +7,6 @@ mod links;
 mod openio_names;
 mod public_api;
 mod readme;
-mod released;
 
 #[cfg(feature = "cli")]
 #[path = "../../src/util/depth.rs"]

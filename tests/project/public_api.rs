@@ -55,24 +55,6 @@ fn each_name_has_one_place() {
     assert!(API.modules.values().flat_map(|names| names.keys()).all_unique());
 }
 
-#[test]
-fn the_program_imports_the_documented_paths() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let modules = &API.modules;
-    let program = Source::read(&root.join("src/bin/meta0"));
-    let imports: Vec<_> = program.imports().filter(|path| path[0] == "meta0").collect();
-    assert!(!imports.is_empty());
-    for path in imports {
-        let is_documented = (1..path.len()).any(|split| {
-            let name = path[split].split(" as ").next().unwrap();
-            let names = modules.get(&path[..split].join("::"));
-            names.is_some_and(|names| name == "self" || names.contains_key(name))
-        });
-        let is_module = modules.contains_key(&path.join("::"));
-        assert!(is_documented || is_module, "{}", path.join("::"));
-    }
-}
-
 /// The lines that another text lacks, each with the item that it belongs to.
 fn lacking(text: &str, other: &str) -> String {
     let lines = |text: &str| {

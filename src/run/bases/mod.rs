@@ -190,7 +190,7 @@ impl Run {
     /// It looks for files with at most 4,096 requests, each for one base on up to 16 services. So it
     /// can miss them if few of many bases are in use.
     ///
-    /// Only then may you [link](crate::Request::Link) a first mapping: a meta0 that can't read its table
+    /// Only then may you [link](crate::proxy::Request::Link) a first mapping: a meta0 that can't read its table
     /// lists no base too. The errors are [`RunError::DamagedMeta0`], [`RunError::StaleMeta0`],
     /// [`RunError::UnseenMeta0`], [`RunError::LostMapping`], [`RunError::UnseenMeta1`] and
     /// [`RunError::Proxy`]. Drive it as the example of [`Run`] does.
@@ -245,7 +245,7 @@ impl Run {
         }
     }
 
-    /// Takes the answer to a request: that of [`Request::answer`](crate::Request::answer), or
+    /// Takes the answer to a request: that of [`Request::answer`](crate::proxy::Request::answer), or
     /// [`Answer::none`]. A second answer to the same request is ignored, and so is the answer to
     /// a call of another run.
     pub fn answer(&mut self, call: &Call, answer: Answer) {

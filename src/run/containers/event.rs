@@ -52,7 +52,7 @@ pub struct Workload {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failing: BTreeMap<String, String>,
     /// Whether the first container of a move has a single replica, and OpenIO can't probe it. Such
-    /// containers move only with [`RunOptions::restore`](crate::RunOptions::restore).
+    /// containers move only with [`RunOptions::restore`](crate::run::RunOptions::restore).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_file: bool,
     /// The rdir services that have the index of the service.

@@ -20,7 +20,7 @@ pub(in crate::run) const MAIN: usize = 0;
 /// The answer to a request after the deadline of its task.
 const TIME_IS_UP: &str = "not sent, since earlier requests and waits have used up the time";
 
-/// A request that a [`Run`](crate::Run) wants to have sent.
+/// A request that a [`Run`](crate::run::Run) wants to have sent.
 ///
 /// Keep it until you have its answer. If you drop it and all its clones before, the run treats the
 /// request as unanswered, so it may still take effect.

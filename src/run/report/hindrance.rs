@@ -21,7 +21,7 @@ pub enum Hindrance {
     /// Too few replicas are up, before or after the change.
     NoQuorum,
     /// Too few replicas are up. Their base waits for the others, or for
-    /// [`RunOptions::restore`](crate::RunOptions::restore).
+    /// [`RunOptions::restore`](crate::run::RunOptions::restore).
     Unrestored,
     /// Enough replicas are up, but they elect no master with the right peers.
     NoMaster,
@@ -35,7 +35,7 @@ pub enum Hindrance {
         /// The receiver.
         service: String,
     },
-    /// A copy would overwrite one that is [kept](crate::RunOptions::remove_kept), or that may be newer
+    /// A copy would overwrite one that is [kept](crate::run::RunOptions::remove_kept), or that may be newer
     /// than the survivors of a base without a quorum.
     Kept {
         /// The receiver.
@@ -71,10 +71,10 @@ pub enum Hindrance {
     /// Only services outside the mapping have a file of the base. No option removes these files.
     Stranded,
     /// The base has a single replica, and OpenIO can't move it safely while clients write: see
-    /// [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    /// [`RunOptions::clients_stopped`](crate::run::RunOptions::clients_stopped).
     SingleReplica,
     /// The database has a single replica, whose file OpenIO can't probe. A copy empties such a database
-    /// if the file is damaged: see [`RunOptions::restore`](crate::RunOptions::restore).
+    /// if the file is damaged: see [`RunOptions::restore`](crate::run::RunOptions::restore).
     Unprobed {
         /// The service of the file.
         service: String,
@@ -85,7 +85,7 @@ pub enum Hindrance {
         service: String,
     },
     /// The base started empty. While it returns to its old copies, the request of a client can
-    /// overwrite them: see [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    /// overwrite them: see [`RunOptions::clients_stopped`](crate::run::RunOptions::clients_stopped).
     ClientsRunning,
     /// No service that is up has a file of the container.
     NoFile,
@@ -104,27 +104,27 @@ pub enum Hindrance {
         service: String,
     },
     /// The database has lost its data: its services have added `.corrupted` to the names of all its
-    /// files. It stays stuck until [`RunOptions::repaired`](crate::RunOptions::repaired).
+    /// files. It stays stuck until [`RunOptions::repaired`](crate::run::RunOptions::repaired).
     Damaged {
         /// The service.
         service: String,
     },
     /// The base has no file, although the other bases have too many containers for any to be unused. It
-    /// stays stuck until [`RunOptions::repaired`](crate::RunOptions::repaired).
+    /// stays stuck until [`RunOptions::repaired`](crate::run::RunOptions::repaired).
     Destroyed,
     /// A service answers only the requests that need no disk.
     DiskHangs {
         /// The service.
         service: String,
     },
-    /// A [proxy has missed its flush](crate::RunReport::unflushed). With a single replica, its clients
+    /// A [proxy has missed its flush](crate::run::RunReport::unflushed). With a single replica, its clients
     /// could write to a second copy.
     Unflushed,
     /// A client has deleted the container during its move or its rebuild, but the container is in use
     /// again.
     Undeleted,
     /// A file has failed its check. The database works, but a check of its other files could rename
-    /// them all. It stays stuck until [`RunOptions::repaired`](crate::RunOptions::repaired).
+    /// them all. It stays stuck until [`RunOptions::repaired`](crate::run::RunOptions::repaired).
     MayBeDamaged {
         /// The service of that file.
         service: String,

@@ -10,7 +10,7 @@ use crate::cluster::Base;
 use crate::run::mark::RunMark;
 use crate::util::{Brief, BriefMap, debug_struct};
 
-/// What a [`Run`](crate::Run) is about to do. Bases are ascending.
+/// What a [`Run`](crate::run::Run) is about to do. Bases are ascending.
 ///
 /// Prints as the number of changes, and a line for each [risk](Preview::has_risks). Serializes as an
 /// object with its fields.
@@ -31,27 +31,27 @@ pub struct Preview {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failing: BTreeMap<String, String>,
     /// The bases whose only file that is up can't be probed. If its copy finds damage, OpenIO renames the
-    /// file, and the base is empty. They change only with [`RunOptions::restore`](crate::RunOptions::restore).
+    /// file, and the base is empty. They change only with [`RunOptions::restore`](crate::run::RunOptions::restore).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub only_file: Vec<Base>,
-    /// The bases without a quorum. Only [`RunOptions::restore`](crate::RunOptions::restore) restores them,
+    /// The bases without a quorum. Only [`RunOptions::restore`](crate::run::RunOptions::restore) restores them,
     /// each from a replica that may lack the latest writes.
     pub restored: Vec<Base>,
     /// The dead bases that start empty.
     pub starting_empty: Vec<Base>,
     /// The bases that return to the data that they had before they started empty. They do so only
-    /// with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    /// with [`RunOptions::clients_stopped`](crate::run::RunOptions::clients_stopped).
     pub returning: Vec<Base>,
     /// The bases that can't change unless services return.
     pub blocked: Vec<Base>,
     /// The [foreign bases](crate::Plan::own_rest). They stay as they are.
     pub foreign: Vec<Base>,
     /// The services that get replicas, although they are drained, put-locked or have the score 0 in
-    /// [`RunOptions::sites`](crate::RunOptions::sites).
+    /// [`RunOptions::sites`](crate::run::RunOptions::sites).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub closed_receivers: Vec<String>,
     /// The bases with a single replica that OpenIO 4 can't move safely while clients write. They
-    /// move only with [`RunOptions::clients_stopped`](crate::RunOptions::clients_stopped).
+    /// move only with [`RunOptions::clients_stopped`](crate::run::RunOptions::clients_stopped).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub single: Vec<Base>,
     /// The meta0 services that may serve an old mapping. The rest of the preview may then be out of
@@ -68,7 +68,7 @@ pub struct Preview {
     /// The mark of a run that is under way, or was interrupted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mark: Option<RunMark>,
-    /// The result of [`Run::audit`](crate::Run::audit). The changes are then the bases to repair.
+    /// The result of [`Run::audit`](crate::run::Run::audit). The changes are then the bases to repair.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audit: Option<Audit>,
 }
@@ -111,7 +111,7 @@ pub struct Audit {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub destroyed: Vec<Base>,
     /// The bases that a run has stopped because of damaged files, until
-    /// [`RunOptions::repaired`](crate::RunOptions::repaired).
+    /// [`RunOptions::repaired`](crate::run::RunOptions::repaired).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub damaged: Vec<StuckBase>,
 }

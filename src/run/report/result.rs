@@ -9,7 +9,7 @@ use super::hindrance::Hindrance;
 use crate::cluster::Base;
 use crate::util::{Brief, BriefMap, debug_struct};
 
-/// How far a [`Run`](crate::Run) has come.
+/// How far a [`Run`](crate::run::Run) has come.
 ///
 /// Prints as one line. Serializes as an object with its fields.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
@@ -36,7 +36,7 @@ pub struct RunProgress {
     pub wait_seconds: u64,
 }
 
-/// The result of a [`Run`](crate::Run).
+/// The result of a [`Run`](crate::run::Run).
 ///
 /// Prints as the number of changes, and a line for each problem and for old copies. Serializes as
 /// an object with its fields.
@@ -69,7 +69,7 @@ pub struct RunReport {
     /// For each service, the bases whose files it was seen to rename to `*.corrupted`, ascending.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub renamed: BTreeMap<String, Vec<Base>>,
-    /// The bases in which the repair of an [audit](crate::Run::audit) has found a copy that doesn't show
+    /// The bases in which the repair of an [audit](crate::run::Run::audit) has found a copy that doesn't show
     /// the row as its peers, ascending. Each is repaired or [stuck](Self::stuck).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other_peers: Vec<Base>,
@@ -127,7 +127,7 @@ impl RunReport {
     }
 }
 
-/// A base that a [`Run`](crate::Run) could not bring to its planned state.
+/// A base that a [`Run`](crate::run::Run) could not bring to its planned state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct StuckBase {
@@ -143,7 +143,7 @@ pub struct StuckBase {
     pub restart: Vec<String>,
 }
 
-/// Old copies that a [`Run`](crate::Run) left on one service for one reason.
+/// Old copies that a [`Run`](crate::run::Run) left on one service for one reason.
 #[derive(Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct OldCopies {
@@ -184,6 +184,6 @@ pub enum Retention {
     Down,
     /// A service that holds the base is down. A later run removes it.
     PeerDown,
-    /// It may have data that the base lacks: see [`RunOptions::remove_kept`](crate::RunOptions::remove_kept).
+    /// It may have data that the base lacks: see [`RunOptions::remove_kept`](crate::run::RunOptions::remove_kept).
     Kept,
 }

@@ -2,7 +2,8 @@
 
 use std::fs;
 
-use meta0::{BootstrapOptions, PrefixMapping, Ratio};
+use meta0::parts::Ratio;
+use meta0::{BootstrapOptions, PrefixMapping};
 use serde_json::Value;
 
 use crate::NO_CAPS;

@@ -2,7 +2,8 @@
 //! plans that make a cluster less safe.
 
 use itertools::Itertools;
-use meta0::{Base, BootstrapOptions, Level, Mistake, PrefixMapping, RebalanceOptions, Topology};
+use meta0::review::Mistake;
+use meta0::{Base, BootstrapOptions, Level, PrefixMapping, RebalanceOptions, Topology};
 
 use crate::notation::{digits, filled, mapping, topology};
 

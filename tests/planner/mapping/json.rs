@@ -9,7 +9,8 @@ mod stream;
 use std::error::Error as _;
 
 use itertools::Itertools;
-use meta0::{Digits, JsonError, PrefixMapping, Service, Topology};
+use meta0::parts::JsonError;
+use meta0::{Digits, PrefixMapping, Service, Topology};
 
 use crate::notation::{base, digits};
 

@@ -4,8 +4,9 @@
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
 use meta0::questions::{Round, Scenario};
+use meta0::review::Mistake;
 use meta0::review::{Concern, Objection, Review, Verdict, Wish};
-use meta0::{BootstrapOptions, Mistake, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions, Rules, Topology};
 use serde_json::{Value, json};
 
 use super::recount::load;

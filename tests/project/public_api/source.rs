@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use syn::token::Brace;
-use syn::{File, Item, ItemEnum, ItemImpl, ItemStruct, ItemUse, UseTree};
+use syn::{File, Item, ItemEnum, ItemImpl, ItemStruct, UseTree};
 
 use super::item::{Impl, has_cfg_test, header_of, is_public, members_of, name_of, text};
 
@@ -59,14 +59,6 @@ impl Source {
         modules.chain(public.iter().map(item)).collect::<Vec<_>>().join("\n")
     }
 
-    /// The paths that the files import, each as its words.
-    pub(super) fn imports(&self) -> impl Iterator<Item = Vec<String>> {
-        self.files.values().flatten().flat_map(|item| match item {
-            Item::Use(used) => paths(&used.tree),
-            _ => Vec::new(),
-        })
-    }
-
     fn item(&self, name: &str, path: &Path) -> &Item {
         let mut items = self.files[path].iter();
         items.find(|item| name_of(item).as_deref() == Some(name)).expect("it was found there")
@@ -98,7 +90,7 @@ impl Source {
     }
 
     /// The names of each public module, each with the file that has its item. The root is `meta0`.
-    /// Hidden names are left out, and the guide is only text.
+    /// The guide is only text.
     pub(super) fn modules(&self) -> BTreeMap<String, BTreeMap<String, PathBuf>> {
         let root = &self.files[&self.root.join("lib.rs")];
         let mut modules = BTreeMap::from([("meta0".to_owned(), self.exported(root, &self.root))]);
@@ -132,7 +124,7 @@ impl Source {
     /// The names that some items export by `pub use`. Their paths begin in a folder.
     fn exported(&self, items: &[Item], folder: &Path) -> BTreeMap<String, PathBuf> {
         let used = items.iter().filter_map(|item| match item {
-            Item::Use(used) if is_public(&used.vis) && !is_hidden(used) => Some(paths(&used.tree)),
+            Item::Use(used) if is_public(&used.vis) => Some(paths(&used.tree)),
             _ => None,
         });
         let export = |path: Vec<String>| {
@@ -164,10 +156,6 @@ impl Source {
         let exported = exported.unwrap_or_else(|| panic!("{name} is not in {}", path.display()));
         self.find(&folder, &exported[..exported.len() - 1], name)
     }
-}
-
-fn is_hidden(used: &ItemUse) -> bool {
-    used.attrs.iter().any(|attribute| text(attribute) == "#[doc(hidden)]")
 }
 
 fn is_public_definition(item: &Item) -> bool {

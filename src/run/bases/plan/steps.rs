@@ -16,7 +16,7 @@ use crate::run::options::RunOptions;
 
 /// # Steps
 impl Plan {
-    /// Returns the requests that a [`Run`](crate::Run) sends after its checks, if all goes well and every base
+    /// Returns the requests that a [`Run`](crate::run::Run) sends after its checks, if all goes well and every base
     /// is in use. It may [restore](RunOptions::restore), and knows the [sites](RunOptions::sites) of `topology`.
     /// In its first 65 s, a run also repeats the reads of a base before it removes a file. And it
     /// probes a single replica before its copy.
