@@ -50,7 +50,9 @@ pub(super) async fn load(handle: &Handle, receipt: &Receipt<'_>) -> Result<(), H
             note_loaded(handle, receipt);
             return Ok(());
         };
-        if answer.error() != Some(NOT_LOADED) {
+        // A late link can put back a row without the receiver, whose proxy is then not to blame.
+        let is_in_row = handle.with(|state| state.row(receipt.base).contains(receipt.service));
+        if answer.error() != Some(NOT_LOADED) || !is_in_row {
             return Err(Hindrance::failed(&request(receipt), answer));
         }
         let hindrance = Hindrance::OwnProxy { service: receipt.service.to_owned() };

@@ -474,3 +474,22 @@ fn a_move_goes_on_after_the_late_link_of_another_base_has_put_its_row_back() {
             "replicas": 1, "seed": 172185, "state": "Healthy", "writes": 20}"#,
     ]);
 }
+
+#[test]
+fn a_receiver_that_a_late_link_has_taken_out_of_its_row_is_not_blamed_for_its_proxy() {
+    assert_all_hold(&[
+        r#"{"bases": [{"first": 3, "past": "Unused"}, {"first": 3, "more_moves": 1, "past":
+            "Stale"}, {"is_only_resized": true, "past": "Written"}], "batch": 2, "digits": 1,
+            "faults": {"split_slaves": 10, "writes_between_peers": 10}, "has_defaults": true,
+            "jobs": 2, "legs": [{"incidents":
+            [["compare meta0, compare meta0, compare meta0, compare meta0, compare meta0",
+            {"PushLost": 1}], ["compare meta0", {"Freeze": [3, 62]}], ["record in meta0",
+            "RequestLost"], ["record in meta0", "LateLink"], ["compare meta0", "RequestLost"],
+            ["compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0",
+            "RestartMeta0"],
+            ["show, show, show, show, show, show, show, show, show, show, show, show, show, show, show",
+            {"Down": 5}], ["has, has, has, has, has, has", "Stop"]], "pause": 85, "scope":
+            "Whole"}], "patience": 5, "release": "V7", "removes_kept": true, "replicas": 3,
+            "seed": 298744, "state": {"Renumbered": [2, 4, 5, 4, 0]}, "wave": 1}"#,
+    ]);
+}
