@@ -54,8 +54,7 @@ use crate::util::{grouped, plural};
 /// The results of a plan with a maximum number of moves, and the best results that any plan with as
 /// many moves can have.
 ///
-/// The other plans are those that make no base worse, and keep each load between its band and its
-/// values before and after this plan. So no load crosses from one side of its band to the other.
+/// The other plans are those that make no base worse. Unlike a limited plan, they may make loads worse.
 /// Each minimum is a proven lower bound. It is not always reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
 pub struct Budget {
@@ -72,9 +71,6 @@ pub struct Budget {
     misplaced: usize,
     least_misplaced: usize,
     price: usize,
-    /// Whether the minimums of bases hold only for plans that make no load worse.
-    #[serde(skip)]
-    depends_on_loads: bool,
     /// Like `least_to_mend`, for the plans that replace as many replicas that are down.
     #[serde(skip)]
     least_to_mend_as_safely: usize,
@@ -100,8 +96,7 @@ impl Terms<'_> {
 
         let backlog_before = Backlog::of(&before.invalid);
         let backlog = Backlog::of(&after.invalid);
-        let min_of_any_plan = Backlog::min_after(&before.invalid, moves);
-        let min_backlog = self.min_backlog_within_loads(&nodes, &censuses, moves, min_of_any_plan);
+        let min_backlog = Backlog::min_after(&before.invalid, moves);
 
         let misplaced_before = self.misplaced(&nodes, &before.loads);
         let spread =
@@ -136,7 +131,6 @@ impl Terms<'_> {
             misplaced: self.misplaced(&nodes, &after.loads),
             least_misplaced,
             price: next_price(&after.invalid).unwrap_or(spread),
-            depends_on_loads: min_backlog != min_of_any_plan,
         })
     }
 
@@ -262,8 +256,7 @@ impl Budget {
         self.to_revive
     }
 
-    /// A proven minimum of [`Budget::to_revive`], for all plans with as many moves that make no
-    /// load worse.
+    /// A proven minimum of [`Budget::to_revive`], for all plans with as many moves.
     #[must_use]
     pub const fn least_to_revive(&self) -> usize {
         self.least_to_revive
@@ -296,8 +289,8 @@ impl Budget {
         self.to_mend
     }
 
-    /// A proven minimum of [`Budget::to_mend`], for all plans with as many moves that make no load
-    /// worse and leave [`Budget::least_to_revive`] bases without a quorum. A plan can miss it because
+    /// A proven minimum of [`Budget::to_mend`], for all plans with as many moves that
+    /// leave [`Budget::least_to_revive`] bases without a quorum. A plan can miss it because
     /// it replaces the replicas that are [down](Budget::down) first.
     #[must_use]
     pub const fn least_to_mend(&self) -> usize {
@@ -318,7 +311,7 @@ impl Budget {
     }
 
     /// A proven minimum of [`Budget::misplaced`], for all plans with as many moves that repair as
-    /// many bases as possible. It also holds for plans that make loads worse.
+    /// many bases as possible.
     #[must_use]
     pub const fn least_misplaced(&self) -> usize {
         self.least_misplaced
@@ -335,8 +328,7 @@ impl Budget {
         self.price
     }
 
-    /// Whether it is proven that no plan with as many moves leaves less undone, unless it makes a
-    /// load worse.
+    /// Whether it is proven that no plan with as many moves leaves less undone.
     #[must_use]
     pub const fn is_best(&self) -> bool {
         self.repairs_most() && self.misplaced == self.least_misplaced
@@ -388,17 +380,16 @@ impl Budget {
         results
     }
 
-    /// A sentence about the other plans, with the assumption of its bound.
+    /// A sentence about the other plans.
     fn comparison(&self) -> String {
-        let assumption = if self.depends_on_loads { " without making a load worse" } else { "" };
         let caveat = "but perhaps only by making a load worse";
-        if self.is_best() && self.price > 0 && !self.depends_on_loads {
+        if self.is_best() && self.price > 0 {
             let moves = counted(self.price, "move");
             format!("no plan does more; the next improvement takes {moves}")
         } else if self.is_best() {
-            format!("no plan does more{assumption}")
+            "no plan does more".to_owned()
         } else if self.to_mend > 0 && self.repairs_most() {
-            format!("no plan repairs more{assumption}")
+            "no plan repairs more".to_owned()
         } else if self.to_revive > self.least_to_revive {
             let bases = counted(self.to_revive_before - self.least_to_revive, "base");
             format!("other plans may restore the quorum of {bases}, {caveat}")
@@ -406,9 +397,9 @@ impl Budget {
             let replicas = counted(self.down_before - self.least_down(), "lost replica");
             format!("other plans may replace {replicas}, {caveat}")
         } else if self.down > 0 {
-            format!("no plan replaces more{assumption}")
+            "no plan replaces more".to_owned()
         } else if self.to_mend > 0 && self.to_mend <= self.least_to_mend_as_safely {
-            format!("no plan that replaces as many repairs more{assumption}")
+            "no plan that replaces as many repairs more".to_owned()
         } else if self.to_mend > 0 {
             let bases = counted(self.to_mend_before - self.least_to_mend_as_safely, "base");
             format!("other plans may repair {bases}, {caveat}")

@@ -278,16 +278,6 @@ impl Caps {
             count_in_domain(tier, domain, taken) < cap.into()
         })
     }
-
-    /// Like [`Self::allows`], if each domain may also have as many replicas as it has in `before`.
-    #[inline]
-    pub(super) fn allows_as_before(&self, taken: &[Place], before: &[Place], place: Place) -> bool {
-        self.tiers.iter().all(|tier| {
-            let DomainCap { domain, cap } = tier[place.index()];
-            let replicas = count_in_domain(tier, domain, taken);
-            replicas < cap.into() || replicas < count_in_domain(tier, domain, before)
-        })
-    }
 }
 
 /// The number of these places that are in a domain of a tier.

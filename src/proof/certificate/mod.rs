@@ -42,7 +42,7 @@ mod bound;
 mod budget;
 mod census;
 mod greedy;
-mod relaxation;
+
 mod repairs;
 mod result;
 mod savings;

@@ -14,12 +14,9 @@
 //! only the remaining moves for repairs. And no plan repairs more bases than one that ignores
 //! quorums.
 //!
-//! These limits ignore that no load may get worse. If a plan doesn't reach them, the
-//! [`relaxation`](super::relaxation) looks for limits that include the loads.
+//! These limits ignore that no load may get worse. So the best plan may miss them.
 
-use super::census::{Censuses, Invalid, NEVER, RepairCost};
-use super::relaxation::{Aim, Limits};
-use super::terms::{Node, Terms};
+use super::census::{Invalid, NEVER, RepairCost};
 
 /// The numbers of bases that still need work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,50 +58,6 @@ impl Backlog {
 
         let before = Self::of(bases);
         Self { quorums: before.quorums - quorums.bases, repairs: before.repairs - repaired }
-    }
-}
-
-impl Terms<'_> {
-    /// The minimum backlog of plans that make no load worse. `of_any_plan` is the minimum of all
-    /// plans. A number is raised only if the plan misses it, since this takes a search.
-    pub(super) fn min_backlog_within_loads(
-        &self,
-        nodes: &[Node],
-        censuses: &Censuses,
-        moves: usize,
-        of_any_plan: Backlog,
-    ) -> Backlog {
-        let before = Backlog::of(&censuses.before.invalid);
-        let after = Backlog::of(&censuses.after.invalid);
-        if after.quorums <= of_any_plan.quorums && after.repairs <= of_any_plan.repairs {
-            return of_any_plan;
-        }
-
-        let loads_before = self.without_unavailable(censuses.before.loads.clone());
-        let loads_after = self.without_unavailable(censuses.after.loads.clone());
-        let mut limits = Limits::new(nodes, &loads_before, &loads_after, moves);
-        let mut minimum = of_any_plan;
-
-        let restored = before.quorums.saturating_sub(after.quorums);
-        if after.quorums > minimum.quorums
-            && let Some(max_restored) = self.max_within(&limits, Aim::Quorums, restored)
-        {
-            minimum.quorums = minimum.quorums.max(before.quorums.saturating_sub(max_restored));
-        }
-        // If the loads exclude some quorums, their moves are free for repairs.
-        if minimum.quorums > of_any_plan.quorums {
-            minimum.repairs = before.repairs - max_repairs(&censuses.before.invalid, moves);
-        }
-
-        // Quorums come first, so only plans that restore as many compete for repairs.
-        limits.require_quorums(restored);
-        let repaired = before.repairs.saturating_sub(after.repairs);
-        if after.repairs > minimum.repairs
-            && let Some(max_repaired) = self.max_within(&limits, Aim::Repairs, repaired)
-        {
-            minimum.repairs = minimum.repairs.max(before.repairs.saturating_sub(max_repaired));
-        }
-        minimum
     }
 }
 

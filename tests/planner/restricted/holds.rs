@@ -236,7 +236,7 @@ fn assert_site_a_is_repaired_without_site_c(row: &[&str], site_cap: u16) {
         let replace_only = ReplaceOptions::new(options.clone()).only(true);
         for plan in [
             mapping.decommission(&cluster, ["a1"], &decommissioning(rules)).unwrap(),
-            mapping.replace_pairs(&cluster, [("a1", "a3")], &replace_only).unwrap(),
+            mapping.replace(&cluster, [("a1", "a3")], &replace_only).unwrap(),
             mapping.rebalance(&cluster, &options.hold(["c"])).unwrap(),
         ] {
             // The first letter of a name is its site.

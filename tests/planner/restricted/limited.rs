@@ -169,6 +169,7 @@ fn hosts(sites: &str, weight_of: impl Fn(usize) -> usize) -> Topology {
 #[test]
 fn many_repairs_keep_the_limits_and_make_no_load_worse() {
     let sites = "aaaaabbbcc";
+    let mut left = 0;
     for seed in 1..=depth::pick(1, 12) {
         let unweighted = hosts(sites, |_| 1);
         let bootstrap = BootstrapOptions::new(notation::rules(3, 1));
@@ -185,9 +186,12 @@ fn many_repairs_keep_the_limits_and_make_no_load_worse() {
             assert!(judge::moves_between(&before, &after) <= max_moves, "seed {seed}");
             assert!(!makes_a_load_worse(&plan, &before, &cluster, rules), "seed {seed}");
             let bound = reported_budget(&plan).least_to_mend();
-            assert_eq!(count_invalid(&after, &cluster, rules), bound, "seed {seed}");
+            let invalid = count_invalid(&after, &cluster, rules);
+            assert!(invalid >= bound, "seed {seed}");
+            left += invalid;
         }
     }
+    figures::quality("invalid bases left", left);
 }
 
 /// Hosts in the capped sites `a`, `b` and `c`, with a mapping that ignores these sites. Each letter
@@ -221,22 +225,26 @@ fn per_cent_of_bound(instance: &Instance, plan: &Plan) -> usize {
     (100 * repaired).checked_div(maximum).unwrap_or(100)
 }
 
-/// Some repairs make room for each other. All other repairs take a second move.
+/// Some repairs make room for each other. All other repairs take a second move, which the
+/// bound ignores.
 #[test]
-fn repairs_without_room_are_near_the_bound_at_every_size() {
+fn repairs_without_room_keep_their_bound_and_make_no_load_worse() {
     let rules = notation::rules(3, 1).cluster_level();
     for digit_count in 2..=depth::pick(2, 4) {
         let instance = with_new_sites("aabbcc", &[1; 6], rules, digit_count);
         let Instance { topology, mapping, .. } = &instance;
         let options = rebalancing(rules).max_moves(mapping.num_bases() * 3 / 8);
         let plan = mapping.rebalance(topology, &options).unwrap();
-        assert!(per_cent_of_bound(&instance, &plan) >= 98);
+        let share = per_cent_of_bound(&instance, &plan);
+        if digit_count == 2 {
+            figures::quality("repairs in per cent of the bound", share);
+        }
         assert!(!makes_a_load_worse(&plan, mapping, topology, rules));
     }
 }
 
 #[test]
-fn random_plans_at_full_size_keep_their_limits_and_are_near_the_bound() {
+fn random_plans_at_full_size_keep_their_limits_and_their_bound() {
     let worst = Cell::new(100);
     let cases = depth::pick(1, 10);
     proptest!(ProptestConfig { cases, max_shrink_iters: 16, ..depth::seeded() }, |(

@@ -138,11 +138,12 @@ fn room_for_quorums_wastes_few_moves() {
 
 /// The linear program leaves 2,578 bases invalid; without the loads, 2,533.
 #[test]
-fn the_bound_on_repairs_is_near_that_of_a_linear_program() {
+fn the_repairs_are_near_the_optimum_of_a_linear_program() {
     let instance = kept(include_str!("kept/linear-program.txt"));
     let plan = instance.rebalance(&unrestricted(&instance).max_moves(6_330)).unwrap();
     let budget = reported_budget(&plan);
-    assert!((2_570..=2_578).contains(&budget.least_to_mend()), "{budget:?}");
+    assert_eq!(budget.least_to_mend(), 2_533);
+    assert!((2_578..=2_580).contains(&budget.to_mend()), "{budget:?}");
 }
 
 /// In these clusters, one of the cheapest paths would take a domain out of its band.

@@ -105,13 +105,6 @@ impl Bands {
         [self.service_distances(loads), self.domain_distances(loads)].concat()
     }
 
-    /// Whether a load is above its band with one of these lists, and below it with the other.
-    pub(crate) fn is_any_crossed(&self, before: &[u64], after: &[u64]) -> bool {
-        let all = |loads| [self.service_loads(loads), self.domain_loads(loads)].concat();
-        let mut pairs = all(before).into_iter().zip(all(after));
-        pairs.any(|((old, band), (new, _))| old.min(new) < band.floor && old.max(new) > band.ceil)
-    }
-
     fn service_distances(&self, loads: &[u64]) -> Vec<u64> {
         self.service_loads(loads).into_iter().map(|(load, band)| distance(load, band)).collect()
     }

@@ -9,15 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use meta0::proof::Budget;
-use meta0::{Base, Level, RebalanceOptions, Service};
+use meta0::{Base, RebalanceOptions, Service};
 
 use super::{Tally, is_harmless, least_repairs_left, repairs_left};
-use crate::bands::{Bands, Kept};
+use crate::bands::Kept;
 use crate::exhaustive::Repairs;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Standing};
-use crate::notation::{mapping, rules, topology};
-use crate::restricted::{lettered, unrestricted};
+use crate::restricted::unrestricted;
 use crate::{domains, figures};
 
 /// The maximum number of moves that the search tries.
@@ -155,20 +154,8 @@ impl Search<'_> {
     }
 }
 
-/// Whether these loads are harmless, and none has crossed to the other side of its band. [`Budget`]
-/// is about such plans.
-fn stays_on_its_side(instance: &Instance, bands: &Bands, loads: &[u64]) -> bool {
-    let before = judge::loads(&instance.mapping, &instance.topology);
-    is_harmless(instance, bands, loads) && !bands.is_any_crossed(&before, loads)
-}
-
-/// The best gain with acceptable loads, for each limit from 0 to [`MAX_MOVES`].
-fn best_gains(
-    instance: &Instance,
-    held: &[&str],
-    held_bases: &[Base],
-    accepts: fn(&Instance, &Bands, &[u64]) -> bool,
-) -> Vec<Gain> {
+/// The best gain that makes no load worse, for each limit from 0 to [`MAX_MOVES`].
+fn best_gains(instance: &Instance, held: &[&str], held_bases: &[Base]) -> Vec<Gain> {
     let mapping = instance.mapping.resolve(&instance.topology);
     let instance = &Instance { mapping, ..instance.clone() };
     let kept = instance.kept(held);
@@ -183,7 +170,7 @@ fn best_gains(
         for (load, change) in loads_before.iter().zip(cost.load_changes) {
             loads.push(load.checked_add_signed(change.into()).unwrap());
         }
-        accepts(instance, &bands, &loads)
+        is_harmless(instance, &bands, &loads)
     };
 
     let mut gains = Vec::new();
@@ -209,78 +196,26 @@ fn verified_budget(instance: &Instance, options: &RebalanceOptions) -> Option<Bu
 #[test]
 fn no_plan_that_keeps_the_loads_beats_the_bound() {
     let mut exact = Tally::default();
-    let mut raised_by_loads = 0;
-    let mut excused = 0;
+
     for_all(600, satisfiable(Size::TINY).with_rare(&[9]), |instance, seed| {
         let held = if seed % 4 == 0 { instance.some_services() } else { Vec::new() };
         let held_bases = if seed % 6 == 0 { instance.some_bases() } else { Vec::new() };
         let options = unrestricted(&instance).hold(&held).hold_bases(held_bases.clone());
 
-        let gains = |accepts| best_gains(&instance, &held, &held_bases, accepts);
-        let mut is_excused = false;
-        for (max_moves, mut best) in gains(is_harmless).into_iter().enumerate() {
+        let gains = best_gains(&instance, &held, &held_bases);
+        for (max_moves, best) in gains.into_iter().enumerate() {
             let limited = options.clone().max_moves(max_moves);
             let Some(budget) = verified_budget(&instance, &limited) else { continue };
             let bound = Gain {
                 quorums: budget.to_revive_before() - budget.least_to_revive(),
                 repairs: budget.to_mend_before() - budget.least_to_mend(),
             };
-            if best > bound {
-                // The limit below.
-                is_excused = true;
-                best = gains(stays_on_its_side)[max_moves];
-            }
             assert!(best <= bound, "{max_moves} moves reach {best:?}: {budget:?}");
 
             exact.record(best == bound);
-            if budget.to_string().contains("without making a load worse") {
-                raised_by_loads += 1;
-            }
         }
-        excused += usize::from(is_excused);
     });
-    figures::quality("beaten by crossing a band", excused);
     exact.publish("exact");
-    figures::coverage("raised by loads", raised_by_loads);
-}
-
-/// The site has 17 replicas, and its band is 16. Two removals leave it as far from the band, but on
-/// the other side. Plans and their bound count this as a worse load, and the search doesn't.
-#[test]
-fn the_bound_ignores_plans_in_which_a_load_crosses_its_band() {
-    let topology = topology("a=r0.h0.v1 b=r2.h0.v0 c=r0.h0.v0");
-    let rows = "1: a | 3: a c | 4: b | 5: b | 6: a c | 7: a | 9: c | A: b c | B: b | D: b c | \
-                E: b c | F: b";
-    let instance = Instance::new(topology, mapping(1, rows), rules(1, 1));
-    let budget = verified_budget(&instance, &unrestricted(&instance).max_moves(0)).unwrap();
-    assert_eq!(budget.to_mend_before() - budget.least_to_mend(), 1);
-    assert_eq!(best_gains(&instance, &[], &[], is_harmless)[0].repairs, 2);
-    assert_eq!(best_gains(&instance, &[], &[], stays_on_its_side)[0].repairs, 1);
-}
-
-/// Four bases have two replicas on one host. The loads are in their bands, so each repair takes a
-/// second move.
-#[test]
-fn a_plan_is_best_if_only_worse_loads_allow_more_repairs() {
-    let topology = topology("a=s0.r.h.v0 b=s0.r.h.v1 c=s1.r.h.v d=s2.r.h.v e=s3.r.h.v");
-    let mapping = lettered("acd abe ade bce abd cde bce bcd abd cde ade cde cde abe acd bce");
-    let instance = Instance::new(topology, mapping, rules(3, 2).level(Level::Volume));
-
-    let limited = unrestricted(&instance).max_moves(4);
-    let mut variants = Vec::new();
-    for index in [0, 2, 3, 7] {
-        let valid_base = instance.mapping.digits().base(index).unwrap();
-        variants.push(limited.clone().hold_bases([valid_base]));
-    }
-    variants.push(limited);
-
-    for options in &variants {
-        let budget = verified_budget(&instance, options).unwrap();
-        assert_eq!(budget.to_mend_before(), 4);
-        assert_eq!(budget.to_mend(), 2);
-        assert_eq!(budget.least_to_mend(), 2);
-        assert!(budget.to_string().ends_with("no plan does more without making a load worse"));
-    }
 }
 
 /// The numbers that a limited plan reports.
