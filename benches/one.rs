@@ -5,7 +5,6 @@
 #![expect(clippy::print_stdout, reason = "the names are what it is asked for")]
 
 mod case;
-#[expect(dead_code, reason = "the cases make their own mappings")]
 mod fixture;
 
 use std::any::Any;

@@ -108,7 +108,7 @@ pub mod proxy;
 pub mod questions;
 pub mod review;
 pub mod run;
-mod superseded;
+
 mod util;
 
 pub use any_error::AnyError;
@@ -154,8 +154,8 @@ pub mod plans {
     //! More about a [`Plan`](crate::Plan): its waves, its progress, its file and its verification.
 
     pub use crate::plan::{
-        ApplyError, DiffError, Partial, PlanFileError, Progress, RestError, Shortfall, Verified,
-        VerifyError, Wave, WavePartial, WithoutSteps,
+        ApplyError, DiffError, LeftOut, Omission, Partial, PlanFileError, Progress, RestError,
+        Shortfall, Verified, VerifyError, Wave, WithoutSteps,
     };
 }
 

@@ -38,7 +38,7 @@ const THREADS: usize = 2;
 const NOTHING: Limit = Limit { replicas_16: 0, service: 0, change: 0, besides: 4 << 10 };
 
 /// The limit of the operations whose names begin so; the first that fits.
-const LIMITS: [(&str, Limit); 31] = [
+const LIMITS: [(&str, Limit); 30] = [
     ("bootstrap", Limit { replicas_16: 1, service: 100, ..NOTHING }),
     ("check", Limit { service: 200, ..NOTHING }),
     ("compare", Limit { replicas_16: 16 * 40, service: 1600, ..NOTHING }),
@@ -61,7 +61,6 @@ const LIMITS: [(&str, Limit); 31] = [
     ("apply-inverse", Limit { service: 64, change: 8, ..NOTHING }),
     ("apply-diff", Limit { service: 100, change: 40, ..NOTHING }),
     ("apply-partial", Limit { replicas_16: 16 * 4, service: 100, ..NOTHING }),
-    ("apply-wave-partials", Limit { replicas_16: 16 * 18, service: 200, ..NOTHING }),
     ("apply-progress", Limit { replicas_16: 16 * 24, service: 200, ..NOTHING }),
     ("plan-read", Limit { replicas_16: 16 * 18, service: 400, besides: 16 << 10, ..NOTHING }),
     ("plan-write-streamed", Limit { service: 200, besides: 132 << 10, ..NOTHING }),

@@ -13,7 +13,7 @@ pub(super) const CASES: [Case; 2] = [
         let (topology, mapping) = (fixture::cluster(size.services), size.mapping());
         let more = size.rules().with_replicas(size.replicas + 2).unwrap();
         let [from, to] = [size.rules(), more].map(RebalanceOptions::new);
-        run(move || mapping.compare_rules(&topology, &from, &to).unwrap())
+        run(move || mapping.compare_rules(&topology, &from, &topology, &to).unwrap())
     }),
     // Two replicas of a base may be on one site, where one is to be.
     Case::new("outlive-a-site", CLUSTERS, |size| {

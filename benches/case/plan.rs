@@ -9,13 +9,13 @@ use super::rebalance::grown;
 use super::{Case, Run, SIZES, Size, run};
 use crate::fixture;
 
-pub(super) const CASES: [Case; 12] = [
+pub(super) const CASES: [Case; 11] = [
     Case::new("apply", SIZES, |size| with_plan(size, |mapping, plan| mapping.apply(plan).unwrap())),
     Case::new("apply-inverse", SIZES, |size| with_plan(size, |_, plan| plan.inverse())),
     Case::new("apply-diff", SIZES, |size| {
         let (mapping, plan) = join(size);
         let after = mapping.apply(&plan).unwrap();
-        run(move || mapping.diff(&after).unwrap())
+        run(move || mapping.diff(&after, None).unwrap())
     }),
     Case::new("apply-partial-json", SIZES, |size| {
         with_plan(size, |mapping, plan| plan.partial(mapping).unwrap().into_json())
@@ -44,11 +44,6 @@ pub(super) const CASES: [Case; 12] = [
         let (mapping, plan) = join(size);
         let topology = fixture::cluster(grown(size));
         run(move || plan.clone().max_per_live_service(10, &mapping, &topology))
-    }),
-    Case::new("apply-wave-partials", SIZES, |size| {
-        let (mapping, plan) = join(size);
-        let plan = plan.max_per_live_service(10, &mapping, &fixture::cluster(grown(size)));
-        run(move || plan.wave_partials(&mapping).unwrap().collect::<Vec<_>>())
     }),
     Case::new("apply-progress", SIZES, |size| {
         let (mapping, plan) = join(size);

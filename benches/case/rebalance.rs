@@ -11,7 +11,7 @@ use crate::fixture;
 /// Lines of 4 and of 8 hosts.
 pub(super) const LINES: &[Size] = &[Size::new(7, 3), Size::new(15, 7)];
 
-pub(super) const CASES: [Case; 27] = [
+pub(super) const CASES: [Case; 25] = [
     Case::new("rebalance-still", SIZES, |size| drain(size, &[])),
     Case::new("rebalance-join", MORE_SIZES, |size| {
         rebalance(size.mapping(), fixture::cluster(grown(size)), options(size.rules()))
@@ -73,16 +73,6 @@ pub(super) const CASES: [Case; 27] = [
             curve
         })
     }),
-    Case::new("rebalance-prepare", SIZES, |size| {
-        let (mapping, topology) = (forever(size.mapping()), fixture::cluster(size.services));
-        run(move || mapping.prepare(&topology, size.rules()))
-    }),
-    Case::new("rebalance-prepared-drain-service", SIZES, |size| {
-        let topology = fixture::cluster(size.services);
-        let prepared = forever(size.mapping()).prepare(&topology, size.rules());
-        let options = options(size.rules()).drain(["10.0.0.1:6001"]);
-        run(move || prepared.rebalance(&topology, &options).unwrap())
-    }),
     Case::new("rebalance-limited-each", TENFOLD, |size| {
         limited(size, options(size.rules()).max_moves_per_base(1))
     }),
@@ -110,11 +100,6 @@ pub(super) const CASES: [Case; 27] = [
         part(slices(&topology, 3, 0), topology, options)
     }),
 ];
-
-/// A mapping that a case may borrow.
-fn forever(mapping: PrefixMapping) -> &'static PrefixMapping {
-    Box::leak(Box::new(mapping))
-}
 
 /// Two sites of 48 services.
 const TWO_SITES: &[Size] = &[Size::new(96, 3)];

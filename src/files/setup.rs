@@ -129,7 +129,7 @@ impl RulesFile {
         file.drained = naming.all("drained", &file.drained)?;
         file.held = naming.all("held", &file.held)?;
 
-        let topology = naming.weigh(&file, list, None)?;
+        let topology = naming.weigh(&file, list, &[])?;
         let options = file.options().map_err(|error| InputError::of(&error))?;
         Ok(Setup {
             gone,

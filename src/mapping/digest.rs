@@ -85,29 +85,6 @@ impl PrefixMapping {
         (digest, digest.wrapping_add(difference))
     }
 
-    /// Like [`Self::digests`] for known [`sums`](Self::sums). It visits only the changed bases.
-    pub(crate) fn digests_by_sums(
-        &self,
-        sums: &[u64],
-        names: &[Box<str>],
-        changes: &[RawChange<PlanIndex>],
-    ) -> (u64, u64) {
-        let plan_hashes = hashes_of(names);
-        let before = self.digest();
-        let mut after = before;
-        for changes_of_base in changes.chunk_by(|a, b| a.base == b.base) {
-            let base = usize::from(changes_of_base[0].base);
-            let mut sum = sums[base];
-            let old_summand = digest_of_base(base, sum);
-            for &change in changes_of_base {
-                sum = sum_after(sum, change, &plan_hashes);
-            }
-            let new_summand = digest_of_base(base, sum);
-            after = after.wrapping_add(new_summand).wrapping_sub(old_summand);
-        }
-        (before, after)
-    }
-
     /// For each base, the sum of the hashes of its names.
     pub(crate) fn sums(&self) -> Vec<u64> {
         let mut sums = Vec::with_capacity(self.num_bases());

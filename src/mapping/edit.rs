@@ -298,7 +298,7 @@ mod tests {
         };
         let narrow = mapping(&["a"]);
         let wide = mapping(&["a", "b", "c", "d"]);
-        let plan = narrow.diff(&wide).unwrap();
+        let plan = narrow.diff(&wide, None).unwrap();
         assert_eq!(narrow.apply(&plan).unwrap().width(), 4);
         assert_eq!(wide.apply(&plan.inverse()).unwrap().width(), 2);
     }

@@ -360,13 +360,6 @@ impl GatheredRows {
         self.width
     }
 
-    /// Replaces each name by its entry in `new_indices`.
-    pub(crate) fn renumber(&mut self, new_indices: &[MappingIndex]) {
-        for cell in &mut self.cells {
-            *cell = new_indices[cell.index()];
-        }
-    }
-
     /// Converts the rows into a table. Short rows end with empty cells.
     pub(crate) fn into_table(mut self) -> Vec<MappingIndex> {
         let width = self.width;

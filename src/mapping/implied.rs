@@ -1,7 +1,8 @@
 //! The digits and the number of replicas that a mapping shows.
 
-use super::PrefixMapping;
-use crate::cluster::{Digits, generate_prefixes};
+use super::json::JsonError;
+use super::{PrefixMapping, TABLE_LIMIT};
+use crate::cluster::{Base, Digits, generate_prefixes};
 
 /// # Digits and replicas of a dump
 impl PrefixMapping {
@@ -29,6 +30,50 @@ impl PrefixMapping {
             Some(digits) if digits.get() > 0 => mapping.first_prefixes(digits),
             _ => complete.filter(|short| short.digits().get() > 0).unwrap_or(self),
         }
+    }
+
+    /// The same mapping with other digits. The prefixes of each new base must have the same services, or
+    /// none.
+    ///
+    /// # Errors
+    ///
+    /// [`JsonError::Siblings`] for the first prefixes that disagree.
+    ///
+    /// # Examples
+    ///
+    /// Two prefixes of one base name the same service, by its ID and by its address:
+    ///
+    /// ```
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let cluster = Topology::new([Service::new("a:1", "h1.d1".parse()?).with_id("id")])?;
+    /// let dump = PrefixMapping::from_json(r#"{"AF00": ["id"], "AF01": ["a:1"]}"#, Digits::MAX)?;
+    ///
+    /// let digits = Digits::try_from(2)?;
+    /// assert!(dump.clone().with_digits(digits).is_err());
+    /// assert!(dump.resolve(&cluster).with_digits(digits)?.names().eq(["a:1"]));
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    pub fn with_digits(self, digits: Digits) -> Result<Self, JsonError> {
+        if digits == self.digits {
+            return Ok(self);
+        }
+        if self.width > TABLE_LIMIT / digits.count() {
+            return Err(JsonError::TooManyReplicas { replicas: self.width, digits });
+        }
+        let old_base = |prefix| Base::of(prefix, self.digits).index();
+        let mut table = Vec::with_capacity(digits.count() * self.width);
+        for base in digits.bases() {
+            let mut present =
+                base.prefixes().filter(|&prefix| !self.row(old_base(prefix)).is_empty());
+            let first = present.next().unwrap_or(base.first_prefix());
+            let cells = self.cells(old_base(first));
+            if let Some(second) = present.find(|&prefix| self.cells(old_base(prefix)) != cells) {
+                return Err(JsonError::Siblings { base, first, second });
+            }
+            table.extend_from_slice(cells);
+        }
+        Ok(Self::from_table(digits, self.names, self.width, table).with_replaced(self.replaced))
     }
 
     /// A smaller number of digits with which an incomplete mapping is complete, if there is one.

@@ -62,7 +62,7 @@ impl PrefixMapping {
             })?;
         }
 
-        let plan = self.diff(&after).map_err(|_| ReaddressError::TooMany)?;
+        let plan = self.diff(&after, None).map_err(|_| ReaddressError::TooMany)?;
         Ok(plan.without_copies())
     }
 }

@@ -43,7 +43,7 @@ impl PrefixMapping {
     /// ```compile_fail
     /// #![deny(unused_must_use)]
     /// let mapping = meta0::PrefixMapping::new(meta0::Digits::MAX);
-    /// mapping.apply(&mapping.diff(&mapping)?)?;
+    /// mapping.apply(&mapping.diff(&mapping, None)?)?;
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn apply(&self, plan: &Plan) -> Result<Self, ApplyError> {
@@ -66,7 +66,7 @@ impl PrefixMapping {
     ///
     /// let old = PrefixMapping::from_json(r#"{"0000": ["a", "b"]}"#, Digits::MAX)?;
     /// let new = PrefixMapping::from_json(r#"{"0000": ["c", "d"]}"#, Digits::MAX)?;
-    /// let plan = old.diff(&new)?;
+    /// let plan = old.diff(&new, None)?;
     /// assert_eq!(old.apply_waves(&plan, 1)?.to_json(), r#"{"0000":["b","c"]}"#);
     /// assert_eq!(old.apply_waves(&plan, 2)?, new);
     /// # Ok::<(), meta0::AnyError>(())

@@ -141,7 +141,7 @@ impl Plan {
     ///
     /// let old = PrefixMapping::from_json(r#"{"0000": ["r1.a", "r1.b"]}"#, Digits::MAX)?;
     /// let new = PrefixMapping::from_json(r#"{"0000": ["r2.a", "r2.b", "r2.c"]}"#, Digits::MAX)?;
-    /// let plan = old.diff(&new)?;
+    /// let plan = old.diff(&new, None)?;
     /// let racks = plan.count_changes_between(|name| &name[..2]);
     /// assert_eq!(racks, [(None, Some("r2"), 1), (Some("r1"), Some("r2"), 2)]);
     /// # Ok::<(), meta0::AnyError>(())

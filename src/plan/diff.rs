@@ -17,11 +17,12 @@ use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
 impl PrefixMapping {
     /// Returns the plan that changes this mapping into another.
     ///
-    /// This compares two mappings. For a plan that is to be carried out, use
-    /// [`diff_on`](Self::diff_on).
-    ///
     /// Common replicas stay. The services that lose a base are paired by name with those that get
     /// it, and the rest are removed or added. No plan between the mappings has fewer moves.
+    ///
+    /// For a plan that is to be carried out, pass the `cluster`. The services that are down then leave each
+    /// base first, since a run can't replace another service of the base while they stay. The plan also
+    /// knows which bases [start empty](Plan::starting_on). With `None`, all services count as up.
     ///
     /// A diff has no rules. So it has no [goal](Plan::goal) and no proof, and between its waves a
     /// base may break a rule that it keeps before and after the plan.
@@ -44,25 +45,10 @@ impl PrefixMapping {
     /// let digits = Digits::try_from(1)?;
     /// let old = PrefixMapping::from_json(r#"{"0000": ["a", "b"], "1000": ["a", "b", "c"]}"#, digits)?;
     /// let new = PrefixMapping::from_json(r#"{"0000": ["b", "d"], "1000": ["a", "b"]}"#, digits)?;
-    /// let changes: Vec<_> = old.diff(&new)?.changes().map(|change| change.to_string()).collect();
+    /// let changes: Vec<_> = old.diff(&new, None)?.changes().map(|change| change.to_string()).collect();
     /// assert_eq!(changes, ["0000: a -> d", "1000: c -> -"]);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn diff(&self, other: &Self) -> Result<Plan, DiffError> {
-        self.diff_in_order(other, |_, _| {})
-    }
-
-    /// Like [`diff`](Self::diff), for a cluster in which services may be down.
-    ///
-    /// The services that are down leave each base first, since a run can't replace another service
-    /// of the base while they stay. The plan also knows which bases [start
-    /// empty](Plan::starting_on).
-    ///
-    /// # Errors
-    ///
-    /// Those of [`diff`](Self::diff).
-    ///
-    /// # Examples
     ///
     /// Both replicas of a base move. The service `s2` is down, so it leaves first:
     ///
@@ -71,30 +57,17 @@ impl PrefixMapping {
     ///
     /// let old = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, Digits::try_from(0)?)?;
     /// let new = PrefixMapping::from_json(r#"{"0000": ["s3", "s4"]}"#, Digits::try_from(0)?)?;
-    /// let plan = old.diff_on(&new, &cluster.with_down_named(["s2"])?)?;
+    /// let plan = old.diff(&new, &cluster.with_down_named(["s2"])?)?;
     /// let leavers: Vec<_> = plan.changes().filter_map(|change| change.from).collect();
     /// assert_eq!(leavers, ["s2", "s1"]);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn diff_on(&self, other: &Self, topology: &Topology) -> Result<Plan, DiffError> {
-        let plan = self.diff_in_order(other, |names, changes| {
-            let is_up = topology.are_up(&topology.locate(names));
-            if is_up.contains(&false) {
-                for changes_of_base in changes.chunk_by_mut(|a, b| a.base == b.base) {
-                    down_first(changes_of_base, &is_up);
-                }
-            }
-        })?;
-        Ok(plan.starting_on(self, topology))
-    }
-
-    /// Makes the diff. `reorder` gets the names of the plan, and may reorder the changes of each
-    /// base.
-    fn diff_in_order(
+    pub fn diff<'a>(
         &self,
         other: &Self,
-        reorder: impl FnOnce(&[Box<str>], &mut [RawChange<PlanIndex>]),
+        cluster: impl Into<Option<&'a Topology>>,
     ) -> Result<Plan, DiffError> {
+        let cluster = cluster.into();
         if self.digits() != other.digits() {
             return Err(DiffError::OtherDigits { old: self.digits(), new: other.digits() });
         }
@@ -109,9 +82,20 @@ impl PrefixMapping {
         let mut changes = compare(&old, &new, width);
 
         let names: Vec<_> = names.into_iter().map(Box::from).collect();
-        reorder(&names, &mut changes);
-        let plan = Plan::new(self, names, changes, Origin::Diff);
-        Ok(plan.with_aliases(self.replaced_in_either(other)))
+        if let Some(cluster) = cluster {
+            let is_up = cluster.are_up(&cluster.locate(&names));
+            if is_up.contains(&false) {
+                for changes_of_base in changes.chunk_by_mut(|a, b| a.base == b.base) {
+                    down_first(changes_of_base, &is_up);
+                }
+            }
+        }
+        let plan = Plan::new(self, names, changes, Origin::Diff)
+            .with_aliases(self.replaced_in_either(other));
+        Ok(match cluster {
+            Some(cluster) => plan.starting_on(self, cluster),
+            None => plan,
+        })
     }
 }
 

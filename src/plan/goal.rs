@@ -86,7 +86,7 @@ impl Plan {
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]))?;
     /// assert!(plan.is_minimal());
-    /// assert!(!mapping.diff(&mapping.apply(&plan)?)?.is_minimal());
+    /// assert!(!mapping.diff(&mapping.apply(&plan)?, None)?.is_minimal());
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]

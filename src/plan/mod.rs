@@ -30,6 +30,7 @@ mod obstacles;
 
 mod course;
 mod display;
+mod left_out;
 mod ownership;
 mod position;
 mod schedule;
@@ -49,7 +50,8 @@ pub use apply::ApplyError;
 pub use course::WithoutSteps;
 pub use diff::DiffError;
 pub use file::PlanFileError;
-pub use partial::{Partial, WavePartial};
+pub use left_out::{LeftOut, Omission};
+pub use partial::Partial;
 pub use progress::Progress;
 pub use rest::RestError;
 pub use shortfall::Shortfall;
@@ -77,7 +79,7 @@ pub(crate) use settings::Settings;
 /// | What does it change? | [`changes`](Plan::changes), [`waves`](Plan::waves), [`moves`](Plan::moves), [`removals`](Plan::removals) |
 /// | What is it for, and what does it leave undone? | [`goal`](Plan::goal), [`drained`](Plan::drained), [`held`](Plan::held), [`shortfall`](Plan::shortfall), [`starting_empty`](Plan::starting_empty) |
 /// | Why is no plan smaller? | [`lower_bound`](Plan::lower_bound), [`certificate`](Plan::certificate), [`verify`](Plan::verify) |
-/// | How is it carried out? | [`Run`](crate::run::Run), [`partial`](Plan::partial), [`rollback`](Plan::rollback), [`steps`](Plan::steps), [`cross_site_copies`](Plan::cross_site_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_wave_on`](Plan::max_per_wave_on) |
+/// | How is it carried out? | [`Run`](crate::run::Run), [`partial`](Plan::partial), [`rollback`](Plan::rollback), [`steps`](Plan::steps), [`crossing_copies`](Plan::crossing_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_wave`](Plan::max_per_wave) |
 /// | How is it stored? | [`to_json`](Plan::to_json), [`from_json`](Plan::from_json), [`read_json`](Plan::read_json), [`write_json`](Plan::write_json) |
 /// | How much is done, and how does it continue? | [`progress`](Plan::progress), [`rest_on`](Plan::rest_on), [`undo_on`](Plan::undo_on), [`split_at`](Plan::split_at) |
 #[derive(Clone, Eq)]
@@ -174,20 +176,9 @@ impl Plan {
         changes: Vec<RawChange<PlanIndex>>,
         origin: Origin,
     ) -> Self {
-        let digests = mapping.digests(&names, &changes);
-        Self::between(digests, mapping.digits(), names, changes, origin)
-    }
-
-    /// Like `new`, with known digests of the mappings before and after the plan.
-    pub(crate) fn between(
-        (before, after): (u64, u64),
-        digits: Digits,
-        names: Vec<Box<str>>,
-        changes: Vec<RawChange<PlanIndex>>,
-        origin: Origin,
-    ) -> Self {
+        let (before, after) = mapping.digests(&names, &changes);
         let schedule = schedule::arrange(changes, 0, Capacity::unlimited());
-        Self::from_waves(digits, names, schedule, Digests { before, after }, origin)
+        Self::from_waves(mapping.digits(), names, schedule, Digests { before, after }, origin)
     }
 
     /// Creates a plan from known waves, such as those of a file. They have to satisfy the

@@ -70,12 +70,13 @@ impl Plan {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{Digits, PrefixMapping};
+    /// use meta0::{Digits, Location, PrefixMapping, Service, Topology};
     ///
+    /// let cluster = Topology::new(["a", "b", "c"].map(|name| Service::new(name, Location::of_host(name))))?;
     /// let digits = Digits::try_from(1)?;
     /// let mapping = |row| PrefixMapping::from_rows(digits, digits.bases().zip([row; 3]));
     /// let before = mapping(["a", "b"])?;
-    /// let plan = before.diff(&mapping(["c", "b"])?)?.max_per_wave(2);
+    /// let plan = before.diff(&mapping(["c", "b"])?, None)?.max_per_wave(2, &before, &cluster);
     ///
     /// let mut now = before.apply_waves(&plan, 1)?;
     /// let progress = plan.progress(&now);
@@ -213,7 +214,7 @@ fn count_open(stages: &[Option<Stage>]) -> usize {
 }
 
 /// The message when the digest of the mapping doesn't match.
-pub(super) const CHANGED_ELSEWHERE: &str =
+const CHANGED_ELSEWHERE: &str =
     "replicas outside the plan have changed, and the plan can't tell which";
 
 /// The maximum number of foreign bases that a message names.
@@ -247,7 +248,7 @@ fn describe_share(done: usize, changes: usize) -> String {
 }
 
 /// The number of foreign bases, and the names of the first few.
-pub(super) fn describe_foreign(bases: &[Base]) -> String {
+fn describe_foreign(bases: &[Base]) -> String {
     let were = if bases.len() == 1 { "was" } else { "were" };
     let count = plural(bases.len() as u64, "base");
     let names = first_few(bases.iter().map(|base| base.first_prefix()), MAX_NAMED_BASES);

@@ -28,27 +28,27 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::fmt;
 
 use thiserror::Error;
 
+use super::course::WithoutSteps;
+use super::left_out::{LeftOut, Omission};
 use super::ownership::{Extent, Intent};
 use super::position::Position;
-use super::progress::{CHANGED_ELSEWHERE, describe_foreign};
 use super::{ApplyError, Digests, Origin, Plan};
-use crate::cluster::{Base, Digits, Topology};
+use crate::cluster::{Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange, distinct};
 use crate::proof::Goal;
-use crate::util::{Brief, PlanIndex, debug_struct, distinct_sorted, plural};
+use crate::util::{PlanIndex, distinct_sorted, plural};
 
 impl Plan {
     /// Splits the plan after the first `waves` waves. `mapping` is the one before the plan.
     ///
-    /// The [steps](Plan::steps) of a dead or missing base change all its services in the first
-    /// wave. So a part that has only some of its waves has no steps for it.
+    /// A run changes all services of a dead or missing base in the first wave. So it can't carry out
+    /// a part that has only some of the waves of such a base.
     ///
     /// The first part has no goal and no proof. The second part usually keeps those of the whole
-    /// plan, as in [`Plan::own_rest`]. Takes as long as [`PrefixMapping::apply_waves`].
+    /// plan, as in [`Plan::rest_on`]. Takes as long as [`PrefixMapping::apply_waves`].
     ///
     /// # Errors
     ///
@@ -67,110 +67,25 @@ impl Plan {
         Ok((first_part, self.rest(if_late, &middle, None)))
     }
 
-    /// The changes that are left. Fails if the mapping has changes that the plan lacks.
-    pub(crate) fn exact_rest(&self, now: &PrefixMapping) -> Result<Self, RestError> {
-        let (now, position) = self.position_in(now, Intent::LOOK)?;
-        self.check_no_other_changes(&position)?;
-        Ok(self.rest(|index| position.left(index), &now, None))
-    }
-
-    /// The undo of the completed changes. Fails if the mapping has changes that the plan lacks.
-    pub(crate) fn exact_undo(&self, now: &PrefixMapping) -> Result<Self, RestError> {
-        let (now, position) = self.position_in(now, Intent::LOOK)?;
-        self.check_no_other_changes(&position)?;
-        let undo = self.undo(&position, now.digest());
-        if self.starting_empty.is_empty() {
-            return Ok(undo);
-        }
-        // The undo leaves bases out, so it may not lead back to the mapping before the plan.
-        Ok(undo.rebased_on(&now))
-    }
-
-    /// Returns the plan for the changes that are left, and the *foreign* bases, which it leaves out.
-    /// Unlike [`Plan::rest_on`], it ignores which services are up: `locations` only says where they are.
-    ///
-    /// No base is foreign if the mapping [has only changes of the plan](super::Progress::is_on_the_way).
-    /// Otherwise a base is foreign if it is in none of the plan's states, or if its changes could
-    /// do harm:
-    ///
-    /// - A rebalance without limits and holds doesn't end with the number of replicas of its rules.
-    /// - The base looks half changed, but the rules or other bases have as many replicas.
-    /// - A change takes a replica away, or adds one beyond the rules. A plan without a goal may add
-    ///   as many as other bases have.
-    /// - A change breaks a cap of the plan or [of `locations`](crate::files::RulesFile::cap), puts more
-    ///   replicas on one host, or more in a rack or site than any base has there. Without a goal, or with
-    ///   [`Rules::spread`](crate::Rules::spread), no domain may get a second replica.
-    /// - A change [without a copy](Plan::has_copies) leads to an address that is in use.
-    ///
-    /// Without `locations`, the addresses show only the hosts, and **no cap of a rack or site is checked**.
-    ///
-    /// The rest has no goal and no proof if somebody else has changed the mapping. The same holds if a
-    /// plan with limits or holds has passed a state that may be better than its end: the rest fills a
-    /// service beyond its maximum load again, or takes a replica from a base that has got one.
-    ///
-    /// # Errors
-    ///
-    /// [`RestError::OtherDigits`].
-    pub fn own_rest(
-        &self,
-        now: &PrefixMapping,
-        locations: Option<&Topology>,
-    ) -> Result<(Self, Vec<Base>), RestError> {
-        let intent = Intent { is_back: false, extent: Extent::All, locations };
-        let (now, position) = self.position_in(now, intent)?;
-        let left = |index| position.left(index);
-        let rest = match position.is_elsewhere_changed {
-            Some(false) => self.rest(left, &now, locations),
-            // The goal, the proof and the digests of the plan don't hold for this mapping.
-            Some(true) | None => self.subset(left, Digests::UNKNOWN, Origin::Part).rebased_on(&now),
-        };
-        Ok((rest, self.bases(&position.foreign)))
-    }
-
-    /// Like [`Plan::own_rest`], for the undo of the completed changes. It also leaves out the bases
-    /// that [started empty](Plan::starting_empty).
-    ///
-    /// # Errors
-    ///
-    /// [`RestError::OtherDigits`].
-    pub fn own_undo(
-        &self,
-        now: &PrefixMapping,
-        locations: Option<&Topology>,
-    ) -> Result<(Self, Vec<Base>), RestError> {
-        let intent = Intent { is_back: true, extent: Extent::All, locations };
-        let (now, position) = self.position_in(now, intent)?;
-        let undo = self.undo(&position, now.digest());
-        if self.starting_empty.is_empty() && position.is_elsewhere_changed == Some(false) {
-            return Ok((undo, Vec::new()));
-        }
-
-        let done = (0..self.changes.len()).filter_map(|index| position.done(index));
-        let started_empty = done.map(|change| change.base).filter(|&base| self.starts_empty(base));
-        let left_out = distinct_sorted(started_empty.chain(position.foreign.iter().copied()));
-        Ok((undo.rebased_on(&now), self.bases(&left_out)))
-    }
-
-    /// Returns the plan for the changes that are left, and the bases that it leaves out, ascending.
-    /// `now` is the current mapping, and `topology` has the current services.
+    /// Returns the plan for the changes that are left, and the bases that it leaves out. `now` is the
+    /// current mapping, and `cluster` has the current services.
     ///
     /// The rest of a minimal plan is minimal too, and keeps its goal and certificate. Its lower
     /// bound, and a maximum number of moves in its goal, are reduced by the number of completed
     /// moves. If the goal is a decommission of some bases, it keeps only those that still change.
     /// After each wave, no base breaks a rule that it kept before the whole plan.
     ///
-    /// These bases are left out, and stay as they are. To place them, rebalance on the same
-    /// topology.
+    /// The bases that are left out stay as they are. [`Omission`] has the reasons. To place these bases,
+    /// rebalance on the same topology. A service that is up receives what the plan gives it, whatever
+    /// its score.
     ///
-    /// - [Foreign bases](Plan::own_rest), if somebody else has changed the mapping.
-    /// - Bases that the services don't allow to change. Usually, the new service is down or has
-    ///   left the cluster. [`Plan::bases_without_steps`] has all reasons.
-    /// - Bases that have died since the plan was made: their new services would start empty.
+    /// With `None` for the cluster, all services count as up, the addresses show only the hosts, and
+    /// **no cap of a rack or site is checked**.
     ///
-    /// If somebody else has changed the mapping, the rest has no goal and no proof.
-    ///
-    /// A service that is up receives what the plan gives it, whatever its score. If the services
-    /// have changed so that the rest doesn't reach its goal, it has no goal and no proof.
+    /// The rest has no goal and no proof if somebody else has changed the mapping, or if it doesn't
+    /// reach its goal with the current services. The same holds if a plan with limits or holds has
+    /// passed a state that may be better than its end: the rest fills a service beyond its maximum load
+    /// again, or takes a replica from a base that has got one.
     ///
     /// # Errors
     ///
@@ -186,7 +101,7 @@ impl Plan {
     /// let digits = Digits::try_from(1)?;
     /// let mapping = |rows: [[&str; 2]; 3]| PrefixMapping::from_rows(digits, digits.bases().zip(rows));
     /// let old = mapping([["a", "b"]; 3])?;
-    /// let plan = old.diff(&mapping([["a", "c"], ["a", "d"], ["a", "c"]])?)?;
+    /// let plan = old.diff(&mapping([["a", "c"], ["a", "d"], ["a", "c"]])?, None)?;
     ///
     /// // Since the plan was made, `d` went down, and somebody else has moved the last base.
     /// let today = cluster.with_up("d", false)?;
@@ -200,72 +115,99 @@ impl Plan {
     /// assert_eq!(plan.without_bases(&old, &left_out)?.moves(), 1);
     ///
     /// // Without the services, only the foreign base is left out.
-    /// assert_eq!(plan.own_rest(&now, None)?.1, left_out[1..]);
-    /// assert_eq!(plan.own_rest(&now, Some(&today))?.1, left_out[1..]);
-    /// assert!(plan.own_undo(&now, Some(&today))?.0.is_empty());
+    /// assert_eq!(*plan.rest_on(&now, None)?.1, left_out[1..]);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn rest_on(
+    pub fn rest_on<'a>(
         &self,
         now: &PrefixMapping,
-        topology: &Topology,
-    ) -> Result<(Self, Vec<Base>), RestError> {
-        let (rest, left_out) = self.own_rest(now, Some(topology))?;
-        let (rest, left_out) = rest.without_impossible(now, topology, left_out);
-        if rest.goal().is_none() || rest.verify(now, topology).is_ok() {
+        cluster: impl Into<Option<&'a Topology>>,
+    ) -> Result<(Self, LeftOut), RestError> {
+        let cluster = cluster.into();
+        let intent = Intent { is_back: false, extent: Extent::All, locations: cluster };
+        let (renamed, position) = self.position_in(now, intent)?;
+        let left = |index| position.left(index);
+        let rest = match position.is_elsewhere_changed {
+            Some(false) => self.rest(left, &renamed, cluster),
+            // The goal, the proof and the digests of the plan don't hold for this mapping.
+            Some(true) | None => {
+                self.subset(left, Digests::UNKNOWN, Origin::Part).rebased_on(&renamed)
+            }
+        };
+        let mut left_out = LeftOut::default();
+        left_out.add(self.bases(&position.foreign), &Omission::Foreign);
+
+        let Some(cluster) = cluster else { return Ok((rest, left_out)) };
+        let rest = rest.without_impossible(now, cluster, &mut left_out);
+        if rest.goal().is_none() || rest.verify(now, cluster).is_ok() {
             return Ok((rest, left_out));
         }
         Ok((rest.without_goal(), left_out))
     }
 
     /// Returns the plan that undoes the completed changes, the last wave first, and the bases that
-    /// it leaves out. `now` is the current mapping, and `topology` has the current services.
-    ///
-    /// Bases are left out as by [`Plan::rest_on`]. So are those that [started
-    /// empty](Plan::starting_empty): an undo would copy them over their old copies, which have the
-    /// data.
+    /// it leaves out. The arguments are those of [`Plan::rest_on`].
     ///
     /// # Errors
     ///
     /// [`RestError::OtherDigits`].
-    pub fn undo_on(
+    pub fn undo_on<'a>(
         &self,
         now: &PrefixMapping,
-        topology: &Topology,
-    ) -> Result<(Self, Vec<Base>), RestError> {
-        let (undo, left_out) = self.own_undo(now, Some(topology))?;
-        Ok(undo.without_impossible(now, topology, left_out))
+        cluster: impl Into<Option<&'a Topology>>,
+    ) -> Result<(Self, LeftOut), RestError> {
+        let cluster = cluster.into();
+        let intent = Intent { is_back: true, extent: Extent::All, locations: cluster };
+        let (renamed, position) = self.position_in(now, intent)?;
+        let mut undo = self.undo(&position, renamed.digest());
+        let mut left_out = LeftOut::default();
+        if !self.starting_empty.is_empty() || position.is_elsewhere_changed != Some(false) {
+            let done = (0..self.changes.len()).filter_map(|index| position.done(index));
+            let started_empty =
+                done.map(|change| change.base).filter(|&base| self.starts_empty(base));
+            left_out.add(self.bases(&distinct_sorted(started_empty)), &Omission::StartedEmpty);
+            left_out.add(self.bases(&position.foreign), &Omission::Foreign);
+            undo = undo.rebased_on(&renamed);
+        }
+        if let Some(cluster) = cluster {
+            undo = undo.without_impossible(now, cluster, &mut left_out);
+        }
+        Ok((undo, left_out))
     }
 
-    /// Removes the bases that the services of `topology` can't change, and adds them to `left_out`.
+    /// Removes the bases that the services of `cluster` can't change, and adds them to `left_out`.
     /// The plan must be for the `current` mapping.
     fn without_impossible(
         self,
         current: &PrefixMapping,
-        topology: &Topology,
-        left_out: Vec<Base>,
-    ) -> (Self, Vec<Base>) {
-        let without_steps = self.bases_without_steps(current, topology).unwrap_or_default();
-        let mut impossible: Vec<_> = without_steps.into_iter().map(|(base, _)| base).collect();
-
+        cluster: &Topology,
+        left_out: &mut LeftOut,
+    ) -> Self {
+        let mut blocked =
+            BTreeMap::from_iter(self.bases_without_steps(current, cluster).unwrap_or_default());
         // A plan that only changes addresses accepts receivers that are down, but they must exist.
         for change in self.changes() {
-            if change.to.is_some_and(|receiver| topology.find(receiver).is_none()) {
-                impossible.push(change.base);
+            if let Some(receiver) = change.to
+                && cluster.find(receiver).is_none()
+            {
+                blocked.insert(change.base, WithoutSteps::Down { service: receiver.to_owned() });
             }
         }
 
         // A base that has died since the plan was made must not start empty.
         let intended: Vec<_> = self.starting_empty().collect();
-        let plan = self.starting_on(current, topology);
-        let is_intended = |base: &Base| intended.binary_search(base).is_ok();
-        impossible.extend(plan.starting_empty().filter(|base| !is_intended(base)));
+        let plan = self.starting_on(current, cluster);
+        let dead: Vec<_> =
+            plan.starting_empty().filter(|base| intended.binary_search(base).is_err()).collect();
 
+        let impossible: Vec<_> = blocked.keys().chain(&dead).copied().collect();
         if impossible.is_empty() {
-            return (plan, left_out);
+            return plan;
         }
-        let possible = plan.without(&impossible, &current.renamed(&plan.aliases));
-        (possible, distinct_sorted(left_out.into_iter().chain(impossible)))
+        left_out
+            .extend(blocked.into_iter().map(|(base, reason)| (base, Omission::Blocked(reason))));
+        left_out.add(dead, &Omission::Dead);
+        plan.without(&impossible, &current.renamed(&plan.aliases))
     }
 
     /// The inverse of the completed changes, for the mapping with `current_digest`. Bases that
@@ -288,15 +230,6 @@ impl Plan {
         let renamed = mapping.renamed(&self.aliases);
         let position = self.position(&renamed, intent);
         Ok((renamed, position))
-    }
-
-    /// Fails if anything but the plan has changed the mapping.
-    fn check_no_other_changes(&self, position: &Position<'_>) -> Result<(), RestError> {
-        match position.is_elsewhere_changed {
-            Some(false) => Ok(()),
-            Some(true) => Err(RestError::ChangedElsewhere),
-            None => Err(RestError::Foreign { bases: self.bases(&position.foreign) }),
-        }
     }
 
     /// The plan of the changes that `left` keeps, for the mapping `now`. It has the goal and the
@@ -407,7 +340,7 @@ fn loads_by_name(mapping: &PrefixMapping) -> BTreeMap<&str, u32> {
 }
 
 /// The reason why a plan can't be continued or undone from a mapping.
-#[derive(Clone, PartialEq, Eq, Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum RestError {
     /// The mapping has other digits than the plan.
@@ -418,23 +351,4 @@ pub enum RestError {
         /// The digits of the mapping.
         mapping: Digits,
     },
-    /// Some bases are [foreign](Plan::progress). There is at least one, and they ascend.
-    #[error("{}: make a new plan from the current mapping", describe_foreign(bases))]
-    Foreign {
-        /// The bases.
-        bases: Vec<Base>,
-    },
-    /// Replicas that the plan doesn't change have changed.
-    #[error("{CHANGED_ELSEWHERE}: make a new plan from the current mapping")]
-    ChangedElsewhere,
-}
-
-impl fmt::Debug for RestError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::OtherDigits { plan, mapping } => debug_struct!(f, OtherDigits { plan, mapping }),
-            Self::Foreign { bases } => debug_struct!(f, Foreign { bases: Brief(bases) }),
-            Self::ChangedElsewhere => f.write_str("ChangedElsewhere"),
-        }
-    }
 }

@@ -6,7 +6,7 @@
 use std::iter;
 
 use super::Plan;
-use crate::cluster::{Level, Topology};
+use crate::cluster::Topology;
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::placement::crosses_sites;
 use crate::util::{Lists, PlanIndex, distinct_sorted};
@@ -24,14 +24,6 @@ pub(super) struct Senders {
 }
 
 impl Senders {
-    /// Each change is sent by the service that loses the replica.
-    pub(super) fn leaving(plan: &Plan, changes: &[RawChange<PlanIndex>]) -> Self {
-        let leaver = |change: &RawChange<PlanIndex>| {
-            change.from.is_some().then(|| to_u32(change.from.index()))
-        };
-        Self { by_change: changes.iter().map(leaver).collect(), names: plan.names.clone() }
-    }
-
     /// Divides the changes evenly among their candidates.
     pub(super) fn balanced(candidates: Candidates<'_>) -> Self {
         let by_change = balance(&candidates.by_change, candidates.names.len());
@@ -162,7 +154,8 @@ impl Services {
 }
 
 impl Plan {
-    /// The number of moves whose file comes from another site than that of the receiver.
+    /// The number of moves whose file comes from another site than that of the receiver. In a cluster
+    /// with one site, the [racks count as sites](Topology::traffic_level).
     ///
     /// The file comes from the service that leaves. If no such service is up, it comes from the
     /// site of the receiver if a peer there is up. A run transfers each file twice from this
@@ -178,22 +171,11 @@ impl Plan {
     /// let old = PrefixMapping::from_json(r#"{"00AF": ["a1", "b1"]}"#, Digits::MAX)?;
     /// let new = PrefixMapping::from_json(r#"{"00AF": ["a2", "b1"]}"#, Digits::MAX)?;
     ///
-    /// let plan = old.diff(&new)?;
-    /// assert_eq!(plan.cross_site_copies(&old, &cluster), 0);
-    /// assert_eq!(plan.cross_site_copies(&old, &cluster.with_up("a1", false)?), 1);
+    /// let plan = old.diff(&new, None)?;
+    /// assert_eq!(plan.crossing_copies(&old, &cluster), 0);
+    /// assert_eq!(plan.crossing_copies(&old, &cluster.with_up("a1", false)?), 1);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    #[must_use]
-    pub fn cross_site_copies(&self, mapping: &PrefixMapping, topology: &Topology) -> usize {
-        if topology.traffic_level() == Level::Site {
-            self.crossing_copies(mapping, topology)
-        } else {
-            0
-        }
-    }
-
-    /// Like [`Self::cross_site_copies`], for the domains of [`Topology::traffic_level`]. In a cluster
-    /// with one site and several racks, these are the copies between racks.
     #[must_use]
     pub fn crossing_copies(&self, mapping: &PrefixMapping, topology: &Topology) -> usize {
         let has_several_sites = topology.domains(topology.traffic_level()).len() >= 2;

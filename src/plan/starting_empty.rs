@@ -48,12 +48,12 @@ impl Plan {
     /// let new = mapping(r#"{"0000": ["b"]}"#)?;
     ///
     /// // While `a` is down, nothing can be copied.
-    /// let plan = old.diff(&new)?.starting_on(&old, &cluster.with_up("a", false)?);
+    /// let plan = old.diff(&new, None)?.starting_on(&old, &cluster.with_up("a", false)?);
     /// assert_eq!(plan.starting_empty().len(), 1);
     ///
     /// // `a` is up again. An undo would copy the new database over the old one.
     /// let (undo, left_out) = plan.undo_on(&new, &cluster)?;
-    /// assert!(undo.is_empty() && plan.starting_empty().eq(left_out));
+    /// assert!(undo.is_empty() && plan.starting_empty().eq(left_out.iter().copied()));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn starting_on(mut self, mapping: &PrefixMapping, topology: &Topology) -> Self {

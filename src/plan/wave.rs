@@ -60,7 +60,7 @@ impl fmt::Display for Change<'_> {
 /// - depends on a domain whose loss it survives before and after the plan, unless its number of
 ///   replicas changes.
 ///
-/// [`Plan::waves`] returns the waves. [`Plan::max_per_live_service`] and [`Plan::max_per_wave_on`]
+/// [`Plan::waves`] returns the waves. [`Plan::max_per_live_service`] and [`Plan::max_per_wave`]
 /// make them smaller.
 #[derive(Debug, Clone, Copy)]
 pub struct Wave<'a> {
@@ -97,17 +97,14 @@ impl Plan {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{Digits, PrefixMapping};
+    #[doc = crate::util::example!(mapping)]
     ///
-    /// let digits = Digits::try_from(1)?;
-    /// let on = |services| PrefixMapping::from_rows(digits, digits.bases().zip([services; 16]));
-    /// let plan = on(["a", "b"])?.diff(&on(["a", "c"])?)?;
-    /// assert_eq!(plan.to_string(), "16 moves of 16 bases in 1 wave");
+    /// let five_hosts = cluster.with(host(5))?;
+    /// let plan = mapping.rebalance(&five_hosts, &RebalanceOptions::new(rules))?;
+    /// assert_eq!(plan.to_string(), "9 moves of 9 bases in 1 wave");
     ///
-    /// let plan = plan.max_per_wave(10);
-    /// assert!(plan.waves().map(|wave| wave.len()).eq([10, 6]));
-    /// let plan = plan.max_per_wave(4);
-    /// assert!(plan.waves().map(|wave| wave.len()).eq([4, 4, 2, 4, 2]));
+    /// let plan = plan.max_per_wave(4, &mapping, &five_hosts);
+    /// assert!(plan.waves().map(|wave| wave.len()).eq([4, 4, 1]));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
@@ -135,22 +132,17 @@ impl Plan {
         self.end_of(wave)..self.end_of(wave + 1)
     }
 
-    /// Limits the waves as if the service that loses a replica always sent its copy.
-    pub(crate) fn max_per_leaving_service(self, most: usize) -> Self {
-        self.in_waves(most, Senders::leaving, None)
-    }
-
     /// Returns the same changes in waves with at most `most` changes to and from each service.
     ///
     /// In each wave, a service receives at most `most` replicas, and sends at most `most`. `0`
     /// counts as 1. Each change takes the first wave with room for it, after the earlier changes of
     /// its base.
     ///
-    /// - If the service that loses a replica is down, a peer [sends the copy](Plan::steps), from
+    /// - If the service that loses a replica is down, a peer sends the copy, from
     ///   the site of the receiver if one is there. The copies are divided evenly among these peers.
     ///   So the repair of a dead service can take far fewer waves.
     /// - The changes that replace a service that is down or unknown are placed first, in the order of
-    ///   [`Plan::max_per_wave_on`]. So they get the first waves with room. Other changes share these waves.
+    ///   [`Plan::max_per_wave`]. So they get the first waves with room. Other changes share these waves.
     ///
     /// `mapping` is the one that the plan is for. If it has other digits, no base is placed first.
     ///
@@ -180,27 +172,53 @@ impl Plan {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn max_per_live_service(
-        self,
+        mut self,
         most: usize,
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Self {
-        let senders = |plan: &Self, changes: &[_]| {
-            let mapping = mapping.renamed(&plan.aliases);
-            Senders::balanced(Candidates::in_cluster(plan, changes, &mapping, topology))
-        };
-        self.in_waves(most, senders, Some((mapping, topology)))
+        let mut changes = std::mem::take(&mut self.changes);
+        // The changes are in wave order, so a stable sort keeps the order within a base.
+        sort_by_base(&mut changes);
+
+        let mut urgent = 0;
+        let mut capacity = Capacity::unlimited();
+        if most != usize::MAX {
+            // The senders are chosen while the changes still ascend by base.
+            let renamed = mapping.renamed(&self.aliases);
+            let mut senders =
+                Senders::balanced(Candidates::in_cluster(&self, &changes, &renamed, topology));
+            let urgencies = self.urgencies(&changes, mapping, topology);
+            urgent = urgencies.iter().filter(|&&urgency| urgency != Urgency::NONE).count();
+            let order = most_urgent_first(&urgencies);
+            changes = reordered(&changes, &order);
+            senders.by_change = reordered(&senders.by_change, &order);
+            capacity = Capacity::new(senders, self.names.len(), most.max(1));
+        }
+
+        let schedule = arrange(changes, urgent, capacity);
+        self.changes = schedule.changes;
+        self.ends = schedule.ends;
+        self.with_sorted_waves()
     }
 
-    /// Returns the same changes in waves of at most `most` changes each. Larger waves are divided.
-    /// `0` counts as 1.
+    /// Returns the same changes in waves of at most `most` changes each. `0` counts as 1.
     ///
-    /// A wave is divided in the order of its bases, so one without a quorum can come late. Prefer
-    /// [`Plan::max_per_wave_on`] if you know the services.
+    /// The changes that replace a service that is down or unknown get the first waves: those of bases
+    /// without a quorum, and then of those with the fewest replicas up.
     ///
-    /// Limits per service still hold. Set them first, since [`Plan::max_per_live_service`]
-    /// makes all waves again. Takes `O(waves)`.
-    pub fn max_per_wave(mut self, most: usize) -> Self {
+    /// Limits per service still hold. Set them first, since [`Plan::max_per_live_service`] makes all
+    /// waves again. `mapping` is the one that the plan is for. Takes a sort of the changes.
+    pub fn max_per_wave(self, most: usize, mapping: &PrefixMapping, topology: &Topology) -> Self {
+        if self.waves().all(|wave| wave.len() <= most) {
+            return self;
+        }
+        let order = most_urgent_first(&self.urgencies(&self.changes, mapping, topology));
+        self.in_order(&order, order.len()).divided(most).with_sorted_waves()
+    }
+
+    /// Divides each wave into parts of at most `most` changes.
+    fn divided(mut self, most: usize) -> Self {
         let mut start = 0;
         let mut ends = Vec::with_capacity(self.ends.len());
         for end in self.ends {
@@ -212,23 +230,6 @@ impl Plan {
         }
         self.ends = ends;
         self
-    }
-
-    /// Like [`Plan::max_per_wave`], but the changes that replace a service that is down or unknown get
-    /// the first waves: those of bases without a quorum, and then of those with the fewest replicas up.
-    ///
-    /// `mapping` is the one that the plan is for. Takes a sort of the changes.
-    pub fn max_per_wave_on(
-        self,
-        most: usize,
-        mapping: &PrefixMapping,
-        topology: &Topology,
-    ) -> Self {
-        if self.waves().all(|wave| wave.len() <= most) {
-            return self;
-        }
-        let order = most_urgent_first(&self.urgencies(&self.changes, mapping, topology));
-        self.in_order(&order, order.len()).max_per_wave(most).with_sorted_waves()
     }
 
     /// Gives the urgent changes waves of their own, if one of them would wait for another change.
@@ -276,39 +277,6 @@ impl Plan {
         self
     }
 
-    /// Divides the changes into new waves, with at most `limit` changes for each service. If the
-    /// `cluster` is known, the urgent changes are placed before all others.
-    fn in_waves(
-        mut self,
-        limit: usize,
-        choose_senders: impl FnOnce(&Self, &[RawChange<PlanIndex>]) -> Senders,
-        cluster: Option<(&PrefixMapping, &Topology)>,
-    ) -> Self {
-        let mut changes = std::mem::take(&mut self.changes);
-        // The changes are in wave order, so a stable sort keeps the order within a base.
-        sort_by_base(&mut changes);
-
-        let mut urgent = 0;
-        let mut capacity = Capacity::unlimited();
-        if limit != usize::MAX {
-            // The senders are chosen while the changes still ascend by base.
-            let mut senders = choose_senders(&self, &changes);
-            if let Some((mapping, topology)) = cluster {
-                let urgencies = self.urgencies(&changes, mapping, topology);
-                urgent = urgencies.iter().filter(|&&urgency| urgency != Urgency::NONE).count();
-                let order = most_urgent_first(&urgencies);
-                changes = reordered(&changes, &order);
-                senders.by_change = reordered(&senders.by_change, &order);
-            }
-            capacity = Capacity::new(senders, self.names.len(), limit.max(1));
-        }
-
-        let schedule = arrange(changes, urgent, capacity);
-        self.changes = schedule.changes;
-        self.ends = schedule.ends;
-        self.with_sorted_waves()
-    }
-
     /// Urgent changes are placed first, but a wave has to ascend by base.
     fn with_sorted_waves(mut self) -> Self {
         for wave in 0..self.ends.len() {
@@ -323,7 +291,6 @@ fn reordered<T: Copy>(items: &[T], order: &[usize]) -> Vec<T> {
     order.iter().map(|&index| items[index]).collect()
 }
 
-/// A stable sort. In a generic function, it would be compiled for each caller.
 fn sort_by_base(changes: &mut [RawChange<PlanIndex>]) {
     changes.sort_by_key(|change| change.base);
 }

@@ -56,7 +56,7 @@ pub(crate) use names::Selection;
 pub(crate) use solve::{CompletePlan, Solution, count_moves};
 pub(crate) use strategy::Replacement;
 pub(crate) use survey::{Broken, Survey};
-pub(crate) use task::{Baseline, Task};
+pub(crate) use task::Task;
 
 #[cfg(test)]
 pub(crate) mod tests {

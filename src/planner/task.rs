@@ -8,24 +8,14 @@ use super::caps::{Caps, Floors};
 use super::error::RebalanceError;
 use super::names::TaskIndices;
 use super::roles::{NamedServices, Roles, sparing_dead_bases};
-use super::survey::{Intact, Survey};
-use crate::cluster::{Level, Rules, ServiceIndex, Topology};
+use super::survey::Survey;
+use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::mapping::{Alias, PrefixMapping, RawChange, TABLE_LIMIT, distinct};
 use crate::options::{DeadBases, MissingBases};
 use crate::placement::{DomainCaps, Shares, Unsatisfiable};
 use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::proof::{Counts, Goal, Role, Terms};
 use crate::util::{Place, PlanIndex, TaskIndex};
-
-/// Results that all plans for a mapping, a topology and rules can share.
-#[derive(Debug)]
-pub(crate) struct Baseline {
-    topology: Topology,
-    rules: Rules,
-    intact: Intact,
-    /// The sum of the hashes of the names, for each base.
-    sums: Vec<u64>,
-}
 
 /// The input of the planners, with all names resolved.
 #[derive(Debug)]
@@ -59,8 +49,6 @@ pub(crate) struct Task<'a> {
     pub(crate) replicas: u16,
     /// Whether loads may have to be outside their bands.
     pub(crate) may_miss_bands: bool,
-    /// Known results for the mapping, if they apply to this task.
-    pub(crate) baseline: Option<&'a Baseline>,
 }
 
 impl<'a> Task<'a> {
@@ -153,29 +141,14 @@ impl<'a> Task<'a> {
             caps,
             even,
             replicas,
-            baseline: None,
         })
-    }
-
-    /// Adds known results for the mapping, if they apply to this task. The scores of services may
-    /// differ.
-    pub(crate) fn with_baseline(mut self, baseline: &'a Baseline) -> Self {
-        // Resolving service IDs renumbers the names that the baseline refers to.
-        let is_renamed = matches!(self.mapping, Cow::Owned(_));
-        let applies = !is_renamed
-            && baseline.rules == self.goal.rules()
-            // Even caps depend on which services are available.
-            && !baseline.rules.is_spread()
-            && baseline.topology.has_places_of(&self.topology);
-        self.baseline = applies.then_some(baseline);
-        self
     }
 
     /// The state of each base before the plan.
     pub(crate) fn survey(&self) -> Survey<'_> {
-        let Self { mapping, ids, roles, caps, replicas, baseline, .. } = self;
-        let known = baseline.map(|baseline| &baseline.intact);
-        let mut survey = Survey::new(mapping, ids, roles, caps, *replicas, known);
+        let Self { mapping, ids, roles, caps, replicas, .. } = self;
+
+        let mut survey = Survey::new(mapping, ids, roles, caps, *replicas);
         // Fixed replicas on unavailable services don't count as loads.
         for (load, service) in survey.fixed_loads.iter_mut().zip(self.topology.by_place()) {
             if !service.is_available() {
@@ -183,18 +156,6 @@ impl<'a> Task<'a> {
             }
         }
         survey
-    }
-
-    /// Results that other plans for this mapping can reuse. This task must not drain or hold
-    /// anything.
-    pub(crate) fn baseline(&self) -> Baseline {
-        let Self { mapping, roles, caps, .. } = self;
-        Baseline {
-            topology: self.topology.clone().into_owned(),
-            rules: self.goal.rules(),
-            intact: Intact::new(self.survey(), mapping, &roles.own_place, caps),
-            sums: mapping.sums(),
-        }
     }
 
     /// The requirements of the goal, for the proof.
@@ -276,13 +237,7 @@ impl<'a> Task<'a> {
         proof: Option<Proof>,
     ) -> Plan {
         let (names, changes) = self.number_names(changes);
-        let mut plan = match self.baseline {
-            Some(baseline) => {
-                let digests = self.mapping.digests_by_sums(&baseline.sums, &names, &changes);
-                Plan::between(digests, self.mapping.digits(), names, changes, origin)
-            }
-            None => Plan::new(&self.mapping, names, changes, origin),
-        };
+        let mut plan = Plan::new(&self.mapping, names, changes, origin);
         if let Some(proof) = proof {
             plan = plan.with_proof(proof);
         }

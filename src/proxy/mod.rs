@@ -23,7 +23,7 @@ pub use meta0::Meta0Request;
 pub use meta2::Meta2Request;
 pub use request::Request;
 pub use route::{Database, Reference};
-pub use step::{Otherwise, Step, StepKind};
+pub use step::{Step, StepKind};
 pub use success::AnswerError;
 
 pub(crate) use cause::{Cause, is_failed_election};

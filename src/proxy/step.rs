@@ -1,20 +1,16 @@
-//! A request as a step in a plan file, with its expected answer.
+//! A request of a rehearsed run, for people to review.
 
 use std::fmt;
 use std::slice;
-use std::str::FromStr;
 
-use serde::ser::{Serialize, SerializeMap, Serializer};
+use serde::Serialize;
 
 use super::request::Request;
-use super::status::{NO_BASE, NO_CONTAINER, OK, SLAVE};
-use crate::cluster::Base;
-use crate::util::{WordError, read_word};
 
-/// The kind of a step. Prints, and reads and writes with serde, as words, such as `set peers`.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
-)]
+use crate::cluster::Base;
+
+/// The kind of a step. Prints and serializes as words, such as `set peers`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum StepKind {
@@ -59,26 +55,6 @@ pub enum StepKind {
 }
 
 impl StepKind {
-    /// All kinds.
-    pub const ALL: &[Self] = &[
-        Self::HasBase,
-        Self::SetPeers,
-        Self::Copy,
-        Self::Link,
-        Self::Leave,
-        Self::Remove,
-        Self::Status,
-        Self::Flush,
-        Self::Load,
-        Self::List,
-        Self::Election,
-        Self::GetProperties,
-        Self::Announce,
-        Self::Vacuum,
-        Self::ListMeta0,
-        Self::Fetch,
-    ];
-
     /// `None` for the requests that only check a namespace, and for those that no run sends.
     const fn of(request: &Request) -> Option<Self> {
         Some(match request {
@@ -115,40 +91,9 @@ impl fmt::Display for StepKind {
     }
 }
 
-impl FromStr for StepKind {
-    type Err = WordError;
-
-    fn from_str(text: &str) -> Result<Self, WordError> {
-        read_word(text, Self::ALL)
-    }
-}
-
-/// The reaction to an unexpected answer to a step.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Otherwise {
-    /// The next steps of the base have to wait until this one has succeeded.
-    Repeat {
-        /// The number of earlier steps to repeat; 0 repeats only this step.
-        back: usize,
-    },
-    /// The next steps don't depend on this one. The old copy that it removes does no harm.
-    Continue,
-}
-
 /// One request to the proxy.
 ///
-/// Prints as method, route, query and body. Serializes as in a plan file, with these keys:
-///
-/// - `kind`: the [`StepKind`].
-/// - `wave`: the latest wave that has begun, from 0. Successive waves overlap.
-/// - `base`, `bases`: the first base, and all if there are several.
-/// - `method`, `route`, `query`, `body`: the request to the proxy.
-/// - `alternatives`: other services to copy from.
-/// - `expect`: the statuses that mean success for each service; by default 200. With 200 and 303,
-///   only the master answers 200.
-/// - `down`: services whose statuses don't count.
-/// - `optional`: `true` for a removal: if it fails, only an old copy stays.
+/// Prints as method, route, query and body.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
     pub(crate) wave: usize,
@@ -159,8 +104,6 @@ pub struct Step {
     route: String,
     query: Option<String>,
     body: Option<String>,
-    pub(crate) alternatives: Vec<String>,
-    pub(crate) down: Vec<String>,
 }
 
 impl Step {
@@ -180,8 +123,6 @@ impl Step {
             route: request.route(namespace),
             query: request.query(),
             body: request.body(),
-            alternatives: Vec::new(),
-            down: Vec::new(),
         })
     }
 
@@ -236,48 +177,6 @@ impl Step {
     pub fn body(&self) -> Option<&str> {
         self.body.as_deref()
     }
-
-    /// The other services from which a copy can be made.
-    ///
-    /// They hold the base and are up. If the file of the sender is damaged, a run tries them.
-    /// Empty for steps that are no copies.
-    #[must_use]
-    pub fn alternatives(&self) -> &[String] {
-        &self.alternatives
-    }
-
-    /// The statuses that mean success.
-    ///
-    /// The proxy answers 200 to requests that it forwards, and lists the status of each peer in the
-    /// body. Each of these has to be one of the expected ones. If 200 and 303 are expected, exactly
-    /// one peer has to answer 200: the master.
-    ///
-    /// An answer without a list of peers means success if it is any 2xx, or an error whose own
-    /// `status` is expected.
-    #[must_use]
-    pub const fn expected(&self) -> &[u16] {
-        match self.kind {
-            StepKind::HasBase | StepKind::Remove => &[OK, NO_BASE],
-            StepKind::Status => &[OK, SLAVE],
-            StepKind::Load => &[NO_CONTAINER],
-            _ => &[OK],
-        }
-    }
-
-    /// The peers that are down. Their statuses don't count.
-    #[must_use]
-    pub fn down(&self) -> &[String] {
-        &self.down
-    }
-
-    /// The reaction to an unexpected answer.
-    #[must_use]
-    pub const fn otherwise(&self) -> Otherwise {
-        match self.kind {
-            StepKind::Remove => Otherwise::Continue,
-            _ => Otherwise::Repeat { back: 0 },
-        }
-    }
 }
 
 impl fmt::Display for Step {
@@ -290,34 +189,5 @@ impl fmt::Display for Step {
             Some(body) => write!(f, " {body}"),
             None => Ok(()),
         }
-    }
-}
-
-impl Serialize for Step {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut object = serializer.serialize_map(None)?;
-        object.serialize_entry("wave", &self.wave)?;
-        object.serialize_entry("base", &self.base)?;
-        object.serialize_entry("kind", &self.kind)?;
-        object.serialize_entry("method", self.method())?;
-        object.serialize_entry("route", &self.route)?;
-        object.serialize_entry("query", &self.query)?;
-        object.serialize_entry("body", &self.body)?;
-        if !self.bases.is_empty() {
-            object.serialize_entry("bases", &self.bases)?;
-        }
-        if !self.alternatives.is_empty() {
-            object.serialize_entry("alternatives", &self.alternatives)?;
-        }
-        if self.expected() != [OK] {
-            object.serialize_entry("expect", self.expected())?;
-        }
-        if !self.down.is_empty() {
-            object.serialize_entry("down", &self.down)?;
-        }
-        if self.otherwise() == Otherwise::Continue {
-            object.serialize_entry("optional", &true)?;
-        }
-        object.end()
     }
 }

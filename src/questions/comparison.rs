@@ -59,7 +59,8 @@ impl PrefixMapping {
     /// Compares the costs and benefits of two sets of rules.
     ///
     /// The result has two [rebalances](PrefixMapping::rebalance) of this mapping: with the old
-    /// options and with the new ones.
+    /// options and with the new ones. Each has its own topology: the same services, perhaps with other
+    /// [weights](crate::Service::with_weight).
     ///
     /// # Errors
     ///
@@ -75,30 +76,11 @@ impl PrefixMapping {
     ///
     /// let three = RebalanceOptions::new(rules);
     /// let four = RebalanceOptions::new(Rules::new(4)?);
-    /// let comparison = mapping.compare_rules(&cluster, &three, &four)?;
+    /// let comparison = mapping.compare_rules(&cluster, &three, &cluster, &four)?;
     /// assert_eq!(comparison.from().map(|outlook| outlook.plan().moves()), Some(0));
     /// assert_eq!(comparison.to().plan().moves(), 16);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn compare_rules(
-        &self,
-        topology: &Topology,
-        from: &RebalanceOptions,
-        to: &RebalanceOptions,
-    ) -> Result<Comparison, RebalanceError> {
-        self.compare_rules_and_weights(topology, from, topology, to)
-    }
-
-    /// Like [`PrefixMapping::compare_rules`], but each set of rules has its own topology: the same
-    /// services with other [weights](crate::Service::with_weight).
-    ///
-    /// The current mapping is checked with the old rules and the old weights.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`PrefixMapping::compare_rules`].
-    ///
-    /// # Examples
     ///
     /// `s1` gets a disk of five times the size. The old weights need no move. With the new ones, it
     /// grows from 4 to 10 bases:
@@ -111,12 +93,12 @@ impl PrefixMapping {
     ///
     /// let options = RebalanceOptions::new(rules);
     /// let resized = cluster.with_weight("s1", 5.try_into().unwrap())?;
-    /// let comparison = mapping.compare_rules_and_weights(&cluster, &options, &resized, &options)?;
+    /// let comparison = mapping.compare_rules(&cluster, &options, &resized, &options)?;
     /// assert_eq!(comparison.from().unwrap().plan().moves(), 0);
     /// assert_eq!(comparison.to().plan().moves(), 6);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn compare_rules_and_weights(
+    pub fn compare_rules(
         &self,
         from_topology: &Topology,
         from: &RebalanceOptions,
@@ -261,7 +243,7 @@ impl Outlook {
         let target = self.plan.target(topology);
         let options = BootstrapOptions::new(rules);
         let new_mapping = PrefixMapping::bootstrap(&target, current.digits(), &options).ok()?;
-        let plan = current.resolved(&target).diff(&new_mapping).ok()?;
+        let plan = current.resolved(&target).diff(&new_mapping, None).ok()?;
         let report = new_mapping.check(&target, &CheckOptions::new(rules));
         Some(Self { rules, plan, report, warnings: Vec::new() })
     }

@@ -17,7 +17,7 @@ mod curve;
 mod explain;
 mod loss;
 mod outlive;
-mod prepared;
+
 mod scenario;
 
 pub use crate::impact::{DomainsLost, Harm, RollingRestart, WorstLosses, WorstOptions};
@@ -29,7 +29,7 @@ pub use explain::{
 };
 pub use loss::{Loss, LossOptions, WeakenedBase};
 pub use outlive::Way;
-pub use prepared::Prepared;
+
 pub use scenario::{
     ExpectedNumber, ExpectedOutcome, FilePart, Outcome, Round, RoundFile, RoundRebalance, Scenario,
     ScenarioError, ScenarioFile,

@@ -44,13 +44,10 @@ use crate::review::{Concern, Exposure};
 
 type NamedCaps = BTreeMap<Box<str>, NonZeroU16>;
 
-/// Finds the candidates for a cluster and its rules.
-type Search = fn(&Topology, Rules, Failure) -> Vec<Candidate>;
-
 /// A change with which every base survives a loss.
 ///
 /// Prints as an [`Outlook`] with the new services. Serializes as an outlook with the key
-/// `additions`, and `at_most_in` if it [raises named caps](Setup::ways_with_grown_caps).
+/// `additions`, and `at_most_in` if it [raises named caps](Setup::ways_to_outlive).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Way {
     additions: Vec<Addition>,
@@ -152,32 +149,18 @@ impl Setup {
     ///
     /// The errors of a rebalance, except unsatisfiable rules.
     pub fn ways_to_outlive(&self, level: Level, losses: u16) -> Result<Vec<Way>, RebalanceError> {
-        self.find_ways(Failure { level, losses }, candidates)
-    }
-
-    /// Like [`Setup::ways_to_outlive`], but the caps of named domains can grow with the replicas, if
-    /// that saves new services. To follow a way, take its rules and the
-    /// [caps of its plan](crate::Plan::at_most).
-    ///
-    /// # Errors
-    ///
-    /// Those of [`Setup::ways_to_outlive`].
-    pub fn ways_with_grown_caps(
-        &self,
-        level: Level,
-        losses: u16,
-    ) -> Result<Vec<Way>, RebalanceError> {
-        self.find_ways(Failure { level, losses }, candidates_with_grown_caps)
-    }
-
-    fn find_ways(&self, failure: Failure, search: Search) -> Result<Vec<Way>, RebalanceError> {
         let plan = |topology: &Topology, options: &RebalanceOptions| {
             let mut changed = self.clone();
             changed.topology = topology.clone();
             changed.options = options.clone();
             Ok(Outlook::reviewed(&changed.rebalanced()?))
         };
-        self.mapping.find_ways(&self.topology, failure, search, &self.current_options(), plan)
+        self.mapping.find_ways(
+            &self.topology,
+            Failure { level, losses },
+            &self.current_options(),
+            plan,
+        )
     }
 }
 
@@ -191,6 +174,9 @@ impl PrefixMapping {
     ///
     /// The plan of each way is that of [`PrefixMapping::rebalance`], with the rules of the way and
     /// all other options as given. New services are [like those of the cluster](Addition::planned).
+    ///
+    /// The caps of named domains grow with the replicas, if that saves new services. So to follow a way,
+    /// take its rules and the [caps of its plan](crate::Plan::at_most).
     ///
     /// A way without moves, and with the rules of the options, means that every base survives the
     /// loss already, and still does after the next plan. The list is empty if too many services or
@@ -221,13 +207,9 @@ impl PrefixMapping {
         losses: u16,
         options: &RebalanceOptions,
     ) -> Result<Vec<Way>, RebalanceError> {
-        self.find_ways(
-            topology,
-            Failure { level, losses },
-            candidates,
-            options,
-            |topology, options| Outlook::new(self, topology, options),
-        )
+        self.find_ways(topology, Failure { level, losses }, options, |topology, options| {
+            Outlook::new(self, topology, options)
+        })
     }
 
     /// Plans each candidate with `plan`, and returns those that work, the cheapest first.
@@ -235,7 +217,7 @@ impl PrefixMapping {
         &self,
         topology: &Topology,
         failure: Failure,
-        search: Search,
+
         options: &RebalanceOptions,
         plan: impl Fn(&Topology, &RebalanceOptions) -> Result<Outlook, RebalanceError>,
     ) -> Result<Vec<Way>, RebalanceError> {
@@ -249,7 +231,7 @@ impl PrefixMapping {
         {
             return Err(RebalanceError::TooManyReplicas { replicas, digits });
         }
-        let candidates = search(&target, options.get_rules(), failure);
+        let candidates = candidates_with_grown_caps(&target, options.get_rules(), failure);
 
         let mut ways = Vec::new();
         for Candidate { rules, must_save_moves, named_caps, .. } in candidates {

@@ -96,13 +96,13 @@ impl Case<'_> {
         match &self.wish.operation {
             Operation::Bootstrap { seed } => Ok(self.bootstrap(*seed)?),
             Operation::Check => {
-                Ok(mapping.diff(mapping).expect("one mapping has one set of names"))
+                Ok(mapping.diff(mapping, None).expect("one mapping has one set of names"))
             }
             Operation::Rebalance => Ok(mapping.rebalance(topology, options)?),
             Operation::Decommission { services } => self.decommission(services, options),
             Operation::Replace { old, new, only } => {
                 let options = ReplaceOptions::new(options.clone()).only(*only);
-                mapping.replace_pairs(topology, old.iter().zip(new), &options)
+                mapping.replace(topology, old.iter().zip(new), &options)
             }
         }
     }
@@ -120,7 +120,7 @@ impl Case<'_> {
             }
         })?;
         let empty = PrefixMapping::new(self.mapping.digits());
-        Ok(empty.diff(&first).expect("the digits are equal, and only one mapping has names"))
+        Ok(empty.diff(&first, None).expect("the digits are equal, and only one mapping has names"))
     }
 
     fn decommission(

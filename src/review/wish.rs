@@ -67,7 +67,7 @@ impl Wish {
         Self::of(Operation::Decommission { services })
     }
 
-    /// A [replacement](crate::PrefixMapping::replace_pairs), with pairs of an old and a new name.
+    /// A [replacement](crate::PrefixMapping::replace), with pairs of an old and a new name.
     /// With `only`, nothing else moves. A new service without a weight gets that of its old one.
     pub fn replace<N: Into<String>>(pairs: impl IntoIterator<Item = [N; 2]>, only: bool) -> Self {
         let pairs = pairs.into_iter().map(|[old, new]| (old.into(), new.into()));

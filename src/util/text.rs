@@ -153,7 +153,7 @@ mod tests {
     use super::*;
     use crate::Strategy;
     use crate::parts::Ratio;
-    use crate::proxy::StepKind;
+
     use crate::questions::{Harm, ServiceState};
     use crate::reports::Band;
     use crate::reports::BreachKind;
@@ -184,7 +184,7 @@ mod tests {
         assert_reads(&BreachKind::ALL);
         assert_reads(&Harm::ALL);
         assert_reads(ServiceState::ALL);
-        assert_reads(StepKind::ALL);
+
         assert_reads(Strategy::ALL);
     }
 

@@ -5,7 +5,7 @@ from collections import Counter
 from fractions import Fraction
 LEVELS, VOID = ("root", "site", "rack", "host", "volume", "service"), (None, "", "n/a")
 ALWAYS = {"format", "command", "digits", "digest", "digest_after", "moves", "removals", "waves",
-          "lower_bound", "minimal", "certificate", "steps"}
+          "lower_bound", "minimal", "certificate"}
 GOAL = {"replicas", "min_dist", "level", "degradation", "at_most", "tolerance", "drained", "held"}
 RULES = "weight", "spread", "max_load", "at_most_in", "counts_held", "capped_shares"
 MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", *RULES},
@@ -259,7 +259,7 @@ def bounds(lower, moves, bound, most, hard):  # Whether a limited plan may claim
 def verify(services, mapping, plan):  # The three lines on a plan that is what it says.
     (*known, ids), plan = read_services(read(services)), read(plan)
     needed = ALWAYS | GOAL if plan["command"] in ("rebalance", "decommission") else ALWAYS
-    require(needed <= {*plan} <= needed | MAYBE[plan["command"]] | {"renamed", "starting_empty"}
+    require(needed <= {*plan} <= needed | MAYBE[plan["command"]] | {"renamed", "starting_empty", "steps"}
             and {*plan.get("starting_empty", ())} <= {it["base"] for wave in plan["waves"] for it in
             wave} and plan["format"] == "meta0-plan/1" and plan["digits"] in range(5),
             "the plan is malformed", ValueError)

@@ -1,7 +1,5 @@
 //! `Debug` prints a summary of a large value, and all of a small one.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 use std::error::Error;
 use std::fmt::Debug;
 
@@ -71,14 +69,14 @@ fn errors_about_many_bases_print_a_summary() {
     let options = DecommissionOptions::new(rules).hold(["s3"]);
     assert_shorter(&mapping.decommission(&cluster(4), ["s0"], &options).unwrap_err(), 500);
 
-    let plan = mapping.diff(&filled(3, &["s0", "s1", "s3"], "")).unwrap();
-    assert_shorter(&plan.rest_from(&empty).unwrap_err(), 500);
+    let plan = mapping.diff(&filled(3, &["s0", "s1", "s3"], ""), None).unwrap();
+    assert_shorter(&plan.rest_on(&empty, None).unwrap().1, 500);
 }
 
 #[test]
 fn small_values_show_their_last_service() {
     let mapping = filled(1, &["a", "b", "c"], "F: a b last");
-    let plan = PrefixMapping::new(digits(1)).diff(&mapping).unwrap();
+    let plan = PrefixMapping::new(digits(1)).diff(&mapping, None).unwrap();
     let topology = topology("a=h1 b=h2 c=h3 d=h4 last=h5");
     for text in [format!("{mapping:?}"), format!("{plan:?}"), format!("{topology:?}")] {
         assert!(text.contains("last"), "{text}");

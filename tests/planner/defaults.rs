@@ -230,9 +230,7 @@ fn no_operation_starts_a_base_empty_unasked() {
             );
             let replacements = [false, true].map(|only| {
                 let options = ReplaceOptions::new(options.clone()).only(only);
-                mapping
-                    .replace_pairs(topology, names.iter().zip(instance.near_one()), &options)
-                    .ok()
+                mapping.replace(topology, names.iter().zip(instance.near_one()), &options).ok()
             });
             let plans = [rebalance(&options), decommission.ok()].into_iter().chain(replacements);
             assert!(!plans.flatten().any(|plan| gives_up_data(&plan)), "{dead:?}");
@@ -250,8 +248,17 @@ fn dead_and_missing_bases_are_errors_that_name_them() {
     let dead = filled(1, &["b"], "7: a | 9: a");
     let error = RebalanceError::DeadBases { count: 2, first };
     assert_eq!(dead.rebalance(&cluster, &options), Err(error.clone()));
-    assert_eq!(dead.replace(&cluster, "a", "c", &options), Err(ReplaceError::Rebalance(error)));
-    let left = dead.replace(&cluster, "a", "c", &options.clone().dead(DeadBases::Leave)).unwrap();
+    assert_eq!(
+        dead.replace(&cluster, [("a", "c")], &ReplaceOptions::new(options.clone())),
+        Err(ReplaceError::Rebalance(error))
+    );
+    let left = dead
+        .replace(
+            &cluster,
+            [("a", "c")],
+            &ReplaceOptions::new(options.clone().dead(DeadBases::Leave)),
+        )
+        .unwrap();
     assert!(dead.apply(&left).unwrap().services_of(first).eq(["a"]));
 
     let truncated = mapping(1, "0: b | 1: b | 2: b | 3: b | 4: b | 5: b | 6: b");

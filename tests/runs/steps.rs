@@ -1,4 +1,4 @@
-//! The steps of a plan: the order of the requests that change a base, and their format.
+//! The steps of a plan: the order of the requests that change a base.
 
 use itertools::Itertools;
 use meta0::plans::WithoutSteps;
@@ -54,14 +54,14 @@ fn one_base(old: &str, new: &str) -> (Plan, PrefixMapping) {
         "" => mapping(4, ""),
         row => mapping(4, &format!("00AF: {row}")),
     });
-    (old.diff(&new).unwrap(), old)
+    (old.diff(&new, None).unwrap(), old)
 }
 
 /// The changes of one base while some services are down.
 fn from_to(old: &str, new: &str, down: &str) -> String {
     let (digits, base) = depth::pick((2, "AF"), (4, "00AF"));
     let [old, new] = [old, new].map(|row| mapping(digits, &format!("{base}: {row}")));
-    changes(&old.diff(&new).unwrap(), &old, &cluster(down))
+    changes(&old.diff(&new, None).unwrap(), &old, &cluster(down))
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn a_base_that_cant_reach_its_last_services_has_no_steps() {
 fn missing_bases_are_linked_together() {
     let old = mapping(1, "0: a b");
     let new = mapping(1, "0: b c | 1: a b | 2: b c | 3: a b");
-    let plan = old.diff(&new).unwrap().max_per_wave(1);
+    let plan = old.diff(&new, None).unwrap().max_per_wave(1, &old, &cluster(""));
     assert!(plan.waves().len() > 2);
     let steps = steps(&plan, &old, &cluster(""));
     let first = of_kind(&steps, StepKind::Link).next().unwrap();
@@ -161,11 +161,11 @@ fn missing_bases_are_linked_together() {
 fn a_service_under_two_names_keeps_its_copy() {
     let topology = topology("a#id=h1 b=h2 c=h3");
     let twice = mapping(4, "00AF: a b id").resolve(&topology);
-    let folded = twice.diff(&mapping(4, "00AF: a b")).unwrap();
+    let folded = twice.diff(&mapping(4, "00AF: a b"), None).unwrap();
     assert_eq!(folded.removals(), 1);
     assert_eq!(changes(&folded, &twice, &topology), "");
 
-    let moved = twice.diff(&mapping(4, "00AF: a b c")).unwrap();
+    let moved = twice.diff(&mapping(4, "00AF: a b c"), None).unwrap();
     assert_eq!((moved.moves(), moved.removals()), (1, 0));
     assert_eq!(changes(&moved, &twice, &topology), "copy a to c; peers a,b,c; link a,b,c");
 }
@@ -185,7 +185,7 @@ fn services_go_by_their_address() {
 fn the_bases_of_a_wave_share_their_links() {
     let old = mapping(1, "0: a b c | 1: a b c | 2: a b c");
     let new = mapping(1, "0: d e f | 1: a d e | 2: a b d");
-    let plan = old.diff(&new).unwrap();
+    let plan = old.diff(&new, None).unwrap();
     let steps = steps(&plan, &old, &cluster(""));
     assert!(steps.iter().map(Step::wave).is_sorted());
     assert_eq!(of_kind(&steps, StepKind::Copy).count(), plan.moves());
@@ -214,54 +214,21 @@ fn strange_names_are_encoded() {
 }
 
 #[test]
-fn a_step_serializes_with_its_request() {
-    let old = mapping(2, "0A: a b c");
-    let plan = old.diff(&mapping(2, "0A: b c d")).unwrap();
-    let first = |kind, down| json!(of_kind(&steps(&plan, &old, &cluster(down)), kind).next());
-    let query = format!("type=meta1&cid=0A{}", "0".repeat(62));
-    let copy = json!({
-        "wave": 0, "base": "0A00", "kind": "copy", "method": "POST", "route": "/v3.0/NS/admin/copy",
-        "query": query, "body": r#"{"from":"a","to":"d"}"#, "alternatives": ["b", "c"],
-    });
-    assert_eq!(first(StepKind::Copy, ""), copy);
-    let remove = first(StepKind::Remove, "");
-    assert_eq!((&remove["body"], &remove["optional"]), (&json!(null), &json!(true)));
-    assert_eq!(first(StepKind::Status, "")["expect"], json!([200, 303]));
-    assert_eq!(first(StepKind::HasBase, "a")["down"], json!(["a"]));
-    let link = first(StepKind::Link, "");
-    assert!(link["query"].is_null() && !link["body"].as_str().unwrap().contains(char::is_control));
-}
-
-/// The second release replaced a peer in one step, and never looked at the result. Later ones
-/// flushed the proxies before they read the mapping back.
-#[test]
-fn steps_of_earlier_releases_are_outdated() {
-    use StepKind::{Copy, Flush, Leave, Link, Load, Remove, SetPeers, Status};
-
-    let ((plan, old), cluster) = (one_base("a b c", "b c d"), cluster(""));
-    let verify = |steps: Vec<Step>| {
-        let mut file = Vec::new();
-        plan.write_json_with_steps(&mut file, steps).unwrap();
-        plan.verify_steps(&file, &old, &cluster).map_err(|error| error.has_outdated_steps())
-    };
-    let all = steps(&plan, &old, &cluster);
-    let released = [SetPeers, Copy, Link, Flush, Leave, Load, Remove, Status];
-    let released = released.iter().filter_map(|kind| of_kind(&all, *kind).last().cloned());
-    assert_eq!(verify(released.collect()), Err(true));
-    let mut flushing_early = all.clone();
-    let link = all.iter().position(|step| step.kind() == Link).unwrap();
-    flushing_early.insert(link + 1, of_kind(&all, Flush).next().unwrap().clone());
-    assert_eq!(verify(flushing_early), Err(true));
-    assert_eq!(verify(all[1..].to_vec()), Err(false));
-    assert_eq!(verify(all.clone()), Ok(all.len()));
+fn routes_have_no_dot_segments() {
+    let (plan, old) = one_base("a b c", "b c d");
+    for namespace in ["..", "."] {
+        let steps = plan.steps(&old, &cluster(""), namespace).unwrap().collect_vec();
+        let segments = steps.iter().flat_map(|step| step.route().split('/')).collect_vec();
+        assert!(segments.contains(&"copy") && !segments.contains(&namespace));
+    }
 }
 
 #[test]
 fn an_empty_plan_has_no_steps_and_another_mapping_is_refused() {
     let cluster = cluster("");
     let old = mapping(1, "0: a b");
-    assert_eq!(old.diff(&old).unwrap().steps(&old, &cluster, "NS").unwrap().count(), 0);
-    let plan = old.diff(&mapping(1, "0: a c")).unwrap();
+    assert_eq!(old.diff(&old, None).unwrap().steps(&old, &cluster, "NS").unwrap().count(), 0);
+    let plan = old.diff(&mapping(1, "0: a c"), None).unwrap();
     assert!(plan.steps(&mapping(1, "0: a c"), &cluster, "NS").is_err());
     assert!(plan.steps(&mapping(0, ": a b"), &cluster, "NS").is_err());
 }

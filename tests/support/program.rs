@@ -14,7 +14,7 @@ use crate::depth;
 use crate::notation::{short_json, topology};
 
 /// All commands. The empty name stands for the program itself.
-pub(crate) const COMMANDS: [&str; 33] = [
+pub(crate) const COMMANDS: [&str; 31] = [
     "",
     "bootstrap",
     "check",
@@ -35,12 +35,10 @@ pub(crate) const COMMANDS: [&str; 33] = [
     "plan show",
     "plan verify",
     "plan run",
-    "plan runner",
     "plan status",
     "plan apply",
     "plan rest",
     "plan undo",
-    "plan waves",
     "audit",
     "dump",
     "meta2",
@@ -193,11 +191,10 @@ pub(crate) fn services(state: &Value) -> BTreeMap<&str, &Value> {
     services.iter().map(|service| (service["addr"].as_str().unwrap(), service)).collect()
 }
 
-/// The kinds of the steps in a plan file that change peers, files or rows.
-pub(crate) fn changing_kinds(plan: &Value) -> Vec<&str> {
-    let steps = plan["steps"].as_array().unwrap();
-    let kinds = steps.iter().map(|step| step["kind"].as_str().unwrap());
-    kinds.filter(|kind| ["set peers", "copy", "link", "remove"].contains(kind)).collect()
+/// The text of a plan file with steps, as stored plans can have them.
+pub(crate) fn with_steps(plan: &str, steps: &Value) -> String {
+    let open = plan.trim_end().strip_suffix('}').unwrap();
+    format!("{open},\"steps\":{steps}}}\n")
 }
 
 /// The names of the files in a folder, sorted.

@@ -18,7 +18,7 @@ pub(crate) struct RulesObject {
     pub(crate) level: Option<LoadLevel>,
     pub(crate) degradation: u16,
     pub(crate) at_most: AtMost,
-    /// Absent unless it is set: earlier releases reject the key.
+
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) spread: bool,
 }

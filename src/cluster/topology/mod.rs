@@ -475,12 +475,6 @@ impl Topology {
         self.numbered().filter(|(_, service)| service.is_put_locked()).map(|(index, _)| index)
     }
 
-    /// Whether both topologies share their places and caps. Then they have the same services at the
-    /// same locations, since one was made from the other by edits such as drains. `O(1)`.
-    pub(crate) fn has_places_of(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.places, &other.places) && Arc::ptr_eq(&self.caps, &other.caps)
-    }
-
     /// The number of available services: those that are up and have a score above 0. `O(services)`.
     ///
     /// # Examples

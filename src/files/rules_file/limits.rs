@@ -143,8 +143,8 @@ pub(super) fn write_max_loads<S: Serializer>(
 impl RulesFile {
     /// Returns the topology with each stated cap of the file as a [cap of single domains](Topology::with_at_most),
     /// also the caps of whole levels. An old plan has only the rules of its time: give this topology to
-    /// its [rest](crate::Plan::rest_on), its undo or its [run](crate::run::RunOptions::sites). Prefer
-    /// [`RulesFile::cap_for`] if the file may lack the number of replicas.
+    /// its [rest](crate::Plan::rest_on), its undo or its [run](crate::run::RunOptions::sites). The replicas
+    /// are those of `plan`, unless the file states some.
     ///
     /// # Errors
     ///
@@ -154,21 +154,24 @@ impl RulesFile {
     ///
     /// ```
     /// use meta0::files::RulesFile;
-    /// use meta0::{Service, Topology};
+    /// use meta0::{Digits, PrefixMapping, Service, Topology};
     ///
     /// let service = |site| Service::new(site, format!("{site}.r.h.d").parse().unwrap());
     /// let topology = Topology::new(["main", "backup"].map(service))?;
+    /// let empty = PrefixMapping::new(Digits::MAX);
     /// let file: RulesFile = serde_json::from_str(r#"{"at_most": {"site": 2, "backup": 1}}"#)?;
-    /// let capped = file.cap(&topology)?;
+    /// let capped = file.cap(&empty.diff(&empty, None)?, &topology)?;
     /// assert!(capped.at_most().map(|(name, cap)| (name, cap.get())).eq([("backup", 1), ("main", 2)]));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn cap(&self, topology: &Topology) -> Result<Topology, InputError> {
-        let rules = self.rules().map_err(|error| InputError::of(&error))?;
+    pub fn cap(&self, plan: &Plan, topology: &Topology) -> Result<Topology, InputError> {
+        let replicas = self.replicas.or(plan.goal().map(|goal| goal.rules().replicas()));
+        let rules =
+            Self { replicas, ..self.clone() }.rules().map_err(|error| InputError::of(&error))?;
         let naming = Naming { cluster: topology, mapping: None };
         let mut named = Self { at_most_in: self.at_most_in.clone(), ..Self::default() };
         named.remove_names(&self.gone(naming));
-        let mut caps = naming.weigh(&named, "", None)?.named_caps().clone();
+        let mut caps = naming.weigh(&named, "", &[])?.named_caps().clone();
 
         // A volume has the cap 1 in all rules.
         for level in Rules::CAPPED_LEVELS {
@@ -182,17 +185,6 @@ impl RulesFile {
             }
         }
         Ok(topology.clone().with_named_caps(caps))
-    }
-
-    /// Like [`RulesFile::cap`], with the replicas of `plan` if the file names none. `cap` assumes 3, and
-    /// so drops a cap of 3 that a plan with 5 replicas has to keep.
-    ///
-    /// # Errors
-    ///
-    /// Those of `cap`.
-    pub fn cap_for(&self, plan: &Plan, topology: &Topology) -> Result<Topology, InputError> {
-        let replicas = self.replicas.or(plan.goal().map(|goal| goal.rules().replicas()));
-        Self { replicas, ..self.clone() }.cap(topology)
     }
 
     /// The topology with the maximum loads of the file. `select` finds the services of a name.

@@ -362,7 +362,8 @@ impl RulesFile {
         json: &str,
         cluster: &Topology,
     ) -> Result<PrefixMapping, InputError> {
-        let mapping = PrefixMapping::from_json_resolved(json, self.digits(), cluster)
+        let mapping = PrefixMapping::from_json(json, Digits::MAX)
+            .and_then(|dump| dump.resolve(cluster).with_digits(self.digits()))
             .map_err(|error| InputError::of(&error).under("mapping"))?;
         Ok(if self.digits.is_some() { mapping } else { mapping.with_fewest_digits() })
     }

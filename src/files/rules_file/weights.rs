@@ -5,7 +5,6 @@
 
 use std::cmp::Reverse;
 use std::num::{NonZeroU16, NonZeroU64};
-use std::slice;
 
 use super::tags::{ListedNumbers, read_numbers, unlisted_tag_hint};
 use super::{RulesFile, RulesFileError};
@@ -17,23 +16,6 @@ use crate::util::{first_few, grouped, plural};
 const OWN_WEIGHTS_HINT: &str = "give these services a weight of their own, in the unit of the list";
 
 impl Naming<'_> {
-    /// A shorthand for [`Naming::weigh_with_pairs`] with at most one pair.
-    ///
-    /// # Errors
-    ///
-    /// Those of `weigh_with_pairs`.
-    pub fn weigh(
-        self,
-        file: &RulesFile,
-        list: &str,
-        replaced: Option<&[String; 2]>,
-    ) -> Result<Topology, InputError> {
-        match replaced {
-            Some(pair) => self.weigh_with_pairs(file, list, slice::from_ref(pair)),
-            None => self.weigh_with_pairs(file, list, &[]),
-        }
-    }
-
     /// The cluster with the weights, the maximum loads and the caps of domains that a rules file
     /// has. `list` is the JSON of its list of services, which has the numbers for `weight_from`.
     ///
@@ -44,7 +26,7 @@ impl Naming<'_> {
     /// # Errors
     ///
     /// [`InputError`] if a name is unknown, a weight is out of range, or the list lacks a number.
-    pub fn weigh_with_pairs(
+    pub fn weigh(
         self,
         file: &RulesFile,
         list: &str,

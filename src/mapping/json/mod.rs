@@ -19,7 +19,7 @@
 //! where `quick` stopped.
 //!
 //! Both fill a `Document`, which has a row for each prefix. Then the rows of each base are compared
-//! as sets. If a topology is given, names of the same service are equal. Everything takes linear
+//! as sets.  Everything takes linear
 //! time in the length of the text, and the order of the keys does not matter.
 
 mod cursor;
@@ -35,9 +35,9 @@ use std::io;
 use self::quick::QuickReader;
 use self::seen_keys::SeenKeys;
 use self::write::Writer;
-use super::resolve::MergedNames;
-use super::{Alias, GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT};
-use crate::cluster::{Base, Digits, PREFIXES, Topology};
+
+use super::{GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT};
+use crate::cluster::{Base, Digits, PREFIXES};
 use crate::util::{MappingIndex, distinct_sorted};
 
 pub use error::{JsonError, SyntaxError};
@@ -56,7 +56,8 @@ impl PrefixMapping {
     /// # Errors
     ///
     /// [`JsonError`] for the first error in the text. Prefixes of one base that disagree are an
-    /// error. This also happens if the text was made for more digits.
+    /// error. This also happens if the text was made for more digits, or if one prefix has the ID of a
+    /// service and another its address. [`PrefixMapping::with_digits`] reads such a text.
     ///
     /// # Examples
     ///
@@ -84,7 +85,7 @@ impl PrefixMapping {
     /// ```
     #[doc(alias = "load_json")]
     pub fn from_json(text: impl AsRef<[u8]>, digits: Digits) -> Result<Self, JsonError> {
-        read(text.as_ref())?.into_mapping(digits, None)
+        read(text.as_ref())?.into_mapping(digits)
     }
 
     /// The mapping as the JSON object that the request `meta0_force` takes, with ascending
@@ -112,40 +113,6 @@ impl PrefixMapping {
         self.json_of_sorted(self.digits().bases())
     }
 
-    /// Like [`PrefixMapping::from_json`], with [resolved](Self::resolve) names.
-    ///
-    /// Names are resolved first, so prefixes agree even if one has the address of a service and
-    /// another has its ID.
-    ///
-    /// # Errors
-    ///
-    /// The errors of `from_json`.
-    ///
-    /// # Examples
-    ///
-    /// Two prefixes of one base name the same service, by its ID and by its address:
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping, Service, Topology};
-    ///
-    /// let service = Service::new("10.0.0.1:6110", "host1.disk".parse()?).with_id("meta1-a");
-    /// let cluster = Topology::new([service])?;
-    /// let text = r#"{"0000": ["meta1-a"], "0001": ["10.0.0.1:6110"]}"#;
-    /// let digits = Digits::try_from(1)?;
-    /// assert!(PrefixMapping::from_json(text, digits).is_err());
-    ///
-    /// let mapping = PrefixMapping::from_json_resolved(text, digits, &cluster)?;
-    /// assert_eq!(mapping.names().collect::<Vec<_>>(), ["10.0.0.1:6110"]);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub fn from_json_resolved(
-        text: impl AsRef<[u8]>,
-        digits: Digits,
-        topology: &Topology,
-    ) -> Result<Self, JsonError> {
-        read(text.as_ref())?.into_mapping(digits, Some(topology))
-    }
-
     /// Like [`PrefixMapping::from_json`], but reads a file, a pipe or a socket until its end.
     ///
     /// `input` needs no buffer. [`io::Read::take`] limits an input of unknown length.
@@ -168,35 +135,7 @@ impl PrefixMapping {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn read_json(input: impl io::Read, digits: Digits) -> Result<Self, JsonError> {
-        stream::read(input, PIECE_SIZE)?.into_mapping(digits, None)
-    }
-
-    /// Like [`PrefixMapping::read_json`], with [resolved](Self::resolve) names.
-    ///
-    /// # Errors
-    ///
-    /// The errors of `read_json`.
-    ///
-    /// # Examples
-    ///
-    /// A service ID in the input becomes an address:
-    ///
-    /// ```
-    /// use meta0::{Digits, PrefixMapping, Service, Topology};
-    ///
-    /// let service = Service::new("10.0.0.1:6110", "host1.disk".parse()?).with_id("meta1-a");
-    /// let cluster = Topology::new([service])?;
-    /// let input = std::io::Cursor::new(r#"{"0000": ["meta1-a"]}"#);
-    /// let mapping = PrefixMapping::read_json_resolved(input, Digits::MAX, &cluster)?;
-    /// assert_eq!(mapping.to_json(), r#"{"0000":["10.0.0.1:6110"]}"#);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub fn read_json_resolved(
-        input: impl io::Read,
-        digits: Digits,
-        topology: &Topology,
-    ) -> Result<Self, JsonError> {
-        stream::read(input, PIECE_SIZE)?.into_mapping(digits, Some(topology))
+        stream::read(input, PIECE_SIZE)?.into_mapping(digits)
     }
 
     /// Like [`PrefixMapping::to_json`], for some bases only.
@@ -242,33 +181,6 @@ impl PrefixMapping {
     /// ```
     pub fn write_json(&self, out: impl io::Write) -> io::Result<()> {
         self.write_json_of_sorted(self.digits().bases(), out)
-    }
-
-    /// Writes the text of [`PrefixMapping::to_json_of`], in pieces of about 64 KiB.
-    ///
-    /// # Errors
-    ///
-    /// The errors of `out`.
-    ///
-    /// # Examples
-    ///
-    /// Only the base `0001` is written:
-    ///
-    /// ```
-    /// use meta0::{Base, Digits, PrefixMapping};
-    ///
-    /// let mapping = PrefixMapping::from_json(r#"{"0000": ["a"], "0001": ["b"]}"#, Digits::MAX)?;
-    /// let mut bytes = Vec::new();
-    /// mapping.write_json_of([Base::parse("0001", Digits::MAX)?], &mut bytes)?;
-    /// assert_eq!(bytes, br#"{"0001":["b"]}"#);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub fn write_json_of(
-        &self,
-        bases: impl IntoIterator<Item = Base>,
-        out: impl io::Write,
-    ) -> io::Result<()> {
-        self.write_json_of_sorted(self.valid_bases(bases).into_iter(), out)
     }
 
     /// The bases with as many digits as the mapping, ascending, each once.
@@ -321,9 +233,6 @@ fn read(bytes: &[u8]) -> Result<Document, JsonError> {
 }
 
 /// A document after reading, with a row for each prefix.
-///
-/// The prefixes of a base have to name the same services, in any order. One can name a service by
-/// its address, and another by its ID. So names are resolved before the rows are compared.
 struct Document {
     names: KnownNames,
     /// The services of each prefix.
@@ -335,20 +244,8 @@ impl Document {
         Self { names: KnownNames::new(), rows: GatheredRows::new(PREFIXES) }
     }
 
-    /// Makes the mapping. If a topology is given, the services that it knows are named by their
-    /// addresses.
-    fn into_mapping(
-        self,
-        digits: Digits,
-        topology: Option<&Topology>,
-    ) -> Result<PrefixMapping, JsonError> {
-        let mut names = self.names.into_vec();
-        let mut rows = self.rows;
-        let replaced = match topology {
-            Some(topology) => resolve_names(&mut names, &mut rows, topology),
-            None => Vec::new(),
-        };
-
+    fn into_mapping(self, digits: Digits) -> Result<PrefixMapping, JsonError> {
+        let Self { names, rows } = self;
         let width = rows.width();
         if width > TABLE_LIMIT / digits.count() {
             return Err(JsonError::TooManyReplicas { replicas: width, digits });
@@ -359,37 +256,8 @@ impl Document {
         } else {
             table_of_bases(&rows, width, digits)?
         };
-        let mapping = PrefixMapping::from_table(digits, names, width, table);
-        Ok(mapping.with_replaced(replaced))
+        Ok(PrefixMapping::from_table(digits, names.into_vec(), width, table))
     }
-}
-
-/// Names every service that a topology knows by its address. Returns the names that this replaced,
-/// ascending.
-fn resolve_names(
-    names: &mut Vec<Box<str>>,
-    rows: &mut GatheredRows,
-    topology: &Topology,
-) -> Vec<Alias> {
-    let mut replaced = Vec::new();
-    for name in &mut *names {
-        let Some(service) = topology.find(name) else { continue };
-        let address = topology.services()[service.index()].address();
-        if **name != *address {
-            let old_name = std::mem::replace(name, address.into());
-            replaced.push((old_name, address.into()));
-        }
-    }
-    replaced.sort_unstable();
-
-    // If the document had both the ID and the address of a service, the address is now listed
-    // twice.
-    if !replaced.is_empty() {
-        let merged = MergedNames::new(names.iter());
-        *names = merged.names;
-        rows.renumber(&merged.new_indices);
-    }
-    replaced
 }
 
 /// The table of bases with several prefixes each.

@@ -148,7 +148,7 @@ mod tests {
         let digits = Digits::try_from(0).unwrap();
         for piece_size in 1..=bytes.len() {
             let document = read(&bytes[..], piece_size);
-            let error = document.and_then(|document| document.into_mapping(digits, None));
+            let error = document.and_then(|document| document.into_mapping(digits));
             assert!(matches!(error, Err(JsonError::Trailing { offset: 17 })), "{piece_size}");
         }
     }
@@ -171,7 +171,7 @@ mod tests {
             let digits = Digits::try_from(digits).unwrap();
             let input = SlowInput { bytes: Cursor::new(&bytes), bytes_per_read };
             let document = read(input, piece_size);
-            let mapping = document.and_then(|document| document.into_mapping(digits, None));
+            let mapping = document.and_then(|document| document.into_mapping(digits));
             prop_assert_eq!(outcome(mapping), read_whole(&bytes, digits));
         }
     }

@@ -38,7 +38,7 @@ use crate::planner::{RebalanceError, Solution, Survey, Task, count_moves};
 use crate::proof::Goal;
 use crate::util::plural;
 
-/// Options of [`PrefixMapping::replace_pairs`].
+/// Options of [`PrefixMapping::replace`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReplaceOptions {
     rebalance: RebalanceOptions,
@@ -67,35 +67,6 @@ impl ReplaceOptions {
 
 /// # Replace services
 impl PrefixMapping {
-    /// A shorthand for [`PrefixMapping::replace_pairs`] with one pair.
-    ///
-    /// # Errors
-    ///
-    /// Those of `replace_pairs`.
-    ///
-    /// # Examples
-    ///
-    /// A new host gets exactly the bases of an old one:
-    ///
-    /// ```
-    #[doc = crate::util::example!(mapping)]
-    ///
-    /// let five_hosts = cluster.with(host(5))?;
-    /// let plan = mapping.replace(&five_hosts, "s4", "s5", &RebalanceOptions::new(rules))?;
-    /// let after = mapping.apply(&plan)?;
-    /// assert!(after.managed_bases("s5").eq(mapping.managed_bases("s4")));
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub fn replace(
-        &self,
-        topology: &Topology,
-        old: &str,
-        new: &str,
-        options: &RebalanceOptions,
-    ) -> Result<Plan, ReplaceError> {
-        self.replace_pairs(topology, [(old, new)], &ReplaceOptions::new(options.clone()))
-    }
-
     /// Plans to replace services by others. Each pair has an old and a new name.
     ///
     /// The replicas of an old service go to its new one where the rules allow it. The fewest
@@ -126,12 +97,12 @@ impl PrefixMapping {
     ///
     /// let six_hosts = Topology::new((1..=6).map(host))?;
     /// let options = ReplaceOptions::new(RebalanceOptions::new(rules));
-    /// let plan = mapping.replace_pairs(&six_hosts, [("s1", "s5"), ("s2", "s6")], &options)?;
+    /// let plan = mapping.replace(&six_hosts, [("s1", "s5"), ("s2", "s6")], &options)?;
     /// assert_eq!(plan.moves(), 2 * 12);
     /// assert!(mapping.apply(&plan)?.managed_bases("s6").eq(mapping.managed_bases("s2")));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn replace_pairs<O: AsRef<str>, N: AsRef<str>>(
+    pub fn replace<O: AsRef<str>, N: AsRef<str>>(
         &self,
         topology: &Topology,
         pairs: impl IntoIterator<Item = (O, N)>,

@@ -21,7 +21,7 @@ use crate::util::{Shown, byte_offset};
 /// use meta0::{Digits, Plan, PrefixMapping};
 ///
 /// let mapping = PrefixMapping::new(Digits::MAX);
-/// let text = mapping.diff(&mapping)?.to_json().replace("\"moves\":0", "\"moves\":1");
+/// let text = mapping.diff(&mapping, None)?.to_json().replace("\"moves\":0", "\"moves\":1");
 /// let error = Plan::from_json(&text).unwrap_err();
 /// assert_eq!(error.path(), "moves");
 /// assert_eq!(error.offset(), text.find("1,\"removals\""));
@@ -35,18 +35,11 @@ pub struct PlanFileError {
     offset: Option<usize>,
     message: String,
     source: Option<Box<dyn Error + Send + Sync>>,
-    pub(super) has_outdated_steps: bool,
 }
 
 impl PlanFileError {
     fn new(path: &Path, offset: Option<usize>, message: impl Into<String>) -> Self {
-        Self {
-            path: path.to_string(),
-            offset,
-            message: message.into(),
-            source: None,
-            has_outdated_steps: false,
-        }
+        Self { path: path.to_string(), offset, message: message.into(), source: None }
     }
 
     pub(super) fn caused_by(self, source: impl Error + Send + Sync + 'static) -> Self {
@@ -65,13 +58,6 @@ impl PlanFileError {
     #[must_use]
     pub const fn offset(&self) -> Option<usize> {
         self.offset
-    }
-
-    /// Whether the text has the steps of an earlier release, which can lose writes.
-    /// [`Plan::write_json_with_steps`](crate::Plan::write_json_with_steps) writes new ones.
-    #[must_use]
-    pub const fn has_outdated_steps(&self) -> bool {
-        self.has_outdated_steps
     }
 
     /// The start of the message, such as `moves at byte 123: `.

@@ -1,17 +1,16 @@
 //! Plan files.
 //!
-//! A file has one change or step on each line, so that people can read and compare plans. It is
+//! A file has one change on each line, so that people can read and compare plans. It is
 //! read in two stages:
 //!
 //! 1. `values` and `waves` check the type and range of each value.
 //! 2. `keys` builds the plan, and rejects values that contradict each other.
 //!
-//! [`Plan::verify`] finds out whether a plan fits a mapping and reaches its goal. `steps` compares
-//! the steps in a file with those of its plan.
+//! [`Plan::verify`] finds out whether a plan fits a mapping and reaches its goal.
 
 mod error;
 mod keys;
-mod steps;
+
 mod values;
 mod waves;
 
@@ -22,11 +21,10 @@ use std::io::{self, BufWriter, Write};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use serde_json::ser::Formatter;
-use serde_json::value::{RawValue, to_raw_value};
 
 use crate::plan::Plan;
 use crate::proof::Certificate;
-use crate::proxy::Step;
+
 use error::Text;
 use keys::Keys;
 use values::Object;
@@ -59,7 +57,7 @@ impl Plan {
     /// let mut new = old.clone();
     /// new.assign_services(base, ["b", "c"])?;
     ///
-    /// let text = old.diff(&new)?.to_json();
+    /// let text = old.diff(&new, None)?.to_json();
     /// assert_eq!(
     ///     text,
     ///     "{\"format\":\"meta0-plan/1\",\"command\":\"diff\",\"digits\":2,\
@@ -69,12 +67,12 @@ impl Plan {
     ///      [\n\
     ///      {\"base\":\"AF00\",\"from\":\"a\",\"to\":\"c\"}\n\
     ///      ]\n\
-    ///      ],\"steps\":[]}\n"
+    ///      ]}\n"
     /// );
     ///
     /// let plan = Plan::from_json(&text)?;
     /// assert_eq!(old.apply(&plan)?, new);
-    /// assert_eq!(plan, old.diff(&new)?);
+    /// assert_eq!(plan, old.diff(&new, None)?);
     /// assert_eq!(serde_json::to_value(plan.summary())?["waves"], serde_json::json!([1]));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
@@ -89,43 +87,27 @@ impl Plan {
     ///
     /// The errors of `out`.
     pub fn write_json(&self, out: impl io::Write) -> io::Result<()> {
-        self.write_json_with_steps(out, std::iter::empty())
-    }
-
-    /// Writes the text of [`Plan::to_json`] with steps, such as those of [`Plan::steps`]. Each is
-    /// made when it is written.
-    ///
-    /// # Errors
-    ///
-    /// The errors of `out`.
-    pub fn write_json_with_steps(
-        &self,
-        out: impl io::Write,
-        steps: impl IntoIterator<Item = Step>,
-    ) -> io::Result<()> {
         let mut out = BufWriter::with_capacity(BUFFER_SIZE, out);
         let mut json = serde_json::Serializer::with_formatter(&mut out, Lines::default());
-        let steps = Stream::new(steps.into_iter().map(|step| one_line(&step)));
-        self.document(steps).serialize(&mut json)?;
+        self.document().serialize(&mut json)?;
         out.write_all(b"\n")?;
         out.flush()
     }
 
     /// The whole object of a plan file.
-    fn document(&self, steps: impl Serialize) -> impl Serialize {
+    fn document(&self) -> impl Serialize {
         #[derive(Serialize)]
-        struct Document<'a, W, S> {
+        struct Document<'a, W> {
             #[serde(flatten)]
             keys: Keys,
             certificate: Option<&'a Certificate>,
             waves: W,
-            steps: S,
         }
         let waves = Stream::new(self.waves().map(|wave| Stream::new(wave.changes())));
-        Document { keys: Keys::new(self), certificate: self.certificate(), waves, steps }
+        Document { keys: Keys::new(self), certificate: self.certificate(), waves }
     }
 
-    /// The object of [`Plan::to_json`] without certificate, steps and changes, for programs that
+    /// The object of [`Plan::to_json`] without certificate and changes, for programs that
     /// show a plan. `waves` has the number of changes of each wave.
     #[must_use]
     pub fn summary(&self) -> impl Serialize {
@@ -143,9 +125,6 @@ impl Plan {
     /// White space and a byte order mark are accepted. Values that contradict each other are
     /// rejected. [`PrefixMapping::apply`](crate::PrefixMapping::apply) finds out whether the plan
     /// fits a mapping, and [`Plan::verify`] whether it reaches its goal.
-    ///
-    /// Steps are skipped, since a file can be edited: [`Plan::steps`] makes them again from the
-    /// plan, and [`Plan::verify_steps`] checks those of the file.
     ///
     /// Takes linear time in the length of the text. Besides the plan, it allocates a few words for
     /// each name, and for each change if the text is rejected.
@@ -188,8 +167,7 @@ impl Plan {
 impl Serialize for Plan {
     /// Writes the object of [`Plan::to_json`].
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let no_steps: [Step; 0] = [];
-        self.document(no_steps).serialize(serializer)
+        self.document().serialize(serializer)
     }
 }
 
@@ -207,11 +185,6 @@ fn to_text(plan: &Plan) -> String {
     let mut text = Vec::new();
     plan.write_json(&mut text).expect("writing to a vector can't fail");
     String::from_utf8(text).expect("serde_json writes UTF-8")
-}
-
-/// A step as a raw value, which stays on one line even if it has arrays.
-fn one_line(step: &Step) -> Box<RawValue> {
-    to_raw_value(step).expect("a step is an object of texts and numbers")
 }
 
 /// Serializes an iterator as an array, without collecting it. It can be serialized only once.

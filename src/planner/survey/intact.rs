@@ -2,10 +2,10 @@
 //! bases are intact, so the time of a survey depends on this code.
 
 use super::Survey;
-use crate::mapping::{PrefixMapping, by_width, distinct, map_row};
+use crate::mapping::{PrefixMapping, by_width, map_row};
 use crate::planner::caps::{Caps, Tier};
 use crate::planner::flow::Short;
-use crate::util::{Lists, MappingIndex, Place};
+use crate::util::{MappingIndex, Place};
 
 /// Lets each base keep all its own services, if it has at least `min_kept` of them and they keep
 /// the rules.
@@ -43,101 +43,6 @@ pub(super) fn keep_intact(
         keeper.keep(base, &own);
     }
     keeper.rejected
-}
-
-/// The results of [`keep_intact`] for bases that may lack replicas. Other surveys of the mapping
-/// can reuse them.
-#[derive(Debug)]
-pub(crate) struct Intact {
-    names: Vec<OwnName>,
-    rows: Vec<Place>,
-    loads: Vec<i64>,
-    short: Vec<Short>,
-    /// The bases that can't keep their services.
-    rejected: Vec<u32>,
-    /// The bases of each name, ascending, without repeats.
-    bases_by_name: Lists<u16>,
-}
-
-impl Intact {
-    /// Stores the results of a survey in which nothing is fixed.
-    pub(crate) fn new(
-        survey: Survey<'_>,
-        mapping: &PrefixMapping,
-        own_place: &[Place],
-        caps: &Caps,
-    ) -> Self {
-        Self {
-            bases_by_name: bases_by_name(mapping),
-            names: OwnName::all(own_place, caps),
-            rows: survey.bases.rows,
-            loads: survey.loads,
-            short: survey.short,
-            rejected: survey.broken.iter().map(|broken| broken.base).collect(),
-        }
-    }
-
-    /// Whether the stored survey has as many names. `own_place` is empty if no replica may stay.
-    pub(super) const fn is_for(&self, own_place: &[Place]) -> bool {
-        self.names.len() == own_place.len()
-    }
-
-    /// Like [`keep_intact`], but reuses the stored results. It looks only at bases with a name
-    /// whose role differs between the two surveys. All other bases keep the same replicas as in the
-    /// stored survey.
-    pub(super) fn keep(
-        &self,
-        survey: &mut Survey<'_>,
-        mapping: &PrefixMapping,
-        own_place: &[Place],
-        caps: &Caps,
-        replicas: usize,
-    ) -> Vec<u32> {
-        let names = OwnName::all(own_place, caps);
-        let outdated = self.outdated_bases(&names);
-        let is_current = |base: u32| {
-            u16::try_from(base).is_ok_and(|base| outdated.binary_search(&base).is_err())
-        };
-
-        survey.bases.rows.copy_from_slice(&self.rows);
-        survey.loads.clone_from(&self.loads);
-        survey.short = self.short.iter().copied().filter(|short| is_current(short.base)).collect();
-        let mut keeper = Keeper::new(survey, caps, replicas, 0);
-        keeper.rejected = self.rejected.iter().copied().filter(|&base| is_current(base)).collect();
-
-        let mut own = Vec::with_capacity(mapping.width());
-        for base in outdated.into_iter().map(usize::from) {
-            keeper.survey.clear_row(base);
-            own.clear();
-            own.extend(mapping.row(base).iter().map(|&name| OwnName::look_up(name, &names)));
-            keeper.keep(base, &own);
-        }
-
-        // The plan depends on this order, and has to equal the plan of a new survey.
-        keeper.survey.short.sort_unstable();
-        keeper.rejected.sort_unstable();
-        keeper.rejected
-    }
-
-    /// The bases with a name that differs from the stored one, ascending, without repeats.
-    fn outdated_bases(&self, names: &[OwnName]) -> Vec<u16> {
-        let mut bases = Vec::new();
-        for (name, (stored, current)) in self.names.iter().zip(names).enumerate() {
-            if stored != current {
-                bases.extend_from_slice(self.bases_by_name.get(name));
-            }
-        }
-        bases.sort_unstable();
-        bases.dedup();
-        bases
-    }
-}
-
-fn bases_by_name(mapping: &PrefixMapping) -> Lists<u16> {
-    let replicas = (0..=u16::MAX)
-        .zip(mapping.rows())
-        .flat_map(|(base, row)| distinct(row).map(move |name| (name.index(), base)));
-    Lists::sorted(mapping.boxed_names().len(), replicas, 0)
 }
 
 /// The place and the exclusive domain of a name whose replicas may stay. Both are in one word, so

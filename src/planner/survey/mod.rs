@@ -8,7 +8,7 @@ mod broken;
 mod intact;
 
 use self::broken::BrokenBases;
-pub(crate) use self::intact::Intact;
+
 use self::intact::keep_intact;
 use super::caps::Caps;
 use super::flow::{Bases, Before, Short};
@@ -52,14 +52,13 @@ pub(crate) struct Kept {
 }
 
 impl<'a> Survey<'a> {
-    /// Surveys all bases. `known` has the results of an earlier survey of the same mapping.
+    /// Surveys all bases.
     pub(crate) fn new(
         mapping: &'a PrefixMapping,
         ids: &'a TaskIndices,
         roles: &'a Roles,
         caps: &Caps,
         replicas: u16,
-        known: Option<&Intact>,
     ) -> Self {
         let replicas = usize::from(replicas);
         let mut survey = Self::empty(mapping, ids, roles, caps.places(), replicas);
@@ -72,16 +71,9 @@ impl<'a> Survey<'a> {
         // If nothing is fixed and the cluster has room for all replicas of a base, it also has room
         // for those that a base lacks. Otherwise, a base that lacks replicas counts as broken.
         let always_has_room = roles.fixed_place.is_empty() && broken.room >= replicas;
-        let own_place = &roles.own_place;
-        let rejected = match known {
-            Some(known) if always_has_room && known.is_for(own_place) => {
-                known.keep(&mut survey, mapping, own_place, caps, replicas)
-            }
-            _ => {
-                let min_kept = if always_has_room { 0 } else { replicas };
-                keep_intact(&mut survey, mapping, own_place, caps, replicas, min_kept)
-            }
-        };
+        let min_kept = if always_has_room { 0 } else { replicas };
+        let rejected =
+            keep_intact(&mut survey, mapping, &roles.own_place, caps, replicas, min_kept);
 
         survey.exclude_frozen(mapping, ids, roles);
         for base in rejected {
@@ -351,7 +343,7 @@ mod tests {
             let goal = Goal::Rebalance(instance.options());
             let Ok(task) = Task::new(mapping, topology, goal) else { return Err(TestCaseError::reject("no task")) };
             let survey =
-                Survey::new(&task.mapping, &task.ids, &task.roles, &task.caps, task.replicas, None);
+                Survey::new(&task.mapping, &task.ids, &task.roles, &task.caps, task.replicas);
 
             let expected = naive_survey(&task);
             prop_assert_eq!(survey.short, expected.short);

@@ -104,7 +104,7 @@ impl Round {
         self
     }
 
-    /// Replaces services by others, as [`replace_pairs`](crate::PrefixMapping::replace_pairs)
+    /// Replaces services by others, as [`replace`](crate::PrefixMapping::replace)
     /// does.
     pub fn replace(mut self, old: impl Into<String>, new: impl Into<String>) -> Self {
         self.operations.push(Operation::Replace { old: old.into(), new: new.into() });

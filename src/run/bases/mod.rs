@@ -54,7 +54,7 @@ use crate::proxy::{Answer, Step};
 /// use meta0::{Digits, PrefixMapping};
 ///
 /// let mapping = |text: &str| PrefixMapping::from_json(text, Digits::MAX);
-/// let plan = mapping(r#"{"0000": ["a"]}"#)?.diff(&mapping(r#"{"0000": ["b"]}"#)?)?;
+/// let plan = mapping(r#"{"0000": ["a"]}"#)?.diff(&mapping(r#"{"0000": ["b"]}"#)?, None)?;
 /// let plan = plan.with_namespace("OPENIO");
 ///
 /// let mut run = Run::new(&plan, &RunOptions::new("OPENIO").proxies(1));

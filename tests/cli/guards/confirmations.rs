@@ -181,7 +181,7 @@ fn a_diff_writes_no_plan_of_a_mistake() {
         ("old.json truncated.json --digits 1", &["--missing place"]),
         ("old.json new.json --digits 1 --services s.json", &["--dead leave", "--dead recreate"]),
     ] {
-        let plan = format!("diff {arguments} --plan p.json --steps");
+        let plan = format!("diff {arguments} --plan p.json");
         let text = complaint(meta0(&plan).current_dir(&folder), 2);
         assert_eq!(names_in(folder.path()), files);
         let report =
@@ -190,7 +190,7 @@ fn a_diff_writes_no_plan_of_a_mistake() {
         fs::remove_file(folder.path().join("part.json")).unwrap();
         for flag in flags {
             assert!(text.contains(flag), "{text}");
-            let plan = plan.replace(" --steps", "");
+
             answer(meta0(&format!("{plan} {flag}")).current_dir(&folder), 0);
             fs::remove_file(folder.path().join("p.json")).unwrap();
         }

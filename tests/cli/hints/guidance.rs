@@ -5,7 +5,6 @@ use std::fs;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::depth;
 use crate::program::{answer, complaint, meta0, shorten};
 
 const INPUT: &str = "--services s.json --mapping m.json --digits 1";
@@ -120,22 +119,6 @@ fn a_plan_shows_what_services_give_and_get_and_each_change_on_request() {
     assert_eq!(short["services"][0], json!({"addr": "a", "gives": 2, "gets": 0}));
     assert_eq!(short.get("changes"), None);
     assert_eq!(all["changes"][2], json!({"wave": 2, "base": "2000", "from": null, "to": "c"}));
-}
-
-#[test]
-fn the_routes_of_steps_have_no_dot_segments() {
-    let folder = cluster("H.D");
-    for namespace in ["..", "."] {
-        let drain = depth::pick("rebalance --drain h1 --max-moves 1", "decommission h1");
-        run(&folder, &format!("{drain} {INPUT} --plan p.json --steps --namespace {namespace}"));
-        let plan: Value =
-            serde_json::from_slice(&fs::read(folder.path().join("p.json")).unwrap()).unwrap();
-        let routes =
-            plan["steps"].as_array().unwrap().iter().map(|it| it["route"].as_str().unwrap());
-        let segments: Vec<_> = routes.flat_map(|route| route.split('/')).collect();
-        assert!(segments.contains(&"copy") && !segments.contains(&namespace));
-        answer(meta0(&format!("plan verify p.json {INPUT}")).current_dir(&folder), 0);
-    }
 }
 
 #[test]

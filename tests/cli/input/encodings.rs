@@ -25,9 +25,7 @@ fn folder() -> TempDir {
     fs::write(folder.path().join("m.json"), MAPPING).unwrap();
     let rebalance = "rebalance --services s.json --mapping m.json --digits 1 --replicas 2 \
                      --missing place --plan plan";
-    // The steps have all 65,536 prefixes.
-    let rebalance = format!("{rebalance} {}", depth::pick("", "--steps"));
-    answer(meta0(&rebalance).current_dir(&folder), 0);
+    answer(meta0(rebalance).current_dir(&folder), 0);
     let scenario = r#"{"services": "s.json", "rules": {"digits": 1, "replicas": 2},
         "rounds": [{"name": "née", "lose": ["a:1"], "rebalance": true}]}"#;
     let rules = "{\"digits\": 1, \"drained\": [\"é\u{1F600}\"]}";

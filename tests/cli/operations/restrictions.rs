@@ -346,21 +346,16 @@ fn a_tolerance_saves_moves() {
 }
 
 #[test]
-fn a_wave_bears_on_no_service_more_than_it_may() {
+fn no_service_receives_more_in_a_wave_than_it_may() {
     let folder = tempfile::tempdir().unwrap();
-    let arguments = format!("{DAMAGED} --max-per-service 3 --plan p.json --steps");
+    let arguments = format!("{DAMAGED} --max-per-service 3 --plan p.json");
     meta0(&arguments).current_dir(&folder).assert().success();
     let plan = fs::read_to_string(folder.path().join("p.json")).unwrap();
     let plan: Value = serde_json::from_str(&plan).unwrap();
     let mut loads = BTreeMap::<_, usize>::new();
-    let copies = plan["steps"].as_array().unwrap().iter().filter(|step| step["kind"] == "copy");
-    for step in copies {
-        let body: Value = serde_json::from_str(step["body"].as_str().unwrap()).unwrap();
-        let is_it = |it: &Value| it["base"] == step["base"] && it["to"] == body["to"];
-        let mut waves = plan["waves"].as_array().unwrap().iter();
-        let wave = waves.position(|wave| wave.as_array().unwrap().iter().any(is_it));
-        for key in ["from", "to"] {
-            *loads.entry((wave, key, body[key].to_string())).or_default() += 1;
+    for (wave, changes) in plan["waves"].as_array().unwrap().iter().enumerate() {
+        for change in changes.as_array().unwrap().iter().filter(|change| change["to"].is_string()) {
+            *loads.entry((wave, change["to"].to_string())).or_default() += 1;
         }
     }
     assert_eq!(loads.values().max(), Some(&3), "{loads:?}");

@@ -8,7 +8,6 @@ use meta0::{Plan, PrefixMapping};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::depth;
 use crate::notation::digits;
 use crate::program::{
     THREE, answer, assert_refused, complaint, folder_with, meta0, names_in, shorten,
@@ -162,39 +161,7 @@ fn a_plan_is_verified() {
 }
 
 #[test]
-fn steps_in_a_plan_file_are_verified_with_it() {
-    let folder = folder_with_rebalance();
-    let rebalance = "rebalance --services services.json --mapping mapping.json --digits 1 \
-        --replicas 2 --plan plan.json --steps --namespace A/B";
-    let limit = depth::pick("--max-moves 1", "");
-    answer(meta0(&format!("{rebalance} {limit}")).current_dir(&folder), 0);
-    let verify = "verify plan.json --services services.json --mapping mapping.json";
-    let text = answer(&mut plan(&folder, verify), 0);
-    let honest: Value = serde_json::from_str(&read(&folder, "plan.json")).unwrap();
-    let count = honest["steps"].as_array().unwrap().len();
-    assert!(text.contains(&format!("\nsteps: all {count} ")), "{text}");
-    let refusal = |edit: &dyn Fn(&mut Vec<Value>)| {
-        let mut lie = honest.clone();
-        edit(lie["steps"].as_array_mut().unwrap());
-        write(&folder, "plan.json", &lie.to_string());
-        let text = complaint(&mut plan(&folder, verify), 1);
-        let text = text.strip_prefix("error: steps not verified: ").unwrap().to_owned();
-        text.split_once(" at byte ").unwrap().0.to_owned()
-    };
-    for key in
-        ["body", "wave", "base", "kind", "route", "query"].into_iter().take(depth::pick(1, 6))
-    {
-        assert_eq!(refusal(&|steps| steps[2][key] = json!("x")), format!("steps[2].{key}"));
-    }
-    assert_eq!(refusal(&|steps| steps[0]["route"] = json!("x")), "steps[0].route");
-    assert_eq!(refusal(&|steps| steps[9]["more"] = json!(1)), "steps[9]");
-    assert_eq!(refusal(&|steps| drop(steps.pop())), "steps");
-    assert_eq!(refusal(&|steps| steps.push(steps[0].clone())), format!("steps[{count}]"));
-}
-
-/// Release 0.1.0 wrote a link for each base, with newlines, which meta0 rejects.
-#[test]
-fn steps_of_the_first_release_are_outdated() {
+fn a_stored_plan_with_steps_verifies() {
     let folder = folder_with_rebalance();
     let mut file: Value = serde_json::from_str(&read(&folder, "plan.json")).unwrap();
     let link = "{\n\"0000\":[\"a:1\"]\n}\n";
@@ -204,14 +171,7 @@ fn steps_of_the_first_release_are_outdated() {
     ]);
     write(&folder, "plan.json", &file.to_string());
     let verify = "verify plan.json --services services.json --mapping mapping.json";
-    let text = answer(&mut plan(&folder, verify), 0);
-    assert!(
-        text.contains("the steps in the file are outdated") && text.contains("`meta0 plan rest "),
-        "{text}"
-    );
-    let report = answer(&mut plan(&folder, &format!("{verify} --format json")), 0);
-    let report: Value = serde_json::from_str(&report).unwrap();
-    assert_eq!((&report["steps"], &report["outdated_steps"]), (&json!(0), &json!(true)));
+    assert!(answer(&mut plan(&folder, verify), 0).contains("proven: "));
 }
 
 #[test]
@@ -355,48 +315,6 @@ fn an_empty_plan_writes_its_files() {
     assert_eq!(read(&folder, "part.json"), "{}");
     assert!(Plan::from_json(read(&folder, "rest.json")).unwrap().is_empty());
     answer(&mut plan(&folder, "status rest.json --mapping new.json"), 0);
-    let text = answer(&mut plan(&folder, "waves rest.json --mapping new.json --dir waves"), 0);
-    assert_eq!(text, "no changes\n0 files written to waves\n");
-    assert_eq!(names_in(&folder.path().join("waves")), [""; 0]);
-}
-
-#[test]
-fn waves_are_files_with_what_undoes_them() {
-    let folder = folder_with_diff();
-    fs::create_dir(folder.path().join("waves")).unwrap();
-    let waves = "waves plan.json --mapping old.json --dir waves";
-    let text = answer(&mut plan(&folder, waves), 0);
-    assert_eq!(text, "3 moves of 3 bases in 2 waves\n4 files written to waves\n");
-    let names = ["wave-0001.json", "wave-0001.rollback.json"]
-        .into_iter()
-        .chain(["wave-0002.json", "wave-0002.rollback.json"]);
-    assert_eq!(names_in(&folder.path().join("waves")), names.collect::<Vec<_>>());
-    let file = |name: &str| {
-        let text = read(&folder, Path::new("waves").join(name));
-        serde_json::from_str::<Value>(&text).unwrap()
-    };
-    let (second, back) = (file("wave-0002.json"), file("wave-0002.rollback.json"));
-    assert_eq!(second.as_object().unwrap().len(), 1 << 12);
-    assert_eq!((&second["1000"], &back["1000"]), (&json!(["a:1", "c:1"]), &json!(["a:1", "b:1"])));
-
-    let text = complaint(&mut plan(&folder, waves), 2);
-    assert!(text.starts_with("error: waves is not empty\n  hint: give --dir "), "{text}");
-}
-
-#[test]
-fn waves_that_cant_be_written_leave_nothing() {
-    let folder = folder_with_diff();
-    let before = names_in(folder.path());
-    for (mapping, dir, status, wanted) in [
-        ("new.json", "waves", 1, "error: the plan does not fit the mapping: "),
-        ("old.json", "new.json", 2, "error: new.json is not a readable folder\n"),
-        ("old.json", "no/waves", 2, "error: can't write no/waves: there is no folder no\n"),
-    ] {
-        let command = format!("waves plan.json --mapping {mapping} --dir {dir}");
-        let text = complaint(&mut plan(&folder, &command), status);
-        assert!(text.starts_with(wanted), "{text}");
-        assert_eq!(names_in(folder.path()), before, "{dir}");
-    }
 }
 
 /// A base that was missing can't be made missing again.
@@ -411,9 +329,6 @@ fn what_no_mapping_can_say_is_told() {
     let text = answer(&mut plan(&folder, undo), 0);
     assert!(text.contains(&format!("\nnote: {note}")), "{text}");
     assert_eq!(read(&folder, "undo.json"), "{}");
-    let waves = "waves plan.json --mapping old.json --dir waves";
-    let text = answer(&mut plan(&folder, waves), 0);
-    assert!(text.contains(&format!("wave-0001.rollback.json: {note}")), "{text}");
 }
 
 #[test]
@@ -423,7 +338,6 @@ fn one_file_has_one_use() {
         ("rest plan.json --mapping old.json -o x --plan ./x", "--output and --plan are the same"),
         ("undo plan.json --mapping old.json -o - --plan -", "--output and --plan are the same"),
         ("status - --mapping -", "PLAN and --mapping can't both be standard input"),
-        ("waves - --mapping - --dir x", "PLAN and --mapping can't both be standard input"),
         ("verify - --services - --mapping m", "PLAN and --services can't both be standard input"),
         ("verify p --services - --mapping -", "--services and --mapping can't both be standard"),
         ("rest plan.json --mapping old.json --partial", "--output <FILE>"),
@@ -469,9 +383,6 @@ fn programs_are_told_what_was_made() {
     let files = json!([file("mapping", "end.json"), file("plan", "rest.json")]);
     assert_eq!(made(&rest), (json!(8), files));
     assert_eq!(made(&run("undo plan.json --mapping end.json")), (json!(8), json!([])));
-    let waves = run("waves plan.json --mapping mapping.json --dir waves");
-    let names = waves["files"].as_array().unwrap().iter().map(|it| it["path"].as_str().unwrap());
-    assert!(names.eq(names_in(&folder.path().join("waves"))));
 }
 
 /// A plan may come by a pipe, and go on by one: the report is then apart.

@@ -2,8 +2,6 @@
 
 use std::fs;
 
-use serde_json::{Value, json};
-
 use crate::program::{answer, assert_refused, complaint, folder_with, meta0};
 
 const OLD: &str = r#"{"0000": ["a", "b"], "1000": ["a", "c"]}"#;
@@ -61,24 +59,6 @@ const CLUSTER: &str = r#"[
   {"address": "b", "id": "id-b"},
   {"address": "d"}
 ]"#;
-
-#[test]
-fn steps_copy_from_nobody_who_is_down() {
-    let (folder, _) = folder_with("old.json", r#"{"0000": ["a", "b"]}"#);
-    fs::write(folder.path().join("new.json"), r#"{"0000": ["b", "d"]}"#).unwrap();
-    let copy = |options: &str| {
-        let arguments = "diff old.json new.json --digits 1 --plan p.json --steps";
-        let mut command = meta0(&format!("{arguments} {options}"));
-        answer(command.current_dir(&folder).write_stdin(CLUSTER), 0);
-        let plan = fs::read_to_string(folder.path().join("p.json")).unwrap();
-        let plan: Value = serde_json::from_str(&plan).unwrap();
-        let steps = plan["steps"].as_array().unwrap();
-        let copy = steps.iter().find(|step| step["kind"] == "copy").unwrap();
-        (copy["body"].clone(), copy.get("alternatives").cloned())
-    };
-    assert_eq!(copy(""), (json!(r#"{"from":"a","to":"d"}"#), Some(json!(["b"]))));
-    assert_eq!(copy("--services -"), (json!(r#"{"from":"b","to":"d"}"#), None));
-}
 
 #[test]
 fn an_id_is_its_service_where_the_services_are_given() {

@@ -1,20 +1,17 @@
-//! `--plan`: the plan as JSON, its waves and its steps.
+//! `--plan`: the plan as JSON, and its waves.
 
 use std::fs;
 
 use meta0::Plan;
 use serde_json::{Value, json};
 
-use crate::program::{THREE, answer, changing_kinds, complaint, folder_with, meta0, names_in};
+use crate::program::{THREE, answer, complaint, folder_with, meta0, names_in};
 
 /// Two bases of one digit; one is too close.
 const MAPPING: &str = r#"{"0000": ["a:1", "c:1"], "1000": ["a:1", "b:1"]}"#;
 
 const REBALANCE: &str = "rebalance --services - --mapping m.json --digits 1 --replicas 2 \
     --missing place --min-dist 2 --max-moves-per-base 1 --max-moves 1";
-
-/// The steps of a move that change its base.
-const MOVE: [&str; 6] = ["copy", "set peers", "link", "set peers", "link", "remove"];
 
 /// What standard output and standard error get of the one move that there is.
 fn rebalance(options: &str) -> (String, String) {
@@ -34,15 +31,10 @@ fn a_plan_with_an_edited_change_is_not_applied() {
     let plan = fs::read_to_string(path.with_file_name("p.json")).unwrap();
     let (start, end) = plan.rsplit_once("\"to\":\"").unwrap();
     fs::write(path.with_file_name("p.json"), format!("{start}\"to\":\"x{end}")).unwrap();
-    for command in ["apply p.json -o n.json", "waves p.json --dir n.json"] {
-        let command = format!("plan {command} --mapping m.json");
-        let error = complaint(meta0(&command).current_dir(&folder), 2);
-        assert!(
-            error.contains("its changes don't lead to the mapping of `digest_after`"),
-            "{error}"
-        );
-        assert!(!path.with_file_name("n.json").exists());
-    }
+    let error =
+        complaint(meta0("plan apply p.json -o n.json --mapping m.json").current_dir(&folder), 2);
+    assert!(error.contains("its changes don't lead to the mapping of `digest_after`"), "{error}");
+    assert!(!path.with_file_name("n.json").exists());
 }
 
 #[test]
@@ -54,7 +46,7 @@ fn a_plan_on_standard_output_key_by_key() {
     );
     assert!(report.contains("\nplan written to standard output\n"), "{report}");
     let lines: Vec<_> = plan.lines().collect();
-    let [head, "[", change, "]", "],\"steps\":[]}"] = lines[..] else { panic!("{plan}") };
+    let [head, "[", change, "]", "]}"] = lines[..] else { panic!("{plan}") };
     let start = "{\"format\":\"meta0-plan/1\",\"command\":\"rebalance\",\"digits\":1,";
     assert!(head.starts_with(start), "{head}");
     let counts =
@@ -66,7 +58,7 @@ fn a_plan_on_standard_output_key_by_key() {
 }
 
 #[test]
-fn steps_are_requests_for_the_namespace() {
+fn a_plan_names_its_namespace_if_it_is_given() {
     let (folder, _) = folder_with("m.json", r#"{"0000": ["a:1", "c:1"]}"#);
     let run = |options: &str| {
         let command = "decommission c:1 --base 0 --services - --mapping m.json --digits 1";
@@ -76,38 +68,17 @@ fn steps_are_requests_for_the_namespace() {
         let text = fs::read_to_string(folder.path().join("p.json")).unwrap();
         serde_json::from_str::<Value>(&text).unwrap()
     };
-    let mut plan = run("");
-    assert_eq!(plan["steps"], json!([]));
+    let plan = run("");
     assert_eq!(plan["waves"], json!([[{"base": "0000", "from": "c:1", "to": "b:1"}]]));
 
-    let stepped = run("--steps");
-    assert_eq!(changing_kinds(&stepped), MOVE);
-    let copy = |plan: &Value| {
-        plan["steps"].as_array().unwrap().iter().find(|it| it["kind"] == "copy").unwrap().clone()
-    };
-    assert_eq!(
-        copy(&stepped),
-        json!({
-            "wave": 0, "base": "0000", "kind": "copy", "method": "POST",
-            "route": "/v3.0/OPENIO/admin/copy",
-            "query": format!("type=meta1&cid={}", "0".repeat(64)),
-            "body": r#"{"from":"c:1","to":"b:1"}"#,
-            "alternatives": ["a:1"],
-        })
-    );
-    plan["steps"] = stepped["steps"].clone();
-    assert_eq!(plan, stepped);
-
-    let other = run("--steps --namespace NS/2");
-    assert_eq!(copy(&other)["route"], "/v3.0/NS%2F2/admin/copy");
-    assert_eq!((plan.get("namespace"), other.get("namespace")), (None, None));
+    assert_eq!(plan.get("namespace"), None);
     assert_eq!(run("--namespace NS/2")["namespace"], "NS/2");
 }
 
 #[test]
 fn a_diff_has_a_plan_too() {
     let (folder, _) = folder_with("old.json", MAPPING);
-    let mut command = meta0("diff --digits 1 old.json - --plan p.json --steps -o part.json");
+    let mut command = meta0("diff --digits 1 old.json - --plan p.json -o part.json");
     let new = r#"{"0000": ["a:1", "c:1"], "1000": ["a:1", "c:1"]}"#;
     answer(command.write_stdin(new).current_dir(&folder), 0);
     assert_eq!(names_in(folder.path()), ["old.json", "p.json", "part.json"]);
@@ -115,7 +86,6 @@ fn a_diff_has_a_plan_too() {
     let plan: Value = serde_json::from_str(&plan).unwrap();
     assert_eq!(plan["waves"], json!([[{"base": "1000", "from": "b:1", "to": "c:1"}]]));
     assert_eq!((&plan["lower_bound"], &plan["minimal"]), (&Value::Null, &json!(false)));
-    assert_eq!(changing_kinds(&plan), MOVE);
 }
 
 #[test]

@@ -54,7 +54,7 @@ fn a_plan_fits_the_file_that_it_was_made_from() {
         run(&folder, "plan undo p.json --mapping after.json -o start.json", 0);
         shorten(&folder, "start.json", 0);
         assert_eq!(read(&folder, "start.json")["0000"], json!(["a:1", "b:1"]));
-        run(&folder, "plan waves p.json --mapping m.json --dir waves", 0);
+
         run(&folder, "plan verify p.json --services s.json --mapping m.json", 0);
         run(&folder, "plan status p.json --mapping after.json", 0);
     }

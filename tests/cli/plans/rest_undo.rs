@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use crate::depth;
 use crate::notation::{filled, mapping, short_json, topology};
-use crate::program::{answer, complaint, meta0};
+use crate::program::{answer, complaint, meta0, with_steps};
 
 const RULES: &str = "--digits 1 --replicas 2 --at-most site=2,rack=2";
 
@@ -68,9 +68,9 @@ fn replicas_that_go_to_a_locked_service_are_noted() {
 fn a_wave_that_was_interrupted_comes_first() {
     let rows = depth::pick(["b:1", "c:1"], ["a:1", "b:1"]);
     let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &rows, "0: a:1 b:1");
-    let steps = "plan rest p.json --mapping m.json --services s.json --plan steps.json --steps";
-    run(&folder, steps);
-    let plan = fs::read(folder.path().join("steps.json")).unwrap();
+    let plan = fs::read_to_string(folder.path().join("p.json")).unwrap();
+    let plan = with_steps(&plan, &json!([{"wave": 0}, {"wave": 0}]));
+    fs::write(folder.path().join("steps.json"), &plan).unwrap();
     let digest = Sha256::digest(&plan).0.map(|byte| format!("{byte:02x}")).concat();
     let status = "plan status steps.json --mapping m.json";
     for (lines, is_interrupted) in [("", false), ("begun 0\ndone 0\n", true)] {
@@ -91,8 +91,7 @@ fn a_wave_that_was_interrupted_comes_first() {
 fn the_highest_number_of_an_interrupted_wave_does_not_overflow() {
     let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &["a:1", "b:1"], "");
     let path = folder.path().join("p.json");
-    let steps = format!(r#""steps":[{{"wave":{}}}]"#, usize::MAX);
-    let plan = fs::read_to_string(&path).unwrap().replace(r#""steps":[]"#, &steps);
+    let plan = with_steps(&fs::read_to_string(&path).unwrap(), &json!([{"wave": usize::MAX}]));
     fs::write(&path, &plan).unwrap();
     let digest = Sha256::digest(&plan).0.map(|byte| format!("{byte:02x}")).concat();
     fs::write(path.with_extension("json.journal"), format!("meta0-journal/1 {digest}\nbegun 0\n"))
@@ -146,7 +145,7 @@ fn servers_with_new_addresses_are_named_together() {
     let folder = tempfile::tempdir().unwrap();
     write_mapping(&folder, "m.json", &["a:1", "b:1", "c:1"], "");
     write_services(&folder, "s.json", "x:1=h1.v y:1=h2.v c:1=h3.v!down");
-    let files = "--digits 1 --mapping m.json --services s.json --plan p.json --steps";
+    let files = "--digits 1 --mapping m.json --services s.json --plan p.json";
     let one = run(&folder, &format!("replace a:1 x:1 --no-copy {files}"));
     assert!(notes(&one).ends_with("name all of them in one command"), "{one}");
     let both = run(&folder, &format!("replace a:1 x:1 b:1 y:1 --no-copy {files}"));

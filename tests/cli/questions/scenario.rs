@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 
 use crate::notation::{short_json, topology};
-use crate::program::{answer, changing_kinds, circle, complaint, fixture, folder_with, meta0};
+use crate::program::{answer, circle, complaint, fixture, folder_with, meta0};
 
 const TWELVE: &str = "--services @services-12.conscience.json --mapping \
                       @mapping-12-slices.digits2.json --digits 2 --min-dist 2";
@@ -208,7 +208,7 @@ fn new_addresses_take_over_without_a_copy() {
         {"address": "10.9.0.2:1", "location": "h2.d1"}
     ]"#;
     let command = "replace 10.0.0.1 10.9.0.1 10.0.0.2:1 10.9.0.2:1 --no-copy --digits 0 \
-        --services - --mapping m.json -o new.json --plan plan.json --steps --format json";
+        --services - --mapping m.json -o new.json --plan plan.json --format json";
     let mut command = meta0(command);
     let report = answer(command.current_dir(&folder).write_stdin(services), 0);
     let report: Value = serde_json::from_str(&report).unwrap();
@@ -218,7 +218,6 @@ fn new_addresses_take_over_without_a_copy() {
     assert_eq!(mapping["0000"], json!(["10.9.0.1:1", "10.9.0.1:2", "10.9.0.2:1"]));
     let plan: Value = serde_json::from_str(&read("plan.json")).unwrap();
     assert_eq!(plan["copies"], false);
-    assert_eq!(changing_kinds(&plan), ["link", "set peers"]);
 
     let wrong = "replace 10.0.0.2:1 10.9.0.3:1 --no-copy --digits 0 --services - --mapping m.json -o new.json";
     let error = complaint(meta0(wrong).current_dir(&folder).write_stdin(services), 2);

@@ -183,7 +183,6 @@ fn every_command_accepts_a_whole_description() {
         "plan apply p.json --mapping m.json -o x.json",
         "plan rest p.json --mapping m.json",
         "plan undo p.json --mapping n.json",
-        "plan waves p.json --mapping m.json --dir waves",
     ] {
         let output = meta0(&format!("{command} {ALL}")).current_dir(&folder).output().unwrap();
         let errors = String::from_utf8(output.stderr).unwrap();

@@ -172,18 +172,19 @@ mod linux {
 
     #[test]
     fn an_empty_folder_is_filled_and_keeps_its_owner_and_mode() {
-        let (folder, _) = folder_with("m.json", r#"{"0000": ["a:1"]}"#);
+        let (folder, _) = folder_with("s.json", THREE);
         let run = |arguments: &str| answer(meta0(arguments).current_dir(&folder), 0);
-        fs::write(folder.path().join("n.json"), r#"{"0000": ["b:1"]}"#).unwrap();
-        run("diff m.json n.json --digits 0 --plan p.json");
+        let scenario = r#"{"services": "s.json", "rules": {"digits": 1, "replicas": 1},
+            "rounds": [{"drain": ["a:1"], "rebalance": true}]}"#;
+        fs::write(folder.path().join("story.json"), scenario).unwrap();
         symlink("linked", folder.path().join("link")).unwrap();
         for (name, given) in [("plain", "plain"), ("dot", "dot/."), ("linked", "link")] {
             let path = folder.path().join(name);
             fs::create_dir(&path).unwrap();
             let before = restrict(&path);
-            run(&format!("plan waves p.json --mapping m.json --dir {given}"));
+            run(&format!("scenario story.json --plans {given}"));
             assert_eq!(access(&path), before);
-            assert_eq!(names_in(&path), ["wave-0001.json", "wave-0001.rollback.json"]);
+            assert_eq!(names_in(&path).len(), 1);
         }
     }
 

@@ -44,7 +44,7 @@ fn the_short_help_has_the_options_of_all_recipes() {
     let text = pages.collect::<String>().replace("\\\n", " ");
     let recipes = text.lines().map(|line| line.trim_start_matches([' ', '$']));
     let mut missing = Vec::new();
-    for command in &COMMANDS[1..32] {
+    for command in &COMMANDS[1..30] {
         let [short, long] =
             ["-h", "--help"].map(|help| answer(&mut meta0(&format!("{command} {help}")), 0));
         let start = format!("meta0 {command} ");

@@ -113,7 +113,6 @@ fn usage_is_status_2() {
         ("rebalance --max-moves-per-base -1", "expected a whole number, 0 to 4294967295"),
         ("diff - x --max-per-service 0", "expected a whole number, 1 to 4294967295"),
         ("check --tolerance -1", "\"-1\" is not a tolerance"),
-        ("diff - x --steps", "--plan <FILE>"),
         ("decommission --services x --mapping y", "<SERVICE>..."),
         ("decommission a --strategy best", "[possible values: optimal, fewest-bases, most-avail"),
         ("bootstrap --services - --replicas 0", "expected 1 or more"),

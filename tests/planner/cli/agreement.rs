@@ -3,8 +3,6 @@
 //! The main test writes a random cluster to files, and gives these files to the library and to the
 //! program. Each command has a function `assert_<command>_agrees`, which compares the two answers.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 use std::fs;
 use std::path::Path;
 
@@ -36,7 +34,6 @@ fn all_commands_and_the_library_agree() {
         let review = setup.review(&Wish::rebalance()).ok();
         assert_rebalance_agrees(&files, review.as_ref());
         if let Some(review) = review {
-            assert_eq!(setup.rebalance().unwrap(), review.plan);
             assert_compare_agrees(&files, &review);
             assert_grow_agrees(&files, &review);
             assert_explain_agrees(&files, &review);

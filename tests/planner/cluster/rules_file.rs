@@ -153,11 +153,11 @@ fn the_largest_weight_is_65_535() {
     let largest = file_with(65_535);
     let weighted = largest.weigh(cluster).unwrap();
     assert_eq!(weighted.services()[0].weight().get(), 65_535);
-    assert_eq!(naming.weigh_with_pairs(&largest, "[]", &[]).unwrap(), weighted);
+    assert_eq!(naming.weigh(&largest, "[]", &[]).unwrap(), weighted);
 
     let too_large = file_with(65_536);
     assert!(too_large.weigh(cluster).is_err());
-    assert!(naming.weigh_with_pairs(&too_large, "[]", &[]).is_err());
+    assert!(naming.weigh(&too_large, "[]", &[]).is_err());
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn a_file_without_replicas_gives_an_old_plan_the_caps_for_its_replicas() {
     let options = RebalanceOptions::new(rules(5, 1));
     let plan = mapping(0, ": a b d").rebalance(&cluster, &options).unwrap();
     let cap_of_r1 = |json| {
-        let capped = read(json).cap_for(&plan, &cluster).unwrap();
+        let capped = read(json).cap(&plan, &cluster).unwrap();
         capped.at_most().find(|(name, _)| *name == "r1").map(|(_, cap)| cap.get())
     };
     assert_eq!(cap_of_r1(r#"{"at_most": {"rack": 3}}"#), Some(3));

@@ -1,7 +1,5 @@
 //! Fixed cases with unusual or extreme input, which random clusters seldom or never have.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 use itertools::Itertools;
 use meta0::reports::BreachKind;
 use meta0::{CheckOptions, Digits, PrefixMapping, Service, Topology};
@@ -60,7 +58,7 @@ fn a_base_may_gain_a_thousand_replicas() {
     let base = new.digits().base(7).unwrap();
     new.assign_services(base, names.iter().map(String::as_str)).unwrap();
 
-    let plan = old.diff(&new).unwrap();
+    let plan = old.diff(&new, None).unwrap();
     assert_eq!(old.apply(&plan).unwrap(), new);
     assert_eq!(new.apply(&plan.inverse()).unwrap(), old);
 }
@@ -75,7 +73,7 @@ fn one_move_at_a_time_takes_under_twice_as_many_waves_as_the_busiest_service_has
     let moves_by_source = plan.changes().filter_map(|change| change.from).counts();
     let moves_of_busiest = moves_by_source.into_values().max().unwrap();
 
-    let slow_plan = plan.max_per_service(1);
+    let slow_plan = plan.max_per_live_service(1, &mapping, &topology);
     let waves = slow_plan.waves().len();
     assert!((moves_of_busiest..2 * moves_of_busiest).contains(&waves), "{waves}");
     assert_eq!(slow_plan.moves(), moves);

@@ -83,8 +83,10 @@ fn line_of(seed: u64) -> String {
         moves += plan.moves();
         problems += report.breaches() + report.outside_band().unwrap_or(0);
         crowded += after.spread(&target, *rules).crowded().len();
-        between_sites += plan.cross_site_copies(mapping, topology);
-        files += &plan.to_json();
+        if topology.traffic_level() == Level::Site {
+            between_sites += plan.crossing_copies(mapping, topology);
+        }
+        files += &plan.to_json().replace("]}\n", "],\"steps\":[]}\n");
     }
 
     let [exact, files] = [exact, files].map(|text| digest(&without_idle_caps(&text, *rules)));

@@ -79,7 +79,7 @@ fn all_operations_work_with_the_maximum_number_of_services() {
         let after = mapping.apply(&plan).unwrap();
         assert!(plan.is_minimal());
         assert!(is_clean(&after, &drained, rules));
-        assert_eq!(mapping.diff(&after).unwrap().moves(), plan.moves());
+        assert_eq!(mapping.diff(&after, None).unwrap().moves(), plan.moves());
 
         let options = decommissioning(rules);
         let plan = mapping.decommission(&topology, &["rack1"], &options).unwrap();
@@ -98,7 +98,7 @@ fn a_base_may_be_on_the_maximum_number_of_services() {
 
     let mut on_last = on_all.clone();
     on_last.assign_services(base, names.last().copied()).unwrap();
-    let plan = on_all.diff(&on_last).unwrap();
+    let plan = on_all.diff(&on_last, None).unwrap();
     assert_eq!(plan.moves(), 0);
     assert_eq!(plan.removals(), 65_534);
     assert_eq!(on_all.apply(&plan).unwrap(), on_last);

@@ -211,11 +211,6 @@ fn writing_to_a_stream_gives_the_same_text() {
     let mut written = Vec::new();
     mapping.write_json(&mut written).unwrap();
     assert_eq!(String::from_utf8(written).unwrap(), mapping.to_json());
-
-    let some_bases = || Digits::MAX.bases().skip(9).take(30_000);
-    let mut written = Vec::new();
-    mapping.write_json_of(some_bases(), &mut written).unwrap();
-    assert_eq!(String::from_utf8(written).unwrap(), mapping.to_json_of(some_bases()));
 }
 
 #[test]

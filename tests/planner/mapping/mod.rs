@@ -100,7 +100,7 @@ fn applying_a_plan_drops_unused_names_to_make_room() {
     };
     let before = with_names(1, 1);
     let after = with_names(70_000, 1);
-    let plan = before.diff(&after).unwrap();
+    let plan = before.diff(&after, None).unwrap();
 
     // This mapping has the row of `before`, and no room for the name that the plan adds.
     let mut full = with_names(0, MAX_NAMES);
@@ -121,7 +121,7 @@ fn a_digest_depends_only_on_the_current_rows() {
     assert_eq!(changed.digest(), original_digest);
     changed.assign_services(base(1), ["c"]).unwrap();
 
-    let plan = original.diff(&changed).unwrap();
+    let plan = original.diff(&changed, None).unwrap();
     assert_eq!(plan.digest(), original_digest);
     assert_eq!(plan.digest_afterwards(), changed.digest());
     assert_eq!(original.apply(&plan).unwrap().digest(), changed.digest());

@@ -132,7 +132,7 @@ impl Departure {
         let index = |name: Option<&str>| damaged.find(name.unwrap()).unwrap().index();
         let mut loads = judge::loads(&self.mapping, &damaged);
         let mut peaks = vec![0; loads.len()];
-        for change in plan.max_per_wave_on(1, &self.mapping, &damaged).changes() {
+        for change in plan.max_per_wave(1, &self.mapping, &damaged).changes() {
             let receiver = index(change.to);
             loads[index(change.from)] -= 1;
             loads[receiver] += 1;
@@ -153,7 +153,7 @@ fn a_decommission_spreads_what_exceeds_the_bands() {
     let departure = Departure::to_another_rack();
     let Departure { topology, rules, mapping, .. } = &departure;
     let only = ReplaceOptions::new(RebalanceOptions::new(*rules)).only(true);
-    let replacement = mapping.replace_pairs(topology, [("s0.r0.h0", "s0.r1.h12")], &only).unwrap();
+    let replacement = mapping.replace(topology, [("s0.r0.h0", "s0.r1.h12")], &only).unwrap();
     for plan in [departure.decommission(*rules, Strategy::Optimal), replacement] {
         assert_eq!(departure.loads_after(&plan).into_iter().max(), Some(279));
     }
@@ -165,14 +165,14 @@ fn a_decommission_leaves_the_bands_of_domains_to_spare_the_fullest_disks() {
     let departure = Departure::in_one_of_two_sites();
     let Departure { topology, rules, mapping, .. } = &departure;
     let only = ReplaceOptions::new(RebalanceOptions::new(*rules)).only(true);
-    let replacement = mapping.replace_pairs(topology, [("s0.r0.h0", "s0.r1.h12")], &only).unwrap();
+    let replacement = mapping.replace(topology, [("s0.r0.h0", "s0.r1.h12")], &only).unwrap();
     for plan in [departure.decommission(*rules, Strategy::Optimal), replacement] {
         assert_eq!(departure.loads_after(&plan).into_iter().max(), Some(555));
         let stored = Plan::from_json(plan.to_json()).unwrap();
         assert!(stored.verify(mapping, topology).unwrap().is_minimal());
 
         let (done, rest) =
-            stored.max_per_wave_on(100, mapping, topology).split_at(mapping, 3).unwrap();
+            stored.max_per_wave(100, mapping, topology).split_at(mapping, 3).unwrap();
         assert!(rest.verify(&mapping.apply(&done).unwrap(), topology).unwrap().is_minimal());
     }
 }

@@ -263,7 +263,7 @@ fn a_replacement_leaves_room_for_the_replica_that_has_no_other_place() {
     let topology = topology("old=h1.v new=h2.v<1 b=h3.v c=h3.w d=h4.v<15");
     let before = filled(1, &["b", "d"], "0: old d | 1: old b");
     let options = ReplaceOptions::new(rebalancing(rules(2, 2))).only(true);
-    let plan = before.replace_pairs(&topology, [("old", "new")], &options).unwrap();
+    let plan = before.replace(&topology, [("old", "new")], &options).unwrap();
 
     let to_new = plan.changes().filter(|change| change.to == Some("new"));
     assert_eq!(to_new.map(|change| change.base.index()).collect_vec(), [1], "{plan}");
@@ -279,10 +279,10 @@ fn replacing_only_one_service_needs_room_only_for_its_replicas() {
     let options = ReplaceOptions::new(rebalancing(notation::rules(1, 1)).hold(["idle"]));
     let pairs = [("old", "new")];
 
-    let plan = before.replace_pairs(&topology, pairs, &options.clone().only(true)).unwrap();
+    let plan = before.replace(&topology, pairs, &options.clone().only(true)).unwrap();
     assert_eq!(plan.moves(), 2);
 
-    let refused = before.replace_pairs(&topology, pairs, &options.only(false));
+    let refused = before.replace(&topology, pairs, &options.only(false));
     assert!(matches!(refused, Err(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_)))));
 }
 

@@ -61,7 +61,7 @@ struct Planned {
 
 impl Planned {
     fn copies_between_sites(&self) -> u64 {
-        self.plan.cross_site_copies(&self.before, &self.cluster) as u64
+        self.plan.crossing_copies(&self.before, &self.cluster) as u64
     }
 }
 
@@ -145,7 +145,7 @@ impl Case {
                 let new = self.new_services();
                 let pairs = leavers.iter().zip(new.iter().map(Service::address));
                 let options = ReplaceOptions::new(options);
-                before.replace_pairs(&topology, pairs, &options).unwrap()
+                before.replace(&topology, pairs, &options).unwrap()
             }
             _ => before.rebalance(&topology, &options.drain(&leavers)).unwrap(),
         };
@@ -269,8 +269,8 @@ fn copies_between_the_racks_of_one_site_count_like_those_between_sites() {
         let plan = before.rebalance(&one_site, &rebalancing(rules)).unwrap();
 
         let copies = plan.crossing_copies(&before, &one_site);
-        assert_eq!(copies, plan.cross_site_copies(&before, &as_sites), "seed {seed}");
-        assert_eq!(plan.cross_site_copies(&before, &one_site), 0, "seed {seed}");
+        assert_eq!(copies, plan.crossing_copies(&before, &as_sites), "seed {seed}");
+
         let fewest = fewest_copies(&before, &before.apply(&plan).unwrap(), &as_sites, rules);
         needless += (copies as u64).saturating_sub(fewest);
         moves += plan.moves() as u64;

@@ -82,7 +82,7 @@ fn the_counts_of_a_plan_match_its_changes() {
 #[test]
 fn a_plan_prints_its_counts() {
     let before = mapping(1, "0: a b | 1: a b | 2: a b c");
-    let summary = |after| before.diff(&mapping(1, after)).unwrap().to_string();
+    let summary = |after| before.diff(&mapping(1, after), None).unwrap().to_string();
     assert_eq!(summary("0: a b | 1: a b | 2: a b c"), "no changes");
     assert_eq!(summary("0: a c | 1: a b | 2: a b c"), "1 move of 1 base in 1 wave");
     assert_eq!(summary("0: a b | 1: a | 2: a b c"), "1 removal of 1 base in 1 wave");
@@ -98,10 +98,10 @@ fn a_diff_leads_from_one_mapping_to_the_other() {
         let before = mapping.resolve(&topology);
         for plan in plans {
             let after = mapping.apply(&plan).unwrap().resolve(&topology);
-            let diff = before.diff(&after).unwrap();
+            let diff = before.diff(&after, None).unwrap();
             assert_eq!(before.apply(&diff).unwrap(), after);
             assert_eq!(diff.moves(), judge::moves_between(&before, &after));
-            assert!(after.diff(&after).unwrap().is_empty());
+            assert!(after.diff(&after, None).unwrap().is_empty());
         }
     });
 }
@@ -111,13 +111,13 @@ fn a_diff_keeps_the_service_ids_that_have_the_same_address_in_both_mappings() {
     let with_ids = mapping(0, ": x y z");
     let old = with_ids.resolve(&topology("a#x=h.v b#y=h.v c#z=h.v"));
     let new = with_ids.resolve(&topology("a#x=h.v b#y=h.v d#z=h.v"));
-    let diff = old.diff(&new).unwrap();
+    let diff = old.diff(&new, None).unwrap();
     assert_eq!(diff.replaced_names().collect_vec(), [("x", "a"), ("y", "b")]);
 }
 
 #[test]
 fn a_diff_of_mappings_with_different_digits_is_refused() {
-    let error = mapping(0, ": a").diff(&mapping(1, "0: a")).unwrap_err();
+    let error = mapping(0, ": a").diff(&mapping(1, "0: a"), None).unwrap_err();
     assert_eq!(
         error.to_string(),
         "the old mapping has 0 digits, the new one 1: read both with the same"
@@ -132,10 +132,10 @@ fn numbered_services(numbers: Range<u32>) -> PrefixMapping {
 #[test]
 fn a_diff_with_more_than_65_535_services_is_refused() {
     let largest = numbered_services(1..65_536);
-    let without_new_service = largest.diff(&numbered_services(1..3)).unwrap();
+    let without_new_service = largest.diff(&numbered_services(1..3), None).unwrap();
     assert_eq!(without_new_service.removals(), ServiceIndex::LIMIT - 2);
 
-    let error = largest.diff(&numbered_services(0..1)).unwrap_err();
+    let error = largest.diff(&numbered_services(0..1), None).unwrap_err();
     assert_eq!(error.to_string(), "the two mappings name 65536 services: at most 65535 fit");
 }
 
@@ -144,7 +144,7 @@ fn errors_tell_an_edited_plan_from_a_plan_for_another_mapping() {
     let old = mapping(1, "0: a b | 1: a b");
     let new = mapping(1, "0: a c | 1: a d");
     let topology = topology("a=h1.d b=h2.d c=h3.d d=h4.d");
-    let text = old.diff(&new).unwrap().to_json();
+    let text = old.diff(&new, None).unwrap().to_json();
     let edited = |from: &str, to: &str| Plan::from_json(text.replace(from, to)).unwrap();
     let advice = "so the plan was edited or damaged: use the original file, or make a new plan";
 

@@ -1,8 +1,6 @@
 //! Tests the file of a plan: random plans of every kind are written and read back, and one example
 //! is checked key by key. `invalid.rs` has the files that the reader refuses.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 mod invalid;
 
 use std::collections::BTreeSet;
@@ -28,14 +26,17 @@ fn plans_of_every_kind(instance: &Instance, seed: u64) -> Vec<Plan> {
     plans.extend(decommissions(instance, held, seed));
 
     let resolved = instance.mapping.resolve(&instance.topology);
-    let diff = |plan: &Plan| resolved.diff(&instance.mapping.apply(plan).unwrap()).unwrap();
+    let diff = |plan: &Plan| resolved.diff(&instance.mapping.apply(plan).unwrap(), None).unwrap();
     let diffs = plans.iter().map(diff).collect_vec();
     plans.extend(diffs);
 
     let inverses = plans.iter().map(Plan::inverse).collect_vec();
     plans.extend(inverses);
 
-    let in_smaller_waves = plans.iter().map(|plan| plan.clone().max_per_service(1)).collect_vec();
+    let in_smaller_waves = plans
+        .iter()
+        .map(|plan| plan.clone().max_per_live_service(1, &instance.mapping, &instance.topology))
+        .collect_vec();
     plans.extend(in_smaller_waves);
     plans
 }
@@ -141,7 +142,7 @@ fn keys_are_written_in_a_fixed_order() {
     let all_keys = "format command digits replicas min_dist level degradation at_most spread \
         tolerance weight max_load at_most_in drained held counts_held capped_shares held_bases \
         leaving bases strategy domain_bands max_moves max_moves_per_base renamed starting_empty \
-        digest digest_after moves removals lower_bound minimal certificate waves steps";
+        digest digest_after moves removals lower_bound minimal certificate waves";
     let all_keys = all_keys.split_whitespace().collect_vec();
     let rank = |key: &String| all_keys.iter().position(|known| known == key).unwrap();
 
@@ -191,7 +192,6 @@ fn the_keys_of_a_file_have_the_options_and_the_counts_of_its_plan() {
         ("held_bases", json!(["3000"])),
         ("max_moves", json!(40)),
         ("renamed", json!({"id-a": "a"})),
-        ("steps", json!([])),
     ] {
         assert_eq!(file[key], expected, "{key}");
     }
@@ -200,19 +200,13 @@ fn the_keys_of_a_file_have_the_options_and_the_counts_of_its_plan() {
     let digest = u64::from_str_radix(file["digest"].as_str().unwrap(), 16).unwrap();
     assert_eq!(plan.digest(), digest);
     assert_eq!(file["moves"], json!(plan.moves()));
-    assert!(text.ends_with("\n]\n],\"steps\":[]}\n"));
+    assert!(text.ends_with("\n]\n]}\n"));
 }
 
 #[test]
-fn the_reader_skips_the_steps() {
-    let topology = topology("a=h1 b=h2 c=h3");
-    let old = mapping(1, "0: a b | 1: a b");
-    let plan = old.diff(&mapping(1, "0: a c | 1: b c")).unwrap();
-    let steps = || plan.steps(&old, &topology, "NS").unwrap();
-    let mut bytes = Vec::new();
-    plan.write_json_with_steps(&mut bytes, steps()).unwrap();
-
-    let file: Value = serde_json::from_slice(&bytes).unwrap();
-    assert_eq!(file["steps"].as_array().unwrap().len(), steps().count());
-    assert_eq!(Plan::read_json(bytes.as_slice()).unwrap(), plan);
+fn the_reader_skips_stored_steps() {
+    let plan = mapping(1, "0: a b").diff(&mapping(1, "0: a c"), None).unwrap();
+    let mut file = json!(plan);
+    file["steps"] = json!([{"wave": 0, "base": "0000", "kind": "copy", "body": null}]);
+    assert_eq!(Plan::from_json(file.to_string()).unwrap(), plan);
 }

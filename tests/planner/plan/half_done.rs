@@ -1,7 +1,5 @@
 //! Random plans that are interrupted half way, for the tests in `progress.rs` and `rest.rs`.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
@@ -55,7 +53,11 @@ pub(super) fn for_all_half_done(instances: u32, mut test: impl FnMut(&HalfDone<'
 
         for (number, plan) in plans.into_iter().enumerate() {
             let name = &format!("plan {number}");
-            let plan = &if seed % 2 == 0 { plan } else { plan.max_per_service(1 + number % 2) };
+            let plan = &if seed % 2 == 0 {
+                plan
+            } else {
+                plan.max_per_live_service(1 + number % 2, before, topology)
+            };
             for _ in 0..2 {
                 cases += 1;
                 let is_done = &choose_done_changes(plan, cases);

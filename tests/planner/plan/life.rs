@@ -102,7 +102,7 @@ impl Life<'_> {
             assert!(review.find(Concern::Waves).is_some_and(|drawback| drawback.is_warning));
             self.count("weaker states with a warning", 1);
         }
-        let plan = review.plan.clone().max_per_wave_on(per_wave, &self.mapping, &topology);
+        let plan = review.plan.clone().max_per_wave(per_wave, &self.mapping, &topology);
         assert!(plan.waves().all(|wave| wave.len() <= per_wave));
         if plan != review.plan {
             recount::assert_danger_goes_first(&self.mapping, &plan, &topology);
@@ -202,7 +202,7 @@ fn one_night_replaces_a_host_that_dies_during_any_change() {
         assert!(!recount::fatal_domains(&after_night).contains("s1"), "{change:?}");
 
         let whole = before.rebalance(&topology, &cluster.options()).unwrap();
-        let divided = whole.max_per_wave_on(limit, &before, &topology);
+        let divided = whole.max_per_wave(limit, &before, &topology);
         assert_eq!(lost(&before.apply_waves(&divided, 1).unwrap()), 0, "{change:?}");
     }
 }

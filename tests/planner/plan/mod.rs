@@ -6,7 +6,7 @@ mod file;
 mod half_done;
 mod life;
 mod partial;
-mod prepared;
+
 mod progress;
 mod replace;
 mod rest;

@@ -1,9 +1,7 @@
 //! Tests `Plan::progress`: it has to find the completed changes in a mapping, and to notice changes
 //! that are not part of the plan. The tests make the changes themselves, so they know the answer.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
-use meta0::plans::{Progress, RestError};
+use meta0::plans::{Omission, Progress};
 use meta0::{Base, Plan, PrefixMapping};
 
 use super::half_done::{HalfDone, for_all_half_done, names_a_service_twice};
@@ -53,7 +51,7 @@ fn assert_counts_waves(progress: &Progress, case: &HalfDone<'_>) {
 }
 
 #[test]
-fn a_change_outside_the_plan_is_reported_and_prevents_the_rest_and_the_undo() {
+fn a_change_outside_the_plan_is_reported_and_leaves_the_rest_without_a_goal() {
     let mut foreign_bases = 0;
     for_all_half_done(1_000, |case| {
         let HalfDone { name, plan, now, .. } = *case;
@@ -63,14 +61,13 @@ fn a_change_outside_the_plan_is_reported_and_prevents_the_rest_and_the_undo() {
             let progress = plan.progress(&edited);
             assert!(!progress.is_on_the_way(), "{name}");
 
-            let error = plan.rest_from(&edited).unwrap_err();
-            assert_eq!(error, plan.undo_from(&edited).unwrap_err());
+            let (rest, left_out) = plan.rest_on(&edited, None).unwrap();
+            assert_eq!(rest.goal(), None, "{name}");
             if progress.foreign().is_empty() {
                 assert_eq!(progress.is_elsewhere_changed(), Some(true), "{name}");
-                assert_eq!(error, RestError::ChangedElsewhere);
             } else {
                 assert_only_foreign_base(base, &progress, case);
-                assert_eq!(error, RestError::Foreign { bases: vec![base] });
+                assert!(left_out.reasons().contains(&(base, Omission::Foreign)), "{name}");
                 foreign_bases += 1;
             }
         }
@@ -97,7 +94,9 @@ fn each_completed_wave_is_found_although_a_base_names_a_service_twice() {
             return;
         }
 
-        for plan in plans.into_iter().flat_map(|plan| [plan.inverse(), plan.max_per_service(1)]) {
+        for plan in plans.into_iter().flat_map(|plan| {
+            [plan.inverse(), plan.max_per_live_service(1, &before, &instance.topology)]
+        }) {
             // Only an inverse has no goal. It starts where the original plan ends.
             let start = match plan.goal() {
                 Some(_) => before.clone(),
@@ -118,7 +117,7 @@ fn assert_resumes_after(waves: usize, plan: &Plan, start: &PrefixMapping) {
     assert_eq!(progress.waves_done(), waves);
     assert!(progress.is_on_the_way());
 
-    let rest = plan.rest_from(&now).unwrap();
+    let rest = plan.rest_on(&now, None).unwrap().0;
     assert_eq!(now.apply(&rest).unwrap(), start.apply(plan).unwrap());
 }
 
@@ -127,7 +126,7 @@ fn assert_resumes_after(waves: usize, plan: &Plan, start: &PrefixMapping) {
 fn progress_in(rows: &str) -> Progress {
     let before = mapping(1, "0: a b c | 1: a b c | 2: a b c");
     let after = mapping(1, "0: d e c | 1: a b c | 2: a b d");
-    before.diff(&after).unwrap().progress(&mapping(1, rows))
+    before.diff(&after, None).unwrap().progress(&mapping(1, rows))
 }
 
 #[track_caller]
@@ -180,7 +179,7 @@ fn a_replica_that_the_plan_does_not_move_counts_as_changed_elsewhere() {
 fn progress_prints_and_serializes() {
     let before = mapping(1, "0: a b | 1: a b | 2: a b");
     let after = mapping(1, "0: c d | 1: a c | 2: a c");
-    let plan = before.diff(&after).unwrap();
+    let plan = before.diff(&after, None).unwrap();
 
     let line = |rows: &str| plan.progress(&mapping(1, rows)).to_string();
     assert_eq!(line(&show(&after)), "4 of 4 changes done");
@@ -207,35 +206,20 @@ fn progress_prints_and_serializes() {
 #[test]
 fn an_empty_plan_is_done_and_not_started() {
     let before = mapping(1, "0: a b | 1: a b | 2: a b");
-    let progress = before.diff(&before).unwrap().progress(&before);
+    let progress = before.diff(&before, None).unwrap().progress(&before);
     assert!(progress.is_done());
     assert!(!progress.is_started());
     assert_eq!(progress.to_string(), "0 of 0 changes done");
 }
 
 #[test]
-fn a_refused_rest_names_the_changes_outside_the_plan() {
-    let plan = mapping(1, "0: a b").diff(&mapping(1, "0: b c")).unwrap();
-    let refusal = |rows| plan.rest_from(&mapping(1, rows)).unwrap_err().to_string();
-    let advice = ": make a new plan from the current mapping";
-    assert_eq!(
-        refusal("0: b"),
-        format!("at least 1 base was changed by somebody else: 0000{advice}")
-    );
-    assert_eq!(
-        refusal("0: b c | A: x"),
-        format!("replicas outside the plan have changed, and the plan can't tell which{advice}")
-    );
-}
-
-#[test]
 fn a_mapping_with_other_digits_is_no_state_of_a_plan() {
     let two_digits = mapping(2, "00: a b");
-    let plan = mapping(1, "0: a b").diff(&mapping(1, "0: b c")).unwrap();
-    let error = plan.rest_from(&two_digits).unwrap_err();
+    let plan = mapping(1, "0: a b").diff(&mapping(1, "0: b c"), None).unwrap();
+    let error = plan.rest_on(&two_digits, None).unwrap_err();
     assert_eq!(error.to_string(), "the plan has 1 digit and the mapping 2");
     assert_eq!(plan.progress(&two_digits).foreign().len(), 1);
 
-    let empty_plan = mapping(1, "").diff(&mapping(1, "")).unwrap();
+    let empty_plan = mapping(1, "").diff(&mapping(1, ""), None).unwrap();
     assert_eq!(empty_plan.progress(&two_digits).is_elsewhere_changed(), Some(true));
 }

@@ -49,7 +49,11 @@ fn a_replacement_ends_valid_and_balanced_after_safe_waves() {
         };
         let options = rebalancing(instance.rules).tolerance(instance.tolerance);
         let before = instance.mapping.resolve(&topology);
-        let Ok(plan) = before.replace(&topology, &old, "new", &options) else { return };
+        let Ok(plan) =
+            before.replace(&topology, [(&old, "new")], &ReplaceOptions::new(options.clone()))
+        else {
+            return;
+        };
 
         let drained = topology.drained(&topology.select(&old));
         let after = before.apply(&plan).unwrap();
@@ -80,7 +84,11 @@ fn a_replacement_beside_held_services_verifies_and_keeps_the_maximum_loads() {
         let Instance { mapping, rules, tolerance, .. } = &instance;
         let held = instance.some_services().into_iter().filter(|name| *name != old);
         let options = rebalancing(*rules).tolerance(*tolerance).hold(held);
-        let Ok(plan) = mapping.replace(&topology, &old, "new", &options) else { return };
+        let Ok(plan) =
+            mapping.replace(&topology, [(&old, "new")], &ReplaceOptions::new(options.clone()))
+        else {
+            return;
+        };
 
         plan.verify(mapping, &topology).unwrap();
         let after = mapping.apply(&plan).unwrap();
@@ -95,7 +103,7 @@ fn a_replacement_beside_held_services_verifies_and_keeps_the_maximum_loads() {
 fn a_service_is_not_replaced_in_a_base_that_would_then_break_a_rule() {
     let topology = topology("a=h1.d1 b=h2.d1 c=h2.d2!down locked=h1.d2!locked");
     let before = filled(1, &["a", "locked"], "0: a c");
-    let plan = before.replace(&topology, "a", "b", &two_hosts()).unwrap();
+    let plan = before.replace(&topology, [("a", "b")], &ReplaceOptions::new(two_hosts())).unwrap();
     plan.verify(&before, &topology).unwrap();
 
     let after = before.apply(&plan).unwrap();
@@ -119,7 +127,8 @@ fn a_replacement_breaks_the_same_rules_as_a_rebalance() {
          C: a3          | D: a0 a2 a3 a5 | E: a2 a4 a5 a7 | F: a4 a6",
     );
     let options = rebalancing(rules(4, 2).level(Level::Rack));
-    let plan = before.replace(&topology, "a2", "a6", &options).unwrap();
+    let plan =
+        before.replace(&topology, [("a2", "a6")], &ReplaceOptions::new(options.clone())).unwrap();
     plan.verify(&before, &topology).unwrap();
 }
 
@@ -130,7 +139,9 @@ fn a_host_is_replaced_disk_by_disk() {
     let options = rebalancing(rules(2, 2).level(Level::Volume));
     let options = options.tolerance("100%".parse().unwrap());
     for options in [options.clone(), options.hold(["c"])] {
-        let plan = before.replace(&topology, "h1", "h9", &options).unwrap();
+        let plan = before
+            .replace(&topology, [("h1", "h9")], &ReplaceOptions::new(options.clone()))
+            .unwrap();
         let moves = plan.count_changes_between(|name| name);
         assert_eq!(moves, [(Some("a1"), Some("n1"), 13), (Some("a2"), Some("n2"), 3)]);
         assert!(plan.is_minimal());
@@ -143,7 +154,9 @@ fn an_old_replica_is_removed_without_a_copy_if_enough_others_can_stay() {
         topology("a1=h1.v1 a2=h1.v2 b=h2.v1 c=h3.v1 d=h3.v2 off=h4.v1!0 n1=h9.v1 n2=h9.v2");
     let options = two_hosts().tolerance("100%".parse().unwrap());
     let replace_a1 = |row: &str, options: &RebalanceOptions| {
-        mapping(0, row).replace(&topology, "a1", "n1", options).unwrap()
+        mapping(0, row)
+            .replace(&topology, [("a1", "n1")], &ReplaceOptions::new(options.clone()))
+            .unwrap()
     };
 
     let plan = replace_a1(": a1 b c", &options);
@@ -162,7 +175,9 @@ fn an_old_replica_is_removed_without_a_copy_if_enough_others_can_stay() {
     let holding_off = replace_a1(": a1 b off", &options.clone().hold(["off"]));
     assert_eq!(holding_off.moves(), 0);
 
-    let whole_host = mapping(0, ": a1 a2 b").replace(&topology, "h1", "h9", &options).unwrap();
+    let whole_host = mapping(0, ": a1 a2 b")
+        .replace(&topology, [("h1", "h9")], &ReplaceOptions::new(options.clone()))
+        .unwrap();
     assert_eq!(whole_host.moves(), 1);
     assert_eq!(whole_host.removals(), 1);
 }
@@ -171,7 +186,8 @@ fn an_old_replica_is_removed_without_a_copy_if_enough_others_can_stay() {
 fn a_dead_service_that_only_the_mapping_knows_is_replaced() {
     let topology = topology("b=h2.v1 n=h9.v1");
     let before = filled(1, &["b", "dead"], "");
-    let plan = before.replace(&topology, "dead", "n", &two_hosts()).unwrap();
+    let plan =
+        before.replace(&topology, [("dead", "n")], &ReplaceOptions::new(two_hosts())).unwrap();
     assert_eq!(plan.count_changes_between(|name| name), [(Some("dead"), Some("n"), 16)]);
 }
 
@@ -179,13 +195,16 @@ fn a_dead_service_that_only_the_mapping_knows_is_replaced() {
 fn a_refused_replacement_names_its_cause() {
     let topology = topology("a1=h1.v1 a2=h1.v2 b=h2.v1 c=h3.v1 n=h9.v1 off=h8.v1!0");
     let before = mapping(0, ": a1 b");
-    let error = |old, new| before.replace(&topology, old, new, &two_hosts()).unwrap_err();
+    let error = |old, new| {
+        before.replace(&topology, [(old, new)], &ReplaceOptions::new(two_hosts())).unwrap_err()
+    };
     assert_eq!(error("h1", "n"), ReplaceError::Unpaired { old: 2, new: 1 });
     assert_eq!(error("a1", "a1"), ReplaceError::Same { service: "a1".to_owned() });
     assert_eq!(error("a1", "off"), ReplaceError::Closed { service: "off".to_owned() });
     assert_eq!(error("a1", "x:1").to_string(), "no service or location is named \"x:1\"");
 
-    let limited = before.replace(&topology, "a1", "n", &two_hosts().max_moves(3));
+    let limited =
+        before.replace(&topology, [("a1", "n")], &ReplaceOptions::new(two_hosts().max_moves(3)));
     assert_eq!(limited, Err(ReplaceError::Limited));
 }
 
@@ -201,7 +220,7 @@ fn the_option_only_moves_just_the_replicas_of_the_old_service() {
             if seed % 4 == 0 { before.digits().bases().step_by(3).collect() } else { vec![] };
         let options = rebalancing(instance.rules).hold_bases(held.clone());
         let options = ReplaceOptions::new(options).only(true);
-        let plan = before.replace_pairs(&topology, [(&old, "new")], &options).ok();
+        let plan = before.replace(&topology, [(&old, "new")], &options).ok();
 
         // A decommission is refused in the same cases, and has the same number of moves.
         if held.is_empty() {
@@ -244,7 +263,7 @@ fn a_new_service_gets_as_many_replicas_as_fit() {
     let topology = topology("a=h1.v b=h2.v<12 c=h3.v d=h3.w n=h9.v<15");
     let before = filled(1, &["a", "b"], "C: a d | D: a d | E: a d | F: a d");
     let options = ReplaceOptions::new(two_hosts()).only(true);
-    let plan = before.replace_pairs(&topology, [("a", "n")], &options).unwrap();
+    let plan = before.replace(&topology, [("a", "n")], &options).unwrap();
     assert_eq!(before.apply(&plan).unwrap().managed_bases("n").count(), 15);
     assert!(plan.verify(&before, &topology).unwrap().is_minimal());
 }
@@ -255,7 +274,7 @@ fn replace_in_six_hosts(
     options: &ReplaceOptions,
 ) -> Result<Plan, ReplaceError> {
     let topology = topology("a=h1.v b=h2.v c=h3.v m=h7.v n=h8.v idle=h9.v");
-    bases_on_three_hosts().replace_pairs(&topology, pairs.iter().copied(), options)
+    bases_on_three_hosts().replace(&topology, pairs.iter().copied(), options)
 }
 
 fn bases_on_three_hosts() -> PrefixMapping {
@@ -294,7 +313,7 @@ fn a_replica_that_does_not_fit_its_new_service_goes_elsewhere_or_is_refused() {
     let before = filled(1, &["dead", "c"], "0: dead b");
     let replace_holding = |held: &[&str]| {
         let options = ReplaceOptions::new(two_hosts().hold(held)).only(true);
-        before.replace_pairs(&topology, [("dead", "n")], &options)
+        before.replace(&topology, [("dead", "n")], &options)
     };
 
     let plan = replace_holding(&[]).unwrap();
@@ -310,7 +329,7 @@ fn the_option_only_replaces_a_service_that_the_topology_lacks() {
     let topology = topology("b=h2.v1 n=h9.v1 idle=h8.v1");
     let before = filled(1, &["b", "dead"], "");
     let options = ReplaceOptions::new(two_hosts()).only(true);
-    let plan = before.replace_pairs(&topology, [("dead", "n")], &options).unwrap();
+    let plan = before.replace(&topology, [("dead", "n")], &options).unwrap();
     assert_eq!(plan.count_changes_between(|name| name), [(Some("dead"), Some("n"), 16)]);
 }
 

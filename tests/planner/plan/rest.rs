@@ -1,9 +1,8 @@
 //! Tests the rest and the undo of a plan that is half done: where they lead, what they prove, and
 //! how they adapt to services that have gone down.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 use itertools::Itertools;
+use meta0::plans::Omission;
 use meta0::proof::Goal;
 use meta0::{Base, BootstrapOptions, Level, Plan, PrefixMapping, Topology};
 
@@ -17,15 +16,15 @@ use crate::notation::{self, digits, filled, mapping, rebalancing, rules, topolog
 fn the_rest_leads_to_the_end_and_the_undo_to_the_start() {
     for_all_half_done(1_000, |case| {
         let HalfDone { name, plan, now, .. } = *case;
-        let rest = plan.rest_from(now).unwrap();
+        let rest = plan.rest_on(now, None).unwrap().0;
         assert_leads_to_the_end(&rest, case);
 
-        let undo = plan.undo_from(now).unwrap();
+        let undo = plan.undo_on(now, None).unwrap().0;
         assert_leads_to_the_start(&undo, case);
 
         // An undo has a rest too, and an inverse has an undo.
-        assert_eq!(undo.rest_from(now).unwrap(), undo, "{name}");
-        let undo_of_inverse = plan.inverse().undo_from(now).unwrap();
+        assert_eq!(undo.rest_on(now, None).unwrap().0, undo, "{name}");
+        let undo_of_inverse = plan.inverse().undo_on(now, None).unwrap().0;
         assert_eq!(undo_of_inverse.changes().len(), rest.changes().len());
     });
 }
@@ -64,7 +63,7 @@ fn a_rest_verifies_with_the_certificate_of_the_whole_plan() {
     let mut without_goal = 0;
     for_all_half_done(1_500, |case| {
         let HalfDone { name, topology, before, plan, now, .. } = *case;
-        let rest = plan.rest_from(now).unwrap();
+        let rest = plan.rest_on(now, None).unwrap().0;
         let verified_plan = plan.verify(before, topology).unwrap();
         let verified_rest = rest.verify(now, topology).unwrap();
         if rest.goal().is_none() {
@@ -123,7 +122,7 @@ fn a_rest_that_refills_an_overloaded_service_has_no_goal() {
 
     let is_done = plan.changes().map(|change| change.from == Some("a")).collect_vec();
     let now = apply_changes(&before, &cluster, &plan, &is_done);
-    let verified = plan.rest_from(&now).unwrap().verify(&now, &cluster).unwrap();
+    let verified = plan.rest_on(&now, None).unwrap().0.verify(&now, &cluster).unwrap();
     assert_eq!(verified.lower_bound(), None);
 }
 
@@ -138,7 +137,7 @@ fn a_rest_that_gives_up_a_gained_replica_has_no_goal() {
     plan.verify(&before, &cluster).unwrap();
 
     let now = before.apply_waves(&plan, 1).unwrap();
-    for rest in [plan.rest_from(&now).unwrap(), plan.split_at(&before, 1).unwrap().1] {
+    for rest in [plan.rest_on(&now, None).unwrap().0, plan.split_at(&before, 1).unwrap().1] {
         assert_eq!(rest.verify(&now, &cluster).unwrap().lower_bound(), None);
     }
 }
@@ -148,7 +147,7 @@ fn the_goal_of_a_rest_has_only_the_remaining_moves_and_bases() {
     let mut judged = 0;
     for_all_half_done(1_000, |case| {
         let HalfDone { name, plan, now, .. } = *case;
-        let rest = plan.rest_from(now).unwrap();
+        let rest = plan.rest_on(now, None).unwrap().0;
         let Some(goal_of_rest) = rest.goal() else { return };
         judged += 1;
         match (plan.goal().unwrap(), goal_of_rest) {
@@ -178,7 +177,7 @@ fn the_two_parts_of_a_split_plan_add_up_to_the_plan() {
         let plans = plans(&instance, seed);
         let before = instance.mapping.resolve(&instance.topology);
         for plan in plans {
-            let plan = plan.max_per_service(1);
+            let plan = plan.max_per_live_service(1, &before, &instance.topology);
             let waves = plan.waves().len();
             for wave in [0, 1, waves / 2, waves, usize::MAX] {
                 assert_parts_add_up(wave, &plan, &before, &instance.topology);
@@ -244,15 +243,17 @@ fn no_base_starts_empty_unless_it_was_planned() {
     let new_down = all_up.with_up("c", false).unwrap().with_up("d", false).unwrap();
     let old = filled(1, &["a", "b"], "");
     let new = filled(1, &["c", "d"], "");
-    let plan = old.diff(&new).unwrap();
+    let plan = old.diff(&new, None).unwrap();
     let all_bases = old.digits().bases().collect_vec();
 
     let (rest, left_out) = plan.rest_on(&old, &old_down).unwrap();
     assert!(rest.is_empty());
-    assert_eq!(left_out, all_bases);
+    assert_eq!(*left_out, all_bases);
+    assert!(left_out.reasons().iter().all(|(_, reason)| *reason == Omission::Dead));
     let (undo, left_out) = plan.undo_on(&new, &new_down).unwrap();
     assert!(undo.is_empty());
-    assert_eq!(left_out, all_bases);
+    assert_eq!(*left_out, all_bases);
+    assert!(left_out.reasons().iter().all(|(_, reason)| *reason == Omission::Dead));
 
     // A plan that was made for dead bases continues.
     let for_dead_bases = plan.starting_on(&old, &old_down);
@@ -285,7 +286,7 @@ impl Growth {
 
         let cluster = topology("a=h1 b=h2 c=h3 d=h4 e=h5 f=h6");
         let plan = before.rebalance(&cluster, &rebalancing(rules)).unwrap();
-        let plan = plan.max_per_service(20);
+        let plan = plan.max_per_live_service(20, &before, &cluster);
         let now = before.apply_waves(&plan, 2).unwrap();
         Self { cluster, before, plan, now }
     }
@@ -294,8 +295,10 @@ impl Growth {
 #[test]
 fn no_base_is_left_out_while_all_services_are_up() {
     let Growth { cluster, plan, now, .. } = Growth::new();
-    assert_eq!(plan.rest_on(&now, &cluster), Ok((plan.rest_from(&now).unwrap(), vec![])));
-    assert_eq!(plan.undo_on(&now, &cluster), Ok((plan.undo_from(&now).unwrap(), vec![])));
+    assert_eq!(plan.rest_on(&now, &cluster), plan.rest_on(&now, None));
+    assert_eq!(plan.undo_on(&now, &cluster), plan.undo_on(&now, None));
+    assert!(plan.rest_on(&now, &cluster).unwrap().1.is_empty());
+    assert!(plan.undo_on(&now, &cluster).unwrap().1.is_empty());
 }
 
 #[test]

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::is_up;
 use crate::instance::{Size, for_all, satisfiable};
-use crate::notation::{filled, mapping, rebalancing, topology};
+use crate::notation::{filled, rebalancing, topology};
 use crate::{domains, figures};
 
 /// The facts of a step that copies a base.
@@ -131,7 +131,9 @@ fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiv
                 }
             }
         }
-        assert_eq!(plan.cross_site_copies(&before, cluster), cross_site_copies);
+        if cluster.traffic_level() == Level::Site {
+            assert_eq!(plan.crossing_copies(&before, cluster), cross_site_copies);
+        }
     });
     figures::coverage("local copies", local_copies);
     figures::coverage("remote copies", remote_copies);
@@ -173,7 +175,7 @@ const TWO_SITES: &str = "a1=a.r.h1.v a2=a.r.h2.v a3=a.r.h3.v b1=b.r.h1.v";
 fn the_peers_in_the_site_share_the_sending_and_keep_the_limit_of_a_wave() {
     let cluster = topology(TWO_SITES);
     let before = filled(1, &["a1", "a2", "b1", "dead"], "");
-    let plan = before.diff(&filled(1, &["a1", "a2", "a3", "b1"], "")).unwrap();
+    let plan = before.diff(&filled(1, &["a1", "a2", "a3", "b1"], ""), None).unwrap();
     let plan = plan.max_per_live_service(2, &before, &cluster);
     let copies = copies(&plan, &before, &cluster);
 
@@ -184,25 +186,4 @@ fn the_peers_in_the_site_share_the_sending_and_keep_the_limit_of_a_wave() {
 
     let sent_per_wave = copies.iter().map(|copy| (copy.wave, &copy.sender)).counts();
     assert!(sent_per_wave.values().all(|&count| count <= 2), "{sent_per_wave:?}");
-}
-
-#[test]
-fn steps_that_were_made_without_sites_verify_unless_a_sender_is_edited() {
-    let cluster = topology(TWO_SITES);
-    let one_site = topology("a1=h1.v a2=h2.v a3=h3.v b1=h4.v");
-    let before = mapping(2, "00: a1 a2 b1 dead | 01: a1 a2 b1 dead | 02: a1 a2 b1 dead");
-    let after = mapping(2, "00: a1 a2 a3 b1 | 01: a1 a2 a3 b1 | 02: a1 a2 a3 b1");
-    let plan = before.diff(&after).unwrap();
-    assert_ne!(copy_steps(&plan, &before, &one_site), copy_steps(&plan, &before, &cluster));
-
-    for made_for in [&one_site, &cluster] {
-        let steps = plan.steps(&before, made_for, "NS").unwrap();
-        let mut file = Vec::new();
-        plan.write_json_with_steps(&mut file, steps).unwrap();
-        assert!(plan.verify_steps(&file, &before, &cluster).unwrap() > 0);
-
-        let text = String::from_utf8(file).unwrap();
-        let forged = text.replacen(r#"\"from\":\"a1\""#, r#"\"from\":\"b1\""#, 1);
-        assert!(plan.verify_steps(forged, &before, &cluster).is_err());
-    }
 }

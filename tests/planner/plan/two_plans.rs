@@ -1,8 +1,6 @@
 //! Two plans on one mapping. The first stops anywhere, a second runs in part or completely, and then
 //! the first is continued or undone. The tests count the replicas of each row themselves.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
@@ -163,9 +161,8 @@ proptest! {
 
         let is_own = |base| linked_rows(&before, &old, base).contains(&row_of(&now, base));
         let is_on_the_way = before.digits().bases().all(is_own);
-        assert_eq!(old.rest_from(&now).is_ok(), is_on_the_way);
-        assert_eq!(old.undo_from(&now).is_ok(), is_on_the_way);
-        if is_on_the_way {
+        assert_eq!(old.progress(&now).is_on_the_way(), is_on_the_way);
+if is_on_the_way {
             return Ok(());
         }
 
@@ -186,12 +183,12 @@ proptest! {
         }
         // Addresses show only the hosts.
         let known_level = if has_goal { first.apart.max(Level::Host) } else { Level::Host };
-        for derived in [old.rest_around(&now), old.undo_around(&now)] {
+        for derived in [old.rest_on(&now, None), old.undo_on(&now, None)] {
             assert_no_harm(&now, &derived.unwrap().0, intended, &[known_level]);
         }
         // The caps of the present rules hold, even if the mapping doesn't show them yet.
         let rules = json!({"replicas": second.replicas, "at_most": {second.apart.to_string(): 1}});
-        let capped = serde_json::from_value::<RulesFile>(rules).unwrap().cap(&today).unwrap();
+        let capped = serde_json::from_value::<RulesFile>(rules).unwrap().cap(&old, &today).unwrap();
         for derived in [old.rest_on(&now, &capped), old.undo_on(&now, &capped)] {
             assert_no_harm(&now, &derived.unwrap().0, intended, &[first.apart, second.apart]);
         }
@@ -213,8 +210,8 @@ proptest! {
         let today = era(MAX_HOSTS).topology();
         let after = before.apply(&old).unwrap();
         for locations in [Some(&today), None] {
-            let after_rest = now.apply(&old.own_rest(&now, locations).unwrap().0).unwrap();
-            let after_undo = now.apply(&old.own_undo(&now, locations).unwrap().0).unwrap();
+            let after_rest = now.apply(&old.rest_on(&now, locations).unwrap().0).unwrap();
+            let after_undo = now.apply(&old.undo_on(&now, locations).unwrap().0).unwrap();
             for base in now.digits().bases().filter(|&base| base != edited) {
                 assert_eq!(row_of(&after_rest, base), row_of(&after, base));
                 assert_eq!(row_of(&after_undo, base), row_of(&before, base));
@@ -226,12 +223,12 @@ proptest! {
 #[test]
 fn both_services_of_a_move_are_half_of_it_only_in_a_row_with_one_more() {
     let with = |rows| filled(1, &["a", "b", "c"], rows);
-    let old = with("").diff(&with("0: a c d | 1: a c d")).unwrap();
+    let old = with("").diff(&with("0: a c d | 1: a c d"), None).unwrap();
     let now = with("0: b c d | 1: a b c d");
     let repaired = base(now.digits(), "0");
     assert_eq!(old.progress(&now).foreign(), [repaired]);
 
-    let (rest, left_out) = old.rest_around(&now).unwrap();
+    let (rest, left_out) = old.rest_on(&now, None).unwrap();
     assert_eq!(left_out, [repaired]);
     assert_eq!(now.apply(&rest).unwrap(), with("0: b c d | 1: a c d"));
 }
@@ -265,9 +262,9 @@ fn an_undo_gives_no_site_more_replicas_of_a_base_than_any_base_has_there() {
 #[test]
 fn a_row_with_two_services_more_shows_a_raise_that_no_rest_cuts() {
     let with = |rows| filled(1, &["a", "b", "c"], rows);
-    let old = with("").diff(&with("0: b c d | 1: b c d")).unwrap();
+    let old = with("").diff(&with("0: b c d | 1: b c d"), None).unwrap();
     let now = with("0: a b c d e | 1: a b c d");
-    let (rest, left_out) = old.rest_around(&now).unwrap();
+    let (rest, left_out) = old.rest_on(&now, None).unwrap();
     assert!(rest.is_empty());
     assert_eq!(left_out.len(), 2);
 }
@@ -277,7 +274,7 @@ fn a_real_move_is_not_undone_as_a_change_of_address() {
     let before = filled(1, &["a", "b", "c"], "");
     let old = before.readdress([("a", "d")]).unwrap();
     let now = filled(1, &["a", "b", "c"], "0: b c d | 1: a c d");
-    let (undo, left_out) = old.undo_around(&now).unwrap();
+    let (undo, left_out) = old.undo_on(&now, None).unwrap();
     assert!(undo.is_empty());
     assert_eq!(left_out.len(), 2);
 }

@@ -1,7 +1,5 @@
 //! Tests the safety, the order and the size of waves, by replaying plans one wave at a time.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
@@ -77,7 +75,10 @@ fn waves_are_safe_with_and_without_a_limit_per_service() {
         let limit = usize::try_from(1 + seed % 3).unwrap();
         for plan in plans(&instance, seed) {
             assert_waves_are_safe(&instance, &plan);
-            assert_waves_are_safe(&instance, &plan.max_per_service(limit));
+            assert_waves_are_safe(
+                &instance,
+                &plan.max_per_live_service(limit, &instance.mapping, &instance.topology),
+            );
         }
     });
 }
@@ -135,7 +136,7 @@ fn the_removal_of_a_second_name_does_not_make_a_base_urgent() {
     let cluster = topology("a#id=h1 b=h2 c=h3 d=h4 x=h5!down");
     let before = filled(1, &["a", "b", "x"], "7: a id b x");
     let plan = before.rebalance(&cluster, &rebalancing(rules(2, 1))).unwrap();
-    let plan = plan.max_per_wave_on(1, &before, &cluster);
+    let plan = plan.max_per_wave(1, &before, &cluster);
     assert!(plan.changes().take(16).map(|change| change.base).eq(before.digits().bases()));
 }
 
@@ -242,11 +243,12 @@ fn services_that_send_for_a_service_that_is_down_keep_the_limit_of_a_wave() {
 fn max_per_wave_divides_the_waves_and_keeps_the_changes() {
     let old = filled(1, &["a", "b"], "");
     let new = filled(1, &["c", "d"], "");
-    let plan = old.diff(&new).unwrap();
+    let plan = old.diff(&new, None).unwrap();
     assert!(plan.waves().map(|wave| wave.len()).eq([16, 16]));
 
+    let cluster = topology("a=h1 b=h2 c=h3 d=h4");
     for limit in [0, 1, 5, 16, usize::MAX] {
-        let divided = plan.clone().max_per_wave(limit);
+        let divided = plan.clone().max_per_wave(limit, &old, &cluster);
         // A limit of 0 counts as 1.
         let max_len = limit.max(1);
         assert!(divided.changes().eq(plan.changes()));
@@ -256,15 +258,15 @@ fn max_per_wave_divides_the_waves_and_keeps_the_changes() {
         assert_eq!(Plan::from_json(divided.to_json()).unwrap(), divided);
     }
 
-    let empty = old.diff(&old).unwrap();
-    assert_eq!(empty.clone().max_per_wave(3), empty);
+    let empty = old.diff(&old, None).unwrap();
+    assert_eq!(empty.clone().max_per_wave(3, &old, &cluster), empty);
 }
 
 #[test]
 fn iterators_over_waves_and_changes_are_reversible_and_have_exact_lengths() {
     for_all(200, satisfiable(Size::SMALL), |instance, seed| {
         for plan in plans(&instance, seed) {
-            let plan = plan.max_per_service(2);
+            let plan = plan.max_per_live_service(2, &instance.mapping, &instance.topology);
             let waves = plan.waves().map(|wave| wave.changes().collect_vec()).collect_vec();
             let reversed = plan.waves().rev().flat_map(|wave| wave.changes().rev()).collect_vec();
             assert!(reversed.iter().rev().eq(waves.iter().flatten()));

@@ -20,7 +20,8 @@ fn a_comparison_has_the_plans_of_both_rules() {
         let old_options = rebalancing(*rules).drain(instance.some_services());
         let new_options = rebalancing(new_rules).tolerance(*tolerance);
         let new_plan = mapping.rebalance(topology, &new_options);
-        let comparison = match mapping.compare_rules(topology, &old_options, &new_options) {
+        let comparison = match mapping.compare_rules(topology, &old_options, topology, &new_options)
+        {
             Ok(comparison) => comparison,
             Err(error) => {
                 assert_eq!(Err(error), new_plan);
@@ -85,7 +86,8 @@ fn replicas_in_different_racks_survive_the_loss_of_a_rack() {
 
     let hosts_apart = rebalancing(rules);
     let racks_apart = rebalancing(rules.min_dist(MinDist::RACK));
-    let comparison = mapping.compare_rules(&topology, &hosts_apart, &racks_apart).unwrap();
+    let comparison =
+        mapping.compare_rules(&topology, &hosts_apart, &topology, &racks_apart).unwrap();
 
     // The levels are site, rack, host and volume.
     let [old_rules, new_rules] = comparison.rules();

@@ -50,7 +50,7 @@ fn no_change_waits_for_a_dead_peer_if_another_order_avoids_this() {
     let mut seen = Tally::new();
     for_all_outcomes(|scene, outcome| {
         for review in reviews_of(outcome) {
-            let diff = scene.mapping.diff_on(&review.after, &review.topology).unwrap();
+            let diff = scene.mapping.diff(&review.after, &review.topology).unwrap();
             assert_eq!(scene.mapping.apply(&diff).unwrap(), review.after);
             for plan in [&review.plan, &diff] {
                 if assert_no_needless_wait(scene, plan, &review.topology) > 0 {

@@ -1,8 +1,6 @@
 //! Compares `Plan::verify` with `tests/certificate/verify.py`, a second verifier that shares no
 //! code with the crate. The two have to agree on every plan, honest or forged.
 
-#![expect(deprecated, reason = "superseded methods stay tested")]
-
 mod bound;
 mod python;
 
@@ -196,11 +194,11 @@ fn both_verifiers_accept_honest_plans() {
             let after = mapping.apply(&plan).unwrap();
             match seed % 3 {
                 0 => add("undo", &after, &plan.inverse()),
-                1 => add("diff", &resolved, &resolved.diff(&after).unwrap()),
+                1 => add("diff", &resolved, &resolved.diff(&after, None).unwrap()),
                 _ => {
                     let half_done = mapping.apply_waves(&plan, plan.waves().len() / 2).unwrap();
-                    add("rest", &half_done, &plan.rest_from(&half_done).unwrap());
-                    add("back", &half_done, &plan.undo_from(&half_done).unwrap());
+                    add("rest", &half_done, &plan.rest_on(&half_done, None).unwrap().0);
+                    add("back", &half_done, &plan.undo_on(&half_done, None).unwrap().0);
                 }
             }
         }

@@ -131,7 +131,7 @@ impl Case {
             has_short_links: true,
             ..Settings::default()
         };
-        let mut player = player(&before, before.diff(&after).unwrap(), settings);
+        let mut player = player(&before, before.diff(&after, None).unwrap(), settings);
         let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);
         let behind = self.peers.iter().positions(|it| matches!(it, Behind(_)));
         behind.clone().for_each(|it| namespace.stop(ADDRESSES[it]));
@@ -184,7 +184,7 @@ impl Case {
         let options = || options().restore(self.restores);
         for row in &self.rows[1..] {
             let Stage { namespace, plan, .. } = &mut player.stage;
-            *plan = namespace.mapping().diff(&mapping(1, &format!("A: {row}"))).unwrap();
+            *plan = namespace.mapping().diff(&mapping(1, &format!("A: {row}")), None).unwrap();
             self.command(player, &options(), incident.take(), &mut told)?;
             if !told.is_done {
                 self.command(player, &options(), None, &mut told)?;
@@ -428,7 +428,7 @@ fn a_copy_without_a_check_does_not_count_as_checked() {
         if !is_container {
             // The load of another base spares this one an early fetch, which would need a second fetch.
             let Stage { namespace, plan, subjects, .. } = &mut player.stage;
-            *plan = namespace.mapping().diff(&mapping(1, "A: b c d|B: b c d")).unwrap();
+            *plan = namespace.mapping().diff(&mapping(1, "A: b c d|B: b c d"), None).unwrap();
             subjects.push(Subject {
                 base: namespace.mapping().digits().base(11).unwrap(),
                 ..subjects[0]

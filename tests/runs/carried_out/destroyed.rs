@@ -12,7 +12,7 @@ use crate::namespace::{Release, Set, Settings};
 /// no file.
 fn beside(containers: usize, release: Release) -> (Player, Base) {
     let before = mapping(1, "");
-    let plan = before.diff(&mapping(1, "A: b c d | B: b c d")).unwrap();
+    let plan = before.diff(&mapping(1, "A: b c d | B: b c d"), None).unwrap();
     let settings = Settings { release, has_short_links: true, ..Settings::default() };
     let mut player = player(&before, plan, settings);
     let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);

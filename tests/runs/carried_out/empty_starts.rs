@@ -150,6 +150,6 @@ fn another_plan_after_a_killed_way_back_spares_the_old_data() {
         let mut after = before.clone();
         let row = before.services_of(base).skip(1).chain([ADDRESSES[6]]);
         after.assign_services(base, row).unwrap();
-        Run::new(&before.diff(&after).unwrap(), &options())
+        Run::new(&before.diff(&after, None).unwrap(), &options())
     });
 }

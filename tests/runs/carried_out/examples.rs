@@ -36,7 +36,7 @@ pub(super) fn player(before: &PrefixMapping, plan: Plan, settings: Settings) -> 
 /// A player whose plan gives bases of two digits these rows.
 pub(super) fn moving(rows: &str, settings: Settings) -> Player {
     let before = mapping(2, "");
-    player(&before, before.diff(&mapping(2, rows)).unwrap(), settings)
+    player(&before, before.diff(&mapping(2, rows), None).unwrap(), settings)
 }
 
 pub(super) fn options() -> RunOptions {
@@ -108,7 +108,7 @@ fn bases_of_four_digits_move_on_each_supported_release() {
     for others in depth::pick(vec![telling], vec![telling, ""]) {
         let before = mapping(4, others);
         let plan =
-            before.diff(&mapping(4, &format!("{others} 12AB: b c d | AB12: a b e"))).unwrap();
+            before.diff(&mapping(4, &format!("{others} 12AB: b c d | AB12: a b e")), None).unwrap();
         for release in depth::pick(vec![Release::Master], Release::SUPPORTED.to_vec()) {
             let mut player =
                 player(&before, plan.clone(), Settings { release, ..Settings::default() });
@@ -172,7 +172,7 @@ fn old_releases_are_refused_by_name() {
 fn swapped_keys_are_refused_even_if_the_plan_fits_the_list() {
     // The proxy is older than the services, and the plan was made from its list.
     let (listed, real) = (mapping(4, "AB12: d e f"), mapping(4, "12AB: d e f"));
-    let plan = listed.diff(&mapping(4, "AB12: a e f")).unwrap();
+    let plan = listed.diff(&mapping(4, "AB12: a e f"), None).unwrap();
     let (release, reported_release) = (Release::V4_7, Some(Release::V4_8));
     let settings = Settings { release, reported_release, ..Settings::default() };
     let mut player = player(&listed, plan, settings);
@@ -256,7 +256,8 @@ fn a_base_is_left_alone_while_a_peer_that_stays_is_down() {
 
 #[test]
 fn a_plan_made_from_the_empty_list_of_a_damaged_meta0_is_refused() {
-    let plan = PrefixMapping::new(mapping(2, "").digits()).diff(&mapping(2, "12: d e f")).unwrap();
+    let plan =
+        PrefixMapping::new(mapping(2, "").digits()).diff(&mapping(2, "12: d e f"), None).unwrap();
     let mut player = moving("12: b c d", Settings::default());
     (player.stage.plan, player.intact_lists) = (plan, 0);
     assert_eq!(refusal(player), RunError::DamagedMeta0 { service: "m0:1".to_owned() });

@@ -24,7 +24,7 @@ const LONG: Duration = Duration::from_secs(3600);
 fn draining(release: Release) -> Player {
     let before = mapping(1, "");
     let rows: Vec<_> = (0..16).map(|base| format!("{base:X}: b c d")).collect();
-    let plan = before.diff(&mapping(1, &rows.join("|"))).unwrap();
+    let plan = before.diff(&mapping(1, &rows.join("|")), None).unwrap();
     player(&before, plan, Settings { release, ..Settings::default() })
 }
 
@@ -107,7 +107,7 @@ fn with_a_master_outside_the_row(release: Release) -> Player {
     let before = mapping(1, "");
     let [joined, after] = ["A: a b c d", "A: b c d"].map(|rows| mapping(1, rows));
     let settings = Settings { release, ..Settings::default() };
-    let mut player = player(&before, before.diff(&after).unwrap(), settings);
+    let mut player = player(&before, before.diff(&after, None).unwrap(), settings);
     let base = player.stage.subjects[0].base;
     let namespace = &mut player.stage.namespace;
     for service in ["a:1", "b:1", "c:1"] {
@@ -143,7 +143,7 @@ fn a_leaver_that_is_master_outside_the_row_is_made_to_leave() {
 fn an_unused_base_without_a_quorum_is_repaired_although_clients_ask_for_it() {
     for release in Release::SUPPORTED {
         let before = mapping(1, "");
-        let plan = before.diff(&mapping(1, "A: c d e")).unwrap();
+        let plan = before.diff(&mapping(1, "A: c d e"), None).unwrap();
         let mut player = player(&before, plan, Settings { release, ..Settings::default() });
         let base = player.stage.subjects[0].base;
         let namespace = &mut player.stage.namespace;
@@ -247,7 +247,7 @@ fn a_read_only_volume_is_drained_or_its_bases_stay_writable() {
 fn a_single_replica_that_its_copy_has_emptied_is_stuck_until_it_is_repaired() {
     let before = mapping(1, "A: a");
     let settings = Settings { release: Release::V6, ..Settings::default() };
-    let fresh = || player(&before, before.diff(&mapping(1, "A: d")).unwrap(), settings);
+    let fresh = || player(&before, before.diff(&mapping(1, "A: d"), None).unwrap(), settings);
     let options = || options().restore(true);
     let mut player = fresh();
     run(&mut player, &options()).unwrap();
@@ -274,7 +274,7 @@ fn a_single_replica_that_its_copy_has_emptied_is_stuck_until_it_is_repaired() {
 fn a_damaged_old_file_of_the_receiver_is_not_blamed_on_the_sender() {
     for (old, new) in [("A: a", "A: d"), ("A: a b c", "A: b c d")] {
         let before = mapping(1, &format!("0: b c e|{old}"));
-        let plan = before.diff(&mapping(1, &format!("0: b c e|{new}"))).unwrap();
+        let plan = before.diff(&mapping(1, &format!("0: b c e|{new}")), None).unwrap();
         let mut player = player(&before, plan, Settings::default());
         let base = player.stage.subjects[0].base;
         let namespace = &mut player.stage.namespace;
@@ -290,7 +290,7 @@ fn a_damaged_old_file_of_the_receiver_is_not_blamed_on_the_sender() {
 fn a_single_replica_moves_although_no_copy_ends_in_time() {
     for row in ["A: a", "A: a d"] {
         let before = mapping(1, &format!("0: b c e|{row}"));
-        let plan = before.diff(&mapping(1, "0: b c e|A: d")).unwrap();
+        let plan = before.diff(&mapping(1, "0: b c e|A: d"), None).unwrap();
         let faults = Faults { slow_copies: 100, late_copies: 100, ..Faults::default() };
         let mut player = player(&before, plan, Settings { faults, ..Settings::default() });
         assert_eq!(
@@ -304,7 +304,8 @@ fn a_single_replica_moves_although_no_copy_ends_in_time() {
 #[test]
 fn an_old_copy_outlasts_a_single_replica_that_was_created_anew() {
     let before = mapping(1, "A: a");
-    let fresh = || player(&before, before.diff(&mapping(1, "A: d")).unwrap(), Settings::default());
+    let fresh =
+        || player(&before, before.diff(&mapping(1, "A: d"), None).unwrap(), Settings::default());
     let mut player = fresh();
     run(&mut player, &options()).unwrap();
     let removal = player.routes.iter().rposition(|route| route == "admin/remove").unwrap();

@@ -78,7 +78,8 @@ fn an_added_replica_is_not_done_until_its_service_has_loaded_the_base() {
 fn later_batches_send_no_copy_to_a_receiver_without_its_proxy() {
     let before = mapping(1, "");
     let rows = (0..16).map(|base| format!("{base:X}: b c d")).join("|");
-    let mut player = player(&before, before.diff(&mapping(1, &rows)).unwrap(), on(Release::Master));
+    let mut player =
+        player(&before, before.diff(&mapping(1, &rows), None).unwrap(), on(Release::Master));
     player.stage.namespace.defects.without_proxy = RECEIVER;
     assert_names_the_proxy(&run(&mut player, &options().batch(1)).unwrap(), 16);
     assert!(player.watch.copies.len() < 16);

@@ -11,7 +11,7 @@ use super::player::{Outcome, Player};
 use crate::namespace::{self, Settings};
 
 fn plan() -> Plan {
-    mapping(2, "").diff(&mapping(2, "00: a b d")).unwrap()
+    mapping(2, "").diff(&mapping(2, "00: a b d"), None).unwrap()
 }
 
 #[track_caller]

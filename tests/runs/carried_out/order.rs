@@ -20,7 +20,7 @@ fn before() -> PrefixMapping {
 
 /// All bases move to `d`, in one wave.
 fn all_moving() -> Player {
-    let plan = before().diff(&filled(1, &["a:1", "b:1", "d:1"], "")).unwrap();
+    let plan = before().diff(&filled(1, &["a:1", "b:1", "d:1"], ""), None).unwrap();
     player(&before(), plan, Settings { has_short_links: true, ..Settings::default() })
 }
 

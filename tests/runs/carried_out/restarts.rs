@@ -15,7 +15,7 @@ fn moving(release: Release, has_containers: bool) -> Player {
     let before = mapping(1, "");
     let settings =
         Settings { release, has_containers, has_short_links: true, ..Settings::default() };
-    player(&before, before.diff(&mapping(1, "A: b c d")).unwrap(), settings)
+    player(&before, before.diff(&mapping(1, "A: b c d"), None).unwrap(), settings)
 }
 
 /// Returns whether the run is complete.

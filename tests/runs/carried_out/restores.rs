@@ -9,7 +9,7 @@ use crate::namespace::{Release, Settings};
 /// `c` misses writes to the base `A0`, and then `a` and `b` stop. The base `B0` has other services.
 fn with_survivor_behind(release: Release) -> Player {
     let before = mapping(2, "B0: c d e");
-    let plan = before.diff(&mapping(2, "A0: c d e | B0: c d f")).unwrap();
+    let plan = before.diff(&mapping(2, "A0: c d e | B0: c d f"), None).unwrap();
     let mut player = player(&before, plan, Settings { release, ..Settings::default() });
     let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);
     namespace.stop("c:1");

@@ -313,10 +313,12 @@ fn plan(schedule: &Schedule, before: &PrefixMapping, subjects: &[Subject], dead:
     for subject in subjects {
         after.assign_services(subject.base, names(subject.new)).unwrap();
     }
-    let plan = before.diff(&after).unwrap();
+    let plan = before.diff(&after, None).unwrap();
     match schedule.state {
         State::Dead { .. } => plan.starting_on(before, &topology(schedule.services(), dead)),
-        State::Healthy if schedule.wave > 0 => plan.max_per_wave(schedule.wave),
+        State::Healthy if schedule.wave > 0 => {
+            plan.max_per_wave(schedule.wave, before, &topology(schedule.services(), dead))
+        }
         _ => plan,
     }
 }

@@ -77,7 +77,7 @@ impl Story {
 
     fn until_repair(loss: Loss, settings: Settings) -> Self {
         let before = mapping(1, "");
-        let plan = before.diff(&mapping(1, "A: b c d")).unwrap();
+        let plan = before.diff(&mapping(1, "A: b c d"), None).unwrap();
         let player = player(&before, plan, Settings { has_short_links: true, ..settings });
         let base = player.stage.subjects[0].base;
         let mut story = Self { player, base };

@@ -94,7 +94,7 @@ impl Lab {
 
     fn with(first: &PrefixMapping) -> Self {
         let settings = Settings { has_short_links: true, ..Settings::default() };
-        let no_plan = first.diff(first).unwrap();
+        let no_plan = first.diff(first, None).unwrap();
         let mut stage = Stage::of_plan(ADDRESSES.len(), first, no_plan, settings);
         for base in first.digits().bases() {
             stage.namespace.write(0, base).unwrap();
@@ -264,12 +264,12 @@ fn settling_a_new_plan_and_an_audit_heal_all_bases_of_a_killed_plan() {
 fn an_audit_repairs_the_peers_of_an_unsettled_row_that_a_raise_has_adopted() {
     for (release, restarts) in Release::SUPPORTED.into_iter().cartesian_product([false, true]) {
         let before = mapping(1, "");
-        let old = before.diff(&mapping(1, "A: b c d")).unwrap();
+        let old = before.diff(&mapping(1, "A: b c d"), None).unwrap();
         let base = old.changed_bases().next().unwrap();
         let mut lab = Lab::with(&before);
         lab.player.stage.namespace.settings.release = release;
         lab.kill_at(&old, "link, link");
-        let raise = lab.namespace().mapping().diff(&filled(1, &ADDRESSES[..4], "")).unwrap();
+        let raise = lab.namespace().mapping().diff(&filled(1, &ADDRESSES[..4], ""), None).unwrap();
         lab.run(&raise, options(), None);
         assert_eq!(lab.namespace().file(base, 1).unwrap().peers.len(), 3);
         if restarts {
@@ -300,7 +300,7 @@ fn a_plan_with_caps_is_settled_in_a_changed_mapping_with_or_without_locations() 
         let now = lab.namespace().mapping();
         let mut edited = now.clone();
         edited.assign_services(now.digits().base(15).unwrap(), ["a:1", "b:1", "e:1"]).unwrap();
-        lab.run(&now.diff(&edited).unwrap(), options(), None);
+        lab.run(&now.diff(&edited, None).unwrap(), options(), None);
         assert!(lab.rows().iter().any(|row| row.len() == 4));
 
         let settle = options().settle(true);
@@ -316,7 +316,7 @@ fn a_repaired_base_with_both_services_of_an_old_move_is_left_alone_and_named() {
     let foreign = vec![player.stage.subjects[0].base];
     assert!(run(&mut player, &options()).unwrap().is_complete());
 
-    player.stage.plan = mapping(2, "").diff(&mapping(2, "12: a c d")).unwrap();
+    player.stage.plan = mapping(2, "").diff(&mapping(2, "12: a c d"), None).unwrap();
     for is_back in [false, true] {
         let refusal = run(&mut player, &options().back(is_back).allow_changed(true));
         assert_eq!(refusal, Err(RunError::OtherMapping { foreign: foreign.clone() }));
@@ -330,12 +330,12 @@ fn a_repaired_base_with_both_services_of_an_old_move_is_left_alone_and_named() {
 fn a_repair_does_not_wait_for_the_dead_receiver_of_an_earlier_plan() {
     let before = mapping(1, "");
     let mut lab = Lab::with(&before);
-    lab.kill_at(&before.diff(&mapping(1, "A: a b i")).unwrap(), "link, store peers");
+    lab.kill_at(&before.diff(&mapping(1, "A: a b i"), None).unwrap(), "link, store peers");
     lab.player.stage.namespace.stop("c:1");
     lab.player.stage.namespace.stop("i:1");
 
     let repaired = mapping(1, "A: a b d");
-    let repair = lab.namespace().mapping().diff(&repaired).unwrap();
+    let repair = lab.namespace().mapping().diff(&repaired, None).unwrap();
     lab.player.watch.may_restore = true;
     lab.run(&repair, options().restore(true), None);
     assert_eq!(lab.namespace().mapping(), repaired);

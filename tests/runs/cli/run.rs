@@ -27,7 +27,7 @@ use super::confirmed;
 use crate::depth;
 use crate::namespace::{Fate, Namespace, PROXIES, Reply, Request, Server, Settings};
 use crate::notation::{base, digits, filled};
-use crate::program::{answer, assert_refused, complaint, isolated, meta0, names_in, program};
+use crate::program::{answer, assert_refused, complaint, meta0, names_in, program, with_steps};
 use crate::terminal::{read_until, terminal};
 
 const LINK_TIME: Duration = Duration::from_millis(20);
@@ -215,10 +215,10 @@ impl Drop for Hanging<'_> {
 }
 
 #[test]
-fn a_namespace_grows_by_a_plan_without_steps() {
+fn a_namespace_grows_by_a_plan() {
     let lab = Lab::growing();
     let file: Value = serde_json::from_str(&lab.read("plan.json")).unwrap();
-    assert_eq!((&file["namespace"], &file["steps"]), (&json!("NS"), &json!([])));
+    assert_eq!(file["namespace"], "NS");
     let report = lab.report("", 0);
     let expected = json!({
         "command": "plan run", "ok": true, "verdict": "done", "namespace": "NS", "back": false,
@@ -235,15 +235,23 @@ fn a_namespace_grows_by_a_plan_without_steps() {
 #[test]
 fn the_namespace_comes_from_the_plan_its_steps_or_the_option() {
     let lab = Lab::new();
-    for in_file in ["--namespace NS", "--namespace NS --steps"] {
-        answer(&mut lab.meta0(&format!("{} {in_file}", plan_to_finish())), 0);
+    let assert_is_for_ns = || {
         assert_eq!(lab.report("--dry-run", 0)["namespace"], "NS");
         let text = complaint(&mut lab.run("--namespace OTHER"), 2);
         assert!(text.contains("NS") && text.contains("OTHER"), "{text}");
-    }
+    };
+    answer(&mut lab.meta0(&format!("{} --namespace NS", plan_to_finish())), 0);
+    assert_is_for_ns();
+
+    answer(&mut lab.meta0(&plan_to_finish()), 0);
+    let unnamed = lab.read("plan.json");
+    let steps_for = |name| json!([{"route": format!("/v3.0/{name}/admin/has")}]);
+    lab.write("plan.json", &with_steps(&unnamed, &steps_for("NS")));
+    assert_is_for_ns();
+
     // The default namespace of steps gives way to the option.
-    for in_file in ["--steps", ""] {
-        answer(&mut lab.meta0(&format!("{} {in_file}", plan_to_finish())), 0);
+    for plan in [with_steps(&unnamed, &steps_for("OPENIO")), unnamed] {
+        lab.write("plan.json", &plan);
         assert_eq!(lab.report("--dry-run --namespace NS", 0)["namespace"], "NS");
     }
     let text = complaint(&mut lab.run(""), 2);
@@ -342,7 +350,8 @@ fn a_run_whose_time_is_up_estimates_the_rest() {
 fn a_changed_mapping_is_refused_unless_the_change_is_allowed_and_elsewhere() {
     let lab = Lab::new();
     let with = |rows| filled(1, &["a:1", "b:1", "c:1"], rows);
-    let plan = |old, new| lab.write("plan.json", &with(old).diff(&with(new)).unwrap().to_json());
+    let plan =
+        |old, new| lab.write("plan.json", &with(old).diff(&with(new), None).unwrap().to_json());
     plan("0: a:1 b:1 e:1", "0: a:1 b:1 d:1");
     assert_refused(
         &mut lab.run("--namespace NS --allow-changed"),
@@ -363,7 +372,7 @@ fn a_changed_mapping_is_refused_unless_the_change_is_allowed_and_elsewhere() {
 fn a_stuck_base_is_status_1_and_does_not_stop_the_others() {
     let lab = Lab::new();
     let with = |rows| filled(1, &["a:1", "b:1", "c:1"], rows);
-    let plan = before().diff(&with("0: b:1 c:1 e:1 | 1: b:1 c:1 d:1")).unwrap();
+    let plan = before().diff(&with("0: b:1 c:1 e:1 | 1: b:1 c:1 d:1"), None).unwrap();
     lab.write("plan.json", &plan.to_json());
     lab.server.namespace().stop("e:1");
     let report = lab.report("--namespace NS --patience 1s", 1);
@@ -408,34 +417,11 @@ fn on_a_terminal_a_run_asks_first() {
     lab.assert_at(&lab.planned());
 }
 
-#[test]
-#[ignore = "needs python3"]
-fn the_script_passes_on_its_flags_and_the_exit_status() {
-    let lab = Lab::new();
-    answer(&mut lab.meta0(GROWTH), 0);
-    lab.write("carry-out.py", &answer(&mut meta0("plan runner"), 0));
-    let script = |more: &str, status: i32| {
-        let mut python = assert_cmd::Command::from_std(isolated("python3"));
-        python.arg("carry-out.py").args(lab.arguments(more).split_whitespace());
-        python.current_dir(lab.path()).assert().code(status);
-    };
-    script("", 2);
-    script("--namespace NS --wave 2", 2);
-    script("--namespace NS --wave 1 --back", 2);
-    script("--namespace NS --dry-run", 0);
-    lab.assert_no_changing_request();
-
-    script("--namespace NS --jobs 2 --timeout 30", 0);
-    // Its `--back` takes back only the changes that are half done.
-    script("--namespace NS --back", 0);
-    lab.assert_at(&lab.planned());
-}
-
 /// The runner of the second release has replaced `a:1` by `d:1` in the peers of base 0, and was
 /// stopped before the link. Clients have written since.
 fn left_by_the_released_runner() -> Lab {
     let lab = Lab::new();
-    let plan = before().diff(&filled(1, &["a:1", "b:1", "c:1"], "0: b:1 c:1 d:1")).unwrap();
+    let plan = before().diff(&filled(1, &["a:1", "b:1", "c:1"], "0: b:1 c:1 d:1"), None).unwrap();
     let query = format!("type=meta1&cid={}", base(digits(1), "0").cid());
     let step = |kind: &str, action: &str, body: &str| {
         json!({
@@ -450,7 +436,7 @@ fn left_by_the_released_runner() -> Lab {
         step("copy", "copy", copy),
         step("link", "meta0_force", r#"{"0000":["b:1","c:1","d:1"]}"#),
     ]);
-    let file = plan.to_json().replace(r#""steps":[]"#, &format!(r#""steps":{steps}"#));
+    let file = with_steps(&plan.to_json(), &steps);
     let digest = Sha256::digest(&file).0.map(|byte| format!("{byte:02x}")).concat();
     lab.write("plan.json", &file);
     let events = "sent 0\ndone 0\nsent 1\ndone 1\n";
@@ -485,7 +471,7 @@ fn a_plan_that_the_released_runner_left_is_taken_back() {
 fn the_report_of_a_restoration_asks_for_a_repeat_if_a_peer_returns() {
     let lab = Lab::new();
     let after = filled(1, &["a:1", "b:1", "c:1"], "3: b:1 c:1 d:1");
-    lab.write("plan.json", &before().diff(&after).unwrap().to_json());
+    lab.write("plan.json", &before().diff(&after, None).unwrap().to_json());
     lab.server.namespace().stop("a:1");
     lab.server.namespace().stop("c:1");
     let output = lab.run("--namespace NS --restore").assert().success().get_output().clone();

@@ -28,9 +28,7 @@ use meta0::{Level, Rules};
 pub(crate) use self::caps::{Caps, at_most};
 pub(crate) use self::confirm::{ConfirmArgs, DIGITS, Inspector, Unknown, reject, require_level};
 pub(crate) use self::input::{ClusterArgs, InputArgs, ServicesArgs, missing_input};
-pub(crate) use self::output::{
-    DEFAULT_NAMESPACE, Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs,
-};
+pub(crate) use self::output::{Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs};
 pub(crate) use self::rules::{
     RuleArgs, RulesSource, default_rules_file, longer_name_note, removed_note,
 };

@@ -7,9 +7,6 @@ use crate::args::at_least;
 use crate::input::Placement;
 use crate::output::{Named, Output};
 
-/// The namespace in the steps of a plan file, if the user names none.
-pub(crate) const DEFAULT_NAMESPACE: &str = "OPENIO";
-
 #[derive(Debug, Clone, Copy, Args)]
 #[command(next_help_heading = "Output")]
 pub(crate) struct ReportArgs {
@@ -72,7 +69,8 @@ pub(crate) struct PlanArgs {
     #[arg(help_heading = "Output")]
     pub(crate) output: Option<Output>,
 
-    /// Write only the changed bases to --output, which `meta0_force` merges into the mapping
+    /// Write only the changed bases to --output. An upload of this file copies no data: use --plan and
+    /// `meta0 plan run` for a namespace that is in use
     #[arg(long, requires = "output", help_heading = "Output")]
     pub(crate) partial: bool,
 
@@ -102,11 +100,6 @@ pub(crate) struct WaveArgs {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) plan: Option<Output>,
 
-    /// Also write the requests of a run in the file of --plan, for review: 7 KB or more for each
-    /// move
-    #[arg(long, requires = "plan")]
-    pub(crate) steps: bool,
-
     /// Maximum number of copies that a service receives or sends in one wave
     #[arg(long, value_name = "N", value_parser = at_least(1), allow_negative_numbers = true)]
     pub(crate) max_per_service: Option<usize>,
@@ -123,7 +116,7 @@ impl WaveArgs {
             plan = plan.max_per_live_service(max_copies, before, cluster);
         }
         if let Some(max_changes) = self.max_per_wave {
-            plan = plan.max_per_wave_on(max_changes, before, cluster);
+            plan = plan.max_per_wave(max_changes, before, cluster);
         }
         plan
     }

@@ -12,9 +12,8 @@ use crate::report::Verdict;
 use crate::text::note::Note;
 
 const HELP: &str = "\
-Example: show what a rebalance changed, and write the mapping that undoes it:
+Example: show what a rebalance changed:
   meta0 diff before.json after.json
-  meta0 diff after.json before.json --output undo.json
 
 Example: write a plan that undoes it, for `meta0 plan run`:
   meta0 diff after.json before.json --services services.json --plan undo.json";
@@ -22,7 +21,8 @@ Example: write a plan that undoes it, for `meta0 plan run`:
 /// Show the changes from one mapping to another.
 ///
 /// Services are compared by name. With --services, the ID and the address of a service are the same
-/// name.
+/// name. An upload of --output copies no data: use --plan and `meta0 plan run` for a namespace that
+/// is in use.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 #[command(mut_args(hide_rules))]
@@ -125,7 +125,7 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
         None => assumed_cluster(&old, &new)?,
     };
     let mut plan =
-        old.diff_on(&new, &topology).map_err(|error| Failure::because("no plan", &error))?;
+        old.diff(&new, &topology).map_err(|error| Failure::because("no plan", &error))?;
 
     let changed: Vec<_> = plan.changed_bases().collect();
     let (changed_dead, unchanged_dead): (Vec<Base>, Vec<Base>) =

@@ -107,10 +107,8 @@ impl Input {
     }
 
     pub(crate) fn read_plan(&self) -> Result<Plan, Failure> {
-        match self.read_in_pieces(FileKind::PLAN, Plan::read_json)? {
-            Some(plan) => Ok(plan),
-            None => self.read_plan_and_text().map(|(plan, _)| plan),
-        }
+        let text = self.read(FileKind::PLAN)?;
+        Plan::from_json(&text).map_err(|error| self.invalid(FileKind::PLAN, &text, &error))
     }
 
     /// Like [`Self::read_plan`], but slower and without the text in memory.
@@ -126,14 +124,6 @@ impl Input {
         self.read_in_pieces(FileKind::PLAN, |pieces| {
             serde_json::from_reader(BufReader::new(pieces))
         })
-    }
-
-    /// Reads a plan file, and also returns its text, which has the steps.
-    pub(crate) fn read_plan_and_text(&self) -> Result<(Plan, String), Failure> {
-        let text = self.read(FileKind::PLAN)?;
-        let plan =
-            Plan::from_json(&text).map_err(|error| self.invalid(FileKind::PLAN, &text, &error))?;
-        Ok((plan, text))
     }
 
     /// Reads a file that is an object. `Deserialize` alone would also accept an array with the
@@ -277,7 +267,9 @@ fn parse_mapping(
     topology: Option<&Topology>,
 ) -> Result<PrefixMapping, JsonError> {
     let parse = |text: &str| match topology {
-        Some(topology) => PrefixMapping::from_json_resolved(text, digits, topology),
+        Some(topology) => {
+            PrefixMapping::from_json(text, Digits::MAX)?.resolve(topology).with_digits(digits)
+        }
         None => PrefixMapping::from_json(text, digits),
     };
     match parse(text) {

@@ -185,7 +185,7 @@ impl Namespace {
             return;
         }
         // Each run updates meta0 first. A run that settles accepts the empty list of a stale service.
-        let Ok(no_change) = mapping.diff(mapping) else { return };
+        let Ok(no_change) = mapping.diff(mapping, None) else { return };
         let run = Run::new(&no_change, &self.options().settle(true).patience(UPDATE_TIME));
         let mut driver = Driver::new(run, self, 8);
         while let Event::Preview(_) = driver.until_event(|_| {}) {}

@@ -1,4 +1,4 @@
-//! The output files of a planning command: the new mapping and the plan, which can have steps. They
+//! The output files of a planning command: the new mapping and the plan. They
 //! are written even if nothing changes. Otherwise an older file could be taken for the result.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,13 +8,13 @@ use meta0::plans::WithoutSteps;
 use meta0::{Base, Location, Plan, PrefixMapping, Service, Topology};
 use serde::Serialize;
 
-use crate::args::{DEFAULT_NAMESPACE, InputArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};
+use crate::args::{InputArgs, PageArgs, PlanArgs, RuleArgs, WaveArgs};
 use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, reject_overwrites};
 use crate::planning::journal::replaced_plan_note;
 use crate::text::note::Note;
-use crate::text::words::{plural, quoted_path, some_bases};
+use crate::text::words::{quoted_path, some_bases};
 
 /// The text if no output file is requested.
 pub(crate) const NO_FILE_WRITTEN: &str =
@@ -123,8 +123,8 @@ impl<'a> PlanFiles<'a> {
         }
     }
 
-    /// Adds the plan file, if the user named one, and notes about its steps. These are for the
-    /// services in `cluster`.
+    /// Adds the plan file, if the user named one, and notes about the bases that wait for a service
+    /// of `cluster`.
     fn add_plan(
         self,
         staged: &mut Staged<'a>,
@@ -135,20 +135,20 @@ impl<'a> PlanFiles<'a> {
         let given_namespace = self.rules.and_then(|rules| rules.live.namespace.as_deref());
         let namespace = given_namespace.or(plan.namespace());
 
-        if self.waves.steps {
-            staged.notes.extend(without_steps(plan, (before, cluster))?);
-            let steps = plan.steps(before, cluster, namespace.unwrap_or(DEFAULT_NAMESPACE))?;
-            staged.add("plan", output, |out| plan.write_json_with_steps(out, steps))?;
-        } else {
-            if output.is_some() {
-                let mut blocked = plan.bases_without_steps(before, cluster).unwrap_or_default();
+        if output.is_some() {
+            let mut blocked = plan.bases_without_steps(before, cluster).unwrap_or_default();
+            if plan.has_copies() {
                 blocked.retain(|(_, reason)| matches!(reason, WithoutSteps::PeerDown { .. }));
-                staged.notes.extend(no_steps_notes(&blocked));
+                staged.notes.extend(blocked_notes(&blocked));
+            } else {
+                let hint =
+                    "if other servers have new addresses too, name all of them in one command";
+                staged.notes.extend(blocked_notes(&blocked).map(|note| note.hint(hint)));
             }
-            let named_plan = namespace.map(|name| plan.clone().with_namespace(name));
-            let written_plan = named_plan.as_ref().unwrap_or(plan);
-            staged.add("plan", output, |out| written_plan.write_json(out))?;
         }
+        let named_plan = namespace.map(|name| plan.clone().with_namespace(name));
+        let written_plan = named_plan.as_ref().unwrap_or(plan);
+        staged.add("plan", output, |out| written_plan.write_json(out))?;
 
         if let Some(Output::File(path)) = output
             && !plan.is_empty()
@@ -174,7 +174,7 @@ fn next_command(plan: &Path, has_namespace: bool, rules: Option<&RuleArgs>) -> S
 /// An output file in a report.
 #[derive(Debug, Serialize)]
 pub(crate) struct WrittenFile {
-    /// `mapping`, `plan`, `wave` or `rollback`.
+    /// `mapping` or `plan`.
     pub(crate) kind: &'static str,
     pub(crate) path: String,
     /// The bases that lose their last replica, which a mapping can't express.
@@ -183,49 +183,24 @@ pub(crate) struct WrittenFile {
 }
 
 /// A note about the bases that lose their last replica, if there are any.
-pub(crate) fn emptied_note(bases: &[Base]) -> Option<Note> {
+fn emptied_note(bases: &[Base]) -> Option<Note> {
     let text = some_bases(bases, "base loses its last replica", "bases lose their last replica")?;
     let reason = "a mapping can't empty a base, so OpenIO keeps the old services";
     Some(Note::new(PLAN, text).because(reason))
 }
 
-/// Notes about the bases without steps. Fails if a service that is to receive replicas is down.
-fn without_steps(plan: &Plan, (before, cluster): Placement<'_>) -> Result<Vec<Note>, Failure> {
-    let blocked = plan.bases_without_steps(before, cluster)?;
-    let down: Vec<_> =
-        blocked.iter().filter(|(_, reason)| matches!(reason, WithoutSteps::Down { .. })).collect();
-    if let Some((base, reason)) = down.first() {
-        let base = base.first_prefix();
-        let total = match down.len() {
-            1 => String::new(),
-            count => format!(" ({} in total)", plural(count, "base")),
-        };
-        return Err(Failure::new(format!("--steps: base {base} {reason}{total}"))
-            .hint("make a new plan with `meta0 rebalance` and the current services"));
-    }
-
-    let notes = no_steps_notes(&blocked);
-    if plan.has_copies() {
-        return Ok(notes.collect());
-    }
-    let hint = "if other servers have new addresses too, name all of them in one command";
-    Ok(notes.map(|note| note.hint(hint)).collect())
-}
-
-/// Notes about the bases that have no steps although their new services are up.
-pub(crate) fn no_steps_notes(blocked: &[(Base, WithoutSteps)]) -> impl Iterator<Item = Note> {
+/// Notes about the bases that a run can't change.
+pub(crate) fn blocked_notes(blocked: &[(Base, WithoutSteps)]) -> impl Iterator<Item = Note> {
     let mut by_cause = BTreeMap::<_, Vec<_>>::new();
     for (base, reason) in blocked {
-        if !matches!(reason, WithoutSteps::Down { .. }) {
-            let is_peer_down = matches!(reason, WithoutSteps::PeerDown { .. });
-            let cause = Cause { text: reason.to_string(), is_peer_down };
-            by_cause.entry(cause).or_default().push(*base);
-        }
+        let is_peer_down = matches!(reason, WithoutSteps::PeerDown { .. });
+        let cause = Cause { text: reason.to_string(), is_peer_down };
+        by_cause.entry(cause).or_default().push(*base);
     }
     by_cause.into_iter().filter_map(|(cause, bases)| cause.note(&bases))
 }
 
-/// Why bases have no steps. Bases with equal causes share a note, in the order of these texts.
+/// Why a run can't change bases. Bases with equal causes share a note, in the order of these texts.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Cause {
     text: String,
@@ -234,7 +209,7 @@ struct Cause {
 
 impl Cause {
     fn note(&self, bases: &[Base]) -> Option<Note> {
-        let text = some_bases(bases, "base has no steps", "bases have no steps")?;
+        let text = some_bases(bases, "base can't be changed", "bases can't be changed")?;
         let subject = if bases.len() == 1 { "it" } else { "each" };
         let note = if self.is_peer_down {
             Note::with_hint(PEER_DOWN, text, "start that service, or replace it in the same plan")

@@ -12,7 +12,7 @@ use meta0::run::RunMark;
 pub(crate) use self::difference::Difference;
 use self::files::PEER_DOWN;
 pub(crate) use self::files::{
-    NO_FILE_WRITTEN, PLAN, PlanFiles, WrittenFile, assumed_cluster, emptied_note, no_steps_notes,
+    NO_FILE_WRITTEN, PLAN, PlanFiles, WrittenFile, assumed_cluster, blocked_notes,
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::{InputArgs, PlanArgs, Unknown, reject};

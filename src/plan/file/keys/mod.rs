@@ -24,10 +24,11 @@ use crate::proof::{Certificate, CountedBands};
 /// Declares [`Keys`]. Each field is an `Option` of its type: `None` is an absent key, not null.
 macro_rules! keys {
     ($($(#[$doc:meta])* $key:ident: $type:ty,)*) => {
-        /// The keys of a plan file, in their order. The command decides which of them a plan has.
+        /// The keys of a plan file, in their order. The command decides which of them a plan has,
+        /// and an optional key with its default value is left out.
         ///
         /// The last three are only read here. [`Plan::write_json`] streams them, so that it needs
-        /// no copy of the changes and steps.
+        /// no copy of the changes.
         #[derive(Default, Serialize, Deserialize)]
         #[serde(default, deny_unknown_fields)]
         pub(super) struct Keys {
@@ -43,7 +44,6 @@ macro_rules! keys {
 keys! {
     format: String,
     command: Command,
-    /// Written only if it was given, since earlier releases reject the key.
     namespace: Name,
     digits: DigitCount,
     replicas: u16,
@@ -51,31 +51,24 @@ keys! {
     level: LevelName,
     degradation: u16,
     at_most: Object<AtMost>,
-    /// Written only if it is true, since earlier releases reject the key.
     spread: bool,
     tolerance: Fraction,
-    /// Written only if the weights differ, since release 0.1.0 rejects the key.
     weight: ByName<Weight>,
-    /// Written only if there are any, like the next: earlier releases reject both keys.
     max_load: ByName<NonZeroU32>,
     at_most_in: ByName<NonZeroU16>,
     drained: Set<Name>,
     held: Set<Name>,
-    /// Written only if it is true, like the next: earlier releases reject both keys.
     counts_held: bool,
     capped_shares: bool,
     held_bases: Set<BaseName>,
     leaving: Set<Name>,
     bases: Set<BaseName>,
     strategy: StrategyName,
-    /// Written only if it is false, since earlier releases reject the key.
     domain_bands: bool,
     max_moves: usize,
     max_moves_per_base: usize,
     renamed: AliasMap,
-    /// Written only if it is false, since release 0.1.0 rejects the key.
     copies: bool,
-    /// Written only if there are any, since release 0.1.0 rejects the key.
     starting_empty: Set<BaseName>,
     digest: Digest,
     digest_after: Digest,
@@ -87,6 +80,7 @@ keys! {
     certificate: Option<Object<Certificate>>,
     #[serde(skip_serializing)]
     waves: Waves,
+    /// Stored plans can have a list of requests, which no run uses.
     #[serde(skip_serializing)]
     steps: Vec<SkippedStep>,
 }
@@ -200,8 +194,6 @@ impl Keys {
         let Digest(after) = take!(self.digest_after)?;
         let (names, mut schedule) = take!(self.waves)?.into_sorted();
         prefixes_to_indices(&mut schedule, digits)?;
-        // The steps are skipped, but their key is required.
-        take!(self.steps)?;
 
         let mut plan = Plan {
             aliases: self.aliases(),

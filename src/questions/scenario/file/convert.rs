@@ -48,7 +48,7 @@ impl Scenario {
         rules.remove_names(&gone);
 
         let in_rules = |error: InputError| error.under("rules");
-        let weighted = naming.weigh(&rules, list, None).map_err(in_rules)?;
+        let weighted = naming.weigh(&rules, list, &[]).map_err(in_rules)?;
         let drained = addresses(naming, "drained", &rules.drained).map_err(in_rules)?;
         let held = addresses(naming, "held", &rules.held).map_err(in_rules)?;
 

@@ -140,11 +140,11 @@ impl Agenda {
     }
 
     /// The agenda for a whole plan that has not begun.
-    pub(super) fn whole(courses: Courses, order: Order, dead: Peers) -> Self {
+    pub(super) fn whole(courses: Courses, dead: Peers) -> Self {
         Self {
             starting_empty: courses.plan().starting_empty().collect(),
             courses,
-            order,
+            order: Order::ByDanger,
             dead,
             wave: None,
             is_back: false,

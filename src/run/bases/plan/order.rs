@@ -9,7 +9,7 @@ use crate::plan::Peers;
 pub(super) enum Order {
     /// The bases in the greatest [`Danger`] come first.
     ByDanger,
-    /// The order of runs and stored steps up to 0.7.0, and of a run that has begun before a service died.
+    /// The order of a run that has begun before a service died, and of each run up to 0.7.0.
     ByNumber,
 }
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 use super::agenda::Agenda;
 use super::batches;
 use super::ideal::IdealNamespace;
-use super::order::Order;
+
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
-use crate::plan::{ApplyError, Courses, Peers, Plan, PlanFileError};
+use crate::plan::{ApplyError, Courses, Peers, Plan};
 use crate::proxy::{Request, Step, percent_encode};
 use crate::run::bases::state::Bases;
 use crate::run::engine::{Call, Machine};
@@ -46,7 +46,7 @@ impl Plan {
     /// let old = PrefixMapping::from_json(r#"{"00AF": ["a", "b", "c"]}"#, Digits::MAX)?;
     /// let new = PrefixMapping::from_json(r#"{"00AF": ["b", "c", "d"]}"#, Digits::MAX)?;
     ///
-    /// let plan = old.diff(&new)?;
+    /// let plan = old.diff(&new, None)?;
     /// let steps: Vec<_> = plan.steps(&old, &cluster, "NS")?.collect();
     /// assert!(steps.iter().filter_map(Step::body).eq([
     ///     r#"{"system":{"sys.meta0.copy":"d"}}"#,
@@ -58,7 +58,6 @@ impl Plan {
     /// ]));
     /// let copy = steps.iter().find(|step| step.kind() == StepKind::Copy).unwrap();
     /// assert_eq!(copy.route(), "/v3.0/NS/admin/copy");
-    /// assert_eq!(copy.alternatives(), ["b", "c"]);
     ///
     /// // While `d` is down, the base can't change.
     /// let (base, reason) = &plan.bases_without_steps(&old, &cluster.with_up("d", false)?)?[0];
@@ -72,80 +71,21 @@ impl Plan {
         topology: &'a Topology,
         namespace: &str,
     ) -> Result<impl Iterator<Item = Step> + use<'a>, ApplyError> {
-        self.rehearse(mapping, topology, Some(topology), Order::ByDanger, percent_encode(namespace))
-    }
-
-    /// Checks that the steps in a plan file are those of [`Plan::steps`] for a mapping and the
-    /// current services. Returns their number, which is 0 for a file without steps.
-    ///
-    /// Steps depend on which services are up. After a change, write new ones with
-    /// [`Plan::write_json_with_steps`]. The steps of a run that doesn't know the
-    /// [sites](RunOptions::sites) are accepted too, and so are steps that take the bases of a wave by
-    /// their numbers.
-    ///
-    /// `text` must be accepted by [`Plan::from_json`]. If it ends without steps, it is not read again.
-    ///
-    /// # Errors
-    ///
-    /// [`PlanFileError`] for the first step that differs, with its path and byte offset; if the text
-    /// has no key for steps; if the plan was made for another mapping; and for the steps of earlier
-    /// releases ([`PlanFileError::has_outdated_steps`]).
-    ///
-    /// # Examples
-    ///
-    /// A file whose copy goes to another service is rejected:
-    ///
-    /// ```
-    #[doc = crate::util::example!(hosts)]
-    ///
-    /// let old = PrefixMapping::from_json(r#"{"0000": ["s1"]}"#, Digits::MAX)?;
-    /// let plan = old.diff(&PrefixMapping::from_json(r#"{"0000": ["s2"]}"#, Digits::MAX)?)?;
-    /// let mut file = Vec::new();
-    /// plan.write_json_with_steps(&mut file, plan.steps(&old, &cluster, "OPENIO")?)?;
-    /// assert!(plan.verify_steps(&file, &old, &cluster).is_ok());
-    ///
-    /// let forged = String::from_utf8_lossy(&file).replace(r#"\"to\":\"s2\""#, r#"\"to\":\"s3\""#);
-    /// assert_eq!(plan.verify_steps(&forged, &old, &cluster).unwrap_err().path(), "steps[7].body");
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub fn verify_steps(
-        &self,
-        text: impl AsRef<[u8]>,
-        mapping: &PrefixMapping,
-        topology: &Topology,
-    ) -> Result<usize, PlanFileError> {
-        let compare = |sites, order| {
-            Self::compare_steps(text.as_ref(), |name| {
-                self.rehearse(mapping, topology, sites, order, name)
-            })
-        };
-        compare(Some(topology), Order::ByDanger).or_else(|error| {
-            let others = [
-                (Some(topology), Order::ByNumber),
-                (None, Order::ByDanger),
-                (None, Order::ByNumber),
-            ];
-            others.into_iter().find_map(|(sites, order)| compare(sites, order).ok()).ok_or(error)
-        })
-    }
-
-    /// `namespace` is percent-encoded.
-    fn rehearse(
-        &self,
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        sites: Option<&Topology>,
-        order: Order,
-        namespace: String,
-    ) -> Result<Rehearsal, ApplyError> {
         let left_out = self.bases_without_steps(mapping, topology)?;
         let mapping = self.accept(mapping)?.into_owned();
         let down = self.down_in(&mapping, topology);
         let plan = self.clone().starting_on(&mapping, topology);
-        let courses = Courses::starting_at(plan, mapping.clone()).with_senders(&down, sites);
-        let mut agenda = Agenda::whole(courses, order, down.clone());
+        let courses =
+            Courses::starting_at(plan, mapping.clone()).with_senders(&down, Some(topology));
+        let mut agenda = Agenda::whole(courses, down.clone());
         agenda.left_out = left_out.into_iter().map(|(base, _)| base).collect();
-        Ok(Rehearsal::new(agenda, &RunOptions::new("").restore(true), namespace, mapping, down))
+        Ok(Rehearsal::new(
+            agenda,
+            &RunOptions::new("").restore(true),
+            percent_encode(namespace),
+            mapping,
+            down,
+        ))
     }
 }
 
@@ -209,7 +149,7 @@ impl Rehearsal {
     /// The step for a call. `None` if the steps omit its request.
     fn step_for(&mut self, call: &Call) -> Option<Step> {
         let request = call.request();
-        // Readers take the namespace from the first route, and that of a flush has none.
+        // A flush before any other request belongs to the checks.
         if !self.has_begun && *request == Request::Flush {
             return None;
         }
@@ -219,32 +159,7 @@ impl Rehearsal {
         self.latest = Some(step.base());
         self.wave = self.wave.max(call.wave);
         step.wave = self.wave;
-        step.down = self.down_services(request);
-        if let Request::Copy { base, from, .. } = request {
-            step.alternatives = self.other_senders(*base, from);
-        }
         Some(step)
-    }
-
-    /// The services that a request is for, and that are down.
-    fn down_services(&self, request: &Request) -> Vec<String> {
-        let mut services = match request {
-            // The proxy asks each service of the row.
-            Request::Has { base, services } if services.is_empty() => {
-                self.namespace.mapping.services_of(*base).map(str::to_owned).collect()
-            }
-            _ => request.services().to_vec(),
-        };
-        services.retain(|service| self.namespace.down.contains(service));
-        services
-    }
-
-    /// The services of a base that are up, besides the sender of its copy.
-    fn other_senders(&self, base: Base, sender: &str) -> Vec<String> {
-        let row = self.namespace.mapping.services_of(base);
-        let others =
-            row.filter(|&service| service != sender && !self.namespace.down.contains(service));
-        others.map(str::to_owned).collect()
     }
 }
 

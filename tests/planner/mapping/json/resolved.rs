@@ -1,9 +1,7 @@
-//! The readers that take a topology replace each service ID by its address. They do so before they
-//! compare the prefixes of a base. The tests read fixed documents from a text and from a stream.
+//! A dump is read with all digits, so that service IDs become addresses before the prefixes of a base
+//! are compared.
 
-use std::io::Cursor;
-
-use meta0::{PrefixMapping, Topology};
+use meta0::{Digits, PrefixMapping, Topology};
 
 use crate::notation::{digits, topology};
 
@@ -13,16 +11,11 @@ fn cluster() -> Topology {
 }
 
 /// Reads a document, and returns the JSON of the mapping up to the end of its first row, or the
-/// error message. Panics unless a text and a stream give the same result.
+/// error message.
 fn first_row(text: &str, digit_count: u8) -> Result<String, String> {
-    let digits = digits(digit_count);
-    let whole = PrefixMapping::from_json_resolved(text, digits, &cluster());
-    let whole = whole.map(|mapping| mapping.to_json()).map_err(|error| error.to_string());
-    let streamed = PrefixMapping::read_json_resolved(Cursor::new(text), digits, &cluster());
-    let streamed = streamed.map(|mapping| mapping.to_json()).map_err(|error| error.to_string());
-    assert_eq!(whole, streamed);
-
-    let json = whole?;
+    let dump = PrefixMapping::from_json(text, Digits::MAX).map_err(|error| error.to_string())?;
+    let mapping = dump.resolve(&cluster()).with_digits(digits(digit_count));
+    let json = mapping.map_err(|error| error.to_string())?.to_json();
     Ok(json.split_inclusive(']').next().unwrap_or_default().to_owned())
 }
 
@@ -56,11 +49,12 @@ fn a_truncated_document_is_refused() {
 }
 
 #[test]
-fn resolving_while_reading_equals_resolving_afterwards() {
+fn resolving_and_reducing_the_digits_commute() {
     let text = r#"{"0000":["id-a","a"],"8000":["id-a","b","x"]}"#;
     let topology = cluster();
     let plain = PrefixMapping::from_json(text, digits(1)).unwrap();
-    let resolved = PrefixMapping::from_json_resolved(text, digits(1), &topology).unwrap();
+    let resolved = PrefixMapping::from_json(text, Digits::MAX).unwrap().resolve(&topology);
+    let resolved = resolved.with_digits(digits(1)).unwrap();
     assert_eq!(resolved, plain.resolve(&topology));
     assert!(resolved.names().eq(["a", "b", "x"]));
 

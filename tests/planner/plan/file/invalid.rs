@@ -328,7 +328,7 @@ fn a_text_that_is_no_plan_is_refused_with_the_offset_of_the_fault() {
 
     let text = example_file();
     assert_eq!(message(&format!("{text}x")), not_json_at(text.len()));
-    let without_last_brace = text.replace("[]}", "[]");
+    let without_last_brace = text.replace("]}\n", "]\n");
     assert_eq!(message(&without_last_brace), not_json_at(text.len() - 1));
 }
 

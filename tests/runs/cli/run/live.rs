@@ -308,7 +308,7 @@ fn a_single_replica_on_openio_4_moves_only_with_a_confirmation() {
     let server = Server::start(Namespace::new(["b:1"], &with(""), settings), LINK_TIME);
     let lab = Lab { server, folder: tempfile::tempdir().unwrap() };
     lab.write_to_all_bases();
-    lab.write("plan.json", &with("").diff(&with("0: b:1")).unwrap().to_json());
+    lab.write("plan.json", &with("").diff(&with("0: b:1"), None).unwrap().to_json());
     let report = lab.report("--namespace NS", 1);
     assert_eq!(report["single"], json!(["0000"]));
     assert_eq!(report["stuck"][0]["reason"]["kind"], "single_replica");

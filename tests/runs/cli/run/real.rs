@@ -112,7 +112,7 @@ fn bases_move_and_return_without_losing_a_write() {
     // If the test fails, the plan is needed to finish its bases.
     let folder = tempfile::tempdir().unwrap().keep();
     let plan = folder.join("plan.json");
-    fs::write(&plan, before.diff(&after).unwrap().to_json()).unwrap();
+    fs::write(&plan, before.diff(&after, None).unwrap().to_json()).unwrap();
     let (proxies, namespace) = (cluster.proxies.join(","), &cluster.namespace);
     let run = |more: &str| {
         let arguments = format!("plan run --yes --proxy {proxies} --namespace {namespace} {more}");

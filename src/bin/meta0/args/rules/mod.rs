@@ -328,7 +328,7 @@ impl RuleArgs {
     pub(crate) fn cap(&self, plan: &Plan, cluster: &Topology) -> Result<Topology, Failure> {
         self.with_exact_caps(Naming { cluster, mapping: None })
             .to_file()
-            .cap_for(plan, cluster)
+            .cap(plan, cluster)
             .or_else(|mut error| {
                 // Invalid rules have a better message.
                 self.to_rules()?;
@@ -362,7 +362,7 @@ impl RuleArgs {
             weight.check_unit(name, unit)?;
         }
         let naming = Naming { cluster: &cluster.topology, mapping };
-        let weighed = naming.weigh(&self.to_file_for(cluster, mapping), &cluster.list, None);
+        let weighed = naming.weigh(&self.to_file_for(cluster, mapping), &cluster.list, &[]);
         let weighed = weighed.map_err(|error| {
             let mut error = cluster.with_cause(error);
             // The library names the key of a rules file, but the user may have typed an option.

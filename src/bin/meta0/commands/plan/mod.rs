@@ -3,11 +3,10 @@
 mod apply;
 mod rest_undo;
 mod run;
-mod runner;
+
 mod show;
 mod status;
 mod verify;
-mod waves;
 
 use std::collections::BTreeSet;
 
@@ -62,8 +61,6 @@ enum PlanCommand {
     /// services that are down.
     #[command(after_long_help = rest_undo::UNDO_HELP)]
     Undo(rest_undo::RestUndoArgs),
-    Waves(waves::WavesArgs),
-    Runner(runner::RunnerArgs),
 }
 
 pub(crate) fn run(args: PlanCommandArgs) -> Result<Verdict, Failure> {
@@ -75,8 +72,6 @@ pub(crate) fn run(args: PlanCommandArgs) -> Result<Verdict, Failure> {
         PlanCommand::Apply(args) => apply::run(args),
         PlanCommand::Rest(args) => rest_undo::run(args, Direction::Rest),
         PlanCommand::Undo(args) => rest_undo::run(args, Direction::Undo),
-        PlanCommand::Waves(args) => waves::run(args),
-        PlanCommand::Runner(args) => runner::run(&args),
     }
 }
 

@@ -1,9 +1,9 @@
 //! `meta0 plan rest` and `meta0 plan undo`: the remaining changes of a plan, or the rollback.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use clap::{Args, ValueHint};
-use meta0::plans::{Progress, WithoutSteps};
+use meta0::plans::{LeftOut, Omission, Progress, WithoutSteps};
 use meta0::{Base, Plan, PrefixMapping, Topology};
 
 use crate::args::{FormatArgs, WaveArgs, order};
@@ -13,9 +13,9 @@ use crate::commands::plan::{
     reject_other_mapping,
 };
 use crate::failure::Failure;
-use crate::input::{Input, Placement};
+use crate::input::Input;
 use crate::output::{Output, reject_shared_stdin};
-use crate::planning::{PLAN, PlanFiles, assumed_cluster, interrupted_note, no_steps_notes};
+use crate::planning::{PLAN, PlanFiles, assumed_cluster, blocked_notes, interrupted_note};
 use crate::report::Verdict;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_names, some_bases};
@@ -43,7 +43,7 @@ pub(crate) struct RestUndoArgs {
 
     /// Current services; - is standard input
     ///
-    /// --steps needs this file.
+    /// Without them, all services count as up.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Input")]
     services: Option<Input>,
 
@@ -53,7 +53,8 @@ pub(crate) struct RestUndoArgs {
     #[arg(help_heading = "Output")]
     output: Option<Output>,
 
-    /// Write only the changed bases to --output, for a merge by meta0
+    /// Write only the changed bases to --output. An upload of this file copies no data: use --plan and
+    /// `meta0 plan run` for a namespace that is in use
     #[arg(long, requires = "output", help_heading = "Output")]
     partial: bool,
 
@@ -90,15 +91,14 @@ pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdic
     let situation = args.read()?;
     let Situation { old, mapping, cluster, list_notes, .. } = &situation;
 
-    // The notes come from a plan that still has the blocked bases.
-    let (mut plan, left_out) = situation.own_changes(direction)?;
-    let progress = old.progress(mapping);
-    let left_out = LeftOut::new(left_out, old, &progress, direction);
-    let mut notes = args.state_notes(old, &progress, &left_out)?;
-    if let Some(cluster) = cluster {
-        notes.extend(blocked_notes(&plan, (mapping, cluster))?);
-        (plan, _) = situation.possible_changes(direction, cluster)?;
-    }
+    let derived = match direction {
+        Direction::Rest => old.rest_on(mapping, cluster.as_ref()),
+        Direction::Undo => old.undo_on(mapping, cluster.as_ref()),
+    };
+    let (plan, left_out) = derived.map_err(|error| Failure::impossible("no plan", &error))?;
+    let foreign = bases_with(&left_out, &Omission::Foreign);
+    let mut notes = args.state_notes(old, &old.progress(mapping), &foreign)?;
+    notes.extend(omission_notes(&left_out));
 
     let after = mapping.apply(&plan)?;
     let topology = match cluster {
@@ -115,49 +115,15 @@ pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdic
         Direction::Rest => ("plan rest", "remaining"),
         Direction::Undo => ("plan undo", "rollback"),
     };
-    finish(command, title, &plan, &left_out.foreign, staged, args.report.format)
+    finish(command, title, &plan, &foreign, staged, args.report.format)
 }
 
-/// The bases that a new plan leaves as they are, whichever services are up.
-struct LeftOut {
-    foreign: Vec<Base>,
-    started_empty: Vec<Base>,
-}
-
-impl LeftOut {
-    fn new(bases: Vec<Base>, old: &Plan, progress: &Progress, direction: Direction) -> Self {
-        let starting_empty: BTreeSet<_> = old.starting_empty().collect();
-        let (started_empty, foreign) = bases.into_iter().partition(|base| {
-            let is_foreign = progress.foreign().binary_search(base).is_ok();
-            direction == Direction::Undo && starting_empty.contains(base) && !is_foreign
-        });
-        Self { foreign, started_empty }
-    }
+fn bases_with(left_out: &LeftOut, omission: &Omission) -> Vec<Base> {
+    let matching = left_out.reasons().iter().filter(|(_, reason)| reason == omission);
+    matching.map(|&(base, _)| base).collect()
 }
 
 impl Situation {
-    /// The new plan if all services were up, and the bases that it leaves out.
-    fn own_changes(&self, direction: Direction) -> Result<(Plan, Vec<Base>), Failure> {
-        let derived = match direction {
-            Direction::Rest => self.old.own_rest(&self.mapping, self.cluster.as_ref()),
-            Direction::Undo => self.old.own_undo(&self.mapping, self.cluster.as_ref()),
-        };
-        derived.map_err(|error| Failure::impossible("no plan", &error))
-    }
-
-    /// The new plan for the services that are up, and the bases that it leaves out.
-    fn possible_changes(
-        &self,
-        direction: Direction,
-        cluster: &Topology,
-    ) -> Result<(Plan, Vec<Base>), Failure> {
-        let derived = match direction {
-            Direction::Rest => self.old.rest_on(&self.mapping, cluster),
-            Direction::Undo => self.old.undo_on(&self.mapping, cluster),
-        };
-        derived.map_err(|error| Failure::impossible("no plan", &error))
-    }
-
     /// A note about the receivers of the new plan that may be unable to take replicas.
     fn receivers_note(&self, direction: Direction, plan: &Plan) -> Option<Note> {
         match (&self.closed, direction) {
@@ -177,7 +143,7 @@ impl RestUndoArgs {
             PlanFiles::new(self.file.mapping()?, self.output.as_ref(), self.partial, &self.waves);
         let files = files.named_by(self.file.rules.0.as_ref()).checked_against(&inputs)?;
         reject_shared_stdin(&inputs)?;
-        self.reject_steps_without_services()?;
+
         Ok(files)
     }
 
@@ -212,20 +178,12 @@ impl RestUndoArgs {
         Ok(Situation { old, mapping, cluster: Some(cluster), closed, list_notes })
     }
 
-    fn reject_steps_without_services(&self) -> Result<(), Failure> {
-        if !self.waves.steps || self.services.is_some() {
-            return Ok(());
-        }
-        let text = "--steps needs --services: the steps depend on which services are up";
-        Err(Failure::new(text).hint("`openio cluster list meta1 -f json` prints the services"))
-    }
-
     /// Notes about options without effect, and about what happened since the `old` plan was made.
     fn state_notes(
         &self,
         old: &Plan,
         progress: &Progress,
-        left_out: &LeftOut,
+        foreign: &[Base],
     ) -> Result<Vec<Note>, Failure> {
         let mut notes = Vec::from_iter(interrupted_note(&self.file.plan));
         if let Some(rules) = &self.file.rules.0
@@ -237,7 +195,7 @@ impl RestUndoArgs {
 
         if !progress.is_on_the_way() {
             let reason = "somebody else changed the mapping, and this plan could do harm there";
-            let changed = left_out_note(&left_out.foreign, reason).unwrap_or_else(|| {
+            let changed = left_out_note(foreign, reason).unwrap_or_else(|| {
                 Note::new(PLAN, "somebody else changed replicas outside the plan")
             });
             let diff = diff_hint(old, self.file.mapping()?);
@@ -249,8 +207,6 @@ impl RestUndoArgs {
             }
         }
 
-        let reason = "the rollback would overwrite old copies that have data";
-        notes.extend(left_out_note(&left_out.started_empty, reason));
         Ok(notes)
     }
 }
@@ -261,39 +217,33 @@ fn left_out_note(bases: &[Base], reason: &str) -> Option<Note> {
     Some(Note::new(PLAN, stay).because(reason))
 }
 
-/// Notes about the bases that the current services don't allow to change.
-fn blocked_notes(plan: &Plan, (mapping, cluster): Placement<'_>) -> Result<Vec<Note>, Failure> {
-    let without_steps = plan.bases_without_steps(mapping, cluster)?;
-
-    // A base that the plan was meant to start empty is not blocked by being dead.
-    let meant_empty: Vec<_> = plan.starting_empty().collect();
-    let current = plan.clone().starting_on(mapping, cluster);
-    let mut dead: Vec<_> = current.starting_empty().collect();
-    dead.retain(|base| meant_empty.binary_search(base).is_err());
-
-    let mut down = BTreeMap::new();
-    for (base, reason) in &without_steps {
-        if let WithoutSteps::Down { service } = reason {
-            down.insert(*base, service.as_str());
+/// Notes about the bases that are left out although nobody else has changed them.
+fn omission_notes(left_out: &LeftOut) -> Vec<Note> {
+    let mut blocked = Vec::new();
+    let mut with_down_receiver = Vec::new();
+    let mut down = BTreeSet::new();
+    for (base, omission) in left_out.reasons() {
+        match omission {
+            Omission::Blocked(WithoutSteps::Down { service }) => {
+                with_down_receiver.push(*base);
+                down.insert(service.as_str());
+            }
+            Omission::Blocked(reason) => blocked.push((*base, reason.clone())),
+            _ => {}
         }
     }
-    // A change of address may go to a service that is down, but not to one that the list lacks.
-    for change in plan.changes() {
-        if let Some(receiver) = change.to
-            && cluster.find(receiver).is_none()
-        {
-            down.insert(change.base, receiver);
-        }
-    }
-    let blocked: Vec<_> = down.keys().copied().collect();
-    let services: BTreeSet<_> = down.into_values().collect();
-    let is_down = format!("a service in the plan is down: {}", first_names(&services));
 
+    let note = |omission, reason| left_out_note(&bases_with(left_out, &omission), reason);
+    let is_down = format!("a service in the plan is down: {}", first_names(&down));
     let mut notes = Vec::new();
-    notes.extend(left_out_note(&dead, "none of its services is up, so there is nothing to copy"));
-    notes.extend(left_out_note(&blocked, &is_down));
-    notes.extend(no_steps_notes(&without_steps));
-    Ok(notes)
+    notes.extend(note(
+        Omission::StartedEmpty,
+        "the rollback would overwrite old copies that have data",
+    ));
+    notes.extend(note(Omission::Dead, "none of its services is up, so there is nothing to copy"));
+    notes.extend(left_out_note(&with_down_receiver, &is_down));
+    notes.extend(blocked_notes(&blocked));
+    notes
 }
 
 /// A warning about replicas that go to services which should get none.

@@ -20,7 +20,6 @@ use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
 use crate::text::note::{Hint, Note, Role};
 use crate::text::selection::Detail;
-use crate::text::words::{grouped, if_any};
 
 const HELP: &str = "\
 Example:
@@ -60,12 +59,6 @@ fn reject_added(_: &str) -> Result<String, &'static str> {
     Err("a plan is verified with real services only")
 }
 
-/// The hints for the steps of an earlier release.
-const OUTDATED: [&str; 2] = [
-    "`meta0 plan run` doesn't use them",
-    "`meta0 plan rest PLAN --mapping FILE --services FILE --plan NEW --steps` writes new ones",
-];
-
 pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     args.file.fetch(Some(args.cluster.services_mut()))?;
     let mut rules = args.file.rules.0.clone().unwrap_or_default();
@@ -74,7 +67,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     reject_shared_stdin(&[plan_input, services_input, mapping_input, rules.input()])?;
     rules.read_file()?;
 
-    let (plan, plan_text) = args.file.plan.read_plan_and_text()?;
+    let plan = args.file.plan.read_plan()?;
     let (cluster, mapping) = args.cluster.read_with(&rules, args.file.mapping()?, plan.digits())?;
     let topology = &weighed_as_planned(&plan, &rules, cluster.clone(), &mapping)?;
     let obsolete = rules.obsolete_note(Naming { cluster: topology, mapping: Some(&mapping) });
@@ -84,24 +77,19 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
 
     let verified =
         plan.verify(&mapping, topology).map_err(|error| not_verified(&error, &cluster.notes))?;
-    let steps = verify_steps(&plan, plan_text, &mapping, topology)?;
+
     let options = RebalanceOptions::new(plan.goal().map(Goal::rules).unwrap_or_default());
     let losses = plan.safety(&mapping, topology, &options)?.losses;
     let warnings = plan.warnings(&mapping, topology)?;
-    let json =
-        Json { verified, steps: steps.unwrap_or(0), outdated_steps: steps.is_none(), losses };
+    let json = Json { verified, losses };
 
     let verdict = if warnings.is_empty() { Verdict::OK } else { Verdict::OK_BUT };
     let others = warnings.iter().filter(|warning| warning.concern != Concern::Location);
-    let mut report = Report::new("plan verify", verdict, json.head())
+    let report = Report::new("plan verify", verdict, format!("{}\n", json.verified))
         .notes(others.map(plain_note))
         .warnings(&cluster.location_warnings(&warnings))
         .notes(cluster.notes)
         .detail(Detail::SHORT);
-    if json.outdated_steps {
-        let text = "the steps in the file are outdated, and can lose writes";
-        report.notes.push(Note::new("steps", text).hints(OUTDATED));
-    }
     report.warnings(obsolete.as_slice()).print(&json, args.report.format, false)
 }
 
@@ -139,45 +127,11 @@ fn not_verified(error: &VerifyError, list_notes: &[Note]) -> Failure {
     }
 }
 
-/// Verifies the steps of a plan file, and returns their number. `None` if an earlier release wrote
-/// them.
-fn verify_steps(
-    plan: &Plan,
-    plan_text: String,
-    mapping: &PrefixMapping,
-    topology: &Topology,
-) -> Result<Option<usize>, Failure> {
-    match plan.verify_steps(plan_text, mapping, topology) {
-        Ok(count) => Ok(Some(count)),
-        Err(error) if error.has_outdated_steps() => Ok(None),
-        Err(error) => {
-            let hint = "somebody edited the steps, or other services are up now. `meta0 plan \
-                rest` writes new steps";
-            Err(Failure::impossible("steps not verified", &error).hint(hint))
-        }
-    }
-}
-
 #[derive(Debug, Serialize)]
 struct Json {
     #[serde(flatten)]
     verified: Verified,
-    /// The number of steps in the file.
-    steps: usize,
-    /// Whether the file has the steps of an earlier release.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    outdated_steps: bool,
     losses: Vec<ToleranceDrop>,
-}
-
-impl Json {
-    /// The first lines of the text.
-    fn head(&self) -> String {
-        let steps = if_any(self.steps, |count| {
-            format!("steps: all {} belong to the plan\n", grouped(count))
-        });
-        format!("{}\n{steps}", self.verified)
-    }
 }
 
 /// The cluster with the weights of the rules. A plan has its own weights, so the sizes of the list

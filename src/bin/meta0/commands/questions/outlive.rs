@@ -61,7 +61,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     require_level(cluster, args.lost)?;
 
     let ways = setup
-        .ways_with_grown_caps(args.lost, args.losses)
+        .ways_to_outlive(args.lost, args.losses)
         .map_err(|error| Failure::because("no answer", &error))?;
     let target = rule_args.restrict(cluster, Some(mapping))?;
     let obstacle = obstacle(&target, options, args.losses);

@@ -33,8 +33,6 @@ const PROGRAM: [Group; 5] = [
             "plan undo",
             "plan apply",
             "diff",
-            "plan waves",
-            "plan runner",
         ],
     },
     Group { heading: "Containers", commands: &["meta2 move", "meta2 rebuild", "meta2 index"] },
@@ -46,11 +44,8 @@ const PROGRAM: [Group; 5] = [
 
 const PLAN: [Group; 1] = [Group {
     heading: "Commands",
-    commands: &["run", "show", "verify", "status", "rest", "undo", "apply", "waves", "runner"],
+    commands: &["run", "show", "verify", "status", "rest", "undo", "apply"],
 }];
-
-/// The commands that only old scripts need. `--help` lists them, and `-h` doesn't.
-const FOR_OLD_SCRIPTS: [&str; 2] = ["waves", "runner"];
 
 /// Gives the program and `meta0 plan` their lists, with the commands that are defined.
 pub(crate) fn with_groups(program: Command) -> Command {
@@ -67,14 +62,13 @@ fn with_lists(parent: Command, groups: &[Group]) -> Command {
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{{before-help}}\
          {style}Options:{style:#}\n{{options}}{{after-help}}"
     );
-    let short = list(&parent, groups, &FOR_OLD_SCRIPTS);
-    let long = list(&parent, groups, &[]);
+    let commands = list(&parent, groups);
     // The text "before the help" is free, and the template puts it where the commands belong.
-    parent.help_template(template).before_help(short).before_long_help(long)
+    parent.help_template(template).before_help(commands)
 }
 
-/// The groups, with a line for each command except those with a `hidden` name.
-fn list(parent: &Command, groups: &[Group], hidden: &[&str]) -> String {
+/// The groups, with a line for each command.
+fn list(parent: &Command, groups: &[Group]) -> String {
     let header = parent.get_styles().get_header();
     let literal = parent.get_styles().get_literal();
     let paths = groups.iter().flat_map(|group| group.commands);
@@ -86,7 +80,6 @@ fn list(parent: &Command, groups: &[Group], hidden: &[&str]) -> String {
         for path in *commands {
             // The program may have only the command that the user has named.
             if let Some(command) = find_command(parent, path)
-                && !hidden.contains(&command.get_name())
                 && let Some(about) = command.get_about()
             {
                 lines.push(format!("  {literal}{path:width$}{literal:#}  {about}"));

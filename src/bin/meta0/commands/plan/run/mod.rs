@@ -51,7 +51,7 @@ const NAMESPACE: &str =
 #[command(mut_arg("namespace", |option| option.help(NAMESPACE).help_heading(None)))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct RunArgs {
-    /// Plan file, written with or without --steps
+    /// Plan file
     #[arg(id = "made_plan", value_name = "PLAN", value_hint = ValueHint::FilePath)]
     plan: PathBuf,
 

@@ -5,12 +5,14 @@ use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 
-use crate::args::DEFAULT_NAMESPACE;
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::text::words::escaped;
 
-/// The name of the namespace, from the arguments, the plan or its steps. Fails if they differ.
+/// The namespace in stored steps whose user named none.
+const DEFAULT_NAMESPACE: &str = "OPENIO";
+
+/// The name of the namespace, from the arguments, the plan or its stored steps. Fails if they differ.
 pub(super) fn namespace_name(
     file: &Input,
     plan: &Plan,
