@@ -9,7 +9,7 @@ use crate::cluster::{
     InputError, LocationError, PrefixError, RatioError, RulesError, ServiceListError,
     ToleranceError, TopologyError,
 };
-use crate::files::{DecimalWeightError, RulesFileError};
+use crate::files::{DecimalWeightError, DegradationError};
 use crate::mapping::{AssignError, JsonError};
 use crate::operations::{BootstrapError, DecommissionError, ReaddressError, ReplaceError};
 use crate::placement::Unsatisfiable;
@@ -94,8 +94,8 @@ pub enum AnyError {
     Rest(#[from] RestError),
     /// A [`RulesError`].
     Rules(#[from] RulesError),
-    /// A [`RulesFileError`].
-    RulesFile(#[from] RulesFileError),
+    /// A [`DegradationError`].
+    Degradation(#[from] DegradationError),
     /// A [`RunError`].
     Run(#[from] RunError),
     /// A [`ScenarioError`].

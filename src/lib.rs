@@ -139,15 +139,15 @@ pub mod meta2 {
 
 pub mod parts {
     //! The lesser parts of mappings and clusters: indices, iterators, fractions, prefixes and
-    //! names, and the errors of invalid values.
+    //! names, the words for them, and the errors of invalid values.
 
     pub use crate::cluster::{
         InputError, LocationError, PREFIXES, PrefixError, Ratio, RatioError, RulesError,
         ServiceIndex, ServiceList, ServiceListError, ToleranceError, TopologyError, count_prefixes,
-        generate_short_prefixes, prefix_siblings, prefix_to_base,
+        generate_short_prefixes, prefix_siblings, prefix_to_base, service_label,
     };
     pub use crate::mapping::{AssignError, JsonError, Naming, Rows, ServicesOf, SyntaxError};
-    pub use crate::util::WordError;
+    pub use crate::util::{WordError, byte_offset, grouped, plural};
 }
 
 pub mod plans {

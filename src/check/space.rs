@@ -103,9 +103,14 @@ impl UsableSpace {
     /// `room for 8.62 TB of data (before: 3.36); 25.9 of 37 TB usable`.
     #[must_use]
     pub fn summary(&self, before: Option<&Self>) -> String {
+        format!("{}; {self} usable{}", self.room_since(before), self.assumption())
+    }
+
+    /// The first half of the [summary](Self::summary): `room for 8.62 TB of data (before: 3.36)`.
+    #[must_use]
+    pub fn room_since(&self, before: Option<&Self>) -> String {
         let earlier = before.map(|before| format!(" (before: {})", figure(before.room)));
-        let earlier = earlier.unwrap_or_default();
-        format!("{}{earlier}; {self} usable{}", self.room_text(), self.assumption())
+        self.room_text() + &earlier.unwrap_or_default()
     }
 
     /// The words for this room beside another: `room for 8 TB of data instead of 12`. `None` if the
@@ -130,21 +135,6 @@ impl UsableSpace {
     /// The end of a sentence about this space. Disks can differ although no weight says so.
     pub(crate) const fn assumption(&self) -> &'static str {
         if self.has_sizes { "" } else { " if all disks are equal" }
-    }
-
-    /// The words for this space beside an earlier one: `63 of 78 TB usable (before: 30 of 62)`.
-    #[must_use]
-    pub fn since(&self, before: &Self) -> String {
-        let [total, old_total] = [self.total, before.total].map(figure);
-        if self.unit.is_none() && total != old_total {
-            // Percentages of different wholes can't be compared alone.
-            let [part, old_part] = [self, before].map(Self::part);
-            return format!(
-                "{part} of the total weight {total} usable (before: {old_part} of {old_total})"
-            );
-        }
-        let whole = self.unit.map(|_| format!(" of {old_total}")).unwrap_or_default();
-        format!("{self} usable (before: {}{whole})", before.part())
     }
 
     /// The usable part alone: `30`, or `48%`.

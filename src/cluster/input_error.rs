@@ -13,6 +13,8 @@ use crate::util::Shown;
 pub struct InputError {
     /// Where the value is, such as `weight`. It can be empty.
     pub key: String,
+    /// The key of a rules file whose value is wrong.
+    pub rule: Option<RuleKey>,
     /// What is wrong.
     pub reason: String,
     /// What to do about it.
@@ -21,6 +23,39 @@ pub struct InputError {
     pub unknown: Option<Box<str>>,
     /// The locations that an unknown name may misspell.
     pub similar: Box<[String]>,
+}
+
+/// A key of a rules file whose value can fail to fit a cluster. Prints as in a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RuleKey {
+    /// `at_most`.
+    AtMost,
+    /// `drained`.
+    Drained,
+    /// `held`.
+    Held,
+    /// `held_bases`.
+    HeldBases,
+    /// `max_load`.
+    MaxLoad,
+    /// `weight`.
+    Weight,
+    /// `weight_from`.
+    WeightFrom,
+}
+
+impl fmt::Display for RuleKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::AtMost => "at_most",
+            Self::Drained => "drained",
+            Self::Held => "held",
+            Self::HeldBases => "held_bases",
+            Self::MaxLoad => "max_load",
+            Self::Weight => "weight",
+            Self::WeightFrom => "weight_from",
+        })
+    }
 }
 
 impl InputError {
@@ -41,8 +76,13 @@ impl InputError {
         Self { hint: Some(hint.into()), ..self }
     }
 
+    pub(crate) fn about(self, rule: RuleKey) -> Self {
+        Self { key: rule.to_string(), rule: Some(rule), ..self }
+    }
+
     /// The same error, with the key of the enclosing object before its own. Both can be empty.
-    pub(crate) fn under(self, outer_key: &str) -> Self {
+    #[must_use]
+    pub fn under(self, outer_key: &str) -> Self {
         let separator = if outer_key.is_empty() || self.key.is_empty() { "" } else { ": " };
         Self { key: format!("{outer_key}{separator}{}", self.key), ..self }
     }

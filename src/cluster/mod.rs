@@ -14,7 +14,7 @@ mod tolerance;
 mod topology;
 
 pub use decimal_weight::{DecimalWeight, DecimalWeightError};
-pub use input_error::InputError;
+pub use input_error::{InputError, RuleKey};
 pub use location::{Level, Location, LocationError, MinDist};
 pub use prefix::{
     Base, Digits, PREFIXES, Prefix, PrefixError, count_prefixes, generate_prefixes,
@@ -28,6 +28,8 @@ pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
 pub(crate) use pattern::names_of;
-pub(crate) use rules::{AtMost, CapRule, LoadLevel, RuleSet, RulesObject};
+pub use rules::LoadLevel;
+pub(crate) use rules::{AtMost, CapRule, RuleSet, RulesObject};
 pub(crate) use service::weight;
-pub(crate) use topology::{JoiningRules, ip_of, service_label, unknown_names};
+pub use topology::service_label;
+pub(crate) use topology::{JoiningRules, ip_of, unknown_names};

@@ -418,7 +418,7 @@ pub enum PrefixError {
 
 /// The end of the message of [`PrefixError::NotABase`].
 fn expected_base(digits: Digits) -> String {
-    let length = plural(digits.get().into(), "digit");
+    let length = plural(digits.get(), "digit");
     if digits == Digits::MAX {
         format!("{length}: expected 4 hex digits")
     } else {

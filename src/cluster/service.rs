@@ -280,7 +280,7 @@ impl Service {
     /// Whether the weight is 1 only because the list leaves it
     /// [blank](crate::parts::ServiceList::blank_weights).
     #[must_use]
-    pub fn has_blank_weight(&self) -> bool {
+    pub(crate) fn has_blank_weight(&self) -> bool {
         self.blank_in_list.0
             && !self.has_own_weight()
             && self.unscaled_weight().whole() == Some(NonZeroU64::MIN)

@@ -8,9 +8,9 @@ mod rules_file;
 mod setup;
 pub mod with_digits;
 
-pub use crate::cluster::{DecimalWeight, DecimalWeightError};
-pub use rules_file::{Degradation, RulesFile, RulesFileError};
+pub use crate::cluster::{DecimalWeight, DecimalWeightError, LoadLevel, RuleKey};
+pub use rules_file::{Caps, Degradation, DegradationError, RulesFile};
 pub use setup::Setup;
 
-pub(crate) use rules_file::{level_named, names, texts, truth, unquoted, whole};
+pub(crate) use rules_file::{add_names, level_named, names, texts, truth, unquoted, whole};
 pub(crate) use setup::SeenRun;

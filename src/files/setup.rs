@@ -1,12 +1,14 @@
 //! The input of a plan, and how it is made from files.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
 
 use super::rules_file::RulesFile;
 use crate::cluster::{InputError, Topology};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::options::{DeadBases, MissingBases, RebalanceOptions};
-use crate::run::RunMark;
 
 /// All that a plan needs. [`Setup::review`] makes the plan, and judges it.
 ///
@@ -40,16 +42,16 @@ use crate::run::RunMark;
 ///
 /// # In a controller
 ///
-/// The guide has an example for each of these [traps](crate::guide::guards#three-traps):
+/// The guide has an example for each of these [traps](crate::guide::guards#two-traps):
 ///
-/// - A limited plan that leaves work is never approved. Accept exactly this objection.
-/// - A new `topology` has no weights or maximum loads of the rules, and new `options` have no
-///   drains. So for a fresh list of services, call [`RulesFile::apply`] again.
+/// - A limited plan that leaves work is never approved. Ask for the next step.
 /// - A drained or held name that matches nothing has no effect. A review has a note about it.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Setup {
-    /// The services with their weights and maximum loads, and the caps of single domains.
+    /// The services with their weights and maximum loads, and the caps of single domains. If you assign
+    /// a topology without these, each review applies the rules file to it. Weights from a list of
+    /// services stay those of this list, so a service that it lacks is an error then.
     pub topology: Topology,
     /// The mapping, with addresses in place of service IDs.
     pub mapping: PrefixMapping,
@@ -69,12 +71,26 @@ pub struct Setup {
     /// is a [`Mistake`](crate::review::Mistake).
     pub states_digits: bool,
     pub(crate) run: Option<SeenRun>,
+    source: Option<Arc<Source>>,
+}
+
+/// The files from which the topology of a setup has its weights and limits.
+struct Source {
+    file: RulesFile,
+    list: Box<str>,
+}
+
+impl fmt::Debug for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Source").finish_non_exhaustive()
+    }
 }
 
 /// The mark of a run in the namespace.
 #[derive(Debug, Clone)]
 pub(crate) struct SeenRun {
-    pub(crate) mark: RunMark,
+    /// Whose run it is, and since when.
+    pub(crate) mark: String,
     pub(crate) is_running: bool,
 }
 
@@ -126,16 +142,16 @@ impl RulesFile {
         let gone = self.gone(naming);
         let mut file = self.completed_by(&mapping);
         file.remove_names(&gone);
-        file.drained = naming.all("drained", &file.drained)?;
-        file.held = naming.all("held", &file.held)?;
-
-        let topology = naming.weigh(&file, list, &[])?;
-        let options = file.options().map_err(|error| InputError::of(&error))?;
+        let options = file.options(naming)?;
+        let topology = naming.weigh(&file, list)?;
+        let changes_cluster = topology != *cluster;
         Ok(Setup {
             gone,
-            namespace: file.namespace,
+            namespace: file.namespace.clone(),
             states_replicas: self.replicas.is_some(),
             states_digits: self.digits.is_some(),
+            source: changes_cluster
+                .then(|| Arc::new(Source { file: self.clone(), list: list.into() })),
             ..Setup::new(topology, mapping, options)
         })
     }
@@ -155,17 +171,32 @@ impl Setup {
             states_replicas: true,
             states_digits: true,
             run: None,
+            source: None,
         };
         setup.options = setup.current_options();
         setup
     }
 
-    /// Adds the mark of a run that the namespace has. `now` is the time in seconds since 1970. A
+    /// Adds the mark of a run that the namespace has, as `RunMark` of the feature `run` prints it. A
     /// review then warns of a run that is under way, or has left half-changed bases.
     #[must_use]
-    pub fn with_mark(mut self, mark: RunMark, now: u64) -> Self {
-        self.run = Some(SeenRun { is_running: mark.is_running(now), mark });
+    pub fn with_mark(mut self, mark: impl fmt::Display, is_running: bool) -> Self {
+        self.run = Some(SeenRun { mark: mark.to_string(), is_running });
         self
+    }
+
+    /// The setup, in which a newly assigned topology has the weights and limits of the rules again.
+    pub(crate) fn weighed(&self) -> Result<Cow<'_, Self>, InputError> {
+        let Some(source) = &self.source else { return Ok(Cow::Borrowed(self)) };
+        let has_sizes = source.file.weight_from.is_some() && self.topology.has_weights();
+        if has_sizes || self.topology.has_rules() {
+            return Ok(Cow::Borrowed(self));
+        }
+        let naming = Naming { cluster: &self.topology, mapping: Some(&self.mapping) };
+        let mut file = source.file.clone();
+        file.remove_names(&file.gone(naming));
+        let topology = naming.weigh(&file, &source.list)?;
+        Ok(Cow::Owned(Self { topology, source: None, ..self.clone() }))
     }
 
     /// The options that also hold the bases which OpenIO can't move in the current topology.

@@ -46,10 +46,10 @@ const MAX_SURPLUS_NAMES: usize = 1000;
 ///
 /// let cluster = &Topology::new([Service::new("10.0.0.1:6001", "paris.r01.h1.d1".parse()?)])?;
 /// let naming = Naming { cluster, mapping: None };
-/// assert_eq!(naming.all("drained", &["r01".to_owned()])?, ["paris.r01"]);
+/// assert_eq!(naming.all(&["r01".to_owned()])?, ["paris.r01"]);
 ///
-/// let error: InputError = naming.all("drained", &["pariss".to_owned()]).unwrap_err();
-/// assert_eq!(error.to_string(), r#"drained: no service or location is named "pariss""#);
+/// let error: InputError = naming.all(&["pariss".to_owned()]).unwrap_err();
+/// assert_eq!(error.to_string(), r#"no service or location is named "pariss""#);
 /// assert_eq!(error.similar[0], "paris");
 /// # Ok::<(), AnyError>(())
 /// ```
@@ -62,17 +62,17 @@ pub struct Naming<'a> {
 }
 
 impl<'a> Naming<'a> {
-    /// Converts names to exact ones. A repeated name counts once. An error gets `key`, which can be empty.
+    /// Converts names to exact ones. A repeated name counts once.
     ///
     /// # Errors
     ///
     /// [`InputError`] if a name is unknown or ambiguous.
-    pub fn all(self, key: &str, names: &[String]) -> Result<Vec<String>, InputError> {
+    pub fn all(self, names: &[String]) -> Result<Vec<String>, InputError> {
         let mut exact_names = Vec::new();
         for name in names.iter().unique().flat_map(|name| self.expand(name)) {
-            let found = self.find_plain(&name).map_err(|error| error.under(key))?;
+            let found = self.find_plain(&name)?;
             if found.is_empty() {
-                return Err(self.unknown_name_error(&name).under(key));
+                return Err(self.unknown_name_error(&name));
             }
             exact_names.extend(found);
         }
@@ -154,19 +154,14 @@ impl<'a> Naming<'a> {
     /// # Errors
     ///
     /// As [`Naming::all`].
-    pub fn services(self, key: &str, names: &[String]) -> Result<Vec<ServiceIndex>, InputError> {
-        let exact_names = self.all(key, names)?;
+    pub fn services(self, names: &[String]) -> Result<Vec<ServiceIndex>, InputError> {
+        let exact_names = self.all(names)?;
         Ok(self.select(&exact_names).into_iter().collect())
-    }
-
-    /// Like [`Naming::all`], for names that are under no key.
-    pub(crate) fn exact_names(self, names: &[String]) -> Result<Vec<String>, InputError> {
-        self.all("", names)
     }
 
     /// The services of the cluster that one name stands for, in ascending order.
     pub(crate) fn services_named(self, name: &str) -> Result<Vec<ServiceIndex>, InputError> {
-        let exact_names = self.exact_names(&[name.to_owned()])?;
+        let exact_names = self.all(&[name.to_owned()])?;
         Ok(self.select(&exact_names).into_iter().collect())
     }
 
@@ -279,7 +274,7 @@ impl<'a> Naming<'a> {
 
         // A service may have the name of its location, as long as no other service is there.
         if is_service && members.iter().any(|member| service != Some(*member)) {
-            let count = plural(members.len() as u64, "service");
+            let count = plural(members.len(), "service");
             let reason = format!("{name:?} is both a service and a location of {count}");
             let address = service.map(|service| self.cluster.at(service).address());
             let hint = match address.filter(|&address| address != name) {

@@ -300,7 +300,7 @@ pub enum DecommissionError {
     /// The closure chose none of the services that the rules allow.
     #[error(
         "the strategy chose none of {} for base {}",
-        plural(*candidates as u64, "service"), base.first_prefix()
+        plural(*candidates, "service"), base.first_prefix()
     )]
     Declined {
         /// The base of the freed replica.
@@ -427,7 +427,7 @@ const MAX_SHOWN: usize = 4;
 /// Writes the message of [`DecommissionError::NowhereToGo`].
 fn write_stuck(groups: &[Stuck], f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let num_bases: usize = groups.iter().map(|group| group.bases.len()).sum();
-    write!(f, "no service can take the replicas of {}", plural(num_bases as u64, "base"))?;
+    write!(f, "no service can take the replicas of {}", plural(num_bases, "base"))?;
     for group in groups.iter().take(MAX_SHOWN) {
         write_group(group, f)?;
     }

@@ -11,10 +11,10 @@ impl fmt::Display for Plan {
             return f.pad("no changes");
         }
         let changes = describe_changes(self);
-        let waves = plural(self.ends.len() as u64, "wave");
+        let waves = plural(self.ends.len(), "wave");
         let starting_empty = match self.starting_empty.len() {
             0 => String::new(),
-            bases => format!(", with {} starting empty", plural(bases as u64, "base")),
+            bases => format!(", with {} starting empty", plural(bases, "base")),
         };
         padded(f, format_args!("{changes} in {waves}{starting_empty}"))
     }
@@ -24,15 +24,15 @@ impl fmt::Display for Plan {
 fn describe_changes(plan: &Plan) -> String {
     let move_count = plan.moves();
     let removal_count = plan.removals();
-    let removals = plural(removal_count as u64, "removal");
+    let removals = plural(removal_count, "removal");
     if move_count == 0 {
-        let bases = plural(plan.changed_bases().len() as u64, "base");
+        let bases = plural(plan.changed_bases().len(), "base");
         return format!("{removals} of {bases}");
     }
 
     let noun = if plan.has_copies { "move" } else { "address change" };
-    let moves = plural(move_count as u64, noun);
-    let bases = plural(plan.moved_bases() as u64, "base");
+    let moves = plural(move_count, noun);
+    let bases = plural(plan.moved_bases(), "base");
     if removal_count == 0 {
         format!("{moves} of {bases}")
     } else {

@@ -226,7 +226,7 @@ impl fmt::Display for Progress {
         // With foreign bases, the number of completed waves would be misleading.
         if !self.is_done() && self.foreign.is_empty() {
             let wave = grouped(self.waves_done as u64 + 1);
-            let waves = grouped(self.waves as u64);
+            let waves = grouped(self.waves);
             let next = describe_share(self.next_done, self.next_done + self.next_open);
             write!(f, ": wave {wave} of {waves} has made {next}")?;
         }
@@ -244,13 +244,13 @@ impl fmt::Display for Progress {
 
 /// A part of some changes, such as `10 of 40 changes`.
 fn describe_share(done: usize, changes: usize) -> String {
-    format!("{} of {}", grouped(done as u64), plural(changes as u64, "change"))
+    format!("{} of {}", grouped(done), plural(changes, "change"))
 }
 
 /// The number of foreign bases, and the names of the first few.
 fn describe_foreign(bases: &[Base]) -> String {
     let were = if bases.len() == 1 { "was" } else { "were" };
-    let count = plural(bases.len() as u64, "base");
+    let count = plural(bases.len(), "base");
     let names = first_few(bases.iter().map(|base| base.first_prefix()), MAX_NAMED_BASES);
     format!("at least {count} {were} changed by somebody else: {names}")
 }

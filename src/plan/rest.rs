@@ -344,7 +344,7 @@ fn loads_by_name(mapping: &PrefixMapping) -> BTreeMap<&str, u32> {
 #[non_exhaustive]
 pub enum RestError {
     /// The mapping has other digits than the plan.
-    #[error("the plan has {} and the mapping {mapping}", plural(plan.get().into(), "digit"))]
+    #[error("the plan has {} and the mapping {mapping}", plural(plan.get(), "digit"))]
     OtherDigits {
         /// The digits of the plan.
         plan: Digits,

@@ -105,7 +105,7 @@ impl Shortfall {
 /// The start of a clause, such as `1 base is` or `2 bases are`.
 fn count_with_verb(count: usize, noun: &str) -> String {
     let verb = if count == 1 { "is" } else { "are" };
-    format!("{} {verb}", plural(count as u64, noun))
+    format!("{} {verb}", plural(count, noun))
 }
 
 impl fmt::Display for Shortfall {

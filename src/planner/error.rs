@@ -78,7 +78,7 @@ pub enum RebalanceError {
     #[error(
         "{} would start empty, since no replica is up (the first is {}): start the services, or set \
          the option `dead`",
-        plural(*count as u64, "base"), first.first_prefix()
+        plural(*count, "base"), first.first_prefix()
     )]
     DeadBases {
         /// The number of these bases.
@@ -91,7 +91,7 @@ pub enum RebalanceError {
     #[error(
         "{} that the mapping lacks would start empty (the first is {}): dump the mapping again, or \
          set the option `missing`",
-        plural(*count as u64, "base"), first.first_prefix()
+        plural(*count, "base"), first.first_prefix()
     )]
     MissingBases {
         /// The number of these bases.

@@ -25,9 +25,11 @@ use crate::cluster::{Level, Rules, Topology};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::BootstrapOptions;
+use crate::operations::ReplaceError;
 use crate::options::RebalanceOptions;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
+use crate::review::ReviewError;
 use crate::review::{Drawback, Review};
 use crate::util::serialize_object;
 
@@ -141,12 +143,13 @@ impl Setup {
     /// # Errors
     ///
     /// Those of [`PrefixMapping::compare_rules`].
-    pub fn compare(&self, new: &Review) -> Result<Comparison, RebalanceError> {
-        let old = self.rebalanced().map(|review| Outlook::reviewed(&review));
-        let from = unless_unsatisfiable(old)?;
+    pub fn compare(&self, new: &Review) -> Result<Comparison, ReviewError> {
+        let setup = self.weighed()?;
+        let old = setup.rebalanced().map(|review| Outlook::reviewed(&review));
+        let from = unless_unsatisfiable(old).map_err(ReplaceError::Rebalance)?;
         let to = Outlook::reviewed(new);
         Ok(Comparison {
-            now: check(&self.mapping, &self.topology, &self.options),
+            now: check(&self.mapping, &setup.topology, &self.options),
             anew: to.after_bootstrap(&self.mapping, &new.topology),
             from,
             to,

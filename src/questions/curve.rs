@@ -222,8 +222,8 @@ impl CurvePoint {
 impl fmt::Display for Curve {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.to_revive > 0 {
-            let bases = plural(self.to_revive as u64, "base");
-            let moves = plural(self.moves_to_revive as u64, "move");
+            let bases = plural(self.to_revive, "base");
+            let moves = plural(self.moves_to_revive, "move");
             writeln!(f, "the quorum of {bases} is restored first, with {moves}")?;
         }
 

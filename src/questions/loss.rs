@@ -262,8 +262,8 @@ impl Serialize for Loss {
 
 impl fmt::Display for Loss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let services = plural(self.services.len() as u64, "service");
-        let bases = plural(self.bases.len() as u64, "base");
+        let services = plural(self.services.len(), "service");
+        let bases = plural(self.bases.len(), "base");
         let lose = if self.bases.len() == 1 { "loses" } else { "lose" };
         write!(f, "{services} lost: {bases} {lose} replicas, ")?;
 

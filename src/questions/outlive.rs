@@ -35,11 +35,13 @@ use serde::Serialize;
 use crate::cluster::{Level, MinDist, Rules, Topology};
 use crate::files::Setup;
 use crate::mapping::{PrefixMapping, TABLE_LIMIT};
+use crate::operations::ReplaceError;
 use crate::options::RebalanceOptions;
 use crate::placement::{Addition, Held};
 use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
+use crate::review::ReviewError;
 use crate::review::{Concern, Exposure};
 
 type NamedCaps = BTreeMap<Box<str>, NonZeroU16>;
@@ -148,19 +150,17 @@ impl Setup {
     /// # Errors
     ///
     /// The errors of a rebalance, except unsatisfiable rules.
-    pub fn ways_to_outlive(&self, level: Level, losses: u16) -> Result<Vec<Way>, RebalanceError> {
+    pub fn ways_to_outlive(&self, level: Level, losses: u16) -> Result<Vec<Way>, ReviewError> {
+        let setup = self.weighed()?;
         let plan = |topology: &Topology, options: &RebalanceOptions| {
-            let mut changed = self.clone();
+            let mut changed = Self::clone(&setup);
             changed.topology = topology.clone();
             changed.options = options.clone();
             Ok(Outlook::reviewed(&changed.rebalanced()?))
         };
-        self.mapping.find_ways(
-            &self.topology,
-            Failure { level, losses },
-            &self.current_options(),
-            plan,
-        )
+        let failure = Failure { level, losses };
+        let ways = self.mapping.find_ways(&setup.topology, failure, &setup.current_options(), plan);
+        Ok(ways.map_err(ReplaceError::Rebalance)?)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde::{Serialize, Serializer};
 
-/// A kind of [`Drawback`](super::Drawback). The [grave](Concern::is_grave) ones sort first. Serializes as its
+/// A kind of [`Drawback`](super::Drawback). The worst sorts first. Serializes as its
 /// [name](Concern::name).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -43,6 +43,12 @@ pub enum Concern {
     /// Default caps of sites or racks cost more than half of the room for data, and the plan is a
     /// bootstrap or lowers the room.
     Room,
+    /// A weight is blank, or so far from the others that the plan leaves a service nearly empty. For
+    /// an empty service of the list, this is a warning only if the plan gives it its first replicas,
+    /// and no replica is down.
+    OddWeight,
+    /// Locations look like a slip: [`Drawback::slip`](super::Drawback::slip) has the kind.
+    Location,
     /// A stated cap is looser than the default, and lets a loss harm bases.
     LooseCap,
     /// A loss destroys bases, and no other drawback names it.
@@ -78,12 +84,6 @@ pub enum Concern {
     Lock,
     /// A check finds uneven loads on held services.
     Hold,
-    /// A weight is blank, or so far from the others that the plan leaves a service nearly empty. For
-    /// an empty service of the list, this is a warning only if the plan gives it its first replicas,
-    /// and no replica is down.
-    OddWeight,
-    /// Locations look like a slip: [`Drawback::slip`](super::Drawback::slip) has the kind.
-    Location,
 }
 
 impl Concern {
@@ -108,6 +108,8 @@ impl Concern {
             Self::Absent => "absent",
             Self::Waves => "waves",
             Self::Room => "room",
+            Self::OddWeight => "odd_weight",
+            Self::Location => "location",
             Self::LooseCap => "loose_cap",
             Self::DataAtRisk => "data_at_risk",
             Self::WorstLoss => "worst_loss",
@@ -125,8 +127,6 @@ impl Concern {
             Self::Peak => "peak",
             Self::Lock => "lock",
             Self::Hold => "hold",
-            Self::OddWeight => "odd_weight",
-            Self::Location => "location",
         }
     }
 

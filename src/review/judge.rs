@@ -10,7 +10,7 @@ impl Case<'_> {
     /// The final plan with its verdict, and the drawbacks that decide on it.
     pub(super) fn assess(&self) -> Result<Review, ReviewError> {
         if self.wish.keeps_tolerance && !self.wish.is_check() {
-            Ok(self.keeping_tolerance()?.settle()?)
+            Ok(self.keeping_tolerance().map_err(ReviewError::KeepTolerance)?.settle()?)
         } else {
             Ok(self.settle()?)
         }

@@ -94,9 +94,10 @@ impl Setup {
     ///
     /// A [`Refusal`] with the reason why there is no plan, and the changes that give one.
     pub fn review(&self, wish: &Wish) -> Result<Review, Box<Refusal>> {
-        let mistakes = self.mistakes(wish);
-        let result = match self.resolve(wish) {
-            Ok(wish) => self.with_case(wish, |case| {
+        let setup = self.weighed().map_err(Refusal::new)?;
+        let mistakes = setup.mistakes(wish);
+        let result = match setup.resolve(wish) {
+            Ok(wish) => setup.with_case(wish, |case| {
                 let emptied = [case.wish.emptied(), &case.options.drain].concat();
                 let location_warnings = &Drawback::of_locations(&case.topology, &emptied);
                 Case { location_warnings, ..case.clone() }.review()

@@ -1,5 +1,7 @@
 //! The ways in which locations can be wrong.
 
+use std::collections::BTreeSet;
+
 use crate::cluster::{Level, Location};
 
 /// A likely mistake in the locations of a cluster. Machines are told apart by their IP addresses.
@@ -7,8 +9,8 @@ use crate::cluster::{Level, Location};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Slip {
-    /// The locations of some planned services lack a part. The drawback names these services.
-    LackingPart,
+    /// These locations of planned services lack a part.
+    LackingPart(BTreeSet<Location>),
     /// Planned services are drained.
     AddedAndDrained,
     /// Domains of this level differ only in their spelling. The drawback names them.
@@ -21,6 +23,11 @@ pub enum Slip {
     NoVolume(Location),
     /// Some locations lack this level, and others have it.
     NoLevel(Level),
-    /// A site with one host has almost the name of a large site. The drawback names both, in this order.
-    MisspelledSite,
+    /// A site with one host has almost the name of a large site.
+    MisspelledSite {
+        /// The site with one host.
+        small: String,
+        /// The site that is likely meant.
+        large: String,
+    },
 }

@@ -160,12 +160,12 @@ impl Wish {
         };
         let operation = match &self.operation {
             Operation::Decommission { services } => {
-                let operation = Operation::Decommission { services: naming.exact_names(services)? };
+                let operation = Operation::Decommission { services: naming.all(services)? };
                 return Ok(Self { operation, ..self.clone() });
             }
             Operation::Replace { old, new, only } => {
                 // `Naming::one` accepts unknown names, but an old service must be known.
-                naming.exact_names(old)?;
+                naming.all(old)?;
                 Operation::Replace { old: exact_names(old)?, new: exact_names(new)?, only: *only }
             }
             other => other.clone(),

@@ -57,7 +57,8 @@ macro_rules! serialize_object {
 pub(crate) use serialize_object;
 
 /// The byte offset at which `serde_json` stopped in a text.
-pub(crate) fn byte_offset(text: &str, error: &serde_json::Error) -> usize {
+#[must_use]
+pub fn byte_offset(text: &str, error: &serde_json::Error) -> usize {
     if error.is_eof() {
         return text.len();
     }

@@ -13,16 +13,15 @@ mod lookup;
 mod text;
 mod uncompared;
 
-pub use text::WordError;
+pub use text::{WordError, grouped, plural};
 
 pub(crate) use debug::{Brief, BriefMap, BriefText, debug_struct, each_brief};
 pub(crate) use example::example;
 pub(crate) use excerpt::{Excerpt, Scalar, USUAL_ROOM, excerpt};
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
-pub(crate) use json::{byte_offset, distinct, serialize_object};
+pub use json::byte_offset;
+pub(crate) use json::{distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
 pub(crate) use lookup::Lookup;
-pub(crate) use text::{
-    Listed, Shown, Written, first_few, grouped, padded, plural, read_whole, read_word,
-};
+pub(crate) use text::{Listed, Shown, Written, first_few, padded, read_whole, read_word};
 pub(crate) use uncompared::Uncompared;

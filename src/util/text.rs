@@ -88,14 +88,17 @@ impl WordError {
 }
 
 /// A number with its noun: `1 base`, `10,923 bases`.
-pub(crate) fn plural(count: u64, noun: &str) -> String {
+#[must_use]
+pub fn plural(count: impl TryInto<u64>, noun: impl fmt::Display) -> String {
+    let count = count.try_into().unwrap_or(u64::MAX);
     let ending = if count == 1 { "" } else { "s" };
     format!("{} {noun}{ending}", grouped(count))
 }
 
 /// A number with commas between groups of three digits: `10,923`.
-pub(crate) fn grouped(number: u64) -> String {
-    let digits = number.to_string();
+#[must_use]
+pub fn grouped(number: impl TryInto<u64>) -> String {
+    let digits = number.try_into().unwrap_or(u64::MAX).to_string();
     let mut text = String::new();
     for (index, digit) in digits.chars().enumerate() {
         let digits_left = digits.len() - index;

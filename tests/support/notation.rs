@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
+use meta0::files::RulesFile;
+use meta0::parts::{InputError, Naming};
 use meta0::{
     Base, DeadBases, DecommissionOptions, Digits, Domain, Level, MinDist, MissingBases,
     PrefixMapping, RebalanceOptions, Rules, Service, Topology,
@@ -209,4 +211,9 @@ pub(crate) fn short_json(mapping: &PrefixMapping) -> String {
     };
     let bases = mapping.digits().bases().filter(|&base| mapping.services_of(base).len() > 0);
     Value::Object(bases.map(row).collect()).to_string()
+}
+
+/// A cluster with the weights and limits of a rules file.
+pub(crate) fn weighed(file: &RulesFile, cluster: &Topology) -> Result<Topology, InputError> {
+    Naming { cluster, mapping: None }.weigh(file, "[]")
 }

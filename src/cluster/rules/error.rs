@@ -14,7 +14,7 @@ pub enum RulesError {
     /// quorum.
     #[error(
         "a base with {} can't survive degradation {degradation}: expected {most}{}",
-        plural((*.replicas).into(), "replica"),
+        plural(*.replicas, "replica"),
         if *.most == 0 { "" } else { " or less" }
     )]
     TooMuchDegradation {

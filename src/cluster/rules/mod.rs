@@ -16,7 +16,8 @@ use crate::util::padded;
 pub use error::RulesError;
 
 pub(crate) use caps::{CapRule, RuleSet};
-pub(crate) use object::{AtMost, LoadLevel, RulesObject};
+pub use object::LoadLevel;
+pub(crate) use object::{AtMost, RulesObject};
 
 /// The number of replicas of a base, and the maximum number of them in a domain.
 ///

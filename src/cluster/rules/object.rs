@@ -25,9 +25,10 @@ pub(crate) struct RulesObject {
 
 /// The value of the key `level`: the domains that get equal loads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum LoadLevel {
+pub enum LoadLevel {
     /// No domains get equal loads: the weights of services count in the whole cluster.
     Cluster,
+    /// The domains of this level.
     Domains(Level),
 }
 

@@ -29,7 +29,7 @@ pub enum ServiceListError {
     #[error("the list of services is not an array: expected the output of the conscience")]
     NotAnArray,
     /// The list has more meta1 services than a topology can have.
-    #[error("the list exceeds the limit of {} services", grouped(LIMIT as u64))]
+    #[error("the list exceeds the limit of {} services", grouped(LIMIT))]
     TooManyServices,
     /// An entry is not an object.
     #[error("entry {place} of the list is not an object")]

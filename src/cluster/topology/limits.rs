@@ -126,6 +126,11 @@ impl Topology {
         self.services.iter().any(|service| service.max_load().is_some())
     }
 
+    /// Whether the topology has the caps, the weights or the maximum loads of a rules file.
+    pub(crate) fn has_rules(&self) -> bool {
+        self.joining.is_some() || !self.named_caps().is_empty()
+    }
+
     /// The same topology, in which all maximum loads below `least` rise to it.
     pub(crate) fn with_max_loads_raised(&self, least: u64) -> Self {
         let least = u32::try_from(least).unwrap_or(u32::MAX);

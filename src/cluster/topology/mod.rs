@@ -25,7 +25,8 @@ pub use error::TopologyError;
 
 pub(crate) use error::unknown_names;
 pub(crate) use names::ip_of;
-pub(crate) use planned::{JoiningRules, service_label};
+pub(crate) use planned::JoiningRules;
+pub use planned::service_label;
 
 /// The services of a cluster, by address and by location.
 ///

@@ -133,6 +133,7 @@ impl Service {
 }
 
 /// The name of a service in a sentence: its address, or the location of a planned service.
-pub(crate) fn service_label(address: &str) -> &str {
+#[must_use]
+pub fn service_label(address: &str) -> &str {
     address.strip_prefix(PLANNED_PREFIX).unwrap_or(address)
 }

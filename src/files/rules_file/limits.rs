@@ -12,11 +12,8 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use super::values::{level_named, read_by_name, unquoted};
-use super::weights::set_by_name;
 use super::{Naming, RulesFile};
-use crate::cluster::{
-    InputError, JoiningRules, Level, Rules, ServiceIndex, Topology, TopologyError,
-};
+use crate::cluster::{InputError, JoiningRules, Level, RuleKey, Rules, Topology};
 use crate::plan::Plan;
 use crate::util::{Shown, read_whole};
 
@@ -30,18 +27,40 @@ const DEFAULT_CAP: &str = "auto";
 const CAP_RANGE: &str = "1 to 65535";
 const MAX_LOAD_RANGE: &str = "1 or more";
 
-/// The value of `at_most`: one object with the caps of levels, and then those of domains.
-#[derive(Default)]
-pub(super) struct Caps {
-    pub(super) levels: BTreeMap<Level, Option<u16>>,
-    pub(super) domains: BTreeMap<String, NonZeroU16>,
+/// The value of `at_most`: the maximum number of replicas of a base in a domain. The cap `None`, or
+/// `auto`, takes a stated cap back in a [merge](RulesFile::merge).
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Caps {
+    /// The caps of levels. A level without one has the [default](Rules::in_force).
+    pub levels: BTreeMap<Level, Option<u16>>,
+    /// The [caps of single domains](Topology::with_at_most), by name.
+    pub domains: BTreeMap<String, Option<NonZeroU16>>,
+}
+
+impl Caps {
+    pub(super) fn is_empty(&self) -> bool {
+        self.levels.is_empty() && self.domains.is_empty()
+    }
+
+    /// The caps that are stated after these and `later` ones. `None` if there are none.
+    pub(crate) fn followed_by(mut self, later: Self) -> Option<Self> {
+        if later.is_empty() {
+            return None;
+        }
+        self.levels.extend(later.levels);
+        self.domains.extend(later.domains);
+        self.levels.retain(|_, cap| cap.is_some());
+        self.domains.retain(|_, cap| cap.is_some());
+        (!self.is_empty()).then_some(self)
+    }
 }
 
 impl Serialize for Caps {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let value = |cap: Option<u16>| cap.map_or(Value::from(DEFAULT_CAP), Value::from);
         let levels = self.levels.iter().map(|(level, &cap)| (level.to_string(), value(cap)));
-        let domains = self.domains.iter().map(|(name, cap)| (name.clone(), cap.get().into()));
+        let domains =
+            self.domains.iter().filter_map(|(name, &cap)| Some((name.clone(), cap?.get().into())));
         serializer.collect_map(levels.chain(domains))
     }
 }
@@ -52,7 +71,7 @@ impl<'de> Deserialize<'de> for Caps {
         for (name, value) in &read_by_name(deserializer)? {
             let Some(level) = level_named(name) else {
                 let cap = read_maximum(name, value, CAP_RANGE)?;
-                caps.domains.insert(name.to_owned(), cap);
+                caps.domains.insert(name.to_owned(), Some(cap));
                 continue;
             };
 
@@ -169,9 +188,9 @@ impl RulesFile {
         let rules =
             Self { replicas, ..self.clone() }.rules().map_err(|error| InputError::of(&error))?;
         let naming = Naming { cluster: topology, mapping: None };
-        let mut named = Self { at_most_in: self.at_most_in.clone(), ..Self::default() };
+        let mut named = Self { at_most: self.at_most.clone(), ..Self::default() };
         named.remove_names(&self.gone(naming));
-        let mut caps = naming.weigh(&named, "", &[])?.named_caps().clone();
+        let mut caps = naming.weigh(&named, "")?.named_caps().clone();
 
         // A volume has the cap 1 in all rules.
         for level in Rules::CAPPED_LEVELS {
@@ -187,36 +206,10 @@ impl RulesFile {
         Ok(topology.clone().with_named_caps(caps))
     }
 
-    /// The topology with the maximum loads of the file. `select` finds the services of a name.
-    fn with_max_loads<E>(
-        &self,
-        topology: Topology,
-        select: impl Fn(&String) -> Result<Vec<ServiceIndex>, E>,
-    ) -> Result<Topology, E> {
-        if self.max_load.is_empty() {
-            return Ok(topology);
-        }
-
-        // A name overrides `*`, which overrides the list of services.
-        let common_max = self.max_load.get(ALL_SERVICES).copied();
-        let mut max_loads: Vec<_> =
-            topology.services().iter().map(|service| common_max.or(service.max_load())).collect();
-        let mut by_name = self.max_load.clone();
-        by_name.remove(ALL_SERVICES);
-        set_by_name(&topology, by_name, &mut max_loads, |name, _| select(name))?;
-
-        Ok(topology.with_values(&max_loads, |service, &max_load| service.with_max_load(max_load)))
-    }
-
-    /// The topology with the maximum loads and the caps of the file, whose names must be exact.
-    pub(super) fn limit(&self, topology: &Topology) -> Result<Topology, TopologyError> {
-        // Without caps in the file, the topology keeps those that it has.
-        let capped = if self.at_most_in.is_empty() {
-            topology.clone()
-        } else {
-            topology.with_at_most(self.at_most_in.iter().map(|(name, &cap)| (name, cap)))?
-        };
-        self.with_max_loads(capped, |name| topology.select_all([name]))
+    /// The caps of single domains, by the names that the file has.
+    pub(super) fn named_caps(&self) -> impl Iterator<Item = (&String, NonZeroU16)> {
+        let domains = self.at_most.iter().flat_map(|caps| &caps.domains);
+        domains.filter_map(|(name, &cap)| Some((name, cap?)))
     }
 }
 
@@ -228,18 +221,30 @@ impl Naming<'_> {
         file: &RulesFile,
         topology: Topology,
     ) -> Result<Topology, InputError> {
-        let capped = if file.at_most_in.is_empty() {
-            topology
-        } else {
-            topology.with_named_caps(self.caps(file)?)
-        };
-        let limited =
-            file.with_max_loads(capped, |name| self.services("max_load", slice::from_ref(name)))?;
-        if file.max_load.is_empty() && file.weights().is_empty() {
+        let caps = self.caps(file)?;
+        // Without caps in the file, the topology keeps those that it has.
+        let capped = if caps.is_empty() { topology } else { topology.with_named_caps(caps) };
+        let limited = self.with_max_loads(file, capped)?;
+        if file.max_load.is_empty() && file.weight.is_empty() {
             return Ok(limited);
         }
         let rules = self.joining_rules(file, &limited);
         Ok(limited.with_joining_rules(rules))
+    }
+
+    fn with_max_loads(self, file: &RulesFile, topology: Topology) -> Result<Topology, InputError> {
+        if file.max_load.is_empty() {
+            return Ok(topology);
+        }
+        // A name overrides `*`, which overrides the list of services.
+        let common_max = file.max_load.get(ALL_SERVICES).copied();
+        let mut max_loads: Vec<_> =
+            topology.services().iter().map(|service| common_max.or(service.max_load())).collect();
+        let mut by_name = file.max_load.clone();
+        by_name.remove(ALL_SERVICES);
+        self.set_by_name(&by_name, &mut max_loads)
+            .map_err(|error| error.about(RuleKey::MaxLoad))?;
+        Ok(topology.with_values(&max_loads, |service, &max_load| service.with_max_load(max_load)))
     }
 
     /// The weights and maximum loads of a file that also apply to services which join later.
@@ -247,7 +252,7 @@ impl Naming<'_> {
     fn joining_rules(self, file: &RulesFile, weighted: &Topology) -> JoiningRules {
         // The names are valid by now. An address stands for no service that joins.
         let domains = |name: &String| {
-            let mut names = self.exact_names(slice::from_ref(name)).unwrap_or_default();
+            let mut names = self.all(slice::from_ref(name)).unwrap_or_default();
             names.retain(|name| !self.cluster.in_location(name).is_empty());
             names
         };
@@ -259,8 +264,8 @@ impl Naming<'_> {
         for (name, &max_load) in file.max_load.iter().filter(|(name, _)| *name != ALL_SERVICES) {
             rules.max_loads.extend(domains(name).into_iter().map(|domain| (domain, max_load)));
         }
-        for (name, number) in file.weights() {
-            for domain in domains(&name) {
+        for (name, &number) in &file.weight {
+            for domain in domains(name) {
                 let mut members = weighted.in_location(&domain).into_iter();
                 let model = members.find(|&member| weighted.at(member).unscaled_weight() == number);
                 if let Some(model) = model {
@@ -277,25 +282,31 @@ impl Naming<'_> {
         file: &RulesFile,
     ) -> Result<BTreeMap<Box<str>, NonZeroU16>, InputError> {
         let mut caps = BTreeMap::<_, NonZeroU16>::new();
-        for (name, &cap) in &file.at_most_in {
-            let mut exact_names = self.all("at_most", slice::from_ref(name))?;
-            // An IP address stands for services, but can be the name of their host too.
-            if exact_names.iter().all(|exact| self.cluster.in_location(exact).is_empty())
-                && let Ok(hosts) = self.locations_as_listed(name)
-                && !hosts.is_empty()
-            {
-                exact_names = hosts;
-            }
-            for exact_name in exact_names {
-                if self.cluster.in_location(&exact_name).is_empty() {
-                    let error = InputError::new(format!("{name:?} is not a location"));
-                    return Err(error.with_hint("name a site, a rack or a host").under("at_most"));
-                }
+        for (name, cap) in file.named_caps() {
+            for domain in self.domains_named(name).map_err(|error| error.about(RuleKey::AtMost))? {
                 // If several names stand for a domain, the smallest cap counts.
-                let smallest_cap = caps.entry(exact_name.into()).or_insert(cap);
+                let smallest_cap = caps.entry(domain.into()).or_insert(cap);
                 *smallest_cap = cap.min(*smallest_cap);
             }
         }
         Ok(caps)
+    }
+
+    /// The exact names of the domains that a name stands for.
+    pub(super) fn domains_named(self, name: &String) -> Result<Vec<String>, InputError> {
+        let is_domain = |exact: &String| !self.cluster.in_location(exact).is_empty();
+        let mut exact_names = self.all(slice::from_ref(name))?;
+        // An IP address stands for services, but can be the name of their host too.
+        if !exact_names.iter().any(is_domain)
+            && let Ok(hosts) = self.locations_as_listed(name)
+            && !hosts.is_empty()
+        {
+            exact_names = hosts;
+        }
+        if !exact_names.iter().all(is_domain) {
+            let error = InputError::new(format!("{name:?} is not a location"));
+            return Err(error.with_hint("name a site, a rack or a host"));
+        }
+        Ok(exact_names)
     }
 }

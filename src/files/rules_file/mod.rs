@@ -1,31 +1,33 @@
 //! The rules file, and how it is applied to a list of services and a mapping.
 
-mod gone;
 mod limits;
+mod names;
 mod tags;
 mod values;
 mod weights;
 
+pub use limits::Caps;
 pub(crate) use values::{level_named, names, texts, truth, unquoted, whole};
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::fmt::Display;
-use std::num::{NonZeroU16, NonZeroU32, NonZeroU64};
+use std::num::NonZeroU32;
 use std::str::FromStr;
+use std::{fmt, mem};
 
+use itertools::Itertools;
 use serde::de::Deserializer;
 use serde::{Deserialize, Serialize, Serializer};
 use thiserror::Error;
 
-use self::limits::{Caps, read_max_loads, write_max_loads};
+use self::limits::{read_max_loads, write_max_loads};
 use self::values::{
     read_digits, read_load_level, read_min_dist, read_parsed, read_proxies, read_replicas,
     read_some_parsed, read_weights,
 };
 use crate::cluster::{
-    Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation,
-    PrefixError, Rules, RulesError, RulesObject, Tolerance, Topology, TopologyError, read_services,
+    Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation, RuleKey,
+    Rules, RulesError, RulesObject, Tolerance, Topology, read_services,
 };
 use crate::mapping::{Naming, PrefixMapping};
 use crate::options::RebalanceOptions;
@@ -40,197 +42,82 @@ use crate::util::{Shown, read_whole};
 ///
 /// ```
 /// use meta0::files::{Degradation, RulesFile};
-/// use meta0::{PrefixMapping, Service, Topology};
+/// use meta0::review::Wish;
 ///
-/// let text = r#"{"digits": 1, "min_dist": 2, "degradation": "auto", "drained": ["rack1.host3"], "weight": {"a": 2}}"#;
+/// let text = r#"{"min_dist": 2, "degradation": "auto", "drained": ["host3"]}"#;
 /// let file: RulesFile = serde_json::from_str(text)?;
 /// assert_eq!(file.degradation, Some(Degradation::Auto));
 ///
-/// let service = |(name, location): (&str, &str)| Ok(Service::new(name, location.parse()?));
-/// let services = [("a", "rack1.host1.d"), ("b", "rack1.host2.d"), ("c", "rack1.host3.d")];
-/// let services: Result<Vec<_>, meta0::parts::LocationError> = services.into_iter().map(service).collect();
-/// let topology = file.weigh(&Topology::new(services?)?)?;
-/// let mapping = PrefixMapping::from_json(r#"{"0000": ["a", "b", "c"]}"#, file.digits())?;
-/// let error = mapping.rebalance(&topology, &file.options()?).unwrap_err();
-/// assert!(error.to_string().contains("a base can have at most 2 replicas, not 3"), "{error}");
+/// let services = r#"[{"address": "a", "location": "host1.d"}, {"address": "b", "location": "host2.d"},
+///     {"address": "c", "location": "host3.d"}]"#;
+/// let setup = file.apply(services, r#"{"0000": ["a", "b", "c"]}"#)?;
+/// let refusal = setup.review(&Wish::rebalance()).unwrap_err();
+/// assert!(refusal.to_string().contains("a base can have at most 2 replicas, not 3"), "{refusal}");
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "Keys", into = "Keys")]
+#[serde(default, deny_unknown_fields, expecting = "an object with rules")]
 #[non_exhaustive]
 pub struct RulesFile {
-    /// The maximum number of replicas of a base in a domain, by level. The cap `None`, which a file has
-    /// as `auto`, is the [default](Rules::in_force). In a round of a scenario, an empty map takes all
-    /// stated caps back.
-    pub at_most: Option<BTreeMap<Level, Option<u16>>>,
-    /// The [caps of single domains](Topology::with_at_most), by name. In a file, they are under
-    /// `at_most` too.
-    pub at_most_in: BTreeMap<String, NonZeroU16>,
-    /// Whether the level is [`cluster`](Rules::cluster_level). This counts only without `level`.
-    pub cluster_level: bool,
-    /// The weights that aren't whole numbers. In a file, they are under `weight` too.
-    pub decimal_weight: BTreeMap<String, DecimalWeight>,
+    /// The maximum number of replicas of a base in a domain. In a [merge](RulesFile::merge), empty caps
+    /// take all stated caps back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_most: Option<Caps>,
     /// How many domains of the level can fail while every base keeps its quorum.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_some_parsed")]
     pub degradation: Option<Degradation>,
     /// The number of hex digits that name a base. Defaults to the
     /// [fewest that the mapping fits](PrefixMapping::with_fewest_digits).
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_digits")]
     pub digits: Option<Digits>,
     /// Services that get no replicas and lose those that they have.
+    #[serde(alias = "drain", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
     pub drained: Vec<String>,
     /// Services that keep their replicas and get no new ones.
+    #[serde(alias = "hold", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
     pub held: Vec<String>,
     /// Bases that keep their services.
+    #[serde(alias = "hold_base", skip_serializing_if = "Vec::is_empty")]
+    #[serde(deserialize_with = "names")]
     pub held_bases: Vec<String>,
-    /// The level whose domains get equal loads.
-    pub level: Option<Level>,
+    /// The domains that get equal loads.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_load_level")]
+    pub level: Option<LoadLevel>,
     /// Whether a service without a location is on the [host of its address](MissingLocation::UseHost),
     /// and [bare host names](Topology::with_host_locations) are hosts.
-    pub location_from_address: bool,
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
+    pub location_from_address: Option<bool>,
     /// The [maximum load](crate::Service::with_max_load) of each service that a name stands for.
     /// The name `*` stands for all.
-    pub max_load: BTreeMap<String, NonZeroU32>,
-    /// The smallest distance between two replicas of a base.
-    pub min_dist: Option<MinDist>,
-    /// The name of the namespace.
-    pub namespace: Option<String>,
-    /// The proxies of the namespace, as `HOST:PORT` or URLs.
-    pub proxies: Vec<String>,
-    /// The number of replicas of each base. [`RulesFile::rules_for`] has the default.
-    pub replicas: Option<u16>,
-    /// Whether crowded bases are invalid.
-    pub spread: Option<bool>,
-    /// How far a load may be outside its fair share.
-    pub tolerance: Option<Tolerance>,
-    /// The weights of services and locations that are whole numbers.
-    pub weight: BTreeMap<String, NonZeroU64>,
-    /// The number in a list of services that is their weight, such as `tag.capacity`. Defaults to
-    /// the [size](crate::parts::ServiceList::size_key).
-    pub weight_from: Option<String>,
-}
-
-/// A [`RulesFile`] as it is in JSON, where `at_most`, `level` and `weight` each stand for two fields.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields, rename = "RulesFile", expecting = "an object with rules")]
-struct Keys {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    at_most: Option<Caps>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_some_parsed")]
-    degradation: Option<Degradation>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_digits")]
-    digits: Option<Digits>,
-    #[serde(alias = "drain", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
-    drained: Vec<String>,
-    #[serde(alias = "hold", skip_serializing_if = "Vec::is_empty", deserialize_with = "names")]
-    held: Vec<String>,
-    #[serde(
-        alias = "hold_base",
-        skip_serializing_if = "Vec::is_empty",
-        deserialize_with = "names"
-    )]
-    held_bases: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_load_level")]
-    level: Option<LoadLevel>,
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
-    location_from_address: Option<bool>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[serde(deserialize_with = "read_max_loads", serialize_with = "write_max_loads")]
-    max_load: BTreeMap<String, NonZeroU32>,
+    pub max_load: BTreeMap<String, NonZeroU32>,
+    /// The smallest distance between two replicas of a base.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_min_dist")]
-    min_dist: Option<MinDist>,
+    pub min_dist: Option<MinDist>,
+    /// The name of the namespace.
     #[serde(skip_serializing_if = "Option::is_none")]
-    namespace: Option<String>,
+    pub namespace: Option<String>,
+    /// The proxies of the namespace, as `HOST:PORT` or URLs.
     #[serde(alias = "proxy", skip_serializing_if = "Vec::is_empty")]
     #[serde(deserialize_with = "read_proxies")]
-    proxies: Vec<String>,
+    pub proxies: Vec<String>,
+    /// The number of replicas of each base. [`RulesFile::rules_for`] has the default.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_replicas")]
-    replicas: Option<u16>,
+    pub replicas: Option<u16>,
+    /// Whether crowded bases are invalid.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
-    spread: Option<bool>,
+    pub spread: Option<bool>,
+    /// How far a load may be outside its fair share.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_some_parsed")]
-    tolerance: Option<Tolerance>,
+    pub tolerance: Option<Tolerance>,
+    /// The weights of services and locations.
     #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "read_weights")]
-    weight: BTreeMap<String, DecimalWeight>,
+    pub weight: BTreeMap<String, DecimalWeight>,
+    /// The number in a list of services that is their weight, such as `tag.capacity`. Defaults to
+    /// the [size](crate::parts::ServiceList::size_key).
     #[serde(skip_serializing_if = "Option::is_none")]
-    weight_from: Option<String>,
-}
-
-impl From<Keys> for RulesFile {
-    fn from(keys: Keys) -> Self {
-        let (at_most, at_most_in) = match keys.at_most {
-            Some(caps) => (Some(caps.levels), caps.domains),
-            None => (None, BTreeMap::new()),
-        };
-        let level = match keys.level {
-            Some(LoadLevel::Domains(level)) => Some(level),
-            Some(LoadLevel::Cluster) | None => None,
-        };
-
-        let mut whole_weights = BTreeMap::new();
-        let mut decimal_weights = BTreeMap::new();
-        for (name, weight) in keys.weight {
-            if let Some(whole_weight) = weight.whole() {
-                whole_weights.insert(name, whole_weight);
-            } else {
-                decimal_weights.insert(name, weight);
-            }
-        }
-
-        Self {
-            at_most,
-            at_most_in,
-            cluster_level: keys.level == Some(LoadLevel::Cluster),
-            decimal_weight: decimal_weights,
-            degradation: keys.degradation,
-            digits: keys.digits,
-            drained: keys.drained,
-            held: keys.held,
-            held_bases: keys.held_bases,
-            level,
-            location_from_address: keys.location_from_address.unwrap_or(false),
-            max_load: keys.max_load,
-            min_dist: keys.min_dist,
-            namespace: keys.namespace,
-            proxies: keys.proxies,
-            replicas: keys.replicas,
-            spread: keys.spread,
-            tolerance: keys.tolerance,
-            weight: whole_weights,
-            weight_from: keys.weight_from,
-        }
-    }
-}
-
-impl From<RulesFile> for Keys {
-    fn from(file: RulesFile) -> Self {
-        let level = file.load_level();
-        let weight = file.weights();
-        let at_most = if file.has_at_most() {
-            Some(Caps { levels: file.at_most.unwrap_or_default(), domains: file.at_most_in })
-        } else {
-            None
-        };
-
-        Self {
-            at_most,
-            degradation: file.degradation,
-            digits: file.digits,
-            drained: file.drained,
-            held: file.held,
-            held_bases: file.held_bases,
-            level,
-            // The key is written only if it is true.
-            location_from_address: file.location_from_address.then_some(true),
-            max_load: file.max_load,
-            min_dist: file.min_dist,
-            namespace: file.namespace,
-            proxies: file.proxies,
-            replicas: file.replicas,
-            spread: file.spread,
-            tolerance: file.tolerance,
-            weight,
-            weight_from: file.weight_from,
-        }
-    }
+    pub weight_from: Option<String>,
 }
 
 impl RulesFile {
@@ -240,32 +127,18 @@ impl RulesFile {
         self.digits.unwrap_or_default()
     }
 
-    /// Whether the file has the key `at_most`, even if it is empty.
-    fn has_at_most(&self) -> bool {
-        self.at_most.is_some() || !self.at_most_in.is_empty()
+    /// What to do with services without a location.
+    #[must_use]
+    pub const fn missing_location(&self) -> MissingLocation {
+        match self.location_from_address {
+            Some(true) => MissingLocation::UseHost,
+            Some(false) | None => MissingLocation::Refuse,
+        }
     }
 
     /// Whether the key `at_most` is empty.
     pub(crate) fn takes_caps_back(&self) -> bool {
-        self.at_most.as_ref().is_some_and(BTreeMap::is_empty) && self.at_most_in.is_empty()
-    }
-
-    /// The value of the key `level`.
-    fn load_level(&self) -> Option<LoadLevel> {
-        match self.level {
-            Some(level) => Some(LoadLevel::Domains(level)),
-            None if self.cluster_level => Some(LoadLevel::Cluster),
-            None => None,
-        }
-    }
-
-    /// The whole and the decimal weights. If a name has both, the whole weight counts.
-    fn weights(&self) -> BTreeMap<String, DecimalWeight> {
-        let mut weights = self.decimal_weight.clone();
-        for (name, &whole_weight) in &self.weight {
-            weights.insert(name.clone(), whole_weight.into());
-        }
-        weights
+        self.at_most.as_ref().is_some_and(Caps::is_empty)
     }
 
     /// The rules.
@@ -281,12 +154,12 @@ impl RulesFile {
             Some(Degradation::Auto) => replicas.saturating_sub(1) / 2,
             Some(Degradation::Domains(domains)) => domains,
         };
-        let caps = Level::ALL.map(|level| *self.at_most.as_ref()?.get(&level)?);
+        let caps = Level::ALL.map(|level| *self.at_most.as_ref()?.levels.get(&level)?);
 
         Rules::try_from(RulesObject {
             replicas,
             min_dist: self.min_dist.unwrap_or_default(),
-            level: self.load_level(),
+            level: self.level,
             degradation,
             at_most: caps.into(),
             spread: self.spread.unwrap_or(false),
@@ -312,36 +185,36 @@ impl RulesFile {
         Self { replicas, digits: Some(mapping.digits()), ..self.clone() }
     }
 
-    /// The options for a rebalance: the rules, the tolerance, and what is drained and held. They
-    /// take only exact names, and lack what [`RulesFile::weigh`] gives to a topology.
+    /// The options for a rebalance: the rules, the tolerance, and what is drained and held. The
+    /// mapping of `naming` gives the digits and the replicas that the file doesn't state.
     /// [`RulesFile::apply`] does all that the command line does.
     ///
     /// # Errors
     ///
-    /// [`RulesFileError`] if the rules or the names of bases are wrong.
-    pub fn options(&self) -> Result<RebalanceOptions, RulesFileError> {
-        let mut held_bases = Vec::new();
-        for name in &self.held_bases {
-            held_bases.push(Base::parse(name, self.digits()).map_err(RulesFileError::HeldBase)?);
-        }
-        let rules = self.rules().map_err(RulesFileError::Rules)?;
-
-        Ok(RebalanceOptions::new(rules)
+    /// [`InputError`] if the rules are invalid, or a name is unknown.
+    pub fn options(&self, naming: Naming<'_>) -> Result<RebalanceOptions, InputError> {
+        let rules = naming.mapping.map_or_else(|| self.rules(), |mapping| self.rules_for(mapping));
+        let digits = naming.mapping.map_or(self.digits(), PrefixMapping::digits);
+        let drained = naming.all(&self.drained).map_err(|error| error.about(RuleKey::Drained))?;
+        let held = naming.all(&self.held).map_err(|error| error.about(RuleKey::Held))?;
+        Ok(RebalanceOptions::new(rules.map_err(|error| InputError::of(&error))?)
             .tolerance(self.tolerance.unwrap_or_default())
-            .drain(&self.drained)
-            .hold(&self.held)
-            .hold_bases(held_bases))
+            .drain(drained)
+            .hold(held)
+            .hold_bases(self.bases(digits)?))
+    }
+
+    /// The held bases.
+    pub(crate) fn bases(&self, digits: Digits) -> Result<Vec<Base>, InputError> {
+        let names = self.held_bases.iter().filter(|name| !name.is_empty());
+        let bases: Result<_, _> = names.map(|name| Base::parse(name, digits)).collect();
+        bases.map_err(|error| InputError::of(&error).about(RuleKey::HeldBases))
     }
 
     /// Reads a list of services. Of the keys of the file, only `location_from_address` applies. The
     /// file gets the `weight_from` that it leaves to the list.
     pub(crate) fn read_cluster(&mut self, json: &str) -> Result<Topology, InputError> {
-        let without_location = if self.location_from_address {
-            MissingLocation::UseHost
-        } else {
-            MissingLocation::Refuse
-        };
-        let list = read_services(json, without_location)
+        let list = read_services(json, self.missing_location())
             .map_err(|error| InputError::of(&error).under("services"))?;
         if self.weight_from.is_none() {
             self.weight_from = list.size_key().map(str::to_owned);
@@ -349,7 +222,7 @@ impl RulesFile {
         let cluster =
             Topology::new(list).map_err(|error| InputError::new(error).under("services"))?;
 
-        if self.location_from_address
+        if self.location_from_address == Some(true)
             && let Some(on_hosts) = cluster.with_host_locations()
         {
             return Ok(on_hosts);
@@ -368,35 +241,58 @@ impl RulesFile {
         Ok(if self.digits.is_some() { mapping } else { mapping.with_fewest_digits() })
     }
 
-    /// Takes over the rules that another file has: `replicas`, `min_dist`, `level`, `degradation`,
-    /// `at_most`, `spread`. A cap replaces only that of the same level or name.
-    pub fn change_rules(&mut self, other: &Self) {
+    /// Takes over all that `later` states, as the command line does with its options. A value
+    /// replaces that of the same key, level or name. Drained and held names are added. Another
+    /// namespace, or any proxy, replaces all proxies.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::files::RulesFile;
+    ///
+    /// let mut file: RulesFile = serde_json::from_str(r#"{"at_most": {"site": 2, "rack": 1}, "held": ["a"]}"#)?;
+    /// file.merge(&serde_json::from_str(r#"{"at_most": {"rack": "auto"}, "held": ["b"]}"#)?);
+    /// assert_eq!(serde_json::to_string(&file)?, r#"{"at_most":{"site":2},"held":["a","b"]}"#);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    pub fn merge(&mut self, later: &Self) {
         // The pattern names every field, so a new key can't be forgotten here.
         #[rustfmt::skip]
         let Self {
-            replicas, min_dist, level, cluster_level, degradation, at_most, at_most_in, spread,
-            max_load: _, digits: _, tolerance: _, drained: _, held: _, held_bases: _,
-            weight: _, decimal_weight: _, weight_from: _, namespace: _, proxies: _,
-            location_from_address: _,
-        } = other;
+            at_most, degradation, digits, drained, held, held_bases, level, location_from_address,
+            max_load, min_dist, namespace, proxies, replicas, spread, tolerance, weight, weight_from,
+        } = later.clone();
 
-        self.replicas = replicas.or(self.replicas);
-        self.min_dist = min_dist.or(self.min_dist);
-        self.spread = spread.or(self.spread);
+        if let Some(caps) = at_most {
+            self.at_most = self.at_most.take().unwrap_or_default().followed_by(caps);
+        }
+        let is_other_namespace =
+            namespace.is_some() && self.namespace.is_some() && namespace != self.namespace;
+        if is_other_namespace || !proxies.is_empty() {
+            self.proxies = proxies;
+        }
         self.degradation = degradation.or(self.degradation);
+        self.digits = digits.or(self.digits);
+        self.level = level.or(self.level);
+        self.location_from_address = location_from_address.or(self.location_from_address);
+        self.min_dist = min_dist.or(self.min_dist);
+        self.namespace = namespace.or(self.namespace.take());
+        self.replicas = replicas.or(self.replicas);
+        self.spread = spread.or(self.spread);
+        self.tolerance = tolerance.or(self.tolerance);
+        self.weight_from = weight_from.or(self.weight_from.take());
+        self.max_load.extend(max_load);
+        self.weight.extend(weight);
+        add_names(&mut self.drained, drained);
+        add_names(&mut self.held, held);
+        add_names(&mut self.held_bases, held_bases);
+    }
+}
 
-        // `level` is one key, so its two fields change together.
-        if other.load_level().is_some() {
-            self.level = *level;
-            self.cluster_level = *cluster_level;
-        }
-        if other.takes_caps_back() {
-            self.at_most = Some(BTreeMap::new());
-            self.at_most_in.clear();
-        } else if other.has_at_most() {
-            self.at_most.get_or_insert_default().extend(at_most.iter().flatten());
-            self.at_most_in.extend(at_most_in.clone());
-        }
+/// Appends the names that a list lacks.
+pub(crate) fn add_names(names: &mut Vec<String>, more: Vec<String>) {
+    if !more.is_empty() {
+        *names = mem::take(names).into_iter().chain(more).unique().collect();
     }
 }
 
@@ -422,13 +318,13 @@ impl Display for Degradation {
 }
 
 impl FromStr for Degradation {
-    type Err = RulesFileError;
+    type Err = DegradationError;
 
-    fn from_str(text: &str) -> Result<Self, RulesFileError> {
+    fn from_str(text: &str) -> Result<Self, DegradationError> {
         match read_whole(text) {
             Some(domains) => Ok(Self::Domains(domains)),
             None if text.eq_ignore_ascii_case("auto") => Ok(Self::Auto),
-            None => Err(RulesFileError::Degradation { text: text.to_owned() }),
+            None => Err(DegradationError { text: text.to_owned() }),
         }
     }
 }
@@ -448,44 +344,9 @@ impl<'de> Deserialize<'de> for Degradation {
     }
 }
 
-/// Why a [`RulesFile`] gives no rules or weights.
+/// Text that is no [`Degradation`].
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
-pub enum RulesFileError {
-    /// No base could ever satisfy the rules.
-    #[error(transparent)]
-    Rules(RulesError),
-    /// A held base has a wrong name.
-    #[error("held_bases: {0}")]
-    HeldBase(#[source] PrefixError),
-    /// Text that is no [`Degradation`].
-    #[error("{} is not a degradation: expected a whole number, 0 to 65535, or auto", Shown(text))]
-    Degradation {
-        /// The text.
-        text: String,
-    },
-    /// A weight is for an unknown service or location.
-    #[error("weight: {0}")]
-    Weight(#[source] TopologyError),
-    /// A weight is above 65,535.
-    #[error("weight: {} has weight {weight}: expected 1 to 65535", Shown(name))]
-    LargeWeight {
-        /// Whose weight it is.
-        name: String,
-        /// The weight.
-        weight: u64,
-    },
-    /// The weights are in the list of services.
-    #[error(
-        "weight_from: the weights are in the list of services, under {}: give them to the \
-         topology with Topology::with_weight, and clear this key",
-        Shown(key)
-    )]
-    WeightFrom {
-        /// The key of the weights in the list.
-        key: String,
-    },
-    /// A cap or a maximum load is for an unknown service or location.
-    #[error("at_most or max_load: {0}")]
-    Limit(#[source] TopologyError),
+#[error("{} is not a degradation: expected a whole number, 0 to 65535, or auto", Shown(text))]
+pub struct DegradationError {
+    text: String,
 }

@@ -4,11 +4,12 @@
 //! decimals, and a service can lack one. They are then scaled to whole weights, all together.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::num::{NonZeroU16, NonZeroU64};
 
+use super::RulesFile;
 use super::tags::{ListedNumbers, read_numbers, unlisted_tag_hint};
-use super::{RulesFile, RulesFileError};
-use crate::cluster::{DecimalWeight, InputError, Service, ServiceIndex, Topology};
+use crate::cluster::{DecimalWeight, InputError, RuleKey, Service, ServiceIndex, Topology};
 use crate::mapping::Naming;
 use crate::util::{first_few, grouped, plural};
 
@@ -19,33 +20,24 @@ impl Naming<'_> {
     /// The cluster with the weights, the maximum loads and the caps of domains that a rules file
     /// has. `list` is the JSON of its list of services, which has the numbers for `weight_from`.
     ///
-    /// Names count as in [`RulesFile::weigh`]. A planned service without a weight gets the most
-    /// common one. `replaced` has pairs of an old and a new service: a new one without a weight
-    /// gets that of the old one.
+    /// If several names stand for a service, the one for the fewest services counts. If several stand
+    /// for equally few, an address or ID counts before a location, and a longer location before a
+    /// shorter one. If there are decimals, all weights are [scaled](DecimalWeight::scale). A planned
+    /// service without a weight gets the most common one.
     ///
     /// # Errors
     ///
     /// [`InputError`] if a name is unknown, a weight is out of range, or the list lacks a number.
-    pub fn weigh(
-        self,
-        file: &RulesFile,
-        list: &str,
-        replaced: &[[String; 2]],
-    ) -> Result<Topology, InputError> {
+    pub fn weigh(self, file: &RulesFile, list: &str) -> Result<Topology, InputError> {
         // Each name of a pattern is as specific as if it stood alone.
         let file = &file.expanded(self);
-        let weighted = self.with_weights(file, list, replaced)?;
+        let weighted = self.with_weights(file, list)?;
         self.limit(file, weighted)
     }
 
-    fn with_weights(
-        self,
-        file: &RulesFile,
-        list: &str,
-        replaced: &[[String; 2]],
-    ) -> Result<Topology, InputError> {
+    fn with_weights(self, file: &RulesFile, list: &str) -> Result<Topology, InputError> {
         let cluster = self.cluster;
-        if file.weights().is_empty() && file.weight_from.is_none() && !cluster.has_weights() {
+        if file.weight.is_empty() && file.weight_from.is_none() && !cluster.has_weights() {
             return Ok(cluster.clone());
         }
 
@@ -53,15 +45,7 @@ impl Naming<'_> {
             Some(tag) => self.numbers_from_tag(file, list, tag)?,
             None => self.numbers_from_weights(file)?,
         };
-        let mut weighted = with_usual_weight_for_planned(with_numbers(cluster, &numbers));
-
-        for [old_name, new_name] in replaced {
-            // With an unknown name, nothing is inherited.
-            let old = self.services_named(old_name).unwrap_or_default();
-            let new = self.services_named(new_name).unwrap_or_default();
-            weighted = weighted.with_inherited_weights(&old, &new);
-        }
-        Ok(weighted)
+        Ok(with_usual_weight_for_planned(with_numbers(cluster, &numbers)))
     }
 
     /// The number of each service: its weight in the file, or else its value for a tag in the list.
@@ -79,15 +63,13 @@ impl Naming<'_> {
         };
         let mut numbers: Vec<_> = self.cluster.services().iter().map(valid_number).collect();
 
-        let smallest_listed = numbers.iter().flatten().min().copied();
-        let select = |name: &String, number: DecimalWeight| {
-            if let Some(smallest_listed) = smallest_listed {
+        if let Some(&smallest_listed) = numbers.iter().flatten().min() {
+            for (name, &number) in &file.weight {
                 check_unit(name, number, smallest_listed)?;
             }
-            self.services_named(name)
-        };
-        set_by_name(self.cluster, file.weights(), &mut numbers, select)
-            .map_err(|error| error.under("weight"))?;
+        }
+        self.set_by_name(&file.weight, &mut numbers)
+            .map_err(|error| error.about(RuleKey::Weight))?;
 
         if let Err(error) = check_complete(tag, self.cluster, &numbers, &listed) {
             let tag_hint = if listed.is_empty() {
@@ -116,56 +98,38 @@ impl Naming<'_> {
         };
         let mut numbers: Vec<_> = self.cluster.services().iter().map(listed_number).collect();
 
-        let select = |name: &String, _| self.services_named(name);
-        set_by_name(self.cluster, file.weights(), &mut numbers, select)
-            .map_err(|error| error.under("weight"))?;
+        self.set_by_name(&file.weight, &mut numbers)
+            .map_err(|error| error.about(RuleKey::Weight))?;
         check_range(&numbers)?;
         Ok(numbers)
     }
-}
 
-impl RulesFile {
-    /// The topology with the [weights](crate::Service::with_weight) of the file. If several names
-    /// stand for a service, the one for the fewest services counts. If several stand for equally
-    /// few, an address or ID counts before a location, and a longer location before a shorter one.
-    /// If there are decimals, all weights are [scaled](DecimalWeight::scale).
-    ///
-    /// The result also has the maximum loads of the file, whose names count in the same way, and
-    /// its caps of domains.
-    ///
-    /// # Errors
-    ///
-    /// [`RulesFileError`] if a name is unknown, a weight is above 65,535, or the file takes its
-    /// weights from the list of services, which a topology doesn't contain.
-    pub fn weigh(&self, topology: &Topology) -> Result<Topology, RulesFileError> {
-        if let Some(key) = &self.weight_from {
-            return Err(RulesFileError::WeightFrom { key: key.clone() });
+    /// Sets the numbers of named services. If several names match a service, the most specific one
+    /// counts.
+    pub(super) fn set_by_name<T: Copy>(
+        self,
+        by_name: &BTreeMap<String, T>,
+        numbers: &mut [Option<T>],
+    ) -> Result<(), InputError> {
+        let mut assignments = Vec::new();
+        for (name, &number) in by_name {
+            let services = self.services_named(name)?;
+            let kind = match self.cluster.find(name) {
+                Some(_) => NameKind::Service,
+                None => NameKind::Location { length: name.len() },
+            };
+            let specificity = Specificity { service_count: Reverse(services.len()), kind };
+            assignments.push(Assignment { specificity, services, number });
         }
 
-        let current_number = |service: &Service| {
-            let has_number = service.has_own_weight()
-                || service.weight() > NonZeroU16::MIN
-                || service.is_imagined();
-            has_number.then(|| weight_as_number(service))
-        };
-        let mut numbers: Vec<_> = topology.services().iter().map(current_number).collect();
-
-        let select = |name: &String, weight: DecimalWeight| {
-            let services = topology.select_all([name]).map_err(RulesFileError::Weight)?;
-            if let Some(whole) = weight.whole()
-                && whole > NonZeroU64::from(NonZeroU16::MAX)
-            {
-                return Err(RulesFileError::LargeWeight {
-                    name: name.clone(),
-                    weight: whole.get(),
-                });
+        // The most specific name comes last, and overwrites the others.
+        assignments.sort_by_key(|assignment| assignment.specificity);
+        for assignment in assignments {
+            for service in assignment.services {
+                numbers[service.index()] = Some(assignment.number);
             }
-            Ok(services)
-        };
-        set_by_name(topology, self.weights(), &mut numbers, select)?;
-
-        let weighted = with_numbers(topology, &numbers);
-        self.limit(&weighted).map_err(RulesFileError::Limit)
+        }
+        Ok(())
     }
 }
 
@@ -196,35 +160,6 @@ struct Assignment<T> {
     number: T,
 }
 
-/// Sets the numbers of named services. `select` finds the services of a name, and can reject its
-/// number. If several names match a service, the most specific one counts.
-pub(super) fn set_by_name<T: Copy, E>(
-    cluster: &Topology,
-    by_name: impl IntoIterator<Item = (String, T)>,
-    numbers: &mut [Option<T>],
-    select: impl Fn(&String, T) -> Result<Vec<ServiceIndex>, E>,
-) -> Result<(), E> {
-    let mut assignments = Vec::new();
-    for (name, number) in by_name {
-        let services = select(&name, number)?;
-        let kind = match cluster.find(&name) {
-            Some(_) => NameKind::Service,
-            None => NameKind::Location { length: name.len() },
-        };
-        let specificity = Specificity { service_count: Reverse(services.len()), kind };
-        assignments.push(Assignment { specificity, services, number });
-    }
-
-    // The most specific name comes last, and overwrites the others.
-    assignments.sort_by_key(|assignment| assignment.specificity);
-    for assignment in assignments {
-        for service in assignment.services {
-            numbers[service.index()] = Some(assignment.number);
-        }
-    }
-    Ok(())
-}
-
 /// Rejects a weight of the file that seems to have another unit than the numbers of the list.
 fn check_unit(
     name: &str,
@@ -234,7 +169,8 @@ fn check_unit(
     if number.is_negligible_beside(smallest_listed) {
         let reason =
             format!("{name}={number} is less than a thousandth of every value in the list");
-        return Err(InputError::new(reason).with_hint("give weights in the unit of the list"));
+        let error = InputError::new(reason).with_hint("give weights in the unit of the list");
+        return Err(error.about(RuleKey::Weight));
     }
     Ok(())
 }
@@ -247,7 +183,7 @@ fn check_range(numbers: &[Option<DecimalWeight>]) -> Result<(), InputError> {
     {
         return Err(InputError::new(format!("{largest} is too large: expected 1 to {max_weight}"))
             .with_hint("only proportions count: divide all weights by the same number")
-            .under("weight"));
+            .about(RuleKey::Weight));
     }
     Ok(())
 }
@@ -327,21 +263,24 @@ fn check_complete(
         return Ok(());
     }
 
-    let key = format!("weight_from {tag}");
+    let error = |reason: String| InputError {
+        key: format!("{} {tag}", RuleKey::WeightFrom),
+        ..InputError::new(reason).about(RuleKey::WeightFrom)
+    };
     // An invalid value is reported before absent ones.
     for &address in &missing {
         if let Some(Err(json)) = listed.get(address) {
             let reason = format!(
                 "service {address} has the value {json}: expected a number above 0, without a comma or unit"
             );
-            return Err(InputError::new(reason).under(&key));
+            return Err(error(reason));
         }
     }
     let reason = format!(
         "{} of {} have no such value: {}",
-        grouped(missing.len() as u64),
-        plural(numbers.len() as u64, "service"),
+        grouped(missing.len()),
+        plural(numbers.len(), "service"),
         first_few(missing.iter(), 4)
     );
-    Err(InputError::new(reason).under(&key))
+    Err(error(reason))
 }

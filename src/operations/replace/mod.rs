@@ -293,7 +293,7 @@ pub enum ReplaceError {
     /// There are more old services than new ones, or fewer.
     #[error(
         "{} can't replace {old}: name as many new services as old ones",
-        plural(*new as u64, "new service")
+        plural(*new, "new service")
     )]
     Unpaired {
         /// The number of old services.

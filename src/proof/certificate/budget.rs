@@ -420,10 +420,10 @@ impl fmt::Display for Budget {
 
 /// A number with its noun: `5 bases`.
 fn counted(count: usize, noun: &str) -> String {
-    plural(count as u64, noun)
+    plural(count, noun)
 }
 
 /// A part of a total: `2 of 5 bases`.
 fn part_of(part: usize, total: usize, noun: &str) -> String {
-    format!("{} of {}", grouped(part as u64), counted(total, noun))
+    format!("{} of {}", grouped(part), counted(total, noun))
 }

@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 
 use super::Advice;
 use crate::cluster::Topology;
-use crate::files::{Degradation, RulesFile};
+use crate::files::{Caps, Degradation, LoadLevel, RulesFile, add_names};
 use crate::mapping::Naming;
 use crate::review::Setting;
 
@@ -23,28 +23,26 @@ impl RulesFile {
         for setting in &advice.proposal.settings {
             match setting {
                 Setting::Rebalance(drained) => {
-                    add_names(&mut self.drained, drained);
+                    add_names(&mut self.drained, drained.clone());
                     others.push(setting.clone());
                 }
-                Setting::Hold(names) => add_names(&mut self.held, names),
+                Setting::Hold(names) => add_names(&mut self.held, names.clone()),
                 Setting::NoHold => self.held.clear(),
-                Setting::Drain(names) => add_names(&mut self.drained, names),
+                Setting::Drain(names) => add_names(&mut self.drained, names.clone()),
                 Setting::AtMost(levels, domains) => {
-                    let caps = self.at_most.get_or_insert_default();
-                    caps.extend(levels);
-                    caps.retain(|_, cap| cap.is_some());
+                    let mut caps = self.at_most.take().unwrap_or_default();
                     // The file can have a domain under another name, whose cap would still count.
                     if !domains.is_empty() {
                         let named = advice.review.topology.at_most();
-                        self.at_most_in = named.map(|(name, cap)| (name.to_owned(), cap)).collect();
+                        caps.domains =
+                            named.map(|(name, cap)| (name.to_owned(), Some(cap))).collect();
                     }
+                    caps.levels.extend(levels);
+                    self.at_most = Caps::default().followed_by(caps);
                 }
                 Setting::Spread(spread) => self.spread = Some(*spread),
                 Setting::MinDist(min_dist) => self.min_dist = Some(*min_dist),
-                Setting::ClusterLevel => {
-                    self.level = None;
-                    self.cluster_level = true;
-                }
+                Setting::ClusterLevel => self.level = Some(LoadLevel::Cluster),
                 Setting::Degradation(lost) => self.degradation = Some(Degradation::Domains(*lost)),
                 Setting::Replicas(replicas) => self.replicas = Some(*replicas),
                 Setting::MaxLoad(load) => self.raise_max_loads(*load, &advice.review.topology),
@@ -85,14 +83,6 @@ impl RulesFile {
             if service.max_load() == Some(load) && !service.is_imagined() {
                 self.max_load.insert(service.address().to_owned(), load);
             }
-        }
-    }
-}
-
-fn add_names(names: &mut Vec<String>, more: &[String]) {
-    for name in more {
-        if !names.contains(name) {
-            names.push(name.clone());
         }
     }
 }

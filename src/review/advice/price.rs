@@ -32,15 +32,15 @@ pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let new_moves = cost(&new.plan, advice.concern);
     let is_complete = new_moves == new.plan.moves();
     let in_all = if is_complete { "" } else { " in all" };
-    let moves = plural(new_moves as u64, "move") + in_all;
+    let moves = plural(new_moves, "move") + in_all;
     let price = if old.wish.is_check() && new.plan.removals() > 0 {
-        format!(", with {moves} and {}", plural(new.plan.removals() as u64, "removal"))
+        format!(", with {moves} and {}", plural(new.plan.removals(), "removal"))
     } else if old.wish.is_check() {
         format!(", with {moves}")
     } else if new_moves == old_moves {
         format!(", with the same {moves}")
     } else {
-        format!(", with {moves} instead of {}", grouped(old_moves as u64))
+        format!(", with {moves} instead of {}", grouped(old_moves))
     };
 
     advice.proposal.effect += &price;

@@ -39,9 +39,10 @@ pub struct Refusal {
 #[error(transparent)]
 #[non_exhaustive]
 pub enum ReviewError {
-    /// An input or a name is wrong, or the rules have too few replicas for
-    /// [`Wish::keep_tolerance`](crate::review::Wish::keep_tolerance).
+    /// An input or a name is wrong.
     Input(#[from] InputError),
+    /// The rules have too few replicas for [`Wish::keep_tolerance`](crate::review::Wish::keep_tolerance).
+    KeepTolerance(InputError),
     /// The operation failed. This type has the errors of all operations.
     Operation(#[from] ReplaceError),
 }

@@ -22,7 +22,7 @@ impl Case<'_> {
     pub(super) fn remedies(&self, error: &ReviewError) -> Vec<Vec<Setting>> {
         let mut remedies = match error {
             ReviewError::Operation(error) => self.operation_remedies(error),
-            ReviewError::Input(_) => Vec::new(),
+            ReviewError::Input(_) | ReviewError::KeepTolerance(_) => Vec::new(),
         };
         if self.wish.keeps_tolerance {
             remedies.push(vec![Setting::DropTolerance]);

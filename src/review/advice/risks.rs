@@ -146,7 +146,7 @@ fn vital_host(new: &Review) -> Option<Drawback> {
     }
     let confined = new.exposure.exposed(Level::Host, Harm::Dead);
     if confined > 0 && new.options.rules.replicas() > 1 {
-        let bases = plural(confined.into(), "base");
+        let bases = plural(confined, "base");
         let text = format!("{bases} would have all replicas in one host, whose loss destroys data");
         return Some(Drawback::warning(Concern::DataLoss, text).with_bases(confined));
     }

@@ -111,7 +111,7 @@ fn preventable_loss(review: &Review, rules: Rules) -> Option<(Drawback, String)>
         }
         let loss = LossKind { level, domains, harm: Harm::WithoutQuorum };
         let note = Drawback::of_loss(loss, None, &review.after, &review.target);
-        let subject = plural(domains.into(), &level.to_string());
+        let subject = plural(domains, level);
         Some((
             Drawback { concern: Concern::LooseCap, ..note },
             format!("lets every base survive the loss of {subject}"),

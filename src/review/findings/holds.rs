@@ -33,7 +33,7 @@ impl Case<'_> {
         }
 
         let moves = plural(excess, "move");
-        let services = plural(names.len() as u64, "overloaded service");
+        let services = plural(names.len(), "overloaded service");
         let examples = first_few(names.iter().map(|name| Shown(service_label(name))), 2);
         let fact = format!("put locks prevent {moves} off {services}");
         // Unlocking ends no hold.

@@ -30,14 +30,14 @@ pub(super) fn peak(mapping: &PrefixMapping, review: &Review) -> Option<Drawback>
     let fact = format!(
         "{} holds {} while the plan runs, above its maximum of {}",
         Shown(service_label(name)),
-        plural(peak as u64, "base"),
+        plural(peak, "base"),
         grouped(max_load(name))
     );
     let reason = match peaks.len() - 1 {
         0 => "it gets replicas before it gives others away".to_owned(),
         others => format!(
             "like {}, it gets replicas before it gives others away",
-            plural(others as u64, "further service")
+            plural(others, "further service")
         ),
     };
     let warning = Drawback::warning(Concern::Peak, fact).because(reason);
@@ -156,7 +156,7 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
     let reason = reason_for_rise(review, &loads, highest).unwrap_or_default();
     let others = match risen.len() - 1 {
         0 => String::new(),
-        others => format!(" (and {} too)", plural(others as u64, "other")),
+        others => format!(" (and {} too)", plural(others, "other")),
     };
     let text = format!(
         "{} grows from {} to {}{others}{reason}",

@@ -71,7 +71,8 @@ fn lacking_part(cluster: &Topology) -> Option<Drawback> {
     let shortest = planned.iter().min_by_key(|service| part_count(service))?;
     let fact = format!("{} seems to lack a part", Shown(service_label(shortest.address())));
     let reason = format!("it has {} instead of {usual}", part_count(shortest));
-    let warning = Drawback::of_slip(Slip::LackingPart, fact).because(reason);
+    let locations = planned.iter().map(|service| service.location().clone()).collect();
+    let warning = Drawback::of_slip(Slip::LackingPart(locations), fact).because(reason);
     Some(warning.with_names(planned.iter().map(|service| service.address())))
 }
 
@@ -95,7 +96,7 @@ fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Drawback>
         1 => "is drained, and gets",
         _ => "are drained, and get",
     };
-    let fact = format!("{} {verbs} no replicas", plural(added.len() as u64, "added service"));
+    let fact = format!("{} {verbs} no replicas", plural(added.len(), "added service"));
     let labels = added.iter().map(|service| Shown(service_label(service.address())));
     Some(Drawback::of_slip(Slip::AddedAndDrained, fact).because(first_few(labels, SHOWN_NAMES)))
 }
@@ -119,7 +120,7 @@ fn two_spellings(cluster: &Topology) -> Option<Drawback> {
     let listed =
         |names: &Vec<&str>| first_few(names.iter().map(|name| format!("{name:?}")), SHOWN_NAMES);
     let ((level, ..), names) = siblings.first_key_value()?;
-    let domains = plural(names.len() as u64, &level.to_string());
+    let domains = plural(names.len(), level);
     let fact = format!("{domains} differ only in their spelling: {}", listed(names));
     let warning = Drawback::of_slip(Slip::TwoSpellings(*level), fact)
         .with_names(siblings.values().flatten().copied());
@@ -143,7 +144,7 @@ fn missing_level(cluster: &Topology) -> Option<Drawback> {
     let fact = format!(
         "{} of {} count as one {level}, since locations like {} have no {level}",
         lacking.len(),
-        plural(cluster.services().len() as u64, "service"),
+        plural(cluster.services().len(), "service"),
         Shown(&shortest.location().to_string()),
     );
     let reason =
@@ -167,7 +168,8 @@ fn misspelled_site(cluster: &Topology) -> Option<Drawback> {
             Shown(large.name()),
             host_count(large)
         );
-        Some(Drawback::of_slip(Slip::MisspelledSite, text).with_names([small.name(), large.name()]))
+        let slip = Slip::MisspelledSite { small: small.name().into(), large: large.name().into() };
+        Some(Drawback::of_slip(slip, text).with_names([small.name(), large.name()]))
     })
 }
 

@@ -180,7 +180,7 @@ fn too_few_replicas(error: RulesError, level: Level) -> String {
     let RulesError::TooMuchDegradation { degradation, replicas, .. } = error else {
         return error.to_string();
     };
-    let replicas = plural(replicas.into(), "replica");
-    let lost = plural(degradation.into(), &level.to_string());
+    let replicas = plural(replicas, "replica");
+    let lost = plural(degradation, level);
     format!("a base with {replicas} can't survive the loss of {lost}, as it does now")
 }

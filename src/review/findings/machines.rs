@@ -72,8 +72,9 @@ impl<'a> Machines<'a> {
         let warning = Drawback::of_slip(Slip::SplitMachine, fact).with_names(hosts.iter().copied());
         Some(match split.count() {
             0 => warning,
-            more => warning
-                .because(format!("the same applies to {}", plural(more as u64, "more machine"))),
+            more => {
+                warning.because(format!("the same applies to {}", plural(more, "more machine")))
+            }
         })
     }
 

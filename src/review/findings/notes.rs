@@ -136,7 +136,7 @@ impl Case<'_> {
         };
         let kept_off = (bare_plan.moves() - moves_to_new(&bare_plan)) as u64;
         let refusal = (kept_off > 0).then(|| {
-            let replicas = plural(bare_plan.moves() as u64, "replica");
+            let replicas = plural(bare_plan.moves(), "replica");
             let fact = format!(
                 "other services than the new ones get {} of the {replicas}",
                 grouped(kept_off)
@@ -150,7 +150,7 @@ impl Case<'_> {
         let extra = plan.moves().saturating_sub(bare_plan.moves()) as u64;
         let diverted = moves_to_new(&bare_plan).saturating_sub(moves_to_new(plan)) as u64;
 
-        let moves = plural(plan.moves() as u64, "move");
+        let moves = plural(plan.moves(), "move");
         let text = if extra > 0 {
             format!("{} of {moves} will only balance or repair", grouped(extra))
         } else if diverted > 0 {

@@ -77,7 +77,7 @@ impl Case<'_> {
         if left > 0 && !has_begun {
             return None;
         }
-        let services = plural(names.len() as u64, "service");
+        let services = plural(names.len(), "service");
         let text = format!("{services} would be emptied because their score is 0");
         let held =
             format!("they hold {} of {}", grouped(replicas), plural(all_replicas, "replica"));
@@ -149,7 +149,7 @@ impl Case<'_> {
         if joined == 0 || joined >= bases_with(replicas) {
             return None;
         }
-        let bases = plural(joined as u64, "base");
+        let bases = plural(joined, "base");
         let have = if joined == 1 { "has" } else { "have" };
         Some(format!(
             "{bases} {have} one replica more, as when a run is under way or was interrupted"
@@ -162,7 +162,7 @@ impl Case<'_> {
             return None;
         }
         let bases = review.safety.check_before.count(BreachKind::Excess);
-        let removals = plural(review.plan.removals() as u64, "replica");
+        let removals = plural(review.plan.removals(), "replica");
         let note = Drawback::note(Concern::Removals, format!("this plan removes {removals}"));
         if bases == 0 {
             return Some(note);

@@ -35,7 +35,7 @@ fn blank_weights(cluster: &Topology) -> Option<Drawback> {
     let names = blank.iter().map(|service| service.address());
     let text = format!(
         "{} {} a blank weight, which counts as 1: {}",
-        plural(blank.len() as u64, "service"),
+        plural(blank.len(), "service"),
         if blank.len() == 1 { "has" } else { "have" },
         first_few(names.clone().map(Shown), 3)
     );

@@ -115,9 +115,9 @@ impl Drawback {
         let subject = match name {
             Some(name) => format!("{level} {}", Shown(name)),
             None if domains == 1 => format!("one {level}"),
-            None => plural(domains.into(), &level.to_string()),
+            None => plural(domains, level),
         };
-        let harmed = if bases == 0 { "no base".to_owned() } else { plural(bases.into(), "base") };
+        let harmed = if bases == 0 { "no base".to_owned() } else { plural(bases, "base") };
         let (concern, verb) = match harm {
             Harm::Dead => (Concern::DataAtRisk, "destroy"),
             Harm::WithoutQuorum => (Concern::WorstLoss, "stop"),

@@ -43,7 +43,7 @@ pub(crate) enum Baseline {
 impl Baseline {
     /// The end of a sentence, with the number of bases that the baseline has.
     fn comparison(self, bases: u32) -> String {
-        let count = |bases: u32| if bases == 0 { "none".to_owned() } else { grouped(bases.into()) };
+        let count = |bases: u32| if bases == 0 { "none".to_owned() } else { grouped(bases) };
         let bases = count(bases);
         match self {
             Self::Before => format!("({bases} before)"),
@@ -387,19 +387,19 @@ impl ToleranceDrop {
         match self.domains.first() {
             Some(name) => format!("{level} {}", Shown(name)),
             None if count == 1 => format!("one {level}"),
-            None => plural(count.into(), &level.to_string()),
+            None => plural(count, level),
         }
     }
 
     pub(crate) fn sentence(&self, baseline: Baseline) -> String {
         let lost = self.described(self.smallest.domains);
         let at_least = if self.smallest.is_exact { "" } else { "at least " };
-        let bases = plural(self.smallest.bases.into(), "base");
+        let bases = plural(self.smallest.bases, "base");
         let others = match self.domains.len() {
             0 | 1 => String::new(),
             count => {
                 let noun = format!("such {}", self.level);
-                format!(", the worst of {}", plural(count as u64, &noun))
+                format!(", the worst of {}", plural(count, &noun))
             }
         };
         let comparison = baseline.comparison(0);
@@ -484,7 +484,7 @@ impl WorstLoss {
             Harm::WithoutQuorum => "stop",
             Harm::Dead => "destroy",
         };
-        let bases = plural(self.bases.into(), "base");
+        let bases = plural(self.bases, "base");
         format!("the loss of {} {} would {harm} {bases}", self.level, Shown(&self.domain))
     }
 

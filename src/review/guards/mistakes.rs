@@ -207,54 +207,75 @@ impl PrefixMapping {
     }
 }
 
-impl fmt::Display for Mistake {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let count = |number: usize, noun| plural(number as u64, noun);
+impl Mistake {
+    /// What looks wrong: the first part of the message.
+    #[must_use]
+    pub fn fact(&self) -> String {
         match self {
-            Self::MissingBases { bases, complete_with } => {
-                let missing = grouped(bases.len() as u64);
-                let all = grouped(bases.first().map_or(0, |base| base.digits().count()) as u64);
-                let examples = first_bases(bases);
-                write!(f, "{missing} of {all} bases are missing from the mapping ({examples}): ")?;
-                f.write_str("is it a truncated dump?")?;
-                if let Some(digits) = complete_with {
-                    write!(f, " It is complete with {}", count(digits.get().into(), "digit"))?;
-                }
-                Ok(())
+            Self::MissingBases { bases, .. } => {
+                let missing = grouped(bases.len());
+                let all = grouped(bases.first().map_or(0, |base| base.digits().count()));
+                format!(
+                    "{missing} of {all} bases are missing from the mapping ({})",
+                    first_bases(bases)
+                )
             }
             Self::FewerDigits { fits, .. } if fits.get() == 0 => {
-                f.write_str("all bases have the same services, so the digits can't be checked")
+                "all bases have the same services, so the digits can't be checked".to_owned()
             }
             Self::FewerDigits { fits, digits } => {
-                let fits = count(fits.get().into(), "digit");
-                write!(f, "the mapping looks like one with {fits}, not {digits}")
+                let fits = plural(fits.get(), "digit");
+                format!("the mapping looks like one with {fits}, not {digits}")
             }
             Self::OtherReplicas { replicas, bases, all } => {
-                let bases = grouped(*bases as u64);
-                let all = count(*all, "base");
-                write!(f, "{bases} of {all} have {}", count(*replicas, "replica"))
+                let all = plural(*all, "base");
+                format!("{} of {all} have {}", grouped(*bases), plural(*replicas, "replica"))
             }
-            Self::UnknownServices { services, replicas, all } => write!(
-                f,
-                "{} of {} are on {} missing from the list ({}): is it truncated, or for another \
-                 namespace?",
-                grouped(*replicas as u64),
-                count(*all, "replica"),
-                count(services.len(), "service"),
+            Self::UnknownServices { services, replicas, all } => format!(
+                "{} of {} are on {} missing from the list ({})",
+                grouped(*replicas),
+                plural(*all, "replica"),
+                plural(services.len(), "service"),
                 first_few(services.iter().map(|name| Shown(name)), SHOWN)
             ),
             Self::HeldBase { base } => {
-                write!(f, "base {} is held, but has to move", base.first_prefix())
+                format!("base {} is held, but has to move", base.first_prefix())
             }
             Self::IgnoredSetting { setting } => {
-                write!(f, "{setting} is set, but this operation ignores it")
+                format!("{setting} is set, but this operation ignores it")
             }
             Self::DeadBases { bases } => {
-                let dead = count(bases.len(), "base");
                 let are = if bases.len() == 1 { "is" } else { "are" };
-                write!(f, "{dead} {are} dead ({}): ", first_bases(bases))?;
-                f.write_str("none of their services is up, so nothing can be copied")
+                format!("{} {are} dead ({})", plural(bases.len(), "base"), first_bases(bases))
             }
+        }
+    }
+
+    /// The likely cause: the rest of the message, if it has more than the [fact](Self::fact).
+    #[must_use]
+    pub fn reason(&self) -> Option<String> {
+        Some(match self {
+            Self::MissingBases { complete_with: Some(digits), .. } => {
+                format!(
+                    "is it a truncated dump? It is complete with {}",
+                    plural(digits.get(), "digit")
+                )
+            }
+            Self::MissingBases { .. } => "is it a truncated dump?".to_owned(),
+            Self::UnknownServices { .. } => "is it truncated, or for another namespace?".to_owned(),
+            Self::DeadBases { .. } => {
+                "none of their services is up, so nothing can be copied".to_owned()
+            }
+            _ => return None,
+        })
+    }
+}
+
+impl fmt::Display for Mistake {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.reason() {
+            Some(reason) => write!(f, "{}: {reason}", self.fact()),
+            None => f.write_str(&self.fact()),
         }
     }
 }

@@ -167,7 +167,7 @@ impl Safety {
         if self.crowded == 0 {
             return None;
         }
-        let bases = plural(self.crowded as u64, "base");
+        let bases = plural(self.crowded, "base");
         Some(format!("this plan crowds {bases}"))
     }
 }

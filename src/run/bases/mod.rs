@@ -81,7 +81,6 @@ pub struct Run {
 /// What the caller of a [`Run`] has to do next.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[must_use]
-#[expect(clippy::large_enum_variant, reason = "the variants are released")]
 pub enum Next {
     /// Send this request once, and pass the result to [`Run::answer`], even if there is no answer.
     /// You can ask for the next request before that.

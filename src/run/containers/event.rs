@@ -85,7 +85,7 @@ impl Workload {
         }
         if !self.down.is_empty() {
             let verb = if self.down.len() == 1 { "is" } else { "are" };
-            let count = plural(self.down.len() as u64, "service");
+            let count = plural(self.down.len(), "service");
             warnings.push(("down", format!("{count} {verb} down: {}", few_names(&self.down))));
         }
         if let Some(text) = failing_disks(&self.failing) {
@@ -128,7 +128,7 @@ fn few_names(names: &[String]) -> String {
 
 impl fmt::Display for Workload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&plural(self.total as u64, "container"))?;
+        f.write_str(&plural(self.total, "container"))?;
         if let Some(service) = &self.service {
             write!(f, " of {}", Shown(service))?;
         }

@@ -48,7 +48,7 @@ impl Listed {
             .map(|index| name_of(cluster.at(index)).to_owned())
             .collect();
         if found.len() > 1 {
-            let services = plural(found.len() as u64, "meta2 service");
+            let services = plural(found.len(), "meta2 service");
             return Err(format!("{name} stands for {services}: {}", first_few(found.iter(), 4)));
         }
         Ok(found.pop_first())

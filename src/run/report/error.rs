@@ -26,7 +26,7 @@ pub enum RunError {
     /// The namespace has other digits than the plan.
     #[error(
         "the plan has {}, but ns.meta1_digits is {}",
-        plural(.plan.get().into(), "digit"),
+        plural(.plan.get(), "digit"),
         Shown(.namespace)
     )]
     OtherDigits {
@@ -66,7 +66,7 @@ pub enum RunError {
         services: Vec<String>,
     },
     /// The plan doesn't have the wave.
-    #[error("the plan has only {}", plural(*.waves as u64, "wave"))]
+    #[error("the plan has only {}", plural(*.waves, "wave"))]
     NoSuchWave {
         /// The number of waves of the plan.
         waves: usize,
@@ -217,6 +217,6 @@ fn misfit(foreign: &[Base]) -> String {
     let first = first_few(foreign.iter().map(|base| base.first_prefix()), 4);
     format!(
         "somebody else changed it, and {} of the plan may not be as planned ({first})",
-        plural(foreign.len() as u64, "base")
+        plural(foreign.len(), "base")
     )
 }

@@ -105,7 +105,7 @@ impl fmt::Display for Preview {
             None => write!(f, "{} to make", count(self.changes, "change"))?,
         }
         if self.done_before > 0 {
-            write!(f, "; {} made before", grouped(self.done_before as u64))?;
+            write!(f, "; {} made before", grouped(self.done_before))?;
         }
         for (_, risk) in self.risks() {
             write!(f, "\n{risk}")?;
@@ -126,7 +126,7 @@ impl fmt::Display for Audit {
 impl fmt::Display for RunProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { changes, begun, done, wait_seconds, .. } = *self;
-        write!(f, "{} of {} done", grouped(done.min(changes) as u64), count(changes, "change"))?;
+        write!(f, "{} of {} done", grouped(done.min(changes)), count(changes, "change"))?;
         let waits = [
             (self.waiting, "waiting for late requests"),
             (self.waiting_for_services, "waiting for a service"),
@@ -134,7 +134,7 @@ impl fmt::Display for RunProgress {
         ];
         let first_wait = waits.into_iter().find(|&(waiting, _)| waiting > 0);
         if let Some((waiting, reason)) = first_wait {
-            write!(f, "; {} {reason}, {wait_seconds} s left", grouped(waiting as u64))?;
+            write!(f, "; {} {reason}, {wait_seconds} s left", grouped(waiting))?;
         } else if begun > done {
             write!(f, ", {} more begun", grouped((begun - done) as u64))?;
         }
@@ -198,7 +198,7 @@ impl RunReport {
 impl fmt::Display for RunReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let all = count(self.done.saturating_add(self.left), "change");
-        write!(f, "{} of {all} made", grouped(self.done as u64))?;
+        write!(f, "{} of {all} made", grouped(self.done))?;
         if self.stopped {
             f.write_str("; stopped before the end")?;
         }
@@ -217,7 +217,7 @@ pub(in crate::run) fn failing_disks(messages: &BTreeMap<String, String>) -> Opti
 }
 
 fn count(number: usize, noun: &str) -> String {
-    plural(number as u64, noun)
+    plural(number, noun)
 }
 
 /// A line about some bases, if there are any: `2 bases (0A00, 0B00): fact`.

@@ -613,7 +613,7 @@ fn a_site_is_gone() {
         })
     );
     let report: Value = serde_json::from_str(&report).unwrap();
-    assert_eq!((&report["ok"], &report["verdict"]), (&json!(false), &json!("not_ok")));
+    assert_eq!((&report["ok"], &report["finding"]), (&json!(false), &json!("not_ok")));
     assert_eq!(report["before"]["breaches"]["dead"], 1);
     assert_eq!(report["before"]["unsatisfiable"]["capacity"], 2);
     assert_eq!(report["before"]["domains"]["site"][0]["floor"], Value::Null);

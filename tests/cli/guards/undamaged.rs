@@ -64,7 +64,7 @@ proptest! {
         let levels = report["losses"]["levels"].as_array().cloned().unwrap_or_default();
         let told: Vec<_> = levels.iter().map(|loss| loss["level"].clone()).collect();
         prop_assert_eq!(&told, &lost);
-        prop_assert_eq!(report["verdict"] == "ok", lost.is_empty());
+        prop_assert_eq!(report["finding"] == "ok", lost.is_empty());
     }
 }
 

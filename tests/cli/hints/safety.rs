@@ -56,7 +56,7 @@ fn a_plan_that_starts_bases_empty_is_not_ok() {
     let services = "a=h1.v!down b=h2.v!down c=h3.v!down d=h4.v e=h5.v f=h6.v";
     let (folder, input) = cluster_files(services, &filled(1, &["d", "e", "f"], "0: a b c"));
     let report = json_of(&folder, &format!("rebalance {input} --dead recreate --strict"));
-    assert_eq!([&report["verdict"], &report["ok"]], [&json!("ok_but"), &json!(false)]);
+    assert_eq!([&report["finding"], &report["ok"]], [&json!("ok_but"), &json!(false)]);
     assert_eq!(report["drawbacks"][0]["concern"], "dead");
 }
 
@@ -119,7 +119,7 @@ fn the_worst_loss_is_named_beside_a_new_one() {
         let named = drawbacks.iter().find(|drawback| drawback["names"] == json!([site]));
         named.unwrap_or_else(|| panic!("{report}"))["bases"].as_u64().unwrap()
     };
-    assert_eq!(report["verdict"], "ok_but");
+    assert_eq!(report["finding"], "ok_but");
     assert!(stopped("x") > stopped("y") && stopped("x") + stopped("y") == 256, "{report}");
 }
 

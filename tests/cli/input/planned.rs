@@ -16,7 +16,7 @@ fn report(folder: impl AsRef<Path>, command: &str) -> Value {
 #[test]
 fn a_bootstrap_of_planned_services_needs_no_list() {
     let add = "--add dc.r1.h{1..3}.d1 --digits 1";
-    assert_eq!(report(".", &format!("bootstrap {add} --min-dist 2"))["verdict"], "ok");
+    assert_eq!(report(".", &format!("bootstrap {add} --min-dist 2"))["finding"], "ok");
     assert_refused(
         &mut meta0(&format!("check {add} --mapping @mapping-12-slices.digits2.json")),
         2,

@@ -109,7 +109,7 @@ fn a_base_stays_if_it_has_no_quorum_afterwards_either() {
     let mut command = meta0(&format!("{arguments} -o new.json --format json"));
     let report = answer(command.current_dir(&folder).write_stdin(services), 0);
     let report: Value = serde_json::from_str(&report).unwrap();
-    assert_eq!((&report["verdict"], &report["moves"]), (&"partly".into(), &1.into()));
+    assert_eq!((&report["finding"], &report["moves"]), (&"partly".into(), &1.into()));
     assert_eq!(report["held_bases"], serde_json::json!(["0000"]));
     let new = std::fs::read_to_string(folder.path().join("new.json")).unwrap();
     let new = PrefixMapping::from_json(&new, digits(1)).unwrap();

@@ -103,7 +103,7 @@ fn the_json_of_a_plan_key_by_key() {
     assert_eq!(
         run("decommission b:1"),
         format!(
-            "{{\"command\":\"decommission\",\"ok\":true,\"verdict\":\"ok\",\"finding\":\"ok\",\
+            "{{\"command\":\"decommission\",\"ok\":true,\"finding\":\"ok\",\
              \"digits\":0,\
              \"replicas\":2,\"min_dist\":1,\
              \"level\":\"cluster\",\"degradation\":0,\
@@ -126,7 +126,7 @@ fn the_json_of_a_plan_key_by_key() {
         )
     );
     let still = run("rebalance");
-    let start = "{\"command\":\"rebalance\",\"ok\":true,\"verdict\":\"ok\",\"finding\":\"ok\",\
+    let start = "{\"command\":\"rebalance\",\"ok\":true,\"finding\":\"ok\",\
              \"digits\":0,";
     assert!(still.starts_with(start), "{still}");
     let end = "\"moves\":0,\"removals\":0,\"moved_bases\":0,\"multi_move_bases\":0,\"lower_bound\":0,\
@@ -257,7 +257,7 @@ fn a_base_that_openio_can_not_change_stays_and_is_named() {
     };
     let stopped = |report: &Value| report["after"]["breaches"]["without_quorum"].as_u64();
     let fewer = run("m.json", 2);
-    assert_eq!((&fewer["verdict"], stopped(&fewer)), (&json!("partly"), Some(1)));
+    assert_eq!((&fewer["finding"], stopped(&fewer)), (&json!("partly"), Some(1)));
     assert_eq!(fewer["held_bases"], json!(["2000", "5000"]));
     let notes = fewer["notes"].as_array().unwrap();
     let note = notes.iter().find(|note| note["about"] == "without_quorum").unwrap();

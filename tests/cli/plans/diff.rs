@@ -44,7 +44,7 @@ fn the_json() {
     let mut command = meta0("diff --digits 1 old.json - --format json");
     assert_eq!(
         answer(command.current_dir(&folder).write_stdin(NEW), 0),
-        "{\"command\":\"diff\",\"ok\":true,\"verdict\":\"done\",\"finding\":\"done\",\
+        "{\"command\":\"diff\",\"ok\":true,\"finding\":\"done\",\
          \"digits\":1,\"bases\":16,\"services\":[\
          {\"addr\":\"a\",\"before\":2,\"after\":0},{\"addr\":\"b\",\"before\":1,\"after\":1},\
          {\"addr\":\"c\",\"before\":1,\"after\":1},{\"addr\":\"d\",\"before\":0,\"after\":1}],\

@@ -171,7 +171,7 @@ fn a_plan_is_done_whatever_happens_elsewhere_later() {
     let folder = folder_with_drain("a:1=h1.v b:1=h2.v c:1=h3.v", &["b:1", "c:1"], "0: a:1 b:1");
     write_mapping(&folder, "later.json", &["b:1", "c:1"], "1: b:1 x:1");
     let status = run(&folder, "plan status p.json --mapping later.json");
-    assert_eq!((&status["verdict"], &status["elsewhere_changed"]), (&json!("done"), &json!(true)));
+    assert_eq!((&status["finding"], &status["elsewhere_changed"]), (&json!("done"), &json!(true)));
 }
 
 #[test]

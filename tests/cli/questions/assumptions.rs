@@ -150,7 +150,7 @@ fn named_caps_grow_with_the_replicas() {
 #[test]
 fn a_danger_of_a_stated_cap_changes_only_the_first_word() {
     let cluster = Cluster::new("address,host\na:1,a\na:2,a\nb:1,b\nc:1,c\n", "--at-most host=2");
-    cluster.assert_says("check --format json", 0, r#""ok":true,"verdict":"ok","finding":"ok_but""#);
+    cluster.assert_says("check --format json", 0, r#""ok":true,"finding":"ok_but""#);
 }
 
 #[test]

@@ -17,7 +17,7 @@ fn every_story_of_the_fixtures_ends_as_it_says() {
         let path = story.unwrap().path();
         let report = answer(meta0("scenario --format json").arg(&path), 0);
         let report: Value = serde_json::from_str(&report).unwrap();
-        assert_eq!((&report["ok"], &report["verdict"]), (&true.into(), &"ok".into()));
+        assert_eq!(report["ok"], true);
         assert!(report["rounds"].as_array().unwrap().len() > 2);
         count += 1;
     }

@@ -119,8 +119,8 @@ fn a_drained_service_has_the_score_of_the_list() {
 #[test]
 fn a_loss_that_has_happened_is_not_ok() {
     let folder = balanced(TWO_SITES);
-    assert_eq!(json(&folder, "lose a", 0)["verdict"], "ok");
-    assert_eq!(json(&folder, "lose a --down a", 0)["verdict"], "at_risk");
+    assert_eq!(json(&folder, "lose a", 0)["finding"], "ok");
+    assert_eq!(json(&folder, "lose a --down a", 0)["finding"], "at_risk");
 }
 
 #[test]

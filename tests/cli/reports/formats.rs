@@ -39,7 +39,7 @@ fn the_json_of_a_small_check() {
     assert_eq!(
         counts,
         concat!(
-            r#"{"command":"check","ok":false,"verdict":"not_ok","finding":"not_ok","digits":1,"#,
+            r#"{"command":"check","ok":false,"finding":"not_ok","digits":1,"#,
             r#""replicas":2,"min_dist":2,"level":"cluster","degradation":0,"#,
             r#""at_most":{"site":2,"rack":1,"host":1},"stated_caps":[],"bases":16,"#,
             r#""before":{"breaches":{"dead":0,"without_quorum":0,"missing":14,"short":0,"excess":1,"duplicate":0,"unknown":1,"#,
@@ -113,7 +113,7 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     wanted["stated_caps"] = json!(["rack"]);
     wanted["tolerance"] = json!("1/20");
     wanted["command"] = json!("check");
-    (wanted["ok"], wanted["verdict"]) = (json!(false), json!("not_ok"));
+    (wanted["ok"], wanted["finding"]) = (json!(false), json!("not_ok"));
     wanted["finding"] = json!("not_ok");
     wanted["digits"] = serde_json::to_value(mapping.digits()).unwrap();
     wanted["bases"] = json!(256);
@@ -140,7 +140,7 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     wanted["at_most"] = json!({"site": 3, "rack": 1, "host": 1});
     wanted["stated_caps"] = json!([]);
     wanted["command"] = json!("rebalance");
-    (wanted["ok"], wanted["verdict"]) = (json!(true), json!("partly"));
+    (wanted["ok"], wanted["finding"]) = (json!(true), json!("partly"));
     wanted["finding"] = json!("partly");
     wanted["digits"] = json!(2);
     wanted["drained"] = json!(["10.0.3.1:6111"]);

@@ -79,7 +79,7 @@ fn a_loss_of_data_is_the_first_finding_of_a_mapping() {
         // The same loss stops far more bases than it destroys.
         assert!(text.contains("site main would stop 16 bases"), "{text}");
         let report = cluster.json(command);
-        assert_eq!([&report["verdict"], &report["finding"]], ["ok", "ok_but"]);
+        assert_eq!(report["finding"], "ok_but");
     }
     let capped = cluster.json("bootstrap --at-most site=2");
     assert_eq!(capped["spread_after"]["confined"]["site"], 0);
@@ -102,7 +102,7 @@ fn a_warning_about_the_input_changes_the_first_word_and_fails_a_strict_plan() {
     let (text, status) = cluster.run(command);
     assert!(status == 0 && text.starts_with("OK, BUT r.h4.v "), "{text}");
     let report = cluster.json(command);
-    assert_eq!([&report["verdict"], &report["finding"]], ["ok_but", "ok_but"]);
+    assert_eq!(report["finding"], "ok_but");
     assert_eq!(cluster.run(&format!("{command} --strict")).1, 1);
 }
 
@@ -122,7 +122,7 @@ fn a_decommission_with_many_warnings_is_only_planned_and_names_the_refill() {
     let text = cluster.text(command);
     assert!(text.contains("the next plan fills far.r4.h6 again"), "{text}");
     let report = cluster.json("decommission h6 --down h1");
-    assert_eq!([&report["verdict"], &report["finding"]], ["done", "planned"]);
+    assert_eq!(report["finding"], "planned");
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn a_growth_names_its_step_and_what_remains() {
     assert_eq!(lines[1], "after the last round, the loss of site main would destroy no base");
 
     let report = cluster.json(command);
-    assert_eq!([&report["verdict"], &report["finding"]], ["ok", "ok_but"]);
+    assert_eq!(report["finding"], "ok_but");
     assert!(cluster.read("p.html").contains(r#"<h1 class="bad"><strong>OK, BUT</strong> in"#));
 }
 

@@ -151,7 +151,7 @@ fn a_tiny_third_rack_does_not_take_the_room_unnoticed() {
     {
         let report = cluster.json(command, 0);
         assert_eq!(
-            (&report["verdict"], &report["space_after"]["room"]),
+            (&report["finding"], &report["space_after"]["room"]),
             (&json!("ok_but"), &json!(16.0))
         );
         let warning = finding(&report, "room").unwrap();

@@ -93,7 +93,7 @@ fn every_option_makes_a_difference_where_it_can() {
     ] {
         for [option, others] in OPTIONS.into_iter().skip(firsts.next().unwrap()).step_by(step) {
             let (plain, errors) = outcome(command, others);
-            assert!(plain["verdict"].is_string(), "{command} {others}: {errors}");
+            assert!(plain["finding"].is_string(), "{command} {others}: {errors}");
             let is_unused = unused.contains(&option.split(' ').next().unwrap());
             let (mut report, errors) = outcome(command, &format!("{option} {others}"));
             let says_so = take_note_of_no_effect(&mut report);

@@ -58,14 +58,14 @@ fn a_plan_that_has_to_crowd_bases_says_so_with_the_price_of_the_rule() {
     let (folder, cluster) = cluster_files(&format!("{TWO_SITES} old=y.r.h5.v"), &in_turn(&rows));
     let rebalance = format!("rebalance {cluster} {NO_CAPS} --replicas 2 --drain old");
     let plan = report(&folder, &rebalance, 0);
-    assert_eq!((&plan["verdict"], &plan["moves"]), (&json!("ok_but"), &json!(8)));
+    assert_eq!((&plan["finding"], &plan["moves"]), (&json!("ok_but"), &json!(8)));
     assert_eq!(
         (&plan["crowding"]["bases"], &plan["crowding"]["moves_without"]),
         (&json!(8), &json!(16))
     );
     report(&folder, &format!("{rebalance} --strict"), 1);
     let spread = report(&folder, &format!("{rebalance} --strict --spread"), 0);
-    assert_eq!((&spread["verdict"], &spread["moves"]), (&json!("ok"), &json!(16)));
+    assert_eq!((&spread["finding"], &spread["moves"]), (&json!("ok"), &json!(16)));
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn decimal_weights_count_the_same_from_a_list_an_option_and_a_file() {
         assert_eq!(loads(&report(&folder, &command, 0)), [4, 4, 8], "{options}");
     }
     let file: RulesFile = serde_json::from_str(&rules).unwrap();
-    let weighed = file.weigh(&topology("a=h1.v b=h2.v c=h3.v")).unwrap();
+    let weighed = crate::notation::weighed(&file, &topology("a=h1.v b=h2.v c=h3.v")).unwrap();
     assert!(weighed.services().iter().map(|it| it.weight().get()).eq([1, 1, 2]));
     assert!(file.rules().unwrap().is_cluster_level());
     for weight in ["0.0", "-1", "1,5", "1e3", ".", "NaN"] {

@@ -200,7 +200,7 @@ fn a_program_reads_the_same_weights_from_a_rules_file() {
     let services = services(&report["after"]);
     let file: RulesFile = serde_json::from_str(rules).unwrap();
     let topology = Topology::new(read_services(FOUR, MissingLocation::Refuse).unwrap()).unwrap();
-    let weighed = file.weigh(&topology).unwrap();
+    let weighed = crate::notation::weighed(&file, &topology).unwrap();
     let weights = weighed.services().iter().map(|it| (it.address(), it.weight().get()));
     assert!(weights.clone().map(|(_, weight)| weight).eq([5, 3, 2, 2]));
     assert!(weights.into_iter().all(|(name, weight)| services[name]["weight"] == weight));

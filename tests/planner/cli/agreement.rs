@@ -135,7 +135,7 @@ fn assert_operation_agrees(
         assert!(answer["error"].is_object(), "{command}");
         return;
     };
-    assert_eq!(answer["verdict"], json!(review.verdict), "{command}");
+    assert!(is_first_word(&answer["finding"], &json!(review.verdict)), "{command}");
     assert_eq!(answer["drawbacks"], json!(review.drawbacks), "{command}");
     assert_eq!(files.read("p.json").trim_end(), review.plan.to_json().trim_end(), "{command}");
 
@@ -218,7 +218,7 @@ fn assert_outlive_agrees(files: &Files<'_>, setup: &Setup) {
 fn assert_lose_agrees(files: &Files<'_>, service: &str) {
     let lose = files.report(&format!("lose {service}"));
     let rebalance = files.report(&format!("rebalance --down {service}"));
-    assert_eq!(lose["repair"], rebalance["verdict"], "{service}");
+    assert!(is_first_word(&rebalance["finding"], &lose["repair"]), "{service}");
     for key in ["/moves", "/drawbacks", "/advice", "/after/tolerated"] {
         assert_eq!(lose.pointer(key), rebalance.pointer(key), "{service}: {key}");
     }
@@ -258,5 +258,15 @@ fn a_setup_has_the_mistakes_of_the_program() {
         let mistakes = mistakes.as_array().unwrap();
         let kinds = mistakes.iter().filter_map(|mistake| mistake["kind"].as_str()).join(" ");
         assert_eq!(kinds, expected_kinds);
+    }
+}
+
+/// Whether a report may begin with this word for the verdict of a review. A warning about the input
+/// adds a `BUT`.
+fn is_first_word(finding: &Value, verdict: &Value) -> bool {
+    match verdict.as_str().unwrap_or_default() {
+        "done" => finding == "planned",
+        "ok" => finding == "ok" || finding == "ok_but",
+        _ => finding == verdict,
     }
 }

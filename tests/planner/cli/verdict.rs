@@ -32,7 +32,7 @@ fn text_and_json_and_status_agree() {
         write_cluster(folder.path(), &instance);
         for command in commands(&instance) {
             let Some(report) = run_in_both_formats(folder.path(), &command) else { continue };
-            verdicts.insert(report["verdict"].to_string());
+            verdicts.insert(report["finding"].to_string());
             if command.starts_with("check") {
                 assert_eq!(report["ok"], is_clean(&report["before"]), "{command}: {report}");
             }
@@ -112,10 +112,7 @@ fn run_in_both_formats(folder: &Path, command: &str) -> Option<Value> {
     if report["finding"] == "ok" {
         assert!(deserves_ok(&report), "{command}: {text}");
     }
-    // `verdict` keeps the words of earlier releases.
-    let words = ["verdict", "finding"].map(|key| report[key].as_str().unwrap());
-    let is_refined = matches!(words, ["ok", "ok_but"] | ["done", "planned"]);
-    assert!(words[0] == words[1] || is_refined, "{command}: {words:?}");
+
     Some(report)
 }
 

@@ -36,7 +36,7 @@ fn cluster_of(rows: &[Row]) -> Topology {
 
 /// The ports of the services that a name stands for, which are their places in the rows.
 fn found(cluster: &Topology, name: &str) -> BTreeSet<usize> {
-    let services = Naming { cluster, mapping: None }.services("", &[name.to_owned()]);
+    let services = Naming { cluster, mapping: None }.services(&[name.to_owned()]);
     let address = |index| cluster.service(index).unwrap().address();
     let port = |index| address(index).split_once(':').unwrap().1.parse().unwrap();
     services.unwrap_or_default().into_iter().map(port).collect()
@@ -94,6 +94,6 @@ fn an_unknown_name_gets_the_location_that_it_resembles() {
         ("h2.example.net", "r.h2"),
         ("r.sotre3", "r.store3"),
     ] {
-        assert_eq!(*naming.all("", &[name.to_owned()]).unwrap_err().similar, [location], "{name}");
+        assert_eq!(*naming.all(&[name.to_owned()]).unwrap_err().similar, [location], "{name}");
     }
 }

@@ -2,11 +2,11 @@
 
 use std::num::NonZeroU64;
 
-use meta0::files::{Degradation, RulesFile, RulesFileError};
+use meta0::files::{Degradation, RuleKey, RulesFile, Setup};
 use meta0::parts::Naming;
 use meta0::questions::ScenarioFile;
+use meta0::review::Wish;
 use meta0::{Base, Level, RebalanceOptions, Rules, Tolerance};
-use serde_json::json;
 
 use crate::notation::{mapping, rules, topology};
 
@@ -31,15 +31,17 @@ fn a_rules_file_gives_the_options_of_its_keys() {
         .hold(["h2"])
         .tolerance(Tolerance::new(1, 20).unwrap())
         .hold_bases(Base::parse("0F", file.digits()));
-    assert_eq!(file.options().unwrap(), expected);
+    let cluster = &topology("a=h1.d b=h2.d");
+    assert_eq!(file.options(Naming { cluster, mapping: None }).unwrap(), expected);
 
     let written = serde_json::to_string(&file).unwrap();
     assert_eq!(read(&written), file);
 }
 
 /// The weights that a rules file gives to `a` and `b` on the host `h1`, and to `c` on `h2`.
-fn weights(text: &str) -> Result<Vec<u16>, RulesFileError> {
-    let weighted = read(text).weigh(&topology("a=h1.d1 b=h1.d2 c=h2.d1"))?;
+fn weights(text: &str) -> Result<Vec<u16>, Option<RuleKey>> {
+    let weighted = crate::notation::weighed(&read(text), &topology("a=h1.d1 b=h1.d2 c=h2.d1"))
+        .map_err(|error| error.rule)?;
     Ok(weighted.services().iter().map(|service| service.weight().get()).collect())
 }
 
@@ -50,10 +52,10 @@ fn the_weight_of_a_service_overrides_that_of_its_host() {
 
 #[test]
 fn invalid_weights_are_refused() {
-    let too_large = RulesFileError::LargeWeight { name: "a".to_owned(), weight: 65536 };
-    assert_eq!(weights(r#"{"weight": {"a": 65536}}"#), Err(too_large));
-    assert!(matches!(weights(r#"{"weight": {"x": 2}}"#), Err(RulesFileError::Weight(_))));
-    assert!(matches!(weights(r#"{"weight_from": "t"}"#), Err(RulesFileError::WeightFrom { .. })));
+    assert_eq!(weights(r#"{"weight": {"a": 65535}}"#), Ok(vec![65_535, 1, 1]));
+    assert_eq!(weights(r#"{"weight": {"a": 65536}}"#), Err(Some(RuleKey::Weight)));
+    assert_eq!(weights(r#"{"weight": {"x": 2}}"#), Err(Some(RuleKey::Weight)));
+    assert_eq!(weights(r#"{"weight_from": "t"}"#), Err(Some(RuleKey::WeightFrom)));
 }
 
 #[test]
@@ -85,11 +87,11 @@ fn read_scenario(rules: &str) -> serde_json::Result<ScenarioFile> {
 #[test]
 fn a_round_changes_the_rules_and_keeps_the_weights() {
     let mut file = RulesFile::default();
-    file.weight.insert("a".to_owned(), NonZeroU64::MIN);
+    file.weight.insert("a".to_owned(), NonZeroU64::MIN.into());
     file.degradation = Some(Degradation::Domains(1));
 
     let scenario = read_scenario(r#"{"replicas": 5, "degradation": 2}"#).unwrap();
-    file.change_rules(scenario.rounds[0].rules.as_ref().unwrap());
+    file.merge(scenario.rounds[0].rules.as_ref().unwrap());
     assert_eq!(file.rules().unwrap(), Rules::new(5).unwrap().degradation(2).unwrap());
     assert_eq!(file.weight.len(), 1);
 }
@@ -118,52 +120,34 @@ fn changed_rules_replace_only_the_caps_that_they_name() {
     for (change, result) in [
         (r#"{"rack": 1}"#, r#"{"site": 2, "rack": 1, "main": 1}"#),
         (r#"{"main": 2, "b": 1}"#, r#"{"site": 2, "main": 2, "b": 1}"#),
-        (r#"{"Sites": "Auto"}"#, r#"{"site": "auto", "main": 1}"#),
-        ("{}", "{}"),
+        (r#"{"Sites": "Auto"}"#, r#"{"main": 1}"#),
+        ("{}", "null"),
     ] {
         let [change, result] =
             [change, result].map(|caps| read(&format!(r#"{{"at_most": {caps}}}"#)));
         let mut file = read(old);
-        file.change_rules(&change);
+        file.merge(&change);
         assert_eq!(file, result);
     }
 
     let mut file = read(old);
-    file.change_rules(&read("{}"));
+    file.merge(&read("{}"));
     assert_eq!(file, read(old));
 }
 
 #[test]
 fn changed_rules_keep_the_level_unless_they_name_one() {
     let mut file = read(r#"{"level": "rack"}"#);
-    file.change_rules(&read("{}"));
+    file.merge(&read("{}"));
     assert_eq!(file, read(r#"{"level": "rack"}"#));
-    file.change_rules(&read(r#"{"level": "host"}"#));
+    file.merge(&read(r#"{"level": "host"}"#));
     assert_eq!(file, read(r#"{"level": "host"}"#));
-}
-
-#[test]
-fn the_largest_weight_is_65_535() {
-    let cluster = &topology("a=h1.d b=h2.d");
-    let naming = Naming { cluster, mapping: None };
-    let file_with = |weight: u32| -> RulesFile {
-        serde_json::from_value(json!({"weight": {"a": weight}})).unwrap()
-    };
-
-    let largest = file_with(65_535);
-    let weighted = largest.weigh(cluster).unwrap();
-    assert_eq!(weighted.services()[0].weight().get(), 65_535);
-    assert_eq!(naming.weigh(&largest, "[]", &[]).unwrap(), weighted);
-
-    let too_large = file_with(65_536);
-    assert!(too_large.weigh(cluster).is_err());
-    assert!(naming.weigh(&too_large, "[]", &[]).is_err());
 }
 
 #[test]
 fn a_misspelled_location_gets_a_suggestion() {
     let cluster = &topology("a=paris.r1.h1.d b=rome.r2.h2.d");
-    let error = Naming { cluster, mapping: None }.all("", &["pariss".to_owned()]).unwrap_err();
+    let error = Naming { cluster, mapping: None }.all(&["pariss".to_owned()]).unwrap_err();
     assert_eq!(error.similar.join(","), "paris");
 }
 
@@ -179,4 +163,32 @@ fn a_file_without_replicas_gives_an_old_plan_the_caps_for_its_replicas() {
     assert_eq!(cap_of_r1(r#"{"at_most": {"rack": 3}}"#), Some(3));
     assert_eq!(cap_of_r1(r#"{"level": "rack", "degradation": 1}"#), Some(2));
     assert_eq!(cap_of_r1(r#"{"level": "rack", "degradation": 1, "replicas": 3}"#), Some(1));
+}
+
+#[test]
+fn a_merge_of_exact_names_replaces_a_number_under_any_spelling() {
+    let cluster = &topology("a=s1.r1.h1.d b=s2.r2.h2.d");
+    let exact = |text| read(text).with_exact_names(Naming { cluster, mapping: None });
+    let mut file = exact(r#"{"at_most": {"s1.r1": 1}, "max_load": {"{a,b}": 5}}"#);
+    file.merge(&exact(r#"{"at_most": {"r1": 2}, "max_load": {"b": 9}}"#));
+    assert_eq!(file, read(r#"{"at_most": {"s1.r1": 2}, "max_load": {"a": 5, "b": 9}}"#));
+}
+
+#[test]
+fn an_assigned_topology_gets_the_weights_of_the_rules() {
+    let services = r#"[{"address": "a", "location": "h1.d", "tags": {"tag.size": 3}},
+        {"address": "b", "location": "h2.d", "tags": {"tag.size": 1}}]"#;
+    for weights in [r#""weight": {"a": 3}"#, r#""weight_from": "tag.size""#] {
+        let file = read(&format!(r#"{{"digits": 1, "replicas": 1, {weights}}}"#));
+        let mapping = file.bootstrap(services).unwrap().after.to_json();
+        let mut setup = file.apply(services, &mapping).unwrap();
+        let moves =
+            |setup: &Setup| setup.review(&Wish::rebalance()).map(|review| review.plan.moves()).ok();
+
+        setup.topology = topology("a=h1.d b=h2.d");
+        assert_eq!(moves(&setup), Some(0), "{weights}");
+        // The weight 1 gives `c` 3 of 16 bases. The list has no size for it, and none is guessed.
+        setup.topology = topology("a=h1.d b=h2.d c=h3.d");
+        assert_eq!(moves(&setup), file.weight_from.is_none().then_some(3), "{weights}");
+    }
 }

@@ -52,7 +52,8 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
         .unwrap();
         let rules = file.rules().unwrap();
         let first = BootstrapOptions::new(rules).seed(seed);
-        let capped = |cluster: &Cluster| file.weigh(&cluster.topology()).unwrap();
+        let capped =
+            |cluster: &Cluster| crate::notation::weighed(&file, &cluster.topology()).unwrap();
         let mapping = PrefixMapping::bootstrap(&capped(&cluster), digits(2), &first).unwrap();
         let old_hosts = index::sample(&mut rng, racks.iter().sum::<usize>() * hosts_per_rack, 2);
         let closed = cluster.host(old_hosts.index(0));

@@ -6,7 +6,7 @@
 use std::num::{NonZeroU16, NonZeroU32};
 
 use itertools::Itertools;
-use meta0::files::{Degradation, RulesFile};
+use meta0::files::{Caps, Degradation, LoadLevel, RulesFile};
 use meta0::review::Wish;
 use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Service, Topology};
 use rand::rngs::StdRng;
@@ -84,14 +84,14 @@ fn draw_rules(rng: &mut StdRng, replicas: u16) -> RulesFile {
     rules.min_dist = MinDist::new(*[1, 1, 1, 1, 2, 2, 2, 3].choose(rng).unwrap());
     rules.spread = Some(rng.random_bool(0.15));
     if rng.random_bool(0.3) {
-        rules.level = Level::ALL.choose(rng).copied();
+        rules.level = Level::ALL.choose(rng).copied().map(LoadLevel::Domains);
     }
     if rng.random_bool(0.4) {
         let count = rng.random_range(1..=3);
         let levels =
             [Level::Site, Level::Rack, Level::Host].sample(rng, count).copied().collect_vec();
         let caps = levels.into_iter().map(|level| (level, Some(rng.random_range(1..=replicas))));
-        rules.at_most = Some(caps.collect());
+        rules.at_most = Some(Caps { levels: caps.collect(), ..Caps::default() });
     }
     if replicas > 2 && rng.random_bool(0.08) {
         rules.degradation = Some(Degradation::Domains(1));
@@ -155,7 +155,7 @@ fn add_exceptions(
     if rng.random_bool(0.08) {
         let site = capped.location().token(Level::Site).unwrap();
         let cap = NonZeroU16::new(rng.random_range(1..=3)).unwrap();
-        rules.at_most_in.insert(site.to_owned(), cap);
+        rules.at_most.get_or_insert_default().domains.insert(site.to_owned(), Some(cap));
     }
     if rng.random_bool(0.08) {
         let bases = u32::try_from(mapping.num_bases()).unwrap();

@@ -3,6 +3,7 @@
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
+use meta0::parts::Naming;
 use meta0::questions::{Round, Scenario};
 use meta0::review::Mistake;
 use meta0::review::{Concern, Objection, Review, Verdict, Wish};
@@ -67,7 +68,10 @@ fn an_edited_setup_has_the_review_of_a_fresh_one() {
             return;
         }
         let cluster = scene.setup().topology;
-        let options = scene.rules.options().unwrap();
+        let options = scene
+            .rules
+            .options(Naming { cluster: &cluster, mapping: Some(&scene.mapping) })
+            .unwrap();
         let fresh = Setup::new(cluster.clone(), scene.mapping.clone(), options.clone());
         let expected = to_json(&fresh.review(&scene.wish));
 

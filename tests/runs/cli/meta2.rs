@@ -116,7 +116,7 @@ impl Lab {
 fn a_service_is_emptied_and_the_report_says_how_to_make_sure() {
     let lab = Lab::new();
     let report = lab.json("move --from a:1", 0);
-    assert_eq!((&report["verdict"], &report["outcomes"]), (&json!("done"), &json!({"moved": 16})));
+    assert_eq!((&report["finding"], &report["outcomes"]), (&json!("done"), &json!({"moved": 16})));
     let names =
         report["containers"].as_array().unwrap().iter().map(|it| it["name"].as_str().unwrap());
     assert!(names.sorted().eq(digits(1).bases().map(|it| format!("shop/{}", container_name(it)))));
@@ -209,7 +209,7 @@ fn a_signal_or_the_time_stops_a_move_at_a_clean_point() {
         thread::sleep(Duration::from_millis(if request.route() == "admin/copy" { 300 } else { 0 }));
         Fate::Served
     });
-    assert_eq!(lab.json("move --from a:1 --jobs 1 --for 100ms", 1)["verdict"], "open");
+    assert_eq!(lab.json("move --from a:1 --jobs 1 --for 100ms", 1)["finding"], "open");
     let (left, copies) = (lab.count_on("a:1"), lab.server.requests("admin/copy"));
     assert!((2..16).contains(&left), "{left}");
     let mut run = lab.process("move --from a:1 --jobs 1 --yes").spawn().unwrap();

@@ -221,7 +221,7 @@ fn a_namespace_grows_by_a_plan() {
     assert_eq!(file["namespace"], "NS");
     let report = lab.report("", 0);
     let expected = json!({
-        "command": "plan run", "ok": true, "verdict": "done", "namespace": "NS", "back": false,
+        "command": "plan run", "ok": true, "finding": "done", "namespace": "NS", "back": false,
         "dry_run": false, "changes": 18, "done_before": 0, "down": [], "restored": [],
         "starting_empty": [], "returning": [], "blocked": [], "foreign": [], "done": 18, "left": 0,
         "stopped": false, "failure": null, "stuck": [], "old_copies": [], "unflushed": [],
@@ -328,7 +328,7 @@ fn a_finished_plan_is_taken_back() {
 fn a_run_stops_at_a_clean_point_when_its_time_is_up() {
     let lab = Lab::with_plan_to_finish();
     let report = lab.report("--for 1ms --batch 1", 1);
-    assert_eq!((&report["verdict"], &report["stopped"]), (&json!("open"), &json!(true)));
+    assert_eq!((&report["finding"], &report["stopped"]), (&json!("open"), &json!(true)));
     assert_eq!((&report["done"], &report["left"]), (&json!(1), &json!(moves_to_finish() - 1)));
     let now = lab.server.namespace().mapping();
     assert!(now.iter().all(|(_, row)| row.len() == 3));
@@ -378,7 +378,7 @@ fn a_stuck_base_is_status_1_and_does_not_stop_the_others() {
     let report = lab.report("--namespace NS --patience 1s", 1);
     let reason = json!({"kind": "down", "service": "e:1"});
     assert_eq!(report["stuck"], json!([{"base": "0000", "reason": reason, "half_changed": false}]));
-    assert_eq!((&report["verdict"], &report["left"]), (&json!("not_ok"), &json!(1)));
+    assert_eq!((&report["finding"], &report["left"]), (&json!("not_ok"), &json!(1)));
     lab.assert_at(&with("1: b:1 c:1 d:1"));
 }
 

@@ -1,35 +1,14 @@
 //! The value of `--at-most`.
 
-use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
 use meta0::Level;
+use meta0::files::Caps;
 
 use super::{parse_level, whole};
 
 const EXPECTED: &str = "expected a maximum for some levels or locations, like site=2,host=1 or \
                         main=2,backup=1, or for all four levels, like 2.2.1.1";
-
-/// The maximum number of replicas of a base in a domain. `None` is `auto`: it takes a stated cap back.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Caps {
-    pub(crate) levels: BTreeMap<Level, Option<u16>>,
-    pub(crate) domains: BTreeMap<String, Option<NonZeroU16>>,
-}
-
-impl Caps {
-    /// The caps that several values state. A later cap replaces that of the same level or name.
-    pub(crate) fn merged(values: &[Self]) -> Self {
-        let mut merged = Self::default();
-        for caps in values {
-            merged.levels.extend(&caps.levels);
-            merged.domains.extend(caps.domains.clone());
-        }
-        merged.levels.retain(|_, cap| cap.is_some());
-        merged.domains.retain(|_, cap| cap.is_some());
-        merged
-    }
-}
 
 /// Parses `site=2,backup=1` or `2.2.1.1`. A name that is no level is that of a domain.
 pub(crate) fn at_most(text: &str) -> Result<Caps, String> {

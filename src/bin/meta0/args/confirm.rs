@@ -6,6 +6,7 @@
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use meta0::files::Setup;
+use meta0::reports::BreachKind;
 use meta0::review::{Mistake, Wish};
 use meta0::{
     Base, DeadBases, Digits, Level, MissingBases, PrefixMapping, RebalanceOptions, Rules, Topology,
@@ -15,7 +16,7 @@ use crate::cluster::locations::level_remedy;
 use crate::cluster::topology::has_level;
 use crate::failure::Failure;
 use crate::live::running::{SETTLE, STOP_FOR_REPAIR};
-use crate::text::note::Note;
+use crate::text::note::{About, Note};
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =
@@ -111,7 +112,7 @@ pub(crate) fn reject(warnings: &[Note]) -> Result<(), Failure> {
     match warnings {
         [] => Ok(()),
         // No option confirms this one, so its error has another kind.
-        [note @ Note { about: "held", .. }] => Err(Failure::of_note(note.clone())),
+        [note @ Note { about: About::Other("held"), .. }] => Err(Failure::of_note(note.clone())),
         _ => Err(Failure::from_notes(warnings.to_vec())),
     }
 }
@@ -200,7 +201,7 @@ impl Inspector<'_> {
         match mistake {
             Mistake::MissingBases { complete_with, .. } => {
                 let other_digits = complete_with.map(digits_hint);
-                mistake_note("missing", mistake).hints(other_digits).hints(DUMP_AGAIN)
+                mistake_note(BreachKind::Missing, mistake).hints(other_digits).hints(DUMP_AGAIN)
             }
             Mistake::FewerDigits { fits, .. } if fits.get() == 0 => {
                 mistake_note("digits", mistake).hint(format!("use --digits N, with {DIGITS}"))
@@ -222,9 +223,11 @@ impl Inspector<'_> {
                     "use --replicas {replicas} to keep this, or --replicas {default} to change it"
                 ))
             }
-            Mistake::UnknownServices { .. } => mistake_note("unknown", mistake).hints(LIST_AGAIN),
+            Mistake::UnknownServices { .. } => {
+                mistake_note(BreachKind::Unknown, mistake).hints(LIST_AGAIN)
+            }
             Mistake::DeadBases { bases, .. } => {
-                let mut note = mistake_note("dead", mistake);
+                let mut note = mistake_note(BreachKind::Dead, mistake);
                 if self.are_on_unlisted(bases) {
                     note = note.hint(LIST_HOLDERS);
                 }
@@ -243,13 +246,8 @@ impl Inspector<'_> {
     }
 }
 
-/// A note with the message of a mistake. The part after the first colon becomes its reason.
-fn mistake_note(about: &'static str, mistake: &Mistake) -> Note {
-    let message = mistake.to_string();
-    match message.split_once(": ") {
-        Some((fact, reason)) => Note::new(about, fact).because(reason),
-        None => Note::new(about, message),
-    }
+fn mistake_note(about: impl Into<About>, mistake: &Mistake) -> Note {
+    Note { reason: mistake.reason(), ..Note::new(about, mistake.fact()) }
 }
 
 fn digits_hint(fits: Digits) -> String {

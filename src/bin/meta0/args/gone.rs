@@ -4,7 +4,6 @@ use std::slice;
 
 use meta0::parts::Naming;
 
-use crate::cluster::lookup::Lookup;
 use crate::input::Input;
 use crate::text::note::Note;
 use crate::text::words::{first_names, quoted_path, repeated_option};
@@ -21,7 +20,7 @@ pub(crate) fn gone_note(file: &Input, gone: &[String], naming: Naming<'_>) -> Op
 /// A hint with the names of the cluster that resemble an unknown name, if there are any.
 fn spelling_hint(name: &String, naming: Naming<'_>) -> Option<String> {
     // The error for an unknown name has the similar ones.
-    let error = naming.to_exact(slice::from_ref(name)).err()?;
+    let error = naming.all(slice::from_ref(name)).err()?;
     if error.similar.is_empty() {
         return None;
     }

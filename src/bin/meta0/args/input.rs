@@ -145,7 +145,7 @@ impl InputArgs {
     pub(crate) fn rebalance(&self, setup: &Setup) -> Result<Review, Failure> {
         setup
             .review(&Wish::rebalance())
-            .map_err(|refusal| Failure::refused(&refusal, setup, &[], &self.rules.max_load))
+            .map_err(|refusal| Failure::refused(&refusal, setup, &[], &self.rules.merged.max_load))
     }
 }
 
@@ -263,7 +263,7 @@ impl WhatIfArgs {
                 cluster.imagine(locations).map_err(|error| Failure::because("--add", &error))?;
         }
         let naming = Naming { cluster: &cluster, mapping: None };
-        let down = naming.services("--down", &self.down)?;
+        let down = naming.services(&self.down).map_err(|error| error.under("--down"))?;
         Ok(cluster.with_down(&down))
     }
 }

@@ -22,10 +22,11 @@ use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
+use meta0::files::LoadLevel;
 use meta0::parts::{LocationError, RulesError};
 use meta0::{Level, Rules};
 
-pub(crate) use self::caps::{Caps, at_most};
+pub(crate) use self::caps::at_most;
 pub(crate) use self::confirm::{ConfirmArgs, DIGITS, Inspector, Unknown, reject, require_level};
 pub(crate) use self::input::{ClusterArgs, InputArgs, ServicesArgs, missing_input};
 pub(crate) use self::output::{Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs};
@@ -111,23 +112,6 @@ pub(crate) fn parse_level(word: &str) -> Result<Level, LocationError> {
 fn levels() -> [PossibleValue; 4] {
     let names = [("site", "sites"), ("rack", "racks"), ("host", "hosts"), ("volume", "volumes")];
     names.map(|(singular, plural)| PossibleValue::new(singular).alias(plural))
-}
-
-/// The value of `--level`: the domains that get equal loads.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LoadLevel {
-    /// No domains: each service gets a load by its weight.
-    Cluster,
-    Domains(Level),
-}
-
-impl LoadLevel {
-    pub(crate) const fn domains(self) -> Option<Level> {
-        match self {
-            Self::Cluster => None,
-            Self::Domains(level) => Some(level),
-        }
-    }
 }
 
 /// Parses a level or `cluster`.

@@ -31,8 +31,7 @@ impl TargetArgs {
 
     /// The rules of the file, with the namespace of the arguments.
     pub(crate) fn read_rules(&self) -> Result<RuleArgs, Failure> {
-        let mut rules =
-            RuleArgs { file: self.rules.clone(), live: self.live.clone(), ..RuleArgs::default() };
+        let mut rules = RuleArgs::of_namespace(self.rules.clone(), self.live.clone());
         // With --proxy, the rules file of `META0_RULES` is ignored.
         if self.rules.is_some() || self.live.proxy.is_empty() {
             rules.read_file()?;

@@ -11,14 +11,6 @@ pub(crate) struct Weight {
     pub(crate) number: DecimalWeight,
     /// If the user gave a size, the unit to which it is converted: that of a column of such sizes.
     unit: Option<Unit>,
-    /// Whether it is from the command line, and not from a rules file.
-    pub(super) is_typed: bool,
-}
-
-impl From<DecimalWeight> for Weight {
-    fn from(number: DecimalWeight) -> Self {
-        Self { number, unit: None, is_typed: false }
-    }
 }
 
 impl Weight {
@@ -69,9 +61,5 @@ pub(crate) fn weight(text: &str) -> Result<(String, Weight), &'static str> {
         let converted = from.convert(&number.to_string(), to);
         number = converted.and_then(|text| text.parse().ok()).ok_or(EXPECTED)?;
     }
-    if name.is_empty() {
-        Err(EXPECTED)
-    } else {
-        Ok((name.to_owned(), Weight { number, unit, is_typed: true }))
-    }
+    if name.is_empty() { Err(EXPECTED) } else { Ok((name.to_owned(), Weight { number, unit })) }
 }

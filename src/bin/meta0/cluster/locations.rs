@@ -12,23 +12,23 @@ use crate::text::words::if_any;
 
 /// What to do about a warning of the library.
 pub(crate) fn slip_remedy(warning: &Drawback, cluster: &Topology) -> String {
-    match (&warning.slip, warning.names.as_slice()) {
-        (Some(Slip::AddedAndDrained), _) => {
+    match &warning.slip {
+        Some(Slip::AddedAndDrained) => {
             "name only the old hosts or services as those to empty".to_owned()
         }
-        (Some(Slip::TwoSpellings(level)), _) => {
+        Some(Slip::TwoSpellings(level)) => {
             format!("if this is one {level}, write its name in one way everywhere")
         }
-        (Some(Slip::SplitMachine), _) => {
+        Some(Slip::SplitMachine) => {
             "give all services of a machine the same host, or it can get several replicas of a base"
                 .to_owned()
         }
-        (Some(Slip::SharedVolume), _) => {
+        Some(Slip::SharedVolume) => {
             "give each machine a location with its own host, as in host.volume".to_owned()
         }
-        (Some(Slip::NoVolume(example)), _) => format!("append the volume, as in {example}.0"),
-        (Some(Slip::NoLevel(level)), _) => level_remedy(cluster, *level),
-        (Some(Slip::MisspelledSite), [small, large]) => format!(
+        Some(Slip::NoVolume(example)) => format!("append the volume, as in {example}.0"),
+        Some(Slip::NoLevel(level)) => level_remedy(cluster, *level),
+        Some(Slip::MisspelledSite { small, large }) => format!(
             "if so, replace {small} by {large} in its locations. If not, give it a more different name"
         ),
         _ => "correct the locations".to_owned(),

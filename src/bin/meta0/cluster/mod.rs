@@ -2,7 +2,6 @@
 
 pub(crate) mod added;
 pub(crate) mod locations;
-pub(crate) mod lookup;
 pub(crate) mod planned;
 pub(crate) mod states;
 pub(crate) mod topology;

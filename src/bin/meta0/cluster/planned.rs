@@ -246,7 +246,7 @@ mod tests {
         let locations = Location::expand(pattern).unwrap();
         let cluster = listed.imagine(locations.clone()).unwrap();
         let findings = Drawback::of_locations(&cluster, &[]);
-        findings.iter().find(|finding| finding.slip == Some(Slip::LackingPart))?;
+        findings.iter().find(|finding| matches!(finding.slip, Some(Slip::LackingPart(_))))?;
         Completion::guess(&cluster, &locations[0]).complete(&cluster, pattern)
     }
 

@@ -3,22 +3,12 @@
 use std::collections::BTreeSet;
 
 use meta0::review::{Drawback, Slip};
-use meta0::{Location, Service, Topology};
+use meta0::{Location, Topology};
 
 use super::locations::{location_note, slip_remedy};
 use super::planned::{Added, short_location_note};
-use super::topology::{find_service, part_count};
+use super::topology::part_count;
 use crate::text::note::{Hint, Note};
-
-/// The locations of the planned services that a warning names.
-fn planned_locations<'a>(warning: &Drawback, cluster: &'a Topology) -> BTreeSet<&'a Location> {
-    warning
-        .names
-        .iter()
-        .filter_map(|name| find_service(cluster, name))
-        .map(Service::location)
-        .collect()
-}
 
 /// The notes for those `drawbacks` that are about locations. They come first in a report, since it
 /// may answer another question than the user meant. `added` has the patterns of the planned services.
@@ -31,11 +21,9 @@ pub(crate) fn location_warnings(
     for warning in drawbacks {
         let remedy = || Hint::from(slip_remedy(warning, cluster));
         let reason = warning.reason().map(str::to_owned);
-        match warning.slip {
+        match &warning.slip {
             None => {}
-            Some(Slip::LackingPart) => {
-                notes.extend(short_notes(&planned_locations(warning, cluster), cluster, added));
-            }
+            Some(Slip::LackingPart(short)) => notes.extend(short_notes(short, cluster, added)),
             Some(Slip::AddedAndDrained) => {
                 notes.push(Note { reason, ..Note::with_hint("added", warning.fact(), remedy()) });
             }
@@ -50,7 +38,7 @@ pub(crate) fn location_warnings(
 
 /// A note for each pattern that has a `short` location. A list can have planned services too, which
 /// no pattern has made.
-fn short_notes(short: &BTreeSet<&Location>, cluster: &Topology, added: &[Added]) -> Vec<Note> {
+fn short_notes(short: &BTreeSet<Location>, cluster: &Topology, added: &[Added]) -> Vec<Note> {
     let mut notes = Vec::new();
     for Added { pattern, locations } in added {
         if let Some(location) = shortest(locations)
@@ -60,7 +48,7 @@ fn short_notes(short: &BTreeSet<&Location>, cluster: &Topology, added: &[Added])
         }
     }
     if notes.is_empty()
-        && let Some(location) = shortest(short.iter().copied())
+        && let Some(location) = shortest(short)
     {
         notes.push(short_location_note(cluster, location, None));
     }
@@ -74,7 +62,10 @@ fn shortest<'a>(locations: impl IntoIterator<Item = &'a Location>) -> Option<&'a
 /// The warning about a planned location that lacks a part, as the hint of an error.
 pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Hint> {
     let warnings = Drawback::of_locations(cluster, &[]);
-    let warning = warnings.iter().find(|warning| warning.slip == Some(Slip::LackingPart))?;
-    let note = short_location_note(cluster, shortest(planned_locations(warning, cluster))?, None);
+    let short = warnings.iter().find_map(|warning| match &warning.slip {
+        Some(Slip::LackingPart(short)) => Some(short),
+        _ => None,
+    })?;
+    let note = short_location_note(cluster, shortest(short)?, None);
     Some(note.hints.into_iter().next()?.with_remark(note.text))
 }

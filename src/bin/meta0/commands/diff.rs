@@ -131,7 +131,8 @@ pub(crate) fn run(mut args: DiffArgs) -> Result<Verdict, Failure> {
     let (changed_dead, unchanged_dead): (Vec<Base>, Vec<Base>) =
         old.dead_bases(&topology).iter().partition(|base| changed.binary_search(base).is_ok());
     let inspector = Inspector { confirm: args.confirm, cluster: &topology, mapping: &old };
-    let mut warnings = inspector.inspect_pair(&new, unchanged_dead, args.rules.digits.is_some());
+    let mut warnings =
+        inspector.inspect_pair(&new, unchanged_dead, args.rules.merged.digits.is_some());
     if cluster.is_none() {
         warnings.extend(ids_note(&old, &new));
     }

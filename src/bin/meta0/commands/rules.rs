@@ -63,13 +63,13 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     args.rules.to_rules()?;
     args.rules.held_bases(args.rules.digits())?;
     let mut notes = Vec::new();
-    for (name, weight) in &args.rules.weight {
-        notes.extend(weight.stored_note(name, args.rules.weight_from.as_deref())?);
+    for (name, weight) in &args.rules.sizes {
+        notes.extend(weight.stored_note(name, args.rules.merged.weight_from.as_deref())?);
     }
     notes.extend(args.unstored_note());
     if let Some(loaded) = &args.rules.loaded {
         notes.extend(removed_note(&loaded.removed, &args.remove));
-        notes.extend(longer_name_note(&loaded.untyped, &args.remove));
+        notes.extend(longer_name_note(&loaded.stored, &args.remove));
     }
 
     // The note about dropped values reads the old file, so it comes before the new file.
@@ -100,12 +100,8 @@ impl RulesArgs {
     /// A note about the values that the new file lacks, although --remove doesn't name them.
     fn dropped_note(&self) -> Option<Note> {
         if let Some(loaded) = &self.rules.loaded {
-            let mut old = loaded.untyped.clone();
-            // Only an explicit `=false` removes this key.
-            old.location_from_address = false;
-            // Only `auto` removes a cap.
-            old.at_most = None;
-            old.at_most_in.clear();
+            let mut old = RulesFile::default();
+            old.proxies.clone_from(&loaded.stored.proxies);
             let hint = "an option replaces the whole list. To keep these values, name them too, \
                         as in A,B";
             return self.dropped_from(old, hint);

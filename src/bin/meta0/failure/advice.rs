@@ -7,7 +7,6 @@ use meta0::parts::{Naming, ServiceIndex};
 use meta0::review::{Advice, Concern, Drawback, Relevance, Review, Setting};
 use meta0::{RebalanceOptions, Service, Topology};
 
-use crate::cluster::lookup::Lookup;
 use crate::text::hardware::{purchase, trial};
 use crate::text::note::{Hint, KEEP_OPTIONS};
 use crate::text::words::{
@@ -26,8 +25,11 @@ pub(crate) fn drain_instead(leavers: &[String]) -> String {
 /// The same for a command that lacks some options of this one.
 pub(crate) const SAME_INPUT: &str = " (keep your input and rules)";
 
-/// The values of `--max-load` and of the rules file. The last value of a name counts.
-pub(super) type MaxLoads = [(String, NonZeroU32)];
+/// The values of `--max-load` and of the rules file.
+pub(crate) type MaxLoads = BTreeMap<String, NonZeroU32>;
+
+/// For a wording that advises no maximum load.
+pub(crate) const NO_MAX_LOADS: &MaxLoads = &BTreeMap::new();
 
 /// The input that settings refer to.
 #[derive(Clone, Copy)]
@@ -50,19 +52,16 @@ struct Instructions {
     steps: Vec<String>,
     /// The options to add, or the other command with them.
     options: Option<String>,
+    /// Whether `options` is a whole command, which is in backticks.
+    has_command: bool,
 }
 
 impl Instructions {
-    /// Whether `options` is a whole command, which is in backticks.
-    fn has_command(&self) -> bool {
-        self.options.as_ref().is_some_and(|options| options.starts_with('`'))
-    }
-
     /// The steps and the options as one imperative.
     fn imperative(&self) -> String {
         let mut clauses = self.steps.clone();
         if let Some(options) = &self.options {
-            let verb = if self.has_command() { "run" } else { "add" };
+            let verb = if self.has_command { "run" } else { "add" };
             clauses.push(format!("{verb} {options}"));
         }
         clauses.join(", and ")
@@ -85,7 +84,7 @@ impl Wording<'_> {
         if holds_services(advice) {
             text += IF_THEY_RETURN;
         }
-        if instructions.has_command() {
+        if instructions.has_command {
             text += KEEP_OPTIONS;
         }
         Hint { is_minor: !advice.is_advised(), ..priced_hint(text, advice) }
@@ -123,9 +122,11 @@ impl Wording<'_> {
 
         if settings.iter().any(|setting| matches!(setting, Setting::Rebalance(_))) {
             words.insert(0, "meta0 rebalance".to_owned());
-            return Instructions { steps, options: Some(format!("`{}`", words.join(" "))) };
+            let options = Some(format!("`{}`", words.join(" ")));
+            return Instructions { steps, options, has_command: true };
         }
-        Instructions { steps, options: (!words.is_empty()).then(|| words.join(" ")) }
+        let options = (!words.is_empty()).then(|| words.join(" "));
+        Instructions { steps, options, has_command: false }
     }
 
     fn action(self, setting: &Setting, advice: &Advice) -> Action {
@@ -276,15 +277,12 @@ fn low_max_loads<'a>(
     cluster: &'a Topology,
     needed: u64,
 ) -> BTreeMap<&'a str, NonZeroU32> {
-    let last_given: BTreeMap<_, _> =
-        given.iter().map(|(name, max_load)| (name.as_str(), *max_load)).collect();
-
     let mut by_name = BTreeMap::new();
     let mut covered = BTreeSet::new();
-    for (name, max_load) in last_given {
+    for (name, &max_load) in given {
         for index in services_named(cluster, name) {
             if low_max_load(&cluster.services()[index.index()], needed) == Some(max_load) {
-                by_name.insert(name, max_load);
+                by_name.insert(name.as_str(), max_load);
                 covered.insert(index);
             }
         }
@@ -315,7 +313,7 @@ fn services_named(cluster: &Topology, name: &str) -> Vec<ServiceIndex> {
         return cluster.by_location().to_vec();
     }
     let naming = Naming { cluster, mapping: None };
-    naming.services_of(&[name.to_owned()]).unwrap_or_default()
+    naming.services(&[name.to_owned()]).unwrap_or_default()
 }
 
 fn max_load_option(name: &str, max_load: u64) -> String {

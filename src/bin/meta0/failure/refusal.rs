@@ -10,7 +10,6 @@ use meta0::{DecommissionError, Level, RebalanceError, Topology};
 use super::Failure;
 use super::advice::{MaxLoads, Wording, drain_instead, too_low};
 use crate::cluster::locations::{level_remedy, location_as_cause};
-use crate::cluster::lookup::Lookup;
 use crate::cluster::states::down_text;
 use crate::cluster::topology::with_own_domains;
 use crate::cluster::warnings::short_location_as_cause;
@@ -51,7 +50,7 @@ impl Failure {
             ReviewError::Operation(error @ ReplaceError::Unpaired { .. }) => {
                 Self::because("no plan", error).hint(drain_instead(leavers))
             }
-            ReviewError::Input(error) if error.key == "keep_tolerance" => {
+            ReviewError::KeepTolerance(error) => {
                 Self::new(&error.reason).prefixed("--keep-tolerance").hints(remedies)
             }
             ReviewError::Input(error) => error.clone().into(),
@@ -64,7 +63,7 @@ impl Failure {
 fn drained_cluster(setup: &Setup, leavers: &[String]) -> Topology {
     let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
     let names = [setup.options.get_drain(), leavers].concat();
-    let drained = naming.services_of(&names).unwrap_or_default();
+    let drained = naming.services(&names).unwrap_or_default();
     setup.topology.drained(&drained)
 }
 

@@ -1,5 +1,6 @@
 //! Recognizes texts that are not JSON, or have other text around their JSON.
 
+use meta0::parts::byte_offset;
 use serde::de::IgnoredAny;
 use serde_json::Deserializer;
 
@@ -93,15 +94,7 @@ impl JsonState {
 
 /// The byte at which the character of a syntax error begins.
 fn error_place(text: &str, error: &serde_json::Error) -> usize {
-    // The parser counts lines and columns from 1.
-    let lines_above = text.split_inclusive('\n').take(error.line().saturating_sub(1));
-    let line_start: usize = lines_above.map(str::len).sum();
-    let mut column = error.column().saturating_sub(1);
-    // The parser reports a control character one column too early.
-    if error.to_string().starts_with("control character") {
-        column += 1;
-    }
-    (0..=line_start + column).rfind(|&byte| text.is_char_boundary(byte)).unwrap_or(0)
+    (0..=byte_offset(text, error)).rfind(|&byte| text.is_char_boundary(byte)).unwrap_or(0)
 }
 
 /// Describes a text that is not JSON. `None` if it is JSON, or if the parser's error says more.

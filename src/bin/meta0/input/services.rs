@@ -63,12 +63,10 @@ impl Cluster {
         }
     }
 
-    /// An error about the rules, with its cause in the list. A number without a unit could have any, so
+    /// An error about the weights of the list, with its cause in the list. A number without a unit could have any, so
     /// no size of its column is converted, and the library rejects the first valid one.
     pub(crate) fn with_cause(&self, mut error: InputError) -> InputError {
-        if let Some(BareSize { line, cell }) = &self.bare_weight
-            && error.key.contains("weight_from")
-        {
+        if let Some(BareSize { line, cell }) = &self.bare_weight {
             let line = grouped(*line);
             error.reason =
                 format!("line {line} of the list has {cell} without a unit, unlike other lines");

@@ -85,7 +85,7 @@ impl FileKind {
         // An array has no keys.
         let keys: Keys<'_> = serde_json::from_str(text).unwrap_or_default();
         let has = |names: [&str; 2]| names.iter().all(|name| keys.contains_key(*name));
-        if has(["command", "verdict"]) {
+        if has(["command", "ok"]) {
             return Some(WrongContent::new("is a report of meta0", text));
         }
         if has(["ok", "error"]) {
@@ -360,7 +360,7 @@ mod tests {
         for (text, what) in [
             (r#"{"status": 503, "message": "no meta0"}"#, "is an error message of a server"),
             (r#"{"ok": false, "error": {}}"#, "is an error message of meta0"),
-            (r#"{"command": "check", "verdict": "ok"}"#, "is a report of meta0"),
+            (r#"{"command": "check", "ok": true}"#, "is a report of meta0"),
         ] {
             let found = FileKind::MAPPING.mistaken_for(text).unwrap();
             assert_eq!(found.what, what);

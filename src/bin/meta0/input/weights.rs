@@ -2,24 +2,11 @@
 
 use std::num::NonZeroU64;
 
-use meta0::{Service, Topology};
+use meta0::Service;
 
 use super::Cluster;
 use crate::text::note::Note;
-use crate::text::words::{agree, first_n, quoted_option};
-
-/// The services whose blank weight counts as 1. A review decides whether this needs a warning.
-pub(crate) fn blank_weight_note(cluster: &Topology) -> Option<Note> {
-    let blank = cluster.services().iter().filter(|service| service.has_blank_weight());
-    let names: Vec<_> = blank.map(Service::address).collect();
-    if names.is_empty() || !cluster.has_weights() {
-        return None;
-    }
-    let services = agree(names.len(), "service has", "services have");
-    let text =
-        format!("{services} a blank weight, which counts as 1: {}", first_n(3, names.iter()));
-    Some(Note::with_hint("blank_weight", text, "write a weight for each service"))
-}
+use crate::text::words::quoted_option;
 
 /// A column with different sizes, unless the rules give all services weights in its place.
 pub(crate) fn size_column_note(cluster: &Cluster) -> Option<Note> {

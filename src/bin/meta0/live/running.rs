@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use meta0::Service;
+use meta0::review::Concern;
 use meta0::run::{RunMark, RunReport};
 
 use crate::cluster::topology::find_service;
@@ -38,7 +39,7 @@ pub(crate) fn mark_note(mark: &RunMark, needs_repair: bool) -> Note {
         } else {
             "wait for its end".to_owned()
         };
-        Note::with_hint("running", format!("a run is under way: {mark}"), first)
+        Note::with_hint(Concern::Running, format!("a run is under way: {mark}"), first)
             .hint(killed_hint(mark))
     } else {
         let once = "settle only once. Then plan and run the repair, even if this note stays";

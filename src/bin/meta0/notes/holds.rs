@@ -17,11 +17,12 @@ use crate::text::words::{first_names, quoted, quoted_path, repeated_option};
 pub(crate) fn stored_hold_hint(
     drawback: &Drawback,
     review: &Review,
-    rules: &RulesSource,
+    rule_args: &RuleArgs,
 ) -> Option<Hint> {
+    let rules = rule_args.loaded.as_ref()?;
     let (typed, named) =
-        (BTreeSet::from_iter(&rules.typed_holds), BTreeSet::from_iter(&drawback.names));
-    let mut stored = rules.held.clone();
+        (BTreeSet::from_iter(&rule_args.typed.held), BTreeSet::from_iter(&drawback.names));
+    let mut stored = rules.stored.held.clone();
     stored.retain(|name| !typed.contains(name));
     let ended = matching(&stored, &review.topology, |hold| named.contains(hold));
     let step = ending_step(&ended, rules)?;
@@ -58,13 +59,12 @@ pub(crate) fn lock_hints(
         let is_cause =
             |hold: &String| cluster.select(hold).iter().any(|service| kept.contains(service));
         let mut steps = Vec::new();
-        let typed = rules.map_or(&rule_args.hold, |rules| &rules.typed_holds);
-        let typed = matching(typed, cluster, is_cause);
+        let typed = matching(&rule_args.typed.held, cluster, is_cause);
         if !typed.is_empty() {
             steps.push(format!("leave out {}", repeated_option("--hold", &typed)));
         }
         if let Some(rules) = rules {
-            steps.extend(ending_step(&matching(&rules.held, cluster, is_cause), rules));
+            steps.extend(ending_step(&matching(&rules.stored.held, cluster, is_cause), rules));
         }
         hints.push(format!(
             "a hold also keeps the replicas of {}: {}; then run {}, and rebalance",
@@ -101,7 +101,7 @@ fn ending_step(names: &[String], rules: &RulesSource) -> Option<String> {
     let file = rules.path().map(quoted_path);
     // `--remove` would also drop the weight and the limits of a name.
     if let Some(file) = &file
-        && !rules.has_rules_for_held
+        && !rules.has_rules_for_held()
     {
         let remove = repeated_option("--remove", names);
         return Some(format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold"));

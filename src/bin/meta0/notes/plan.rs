@@ -9,9 +9,8 @@ use meta0::parts::Naming;
 use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service, Topology};
 
-use crate::cluster::lookup::Lookup;
 use crate::failure::advice::{Wording, priced_hint, unlock_command};
-use crate::text::note::{Hint, Note};
+use crate::text::note::{About, Hint, Note};
 use crate::text::words::{first_n, fitting, quoted_option, quoted_path, repeated_option};
 
 /// A drawback without a hint.
@@ -19,7 +18,7 @@ pub(crate) fn plain_note(drawback: &Drawback) -> Note {
     let note = Note {
         reason: drawback.reason().map(str::to_owned),
         relevance: drawback.relevance,
-        ..Note::new(drawback.concern.name(), drawback.fact())
+        ..Note::new(drawback.concern, drawback.fact())
     };
     if drawback.is_warning { note.warning() } else { note }
 }
@@ -46,15 +45,11 @@ pub(crate) fn drawback_note(
 fn implied_state(drawback: &Drawback, cluster: &Topology) -> Option<&'static str> {
     match drawback.concern {
         Concern::Evacuation => Some("score"),
-        Concern::OddWeight => {
-            let blank = cluster.services().iter().filter(|service| service.has_blank_weight());
-            blank.map(Service::address).eq(&drawback.names).then_some("blank_weight")
-        }
         Concern::Lock => {
             (drawback.names.len() == cluster.put_locked().count()).then_some("put_locked")
         }
         Concern::Absent => {
-            let absent = Naming { cluster, mapping: None }.services_of(&drawback.names).ok()?;
+            let absent = Naming { cluster, mapping: None }.services(&drawback.names).ok()?;
             let down = cluster.services().iter().filter(|service| !service.is_up());
             (absent.len() == down.count()).then_some("down")
         }
@@ -66,7 +61,7 @@ fn implied_state(drawback: &Drawback, cluster: &Topology) -> Option<&'static str
 pub(crate) fn first_line_text(warning: &Note) -> String {
     // The reason of these warnings counts a milder loss than the worst one.
     let is_larger_loss =
-        [Concern::LargerLoss, Concern::LargerDataLoss].map(Concern::name).contains(&warning.about);
+        matches!(warning.about, About::Concern(Concern::LargerLoss | Concern::LargerDataLoss));
     if is_larger_loss { warning.text.clone() } else { fitting(warning.sentence(), &warning.text) }
 }
 
@@ -149,7 +144,7 @@ pub(crate) fn weight_note(setup: &Setup, review: &Review) -> Option<Note> {
 
     let options: Vec<_> = heirs.into_iter().map(weight_option).collect();
     let hint = format!("{} keeps this in later plans", options.join(" "));
-    Some(Note::with_hint("weight", text, hint))
+    Some(Note::with_hint(Concern::Weight, text, hint))
 }
 
 /// Whether the plan gives a service another weight than the list does.

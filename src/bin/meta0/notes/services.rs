@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use meta0::reports::BreachKind;
 use meta0::review::{Concern, Review};
 use meta0::{CheckReport, Level, Rules, Service, Topology};
 
@@ -69,7 +70,7 @@ pub(crate) fn unknown_services_note(state: &CheckReport, expected: &[String]) ->
     let examples = first_n(3, sorted_names(names).iter());
     let text = format!("{replicas_are} on {services} missing from the list: {examples}");
     let hint = "if they have new addresses, `meta0 replace OLD NEW --no-copy` copies nothing";
-    Some(Note::with_hint("unknown", text, hint))
+    Some(Note::with_hint(BreachKind::Unknown, text, hint))
 }
 
 /// The services that are down, put-locked or have score 0.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use meta0::plans::WithoutSteps;
+use meta0::review::Concern;
 use meta0::{Base, Location, Plan, PrefixMapping, Service, Topology};
 use serde::Serialize;
 
@@ -13,7 +14,7 @@ use crate::failure::Failure;
 use crate::input::{Input, Placement};
 use crate::output::{Named, Output, Staged, reject_overwrites};
 use crate::planning::journal::replaced_plan_note;
-use crate::text::note::Note;
+use crate::text::note::{About, Note};
 use crate::text::words::{quoted_path, some_bases};
 
 /// The text if no output file is requested.
@@ -24,7 +25,7 @@ pub(crate) const NO_FILE_WRITTEN: &str =
 pub(crate) const PLAN: &str = "plan";
 
 /// The subject of the notes about bases whose changes wait for a peer.
-pub(super) const PEER_DOWN: &str = "waiting";
+pub(super) const PEER_DOWN: About = About::Concern(Concern::Waiting);
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PlanFiles<'a> {

@@ -48,7 +48,7 @@ impl<'a> PlanContext<'a> {
         let (cluster, mut setup) = input.setup()?;
         let mark = input.rules.live.compare_meta0().mark;
         if let Some(mark) = &mark {
-            setup = setup.with_mark(mark.clone(), unix_time());
+            setup = setup.with_mark(mark, mark.is_running(unix_time()));
         }
         Ok(Self {
             input,
@@ -81,7 +81,7 @@ impl<'a> PlanContext<'a> {
         }
         self.warnings.extend(input.confirm.warnings(setup, &harmless));
         result.map_err(|refusal| {
-            Failure::refused(&refusal, setup, leavers, &input.rules.max_load)
+            Failure::refused(&refusal, setup, leavers, &input.rules.merged.max_load)
                 .with_list_warnings(&self.cluster.notes)
         })
     }
@@ -174,7 +174,7 @@ fn mistakes_of(result: &Result<Review, Box<Refusal>>) -> &[Mistake] {
         Ok(review) => &review.mistakes,
         Err(refusal) => match &refusal.error {
             // A wrong name is reported before any mistake.
-            ReviewError::Input(error) if error.key.is_empty() => &[],
+            ReviewError::Input(_) => &[],
             _ => &refusal.mistakes,
         },
     }

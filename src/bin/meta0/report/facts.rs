@@ -101,8 +101,8 @@ impl Facts<'_> {
     fn held(&self) -> Vec<String> {
         let Self { rule_args, held_bases, .. } = self;
         let mut lines = Vec::new();
-        if !rule_args.hold.is_empty() {
-            lines.push(first_names(&rule_args.hold));
+        if !rule_args.merged.held.is_empty() {
+            lines.push(first_names(&rule_args.merged.held));
         }
         if !held_bases.is_empty() {
             let bases = plural(held_bases.len(), "base");

@@ -126,7 +126,7 @@ impl Report<'_> {
     /// For `--strict`: a warning or a problem gives exit status 1. Call this after the last note is added.
     pub(crate) fn strict(mut self) -> Self {
         let is_serious = |note: &Note| note.severity != Severity::Note;
-        if !self.verdict.is_named_ok() || self.notes.iter().any(is_serious) {
+        if !self.verdict.passes_strict || self.notes.iter().any(is_serious) {
             self.verdict = self.verdict.failing();
         }
         self

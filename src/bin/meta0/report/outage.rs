@@ -8,7 +8,7 @@ use std::{env, fmt};
 use clap::{Arg, Args, Command};
 use itertools::Itertools;
 use meta0::parts::ServiceIndex;
-use meta0::reports::ServiceLoad;
+use meta0::reports::{BreachKind, ServiceLoad};
 use meta0::review::{Advice, Review};
 use meta0::{CheckReport, Level, Service, Topology};
 
@@ -16,7 +16,7 @@ use crate::args::InputArgs;
 use crate::cluster::topology::take_domains;
 use crate::failure::advice::{SAME_INPUT, priced_hint, risk_lines};
 use crate::report::Checks;
-use crate::text::note::{Hint, Note};
+use crate::text::note::{About, Hint, Note};
 use crate::text::words::{first_names, plural, quoted, quoted_name, sorted_names};
 
 /// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
@@ -200,7 +200,7 @@ fn ip_of(address: &str) -> Option<IpAddr> {
 
 /// Whether a warning is about services that are missing from the list.
 fn is_about_unknown(warning: &Note) -> bool {
-    warning.about == "unknown"
+    warning.about == About::Breach(BreachKind::Unknown)
 }
 
 /// The command that plans the advised repair, on the input of the running command.

@@ -5,7 +5,7 @@ use meta0::{CheckReport, Plan, Rules};
 
 use crate::report::cluster::Snapshot;
 use crate::report::sentences::{ReducedBases, bases_have, stopped_phrases, uneven_loads};
-use crate::text::note::{Hint, Note};
+use crate::text::note::{About, Hint, Note};
 use crate::text::words::{agree, escaped, plural};
 
 /// The subject of the notes about bases and loads.
@@ -67,7 +67,7 @@ impl Problems {
 
         // Replicas that are down are more urgent than a meta0 service that is down, which can be
         // gone for long. But if a meta0 service is out of date, the mapping itself may be wrong.
-        let is_stale = self.meta0.iter().any(|note| note.about == "stale_meta0");
+        let is_stale = self.meta0.iter().any(|note| note.about == About::Other("stale_meta0"));
         if is_stale {
             groups.extend(self.meta0.chunks(1));
             groups.push(&self.running);
@@ -87,7 +87,7 @@ impl Problems {
     }
 
     pub(super) fn is_worst_about_mapping(&self) -> bool {
-        self.groups().first().is_some_and(|group| group[0].about == MAPPING)
+        self.groups().first().is_some_and(|group| group[0].about == About::Other(MAPPING))
     }
 
     /// What is right although there are problems.
@@ -114,7 +114,7 @@ impl Problems {
     /// of all these gets the hints.
     pub(super) fn into_notes(self, causes: Vec<Note>, hints: Vec<Hint>) -> Vec<Note> {
         let mut notes = self.groups().concat();
-        if let Some(first) = notes.iter().position(|note| note.about == MAPPING) {
+        if let Some(first) = notes.iter().position(|note| note.about == About::Other(MAPPING)) {
             notes.splice(first..first, causes);
             notes[first] = notes[first].clone().hints(hints).with_best_hints(1);
         }

@@ -44,17 +44,17 @@ impl RoomChange {
     /// The words for the room, if it belongs in this place.
     pub(crate) fn text(self, mention: Mention) -> Option<String> {
         let Self { space_before: before, space_after: after, is_purchase } = self;
-        let summary = after.summary(before.as_ref());
+
         match mention {
             Mention::Head => {
                 let is_news = before != Some(after) || is_purchase;
-                (after.has_sizes && is_news).then_some(summary)
+                (after.has_sizes && is_news).then(|| after.summary(before.as_ref()))
             }
             Mention::Price => {
                 let before = before?;
                 let is_loss = after.room < before.room && room_figure(after) != room_figure(before);
                 // The usable space counts each replica, so a hint leaves it out.
-                let (room, _usable) = summary.split_once("; ")?;
+                let room = after.room_since(Some(&before));
                 let assumption = if after.has_sizes { "" } else { " if all disks are equal" };
                 is_loss.then(|| format!("{room}{assumption}"))
             }

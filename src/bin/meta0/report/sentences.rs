@@ -8,7 +8,7 @@ use meta0::reports::{Band, BreachKind, ServiceLoad, Spread};
 use meta0::{CheckReport, Level, Plan, Rules, Service, Tolerance, Topology};
 use serde::Serialize;
 
-use crate::args::{Caps, RuleArgs};
+use crate::args::RuleArgs;
 use crate::cluster::topology::{is_up, named_levels};
 use crate::input::Placement;
 use crate::system::terminal::BAD;
@@ -26,7 +26,7 @@ pub(crate) fn rules_lines(rules: Rules, cluster: &Topology, given: &RuleArgs) ->
     let level = rules.get_level();
     let tolerance = given.tolerance();
     let mut replicas = plural(rules.replicas(), "replica");
-    if given.replicas.is_none() && rules.replicas() != Rules::default().replicas() {
+    if given.merged.replicas.is_none() && rules.replicas() != Rules::default().replicas() {
         replicas += " (as in the mapping)";
     }
     let caps = cap_phrases(rules, cluster, given);
@@ -58,12 +58,12 @@ pub(crate) fn rules_lines(rules: Rules, cluster: &Topology, given: &RuleArgs) ->
 
 /// A phrase for each stated cap, and for each default cap that the other caps don't imply.
 fn cap_phrases(rules: Rules, cluster: &Topology, given: &RuleArgs) -> Vec<String> {
-    let stated = Caps::merged(&given.at_most).levels;
+    let stated = given.capped_levels();
     let mut caps = Vec::new();
     let mut outer_cap = rules.replicas();
     for level in Level::ALL {
         let Some(cap) = rules.get_at_most(level) else { continue };
-        if stated.contains_key(&level) {
+        if stated.contains(&level) {
             caps.push((format!("a {level} (stated)"), cap));
         } else if cap < outer_cap.min(rules.default_cap(level).cap(level)) {
             caps.push((format!("a {level} (default)"), cap));

@@ -68,9 +68,9 @@ pub(super) fn summary(facts: &[Fact], notes: &[Note], medium: Medium) -> Vec<Fac
     lines.retain(|fact| fact.only.is_none_or(|only| only == medium));
     for note in notes.iter().filter(|note| note.role == Role::Fact) {
         let text = escaped(&note.text);
-        match lines.iter_mut().find(|line| line.title() == note.about) {
+        match lines.iter_mut().find(|line| line.title() == note.about.name()) {
             Some(line) => line.text = format!("{}; {text}", line.text),
-            None => lines.push(Fact::new(note.about, text)),
+            None => lines.push(Fact::new(note.about.name(), text)),
         }
     }
     lines

@@ -1,4 +1,4 @@
-//! The result of a command. The first word of its report, `ok` and `verdict` in its JSON, and its
+//! The result of a command. The first word of its report, `ok` and `finding` in its JSON, and its
 //! exit status all come from one value, so that they agree.
 
 use std::fmt;
@@ -11,14 +11,12 @@ use serde::Serialize;
 
 use crate::system::terminal::{BAD, STRONG};
 
-/// Prints as the first word of a report. Serializes as `ok`, `verdict` and `finding`, for a
+/// Prints as the first word of a report. Serializes as `ok` and `finding`, for a
 /// flattened field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct Verdict {
     /// Whether the exit status is 0.
     ok: bool,
-    #[serde(rename = "verdict")]
-    name: &'static str,
     /// The name of the first word.
     finding: &'static str,
     #[serde(skip)]
@@ -29,10 +27,13 @@ pub(crate) struct Verdict {
     /// The exit status, if it is not 0 or 1 by `ok`.
     #[serde(skip)]
     status: Option<u8>,
+    /// Whether the command has found its own result `OK`, whatever a note adds to that.
+    #[serde(skip)]
+    pub(crate) passes_strict: bool,
 }
 
 impl Verdict {
-    pub(crate) const OK: Self = Self::new(true, "ok", "OK", STRONG);
+    pub(crate) const OK: Self = Self { passes_strict: true, ..Self::new(true, "ok", "OK", STRONG) };
     /// The result is valid and balanced, but the cluster survives less than before, or there are
     /// problems that the user excluded.
     pub(crate) const OK_BUT: Self = Self::new(true, "ok_but", "OK, BUT", BAD);
@@ -42,8 +43,8 @@ impl Verdict {
     pub(crate) const NOT_OK: Self = Self::new(false, "not_ok", "NOT OK", BAD);
     /// The command did what was asked. The mapping can have problems.
     pub(crate) const DONE: Self = Self::new(true, "done", "DONE", STRONG);
-    /// A plan would do what was asked, and nothing has changed yet. Programs know it as `done`.
-    pub(crate) const PLANNED: Self = Self::new(true, "planned", "PLANNED", STRONG).as_finding();
+    /// A plan would do what was asked, and nothing has changed yet.
+    pub(crate) const PLANNED: Self = Self::new(true, "planned", "PLANNED", STRONG);
     /// The plan reaches a part of its goal.
     pub(crate) const PARTLY: Self = Self::new(true, "partly", "PARTLY", BAD);
     /// Changes of the plan are left.
@@ -51,20 +52,8 @@ impl Verdict {
     /// Changes are left, and somebody else changed the mapping too.
     const FOREIGN: Self = Self::new(false, "foreign", "FOREIGN", BAD).with_status(2);
 
-    const fn new(ok: bool, name: &'static str, word: &'static str, style: Style) -> Self {
-        Self { ok, name, finding: name, word, style, status: None }
-    }
-
-    /// The verdict of a command that only answers a question. Its JSON has the verdict `done`, and
-    /// this verdict as `finding`.
-    pub(crate) const fn as_finding(self) -> Self {
-        Self { name: Self::DONE.name, ..self }
-    }
-
-    /// The verdict of a command whose JSON has only `ok` or `not_ok` as its `verdict`, and this
-    /// verdict as `finding`.
-    pub(crate) const fn as_expectation(self) -> Self {
-        Self { name: Self::ok_if(self.ok).name, ..self }
+    const fn new(ok: bool, finding: &'static str, word: &'static str, style: Style) -> Self {
+        Self { ok, finding, word, style, status: None, passes_strict: false }
     }
 
     pub(crate) const fn with_status(self, status: u8) -> Self {
@@ -100,14 +89,9 @@ impl Verdict {
         self.finding == Self::OK.finding
     }
 
-    /// Whether the JSON has the `verdict` `ok`, whatever the first word is.
-    pub(crate) fn is_named_ok(self) -> bool {
-        self.name == Self::OK.name
-    }
-
-    /// The first word `OK, BUT`, with the same `verdict` and exit status.
+    /// The first word `OK, BUT`, with the same exit status.
     pub(crate) const fn with_but(self) -> Self {
-        Self { ok: self.ok, name: self.name, status: self.status, ..Self::OK_BUT }
+        Self { ok: self.ok, passes_strict: self.passes_strict, status: self.status, ..Self::OK_BUT }
     }
 
     /// The same words with exit status 1.

@@ -1,13 +1,11 @@
 //! A note: one finding of a report or an error, with its hints. This file lays out all of them.
 
-use meta0::review::Relevance;
+use meta0::reports::BreachKind;
+use meta0::review::{Concern, Relevance};
 use serde::{Serialize, Serializer};
 
 use crate::system::terminal::{BAD, STRONG};
 use crate::text::words::escaped;
-
-/// The subject of a note about bases whose newest data may be on services that are down.
-pub(crate) const LAST_COPIES: &str = "last_copies";
 
 /// The end of a hint that names another command without its input.
 pub(crate) const KEEP_OPTIONS: &str = " (keep your other options)";
@@ -23,7 +21,7 @@ pub(crate) struct Note {
     /// A short report leaves out minor notes.
     pub(crate) relevance: Relevance,
     /// The subject, for programs. A note about breaches has the name of their kind.
-    pub(crate) about: &'static str,
+    pub(crate) about: About,
     /// The subject of other notes that say nothing beyond this one.
     pub(crate) implies: Option<&'static str>,
     /// One fact.
@@ -55,6 +53,43 @@ pub(crate) enum Severity {
     /// Something can do harm. This is printed even with `--quiet`.
     Warning,
     Note,
+}
+
+/// The subject of a note.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum About {
+    Concern(Concern),
+    Breach(BreachKind),
+    /// A subject that only the program knows, by its name in JSON.
+    Other(&'static str),
+}
+
+impl About {
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Concern(concern) => concern.name(),
+            Self::Breach(kind) => kind.name(),
+            Self::Other(name) => name,
+        }
+    }
+}
+
+impl From<Concern> for About {
+    fn from(concern: Concern) -> Self {
+        Self::Concern(concern)
+    }
+}
+
+impl From<BreachKind> for About {
+    fn from(kind: BreachKind) -> Self {
+        Self::Breach(kind)
+    }
+}
+
+impl From<&'static str> for About {
+    fn from(name: &'static str) -> Self {
+        Self::Other(name)
+    }
 }
 
 impl Severity {
@@ -114,12 +149,12 @@ impl Hint {
 }
 
 impl Note {
-    pub(crate) fn new(about: &'static str, text: impl Into<String>) -> Self {
+    pub(crate) fn new(about: impl Into<About>, text: impl Into<String>) -> Self {
         Self {
             severity: Severity::Note,
             role: Role::Finding,
             relevance: Relevance::Normal,
-            about,
+            about: about.into(),
             implies: None,
             text: text.into(),
             reason: None,
@@ -128,12 +163,12 @@ impl Note {
     }
 
     /// What a command has assumed about its input.
-    pub(crate) fn fact(about: &'static str, text: impl Into<String>) -> Self {
+    pub(crate) fn fact(about: impl Into<About>, text: impl Into<String>) -> Self {
         Self { role: Role::Fact, ..Self::new(about, text) }
     }
 
     pub(crate) fn with_hint(
-        about: &'static str,
+        about: impl Into<About>,
         text: impl Into<String>,
         hint: impl Into<Hint>,
     ) -> Self {
@@ -239,7 +274,7 @@ impl Serialize for Note {
 
         let json = Json {
             severity: self.severity.label(),
-            about: self.about,
+            about: self.about.name(),
             text: self.sentence(),
             hint: self.hint_lines(),
         };

@@ -65,7 +65,7 @@ impl Selection {
 /// Whether a short text has one of `all` notes. Its length never decides this.
 fn is_shown(note: &Note, all: &[Note]) -> bool {
     let mut relevant = all.iter().filter(|cause| cause.relevance != Relevance::Minor);
-    let is_implied = relevant.any(|cause| cause.implies == Some(note.about));
+    let is_implied = relevant.any(|cause| cause.implies == Some(note.about.name()));
     note.relevance != Relevance::Minor && !is_implied
 }
 

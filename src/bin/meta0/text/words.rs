@@ -6,6 +6,7 @@ use std::num::NonZeroU16;
 use std::path::{MAIN_SEPARATOR, Path};
 
 use itertools::Itertools;
+pub(crate) use meta0::parts::{grouped, plural, service_label};
 use meta0::{Base, Level, Rules};
 
 /// The number of characters that the first line of a report should have at most.
@@ -31,25 +32,11 @@ pub(crate) fn escaped(text: &str) -> String {
     safe
 }
 
-/// A number with its noun: `1 base`, `10,923 bases`.
-pub(crate) fn plural(count: impl TryInto<u64>, noun: impl Display) -> String {
-    agree(count, &noun.to_string(), &format!("{noun}s"))
-}
-
 /// A number with the words that agree with it: `1 base is`, `10,923 bases are`.
 pub(crate) fn agree(count: impl TryInto<u64>, singular: &str, plural: &str) -> String {
     let count = count.try_into().unwrap_or(u64::MAX);
     let words = if count == 1 { singular } else { plural };
     format!("{} {words}", grouped(count))
-}
-
-/// A number with commas between groups of three digits: `10,923`.
-pub(crate) fn grouped(number: impl TryInto<u64>) -> String {
-    let number = number.try_into().unwrap_or(u64::MAX);
-    if number < 1000 {
-        return number.to_string();
-    }
-    format!("{},{:03}", grouped(number / 1000), number % 1000)
 }
 
 /// The text for a number, or nothing for 0.
@@ -58,11 +45,6 @@ pub(crate) fn if_any<N: Copy + Default + PartialEq>(
     text: impl FnOnce(N) -> String,
 ) -> String {
     if count == N::default() { String::new() } else { text(count) }
-}
-
-/// The name of a service for people: its address, or the location of a planned service.
-pub(crate) fn service_label(address: &str) -> &str {
-    address.strip_prefix("imagined:").unwrap_or(address)
 }
 
 /// The prefixes of the first bases of a list.

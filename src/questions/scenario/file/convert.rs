@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::concat;
 
 use super::round::RoundFile;
-use crate::cluster::{Base, Digits, InputError, Location, Service, Topology};
+use crate::cluster::{InputError, Location, RuleKey, Service, Topology};
 use crate::files::RulesFile;
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::BootstrapOptions;
@@ -35,7 +35,7 @@ impl Scenario {
         mapping: Option<PrefixMapping>,
     ) -> Result<(Self, Vec<Round>), InputError> {
         let mut joins = joining_locations(rounds)?;
-        if rules.location_from_address {
+        if rules.location_from_address == Some(true) {
             place_on_hosts(cluster, &mut joins);
         }
         let whole_cluster = with_joining_services(cluster, &joins)?;
@@ -48,9 +48,9 @@ impl Scenario {
         rules.remove_names(&gone);
 
         let in_rules = |error: InputError| error.under("rules");
-        let weighted = naming.weigh(&rules, list, &[]).map_err(in_rules)?;
-        let drained = addresses(naming, "drained", &rules.drained).map_err(in_rules)?;
-        let held = addresses(naming, "held", &rules.held).map_err(in_rules)?;
+        let weighted = naming.weigh(&rules, list).map_err(in_rules)?;
+        let drained = addresses(naming, RuleKey::Drained, &rules.drained).map_err(in_rules)?;
+        let held = addresses(naming, RuleKey::Held, &rules.held).map_err(in_rules)?;
 
         let Split { existing, joining } = Split::new(&weighted, &joins);
         let mut scenario =
@@ -85,7 +85,7 @@ impl Scenario {
             PrefixMapping::bootstrap(&open, file.digits(), &BootstrapOptions::new(rules))
                 .map_err(|error| InputError::of(&error))?
         };
-        let held_bases = held_bases(file, mapping.digits())?;
+        let held_bases = file.bases(mapping.digits())?;
 
         Ok(Self::new(topology, mapping, rules)
             .tolerance(file.tolerance.unwrap_or_default())
@@ -130,20 +130,13 @@ impl Scenario {
     }
 }
 
-/// The bases that a rules file holds.
-fn held_bases(file: &RulesFile, digits: Digits) -> Result<BTreeSet<Base>, InputError> {
-    let names = file.held_bases.iter().filter(|name| !name.is_empty());
-    let bases: Result<_, _> = names.map(|name| Base::parse(name, digits)).collect();
-    bases.map_err(|error| InputError::of(&error).under("held_bases"))
-}
-
 /// The addresses of the services that the names under a key stand for.
 fn addresses(
     naming: Naming<'_>,
-    key: &str,
+    key: RuleKey,
     names: &[String],
 ) -> Result<BTreeSet<String>, InputError> {
-    let services = naming.services(key, names)?.into_iter();
+    let services = naming.services(names).map_err(|error| error.about(key))?.into_iter();
     Ok(services.map(|service| naming.cluster.at(service).address().to_owned()).collect())
 }
 
@@ -242,7 +235,7 @@ fn resolve_round(
     let round = file.to_round([]);
     let Some(changed) = &file.rules else { return Ok(round) };
 
-    rules.change_rules(changed);
+    rules.merge(changed);
     let new_rules = rules.rules().map_err(|error| InputError::of(&error).under("rules"))?;
     let mut round = round.rules(new_rules);
     round.caps = naming.caps(changed).map_err(|error| error.under("rules"))?;
@@ -253,10 +246,11 @@ fn resolve_round(
 /// The same round with the exact names of its services.
 fn with_exact_names(file: &RoundFile, naming: Naming<'_>) -> Result<RoundFile, InputError> {
     let mut exact = file.clone();
-    exact.returns = naming.all("return", &file.returns)?;
-    exact.lose = naming.all("lose", &file.lose)?;
-    exact.drain = naming.all("drain", &file.drain)?;
-    exact.decommission = naming.all("decommission", &file.decommission)?;
+    exact.returns = naming.all(&file.returns).map_err(|error| error.under("return"))?;
+    exact.lose = naming.all(&file.lose).map_err(|error| error.under("lose"))?;
+    exact.drain = naming.all(&file.drain).map_err(|error| error.under("drain"))?;
+    exact.decommission =
+        naming.all(&file.decommission).map_err(|error| error.under("decommission"))?;
     for name in exact.replace.as_flattened_mut() {
         *name = naming.one(name).map_err(|error| error.under("replace"))?;
     }

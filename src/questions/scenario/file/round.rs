@@ -62,7 +62,7 @@ impl RoundFile {
     /// [`RoundFile::add`] stand for. It takes only exact names, and added services get no weights
     /// from the rules: [`ScenarioFile::play`](super::ScenarioFile::play) does all that the command
     /// line does.
-    pub fn to_round(&self, added: impl IntoIterator<Item = Location>) -> Round {
+    pub(super) fn to_round(&self, added: impl IntoIterator<Item = Location>) -> Round {
         let mut round = Round::new()
             .imagine(added)
             .bring_back(&self.returns)
@@ -140,11 +140,8 @@ fn changed_rules<'de, D: Deserializer<'de>>(
 
 /// The first key of these rules that a round can't change.
 fn first_fixed_key(rules: &RulesFile) -> Option<String> {
-    // `change_rules` copies only the keys that can change, so no second list of them is needed.
-    let mut changed = RulesFile::default();
-    changed.change_rules(rules);
-    let changeable = json!(changed);
-
+    const CHANGEABLE: [&str; 6] =
+        ["replicas", "min_dist", "level", "degradation", "at_most", "spread"];
     let given = json!(rules);
-    given.as_object()?.keys().find(|key| changeable.get(key).is_none()).cloned()
+    given.as_object()?.keys().find(|key| !CHANGEABLE.contains(&key.as_str())).cloned()
 }

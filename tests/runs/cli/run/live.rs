@@ -40,11 +40,11 @@ fn two_commands_change_a_namespace() {
     assert!(report.contains("input: services, mapping and digits of the namespace NS"), "{report}");
     assert!(report.contains("next: `meta0 plan run plan.json`"), "{report}");
     assert_eq!(lab.json("plan verify plan.json", 0)["ok"], true);
-    assert_eq!(lab.json("plan status plan.json", 1)["verdict"], "open");
+    assert_eq!(lab.json("plan status plan.json", 1)["finding"], "open");
     lab.assert_no_changing_request();
     lab.live("plan run plan.json").assert().code(0);
     lab.assert_at(&lab.planned());
-    assert_eq!(lab.json("plan status plan.json", 0)["verdict"], "done");
+    assert_eq!(lab.json("plan status plan.json", 0)["finding"], "done");
     lab.live("plan undo plan.json --plan undo.json").assert().code(0);
     lab.live("plan run undo.json").assert().code(0);
     lab.assert_at(&before());
@@ -257,7 +257,7 @@ fn a_stale_meta0_is_reported_and_an_audit_updates_it() {
         (lab.live("check --fail-on stale_meta0"), 1),
         (lab.live("audit"), 1),
     ]);
-    assert_eq!(tolerant.parse::<Value>().unwrap()["verdict"], "ok_but");
+    assert_eq!(tolerant.parse::<Value>().unwrap()["finding"], "ok_but");
     for (json, text) in [(check_json, check), (audit_json, audit)] {
         assert_eq!(json.parse::<Value>().unwrap()["stale_meta0"], json!(["m1:1"]));
         assert!(text.contains("m1:1"), "{text}");

@@ -12,7 +12,7 @@ impl RuleArgs {
     /// Contacts the namespace, and takes its digits.
     pub(crate) fn connect(&mut self, needed_by: &str) -> Result<Namespace, Failure> {
         let (namespace, digits) = self.live.contact(needed_by)?;
-        if let Some(given) = self.digits
+        if let Some(given) = self.merged.digits
             && given != digits
         {
             let name = escaped(&namespace.name);
@@ -20,7 +20,7 @@ impl RuleArgs {
             let hint = "leave out --digits, and `digits` in the rules file";
             return Err(Failure::new(text).hint(hint));
         }
-        self.digits = Some(digits);
+        self.merged.digits = Some(digits);
         Ok(namespace)
     }
 
@@ -67,7 +67,7 @@ impl RuleArgs {
         if self.live.proxy.is_empty() {
             return None;
         }
-        let are_from_file = self.loaded.as_ref().is_some_and(|loaded| loaded.has_proxies);
+        let are_from_file = self.loaded.is_some() && self.typed.proxies.is_empty();
         if are_from_file && let Some(Input::File(path)) = &self.file {
             // The other command reads the file of `META0_RULES` by itself.
             if default_rules_file().as_ref() == Some(path) {

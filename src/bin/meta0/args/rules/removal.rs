@@ -116,10 +116,10 @@ fn service_names(rules: &RulesFile) -> BTreeSet<String> {
     listed_names(rules).flat_map(|name| expanded(name)).collect()
 }
 
-fn listed_names(rules: &RulesFile) -> impl Iterator<Item = &String> {
+pub(super) fn listed_names(rules: &RulesFile) -> impl Iterator<Item = &String> {
     let listed = rules.drained.iter().chain(&rules.held);
-    let weighted = rules.weight.keys().chain(rules.decimal_weight.keys());
-    listed.chain(weighted).chain(rules.max_load.keys()).chain(rules.at_most_in.keys())
+    let capped = rules.at_most.iter().flat_map(|caps| caps.domains.keys());
+    listed.chain(rules.weight.keys()).chain(rules.max_load.keys()).chain(capped)
 }
 
 /// The names of a pattern with braces, or else the name itself.

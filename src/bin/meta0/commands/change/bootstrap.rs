@@ -82,7 +82,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let empty = PrefixMapping::new(args.rules.digits());
     let setup = args.rules.setup(cluster.topology.clone(), empty, ConfirmArgs::default())?;
     let review = &setup.review(&Wish::bootstrap(args.seed)).map_err(|refusal| {
-        Failure::refused(&refusal, &setup, &[], &args.rules.max_load)
+        Failure::refused(&refusal, &setup, &[], &args.rules.merged.max_load)
             .with_list_warnings(&cluster.notes)
     })?;
     let mapping = &review.after;
@@ -138,13 +138,13 @@ impl BootstrapArgs {
     fn read_rules(&mut self) -> Result<Option<Note>, Failure> {
         // Only the command line counts: a rules file also serves other commands.
         let typed = [
-            ("--tolerance", self.rules.tolerance.is_some()),
-            ("--hold-base", !self.rules.hold_base.is_empty()),
+            ("--tolerance", self.rules.typed.tolerance.is_some()),
+            ("--hold-base", !self.rules.typed.held_bases.is_empty()),
         ];
         self.rules.read_file()?;
         // These rules have no effect on a new mapping, so the report leaves them out.
-        self.rules.tolerance = None;
-        self.rules.hold_base.clear();
+        self.rules.merged.tolerance = None;
+        self.rules.merged.held_bases.clear();
         Ok(ignored_note("a new mapping", &typed))
     }
 

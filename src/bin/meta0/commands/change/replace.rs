@@ -11,7 +11,6 @@ use meta0::parts::{Naming, ServiceIndex};
 use meta0::review::Wish;
 
 use crate::args::{InputArgs, PlanArgs, name, order};
-use crate::cluster::lookup::Lookup;
 use crate::cluster::topology::{find_service, is_up};
 use crate::failure::advice::drain_instead;
 use crate::failure::{Failure, RejectedName};
@@ -80,7 +79,7 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
     let naming = Naming { cluster: &context.setup.topology, mapping: Some(&context.setup.mapping) };
     let pairs = expanded(&pairs, naming);
     let leavers: Vec<_> = pairs.iter().map(|pair| pair.old.clone()).collect();
-    naming.to_exact(&leavers)?;
+    naming.all(&leavers)?;
     for pair in &pairs {
         reject_unknown(&pair.new, naming)?;
         naming

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use meta0::files::Setup;
+use meta0::files::{RulesFile, Setup};
 use meta0::parts::Naming;
 use meta0::reports::{Breach, BreachKind, ServiceLoad};
 use meta0::review::{Concern, Review, Wish};
@@ -17,6 +17,7 @@ use crate::args::{Format, InputArgs, PageArgs, RuleArgs, Unknown, hide, order};
 use crate::cluster::topology::named_levels;
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
+use crate::failure::advice::NO_MAX_LOADS;
 use crate::input::Placement;
 use crate::input::weights::size_column_note;
 use crate::live::running::{proxy_notes, run_note};
@@ -25,7 +26,7 @@ use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Staged, print_text, reject_overwrites};
 use crate::report::{Assessment, Report, Snapshot, Verdict, to_line};
-use crate::text::note::{Note, Severity, to_text};
+use crate::text::note::{About, Note, Severity, to_text};
 use crate::text::words::escaped;
 
 const HELP: &str = "\
@@ -91,8 +92,8 @@ pub(crate) struct CheckArgs {
 impl CheckArgs {
     /// A note about the options of the command line that have no effect on a check.
     fn ignored_note(&self) -> Option<Note> {
-        let RuleArgs { hold, hold_base, .. } = &self.input.rules;
-        let typed = [("--hold", !hold.is_empty()), ("--hold-base", !hold_base.is_empty())];
+        let RulesFile { held, held_bases, .. } = &self.input.rules.typed;
+        let typed = [("--hold", !held.is_empty()), ("--hold-base", !held_bases.is_empty())];
         ignored_note("a check", &typed)
     }
 
@@ -100,8 +101,8 @@ impl CheckArgs {
     /// on a check, so the report leaves them out.
     fn remove_holds(&mut self) -> RuleArgs {
         let with_holds = self.input.rules.clone();
-        self.input.rules.hold.clear();
-        self.input.rules.hold_base.clear();
+        self.input.rules.merged.held.clear();
+        self.input.rules.merged.held_bases.clear();
         with_holds
     }
 
@@ -125,7 +126,9 @@ impl CheckArgs {
     /// deals with them.
     fn unknown_note(&self, review: &Review, warnings: &[Note]) -> Option<Note> {
         let is_confirmed = self.input.confirm.unknown == Unknown::Evacuate;
-        if is_confirmed || warnings.iter().any(|note| note.about == "unknown") {
+        if is_confirmed
+            || warnings.iter().any(|note| note.about == About::Breach(BreachKind::Unknown))
+        {
             return None;
         }
         unknown_services_note(&review.safety.check_after, review.options.get_drain())
@@ -283,7 +286,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let rule_args = &args.input.rules;
     let (cluster, mut setup) = args.input.setup()?;
     if let Some(mark) = &meta0.mark {
-        setup = setup.with_mark(mark.clone(), unix_time());
+        setup = setup.with_mark(mark, mark.is_running(unix_time()));
     }
     let mistakes = args.input.confirm.inspect(&setup)?;
     let topology = &rule_args.restrict(&cluster.topology, Some(&setup.mapping))?;
@@ -326,7 +329,9 @@ fn review(mut setup: Setup, rules: &RuleArgs) -> Result<Review, Failure> {
     let held = rules.held(naming).unwrap_or_default();
     let bases = rules.held_bases(setup.mapping.digits()).unwrap_or_default();
     setup.options = setup.options.hold(held).hold_bases(bases);
-    setup.review(&Wish::check()).map_err(|refusal| Failure::refused(&refusal, &setup, &[], &[]))
+    setup
+        .review(&Wish::check())
+        .map_err(|refusal| Failure::refused(&refusal, &setup, &[], NO_MAX_LOADS))
 }
 
 /// A line of `--list`: a breach and its domains.
@@ -370,9 +375,9 @@ fn column(names: &[&str]) -> String {
 /// Prints the short report of `--cron`: the problems, the mistakes of the input, and the hints.
 fn print_for_cron(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
     // The problems already include the breaches, so warnings about them are left out.
-    let is_found = |kind| assessment.subject.check.count(kind) > 0;
-    let mistakes =
-        assessment.warnings.iter().filter(|note| !note.about.parse().is_ok_and(is_found));
+    let check = assessment.subject.check;
+    let is_found = |note: &Note| matches!(note.about, About::Breach(kind) if check.count(kind) > 0);
+    let mistakes = assessment.warnings.iter().filter(|note| !is_found(note));
     let mistakes = mistakes.chain(assessment.notes.iter().filter(|note| note.is_warning()));
     let problems = problem_lines(assessment).join("\n");
 

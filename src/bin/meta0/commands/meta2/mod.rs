@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueHint};
 use meta0::meta2::{Maintenance, Operation, Workload};
+use meta0::review::Concern;
 use meta0::run::{RunError, RunOptions};
 
 use crate::args::{FormatArgs, TargetArgs, up_to, whole};
@@ -22,7 +23,7 @@ use crate::live::{Driver, Namespace, ONLY_FILE, REPAIRED, YES, confirm, duration
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
 use crate::system::terminal::wrap;
-use crate::text::note::{LAST_COPIES, Note, to_text};
+use crate::text::note::{Note, to_text};
 use crate::text::words::{agree, escaped, quoted};
 
 const HELP: &str = "\
@@ -214,7 +215,7 @@ impl CommonArgs {
 /// The notes that a person reads before the question.
 fn warnings(workload: &Workload) -> Vec<Note> {
     let note = |(about, text)| match about {
-        "only_file" => Note::new(LAST_COPIES, text).hints(ONLY_FILE).warning(),
+        "only_file" => Note::new(Concern::LastCopies, text).hints(ONLY_FILE).warning(),
         "source" => {
             let service = quoted(workload.service.as_deref().unwrap_or_default());
             Note::with_hint(about, text, format!("run `openio cluster lock meta2 {service}` first"))

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use meta0::meta2::{Operation, Workload};
+use meta0::review::Concern;
 
 use super::tally::Tally;
 use super::{CommonArgs, LIST_ALL, NamedArgs, warnings};
@@ -10,7 +11,7 @@ use crate::failure::Failure;
 use crate::live::running::conf_note;
 
 use crate::report::Verdict;
-use crate::text::note::{LAST_COPIES, Note};
+use crate::text::note::Note;
 use crate::text::words::{escaped, plural, quoted};
 
 const COMMAND: &str = "meta2 move";
@@ -74,7 +75,7 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
 
     if *remove_kept {
         let text = "--remove-kept removes old copies that may have data that exists nowhere else";
-        risks.push(Note::new(LAST_COPIES, text).warning());
+        risks.push(Note::new(Concern::LastCopies, text).warning());
     }
     // --from can be a location, so the name that the run has found is preferred.
     let source = workload.service.as_ref().unwrap_or(from);

@@ -187,7 +187,7 @@ impl RestUndoArgs {
     ) -> Result<Vec<Note>, Failure> {
         let mut notes = Vec::from_iter(interrupted_note(&self.file.plan));
         if let Some(rules) = &self.file.rules.0
-            && !(rules.drain.is_empty() && rules.hold.is_empty())
+            && !(rules.typed.drained.is_empty() && rules.typed.held.is_empty())
         {
             let text = "--drain and --hold have no effect on a plan that is already made";
             notes.push(Note::with_hint(PLAN, text, "make a new plan with them"));

@@ -18,7 +18,7 @@ use crate::input::Cluster;
 use crate::notes::plan::plain_note;
 use crate::output::reject_shared_stdin;
 use crate::report::{Report, Verdict};
-use crate::text::note::{Hint, Note, Role};
+use crate::text::note::{About, Hint, Note, Role};
 use crate::text::selection::Detail;
 
 const HELP: &str = "\
@@ -116,7 +116,7 @@ fn not_verified(error: &VerifyError, list_notes: &[Note]) -> Failure {
             failure.hint("use the list of services that the plan was made for")
         }
         VerifyError::Certificate { .. } => {
-            let columns = list_notes.iter().filter(|note| note.about == "columns");
+            let columns = list_notes.iter().filter(|note| note.about == About::Other("columns"));
             let hints = columns.filter(|note| note.role == Role::Fact).take(1).map(|note| {
                 Hint::from("if the plan was made without one of these columns, remove it")
                     .with_remark(&note.text)

@@ -14,7 +14,6 @@ use meta0::{Base, Change, Digits, Prefix, PrefixMapping, RebalanceError, Topolog
 use serde::Serialize;
 
 use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
-use crate::cluster::lookup::Lookup;
 use crate::cluster::topology::{has_level, take_domains};
 use crate::failure::Failure;
 use crate::input::Cluster;
@@ -189,7 +188,7 @@ fn is_hex(text: &str) -> bool {
 fn not_found(name: &String, naming: Naming<'_>) -> Failure {
     let is_base = (1..4).contains(&name.len()) && is_hex(name);
     let failure = Failure::new(format!("no base, service or location is named {name:?}"));
-    match naming.to_exact(slice::from_ref(name)) {
+    match naming.all(slice::from_ref(name)) {
         Err(error) if !error.similar.is_empty() => error.into(),
         _ if is_base => {
             failure.hint(format!("it is a base with --digits {}, if that is {DIGITS}", name.len()))

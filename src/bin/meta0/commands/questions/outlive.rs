@@ -196,7 +196,7 @@ impl Outlived<'_> {
     /// The report. `rules` are the current ones, and `current` is the check with them.
     fn report<'a>(&self, rules: Rules, current: &CheckReport) -> Report<'a> {
         let head = self.head(rules, Medium::Text);
-        let mut report = Report::new("outlive", self.verdict().as_finding(), head);
+        let mut report = Report::new("outlive", self.verdict(), head);
         report.page_head = Some(self.head(rules, Medium::Page));
         report.risks.push(("", self.risk));
 

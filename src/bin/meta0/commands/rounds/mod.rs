@@ -230,7 +230,7 @@ impl PlayedRounds {
         let at_end = before_end.and_then(|worst| worst.drawback.recounted(mapping, topology));
         let mut head = self.head(source, warnings.first(), at_end.as_ref());
         head.extend(self.room.and_then(RoomChange::line));
-        let mut report = Report::new(source.command(), self.verdict().as_expectation(), head)
+        let mut report = Report::new(source.command(), self.verdict(), head)
             .notes(self.notes(source, &warnings))
             .notes(self.where_to_buy.clone())
             .warnings(mistakes)

@@ -119,8 +119,9 @@ impl ScenarioArgs {
 
 /// Whether any rule is given except --location-from-address, which does apply to a scenario.
 fn has_unused_rules(rules: &RuleArgs) -> bool {
-    let unused = RuleArgs { location_from_address: None, ..rules.clone() };
-    unused.file.is_some() || unused.to_file() != RulesFile::default()
+    let mut unused = rules.typed.clone();
+    unused.location_from_address = None;
+    rules.file.is_some() || unused != RulesFile::default()
 }
 
 /// The plans of each round with the names of their files, such as `round-01-1.json`.
@@ -177,8 +178,8 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     reject_overwrites(&inputs, &args.page.outputs())?;
 
     let mut rules = rules_input.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
-    let typed = args.rules.0.as_ref().and_then(|options| options.location_from_address);
-    rules.location_from_address = typed.or(rules.location_from_address);
+    let typed = args.rules.0.as_ref().and_then(|options| options.typed.location_from_address);
+    rules.merged.location_from_address = typed.or(rules.merged.location_from_address);
     let cluster = services_input.read_cluster(rules.list_options())?;
     let mapping = match &mapping_input {
         Some(input) => {

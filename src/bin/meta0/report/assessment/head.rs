@@ -2,12 +2,13 @@
 
 use meta0::Plan;
 use meta0::questions::Harm;
+use meta0::reports::BreachKind;
 use meta0::review::{self, Concern, Drawback, Relevance, WorstLoss};
 
 use super::Assessment;
 use crate::notes::plan::first_line_text;
 use crate::report::sentences::proof_text;
-use crate::text::note::Note;
+use crate::text::note::{About, Note};
 use crate::text::words::{escaped, first_n, fitting, plural};
 
 const CLEAN: &str = "every base is valid, every load is in its band";
@@ -70,8 +71,12 @@ impl Assessment<'_> {
         if self.review.verdict == review::Verdict::OkBut && self.verdict.is_ok() {
             return true;
         }
-        let mut concerns = self.review.drawbacks.iter().map(|drawback| drawback.concern);
-        concerns.any(|concern| concern.is_grave() && concern.name() == warning.about)
+        let concern = match warning.about {
+            About::Concern(concern) => concern,
+            About::Breach(BreachKind::Dead) => Concern::EmptyStart,
+            _ => return false,
+        };
+        concern.is_grave() && self.review.find(concern).is_some()
     }
 
     /// What turns a plain `OK` into `OK, BUT`, although it is no warning.

@@ -13,8 +13,8 @@ use meta0::review::{Concern, Drawback, Relevance, Review};
 use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Tolerance};
 use serde::Serialize;
 
-use crate::args::{Caps, RuleArgs, RulesSource};
-use crate::failure::advice::Wording;
+use crate::args::{RuleArgs, RulesSource};
+use crate::failure::advice::{NO_MAX_LOADS, Wording};
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::notes::holds::{lock_hints, stored_hold_hint};
 use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
@@ -28,7 +28,7 @@ use crate::report::review::{ReviewKeys, advice_against};
 use crate::report::verdict::Verdict;
 use crate::report::worst::outlive_hint;
 use crate::report::{Checks, PlanCounts, Report};
-use crate::text::note::{Hint, Note};
+use crate::text::note::{About, Hint, Note};
 use crate::text::selection::Detail;
 use crate::text::words::{agree, first_bases, first_n, plural};
 
@@ -171,12 +171,12 @@ impl<'a> Assessment<'a> {
         Json {
             digits: self.review.plan.digits(),
             rules: self.rules(),
-            stated_caps: Caps::merged(&rule_args.at_most).levels.into_keys().collect(),
+            stated_caps: rule_args.capped_levels(),
             at_most_in: topology.at_most().collect(),
-            tolerance: rule_args.tolerance.filter(|&tolerance| tolerance != Tolerance::ZERO),
+            tolerance: rule_args.merged.tolerance.filter(|&tolerance| tolerance != Tolerance::ZERO),
             kept: rule_args.loaded.as_ref(),
-            drained: &rule_args.drain,
-            held: &rule_args.hold,
+            drained: &rule_args.merged.drained,
+            held: &rule_args.merged.held,
             held_bases: self.held_bases(),
             bases: self.review.after.num_bases(),
             before: if is_new { before } else { Some(state) },
@@ -212,7 +212,8 @@ impl<'a> Assessment<'a> {
         warnings.sort_by_key(|warning| warning.relevance);
         notes.sort_by_key(|note| note.relevance);
         // An absent site is the cause of the losses of a plan, and its hint prevents them.
-        if let Some(absent) = notes.iter().position(|note| note.about == Concern::Absent.name())
+        if let Some(absent) =
+            notes.iter().position(|note| note.about == About::Concern(Concern::Absent))
             && self.plan().is_some()
             && !warnings.is_empty()
         {
@@ -227,7 +228,7 @@ impl<'a> Assessment<'a> {
         }
 
         // Wrong locations can be the cause of the notes about losses and loads.
-        let is_cause = |note: &Note| note.is_warning() || note.about == SINGLE_DOMAIN;
+        let is_cause = |note: &Note| note.is_warning() || note.about == About::Other(SINGLE_DOMAIN);
         let (mut causes, other_notes): (Vec<_>, Vec<_>) =
             self.notes.iter().cloned().partition(is_cause);
         causes.extend(self.restrictions());
@@ -252,21 +253,20 @@ impl<'a> Assessment<'a> {
 
     fn note_for(&self, drawback: &Drawback) -> Note {
         let Self { review, rule_args, .. } = *self;
-        let rules = rule_args.loaded.as_ref();
+
         let note = drawback_note(drawback, review.advice_against(drawback), self.wording());
         match drawback.concern {
-            Concern::Hold => {
-                match rules.and_then(|rules| stored_hold_hint(drawback, review, rules)) {
-                    Some(hint) => plain_note(drawback).hint(hint),
-                    None => note,
-                }
-            }
+            Concern::Hold => match stored_hold_hint(drawback, review, rule_args) {
+                Some(hint) => plain_note(drawback).hint(hint),
+                None => note,
+            },
             Concern::Lock => note.hints(lock_hints(drawback, review, rule_args)),
             // The note about a run names the command that finishes it.
             Concern::Running => self.run.clone().map_or(note, Note::warning),
-            Concern::Refill => {
-                note.hint(store_drain_hint(&drawback.names, rules.and_then(RulesSource::path)))
-            }
+            Concern::Refill => note.hint(store_drain_hint(
+                &drawback.names,
+                rule_args.loaded.as_ref().and_then(RulesSource::path),
+            )),
             _ => note.hints(self.outlive_hint(drawback)),
         }
     }
@@ -290,7 +290,7 @@ impl<'a> Assessment<'a> {
         // A rebalance has its drains among its options.
         let emptied = if matches!(self.command, "decommission" | "replace") {
             let mut names = self.review.options.get_drain().to_vec();
-            names.retain(|name| !self.rule_args.drain.contains(name));
+            names.retain(|name| !self.rule_args.merged.drained.contains(name));
             names
         } else {
             Vec::new()
@@ -299,7 +299,11 @@ impl<'a> Assessment<'a> {
     }
 
     fn wording(&self) -> Wording<'a> {
-        Wording { cluster: self.checks().topology, options: &self.review.options, max_loads: &[] }
+        Wording {
+            cluster: self.checks().topology,
+            options: &self.review.options,
+            max_loads: NO_MAX_LOADS,
+        }
     }
 
     pub(crate) fn problems(&self) -> Problems {
@@ -339,7 +343,7 @@ impl<'a> Assessment<'a> {
 
         // A run explains the problems, and its own hint says to wait.
         if self.is_check()
-            && self.run.as_ref().is_some_and(|run| run.about == Concern::Running.name())
+            && self.run.as_ref().is_some_and(|run| run.about == About::Concern(Concern::Running))
         {
             return Vec::new();
         }
@@ -386,7 +390,7 @@ impl<'a> Assessment<'a> {
     fn drains(&self) -> Drains {
         let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
         let naming = Naming { cluster, mapping: Some(mapping) };
-        let drained = &self.rule_args.drain;
+        let drained = &self.rule_args.merged.drained;
         let obsolete =
             if drained.is_empty() { Vec::new() } else { self.rule_args.obsolete(naming) };
         let is_obsolete = |name: &String| obsolete.binary_search(name).is_ok();

@@ -20,9 +20,9 @@ pub(super) fn file_count(files: &BTreeMap<String, Vec<Base>>) -> usize {
 /// The worst problem, unless the numbers of files show it.
 pub(super) fn worst_problem(findings: &[Note], down: &[String]) -> Option<String> {
     let is_counted =
-        |note: &&Note| ["missing", "stray", "endangered", "stranded"].contains(&note.about);
+        |note: &&Note| ["missing", "stray", "endangered", "stranded"].contains(&note.about.name());
     let note = findings.iter().find(|note| !is_counted(note))?;
-    Some(match note.about {
+    Some(match note.about.name() {
         "unseen" if !down.is_empty() => {
             let services = agree(down.len(), "service is", "services are");
             format!("{services} down ({})", first_names(down))
@@ -78,7 +78,7 @@ pub(super) fn destroyed_note(audit: &Audit) -> Option<Note> {
 pub(super) fn file_findings(audit: &Audit, down: &[String]) -> Vec<Note> {
     let mut notes = Vec::from_iter(destroyed_note(audit));
     for note in stuck_notes(&audit.damaged, &BTreeSet::new()) {
-        notes.push(Note { about: "damaged", ..note }.hint("an audit needs --repair too"));
+        notes.push(Note { about: "damaged".into(), ..note }.hint("an audit needs --repair too"));
     }
     notes.extend(stranded_note(audit));
     notes.extend(endangered_note(audit));

@@ -25,7 +25,7 @@ use crate::live::{
 use crate::output::{is_quiet, print_text};
 use crate::report::{Report, Verdict};
 use crate::system::terminal::{self, wrap};
-use crate::text::note::{Note, to_text};
+use crate::text::note::{About, Note, to_text};
 use crate::text::words::{escaped, grouped, if_any, plural};
 
 const HELP: &str = "\
@@ -223,7 +223,7 @@ impl<'a> Survey<'a> {
         if is_running {
             // A base that moves has a file outside the mapping before its first link and after its
             // second.
-            findings.retain(|note| note.about != "stray");
+            findings.retain(|note| note.about != About::Other("stray"));
         }
 
         let run = mark.as_ref().map(|mark| mark_note(mark, !down.is_empty()));

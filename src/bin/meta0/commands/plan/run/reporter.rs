@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::time::Duration;
 
 use meta0::proxy::{Step, StepKind};
+use meta0::review::Concern;
 use meta0::run::{Preview, Retention, RunError, RunMark, RunReport};
 use serde::Serialize;
 
@@ -20,7 +21,7 @@ use crate::live::{
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
 use crate::system::terminal::wrap;
-use crate::text::note::{LAST_COPIES, Note, to_text};
+use crate::text::note::{Note, to_text};
 use crate::text::words::{
     agree, escaped, first_bases, first_names, grouped, if_any, plural, quoted, repeated_option,
     some_bases,
@@ -185,7 +186,7 @@ impl Reporter<'_> {
         if self.args.remove_kept {
             let text =
                 "--remove-kept removes old copies that may have data that exists nowhere else";
-            notes.push(Note::new(LAST_COPIES, text).warning());
+            notes.push(Note::new(Concern::LastCopies, text).warning());
         }
         notes
     }
@@ -195,17 +196,17 @@ impl Reporter<'_> {
         let note = match field {
             "returning" | "single" if !self.args.clients_stopped => {
                 let hint = "these bases change only with --clients-stopped";
-                Note::with_hint(LAST_COPIES, text, hint).warning()
+                Note::with_hint(Concern::LastCopies, text, hint).warning()
             }
             "restored" if !self.args.restore => {
                 let hints =
                     ["start their services", "otherwise these bases change only with --restore"];
-                Note::new(LAST_COPIES, text).hints(hints).warning()
+                Note::new(Concern::LastCopies, text).hints(hints).warning()
             }
             "restored" | "starting_empty" | "returning" | "single" => {
-                Note::new(LAST_COPIES, text).warning()
+                Note::new(Concern::LastCopies, text).warning()
             }
-            "only_file" => Note::new(LAST_COPIES, text).hints(ONLY_FILE).warning(),
+            "only_file" => Note::new(Concern::LastCopies, text).hints(ONLY_FILE).warning(),
             "foreign" => Note::with_hint(field, text, NEW_PLAN),
             "closed_receivers" => Note::with_hint(field, text, CLOSED_RECEIVERS).warning(),
             "hanging" => {

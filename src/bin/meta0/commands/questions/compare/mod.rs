@@ -3,6 +3,7 @@
 mod table;
 
 use clap::{Args, ValueHint};
+use meta0::files::RulesFile;
 use meta0::questions::{Comparison, Outlook};
 use meta0::review::{Concern, Relevance, Review};
 use meta0::{Level, Rules, Topology};
@@ -21,7 +22,7 @@ use crate::report::{
     Assessment, Fact, Medium, Report, Risk, RoomChange, Snapshot, Verdict, max_load_text,
     rules_lines, weights_text,
 };
-use crate::text::note::Note;
+use crate::text::note::{About, Note};
 use crate::text::selection::Detail;
 use crate::text::words::{caps_text, escaped, grouped, if_any, plural, quoted_path};
 
@@ -66,7 +67,8 @@ impl CompareArgs {
 fn read_rules(from_file: Option<&Input>, to: &mut RuleArgs) -> Result<RuleArgs, Failure> {
     let from = from_file.map(RuleArgs::read).transpose()?.unwrap_or_default();
     to.read_file()?;
-    if let (Some(from_file), Some(old), Some(new)) = (from_file, from.digits, to.digits)
+    if let (Some(from_file), Some(old), Some(new)) =
+        (from_file, from.merged.digits, to.merged.digits)
         && old != new
     {
         return Err(Failure::new(format!(
@@ -74,8 +76,9 @@ fn read_rules(from_file: Option<&Input>, to: &mut RuleArgs) -> Result<RuleArgs, 
              them"
         )));
     }
-    to.digits = to.digits.or(from.digits);
-    to.location_from_address = to.location_from_address.or(from.location_from_address);
+    to.merged.digits = to.merged.digits.or(from.merged.digits);
+    to.merged.location_from_address =
+        to.merged.location_from_address.or(from.merged.location_from_address);
     to.wants_stats = from.weighs_by_stats();
     Ok(from)
 }
@@ -170,21 +173,30 @@ impl Side<'_> {
             if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
         let caps = caps_text(rules, cluster.at_most());
         let caps = if caps.is_empty() { "none".to_owned() } else { caps };
-        let has_weights = !rule_args.weight.is_empty() || rule_args.weight_from.is_some();
+        let has_weights =
+            !rule_args.merged.weight.is_empty() || rule_args.merged.weight_from.is_some();
         let max_load = max_load_text(cluster).unwrap_or("none".to_owned());
         let weights =
             weights_text(cluster, rule_args.weight_source(listed)).unwrap_or("equal".to_owned());
         let degradation = rules.get_degradation().to_string();
         let setting = |name, is_given, value| Setting { name, is_given, value };
         [
-            setting("replicas", rule_args.replicas.is_some(), rules.replicas().to_string()),
-            setting("min_dist", rule_args.min_dist.is_some(), rules.get_min_dist().to_string()),
-            setting("level", rule_args.level.is_some(), level),
-            setting("degradation", rule_args.degradation.is_some(), degradation),
-            setting("at_most", !rule_args.at_most.is_empty(), caps),
-            setting("max_load", !rule_args.max_load.is_empty(), max_load),
-            setting("spread", rule_args.spread.is_some(), rules.is_spread().to_string()),
-            setting("tolerance", rule_args.tolerance.is_some(), rule_args.tolerance().to_string()),
+            setting("replicas", rule_args.merged.replicas.is_some(), rules.replicas().to_string()),
+            setting(
+                "min_dist",
+                rule_args.merged.min_dist.is_some(),
+                rules.get_min_dist().to_string(),
+            ),
+            setting("level", rule_args.merged.level.is_some(), level),
+            setting("degradation", rule_args.merged.degradation.is_some(), degradation),
+            setting("at_most", rule_args.merged.at_most.is_some(), caps),
+            setting("max_load", !rule_args.merged.max_load.is_empty(), max_load),
+            setting("spread", rule_args.merged.spread.is_some(), rules.is_spread().to_string()),
+            setting(
+                "tolerance",
+                rule_args.merged.tolerance.is_some(),
+                rule_args.tolerance().to_string(),
+            ),
             setting("weight", has_weights, weights),
         ]
     }
@@ -264,7 +276,7 @@ impl Compared<'_> {
             (_, Some(Survival { text, subject, .. }), _) => {
                 format!("{verdict}: {subject} more: {text}")
             }
-            (Some(main), None, _) if main.about == Concern::Weight.name() => {
+            (Some(main), None, _) if main.about == About::Concern(Concern::Weight) => {
                 format!("{verdict}: {}", main.text)
             }
             (_, None, _) => format!("{verdict}: the cluster survives the same losses"),
@@ -304,7 +316,7 @@ impl Compared<'_> {
 
     /// The report. `from_file` has the old rules.
     fn report<'a>(&self, from_file: Option<&Input>) -> Report<'a> {
-        let mut report = Report::new("compare", self.verdict().as_finding(), self.head());
+        let mut report = Report::new("compare", self.verdict(), self.head());
         // Omitted rules can be the cause of the findings.
         report.notes.extend(self.omissions_note(from_file));
         report.notes.extend_from_slice(&self.findings);
@@ -341,7 +353,8 @@ fn destroyed_text(loss: &Destroyed) -> String {
 /// A note if only the old rules drain or hold something.
 fn restrictions_note(from_file: &Input, from: &RuleArgs, to: &RuleArgs) -> Option<Note> {
     let has_any = |rules: &RuleArgs| {
-        !rules.drain.is_empty() || !rules.hold.is_empty() || !rules.hold_base.is_empty()
+        let RulesFile { drained, held, held_bases, .. } = &rules.merged;
+        !drained.is_empty() || !held.is_empty() || !held_bases.is_empty()
     };
     if !has_any(from) || has_any(to) {
         return None;

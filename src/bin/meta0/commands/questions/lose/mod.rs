@@ -5,7 +5,7 @@ mod restart;
 
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use meta0::files::Setup;
+use meta0::files::{LoadLevel, Setup};
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
 use meta0::review::{self, Setting, Wish};
@@ -15,10 +15,9 @@ use serde::Serialize;
 use crate::args::{
     ConfirmArgs, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level,
 };
-use crate::cluster::lookup::Lookup;
 use crate::cluster::topology::{domain_level, with_changed};
 use crate::failure::Failure;
-use crate::failure::advice::Wording;
+use crate::failure::advice::{NO_MAX_LOADS, Wording};
 use crate::input::{Cluster, Placement};
 use crate::output::reject_overwrites;
 use crate::report::{
@@ -155,7 +154,10 @@ pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
 impl LoseArgs {
     /// The level of --any and --temporary.
     fn level(&self, topology: &Topology) -> Result<Level, Failure> {
-        let level = self.input.rules.typed_level.unwrap_or(Level::Host);
+        let level = match self.input.rules.typed.level {
+            Some(LoadLevel::Domains(level)) => level,
+            Some(LoadLevel::Cluster) | None => Level::Host,
+        };
         require_level(topology, level)?;
         Ok(level)
     }
@@ -199,7 +201,7 @@ impl LoseArgs {
         list: &Cluster,
     ) -> Result<Verdict, Failure> {
         let InputArgs { rules, confirm, .. } = &self.input;
-        let services = Naming { cluster: topology, mapping: None }.services_of(&self.what)?;
+        let services = Naming { cluster: topology, mapping: None }.services(&self.what)?;
         // Services that are already down count as if they failed now.
         let is_down = |service: &&ServiceIndex| !topology.services()[service.index()].is_up();
         let already_down = services.iter().filter(is_down).count();
@@ -229,7 +231,8 @@ impl LoseArgs {
                     let is_hold = |setting: &Setting| matches!(setting, Setting::Hold(_));
                     refusal.advice.retain(|advice| !advice.proposal.settings.iter().any(is_hold));
                 }
-                let hints = Failure::refused(refusal, &setup, &[], &rules.max_load).into_hints();
+                let hints =
+                    Failure::refused(refusal, &setup, &[], &rules.merged.max_load).into_hints();
                 let names = fitting_names(&self.what, loss.services().len());
                 let note = Note::new("repair", format!("without {names}, no repair is possible"))
                     .because(refusal.to_string());
@@ -245,7 +248,7 @@ impl LoseArgs {
     /// The level of the one domain that fails: the level that the user has named, or else the
     /// finest that has all lost services. `None` if the cluster has no other such domain.
     fn lost_level(&self, topology: &Topology, loss: &Loss) -> Option<Level> {
-        let names = Naming { cluster: topology, mapping: None }.to_exact(&self.what).ok()?;
+        let names = Naming { cluster: topology, mapping: None }.all(&self.what).ok()?;
         let typed = match names.as_slice() {
             [name] => domain_level(topology, name),
             _ => None,
@@ -261,7 +264,7 @@ impl LoseArgs {
         list: &Cluster,
     ) -> Result<Verdict, Failure> {
         let level = self.level(topology)?;
-        let named = Naming { cluster: topology, mapping: None }.services_of(&self.what)?;
+        let named = Naming { cluster: topology, mapping: None }.services(&self.what)?;
         let loss =
             if self.what.is_empty() { None } else { Some(self.loss((mapping, topology), &named)?) };
         let services = if self.what.is_empty() { topology.by_location() } else { &named };
@@ -375,7 +378,8 @@ fn rebalance_hint(current: &Setup, level: Level) -> Option<Hint> {
         .advice
         .iter()
         .find(|advice| advice.review.safety.spread_after.confined(level) == 0)?;
-    let wording = Wording { cluster: &review.topology, options: &review.options, max_loads: &[] };
+    let wording =
+        Wording { cluster: &review.topology, options: &review.options, max_loads: NO_MAX_LOADS };
     Some(wording.hint(advice))
 }
 

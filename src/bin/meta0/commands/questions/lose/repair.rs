@@ -10,7 +10,7 @@ use crate::report::{
     Assessment, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Snapshot, Tables, Verdict,
     survived_losses,
 };
-use crate::text::note::{KEEP_OPTIONS, Note, Role, Severity};
+use crate::text::note::{About, KEEP_OPTIONS, Note, Role, Severity};
 use crate::text::words::repeated_option;
 
 impl LoseArgs {
@@ -77,7 +77,7 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: Str
         if let Some(command) = command.take_if(|_| is_serious) {
             note.hints.insert(0, command.into());
             report.notes.push(note.with_best_hints(1));
-        } else if note.about == Concern::Absent.name() {
+        } else if note.about == About::Concern(Concern::Absent) {
             // The line about the repair implies that the lost domain is emptied.
             report.notes.push(note.minor());
         } else {

@@ -3,6 +3,7 @@
 use meta0::Service;
 use meta0::parts::ServiceIndex;
 use meta0::questions::RollingRestart;
+use meta0::reports::BreachKind;
 
 use crate::cluster::topology::with_changed;
 use crate::failure::advice::SAME_INPUT;
@@ -84,7 +85,11 @@ pub(super) fn refusal_note(
         Note::with_hint("down", text, hint)
     } else if mapping.names().any(|name| cluster.find(name).is_none()) {
         let hint = format!("first repair the mapping with `meta0 rebalance`{SAME_INPUT}");
-        Note::with_hint("unknown", "replicas are on services that are missing from the list", hint)
+        Note::with_hint(
+            BreachKind::Unknown,
+            "replicas are on services that are missing from the list",
+            hint,
+        )
     } else {
         let text = format!("bases depend on a single {level} for their quorum");
         Note::with_hint("loss", text, outlive_hint(1, level, &[]))

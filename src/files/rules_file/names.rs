@@ -1,4 +1,4 @@
-//! The names in a rules file whose services have left the cluster.
+//! The names in a rules file: their patterns, and those whose services have left the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -46,11 +46,11 @@ impl RulesFile {
     pub fn gone(&self, naming: Naming<'_>) -> Vec<String> {
         let file = self.expanded(naming);
         let retired = unknown(naming, &file.drained);
-        let weighted = file.weight.keys().chain(file.decimal_weight.keys());
+        let weighted = file.weight.keys();
         let limited = file.max_load.keys().filter(|name| *name != ALL_SERVICES);
         let others = unknown(naming, file.held.iter().chain(weighted).chain(limited));
         // Any other name in `at_most` may be a misspelled level, whose cap must not be dropped.
-        let capped = unknown(naming, file.at_most_in.keys());
+        let capped = unknown(naming, file.named_caps().map(|(name, _)| name));
 
         let mut gone = overlapping(&(&others | &capped), &retired);
         gone.extend(others.into_iter().filter(|name| naming.is_gone(name)).chain(retired));
@@ -73,6 +73,25 @@ impl RulesFile {
             let (hits, others): (Vec<_>, Vec<_>) = parts.partition(|part| removed.contains(part));
             if hits.is_empty() { vec![name.clone()] } else { others }
         });
+    }
+
+    /// The same rules with one spelling for each name that has a number: patterns are expanded, IDs
+    /// become addresses, and capped domains get their whole names. A [merge](RulesFile::merge) of
+    /// such files replaces a number however it was spelled. Wrong names stay, for their errors.
+    #[must_use]
+    pub fn with_exact_names(&self, naming: Naming<'_>) -> Self {
+        let cluster = naming.cluster;
+        let address = |name: String| match cluster.find(&name) {
+            Some(service) if cluster.in_location(&name).is_empty() => {
+                cluster.at(service).address().to_owned()
+            }
+            _ => name,
+        };
+        let mut file = self.expanded(naming);
+        file.weight = file.weight.into_iter().map(|(name, n)| (address(name), n)).collect();
+        file.max_load = file.max_load.into_iter().map(|(name, n)| (address(name), n)).collect();
+        file.replace_capped(|name| naming.domains_named(name).unwrap_or(vec![name.clone()]));
+        file
     }
 
     /// The same rules, with the names of each pattern in its place.
@@ -100,30 +119,31 @@ impl RulesFile {
         self.drained = self.drained.iter().flat_map(&mut replace).collect();
         self.held = self.held.iter().flat_map(&mut replace).collect();
 
-        let weights = self.weight.keys().chain(self.decimal_weight.keys()).cloned().collect();
-        replace_keys(&mut self.weight, &weights, &mut replace);
-        replace_keys(&mut self.decimal_weight, &weights, &mut replace);
-        let max_loads = self.max_load.keys().cloned().collect();
-        replace_keys(&mut self.max_load, &max_loads, &mut replace);
+        replace_keys(&mut self.weight, &mut replace);
+        replace_keys(&mut self.max_load, &mut replace);
+        self.replace_capped(replace);
+    }
 
-        for (old_name, cap) in mem::take(&mut self.at_most_in) {
+    fn replace_capped(&mut self, mut replace: impl FnMut(&String) -> Vec<String>) {
+        let Some(caps) = &mut self.at_most else { return };
+        for (old_name, cap) in mem::take(&mut caps.domains) {
             for name in replace(&old_name) {
-                let smallest_cap = self.at_most_in.entry(name).or_insert(cap);
+                let smallest_cap = caps.domains.entry(name).or_insert(cap);
                 *smallest_cap = cap.min(*smallest_cap);
             }
         }
     }
 }
 
-/// Replaces the names of some numbers. The names in `stated` get no number of another name.
+/// Replaces the names of some numbers. A name with a number of its own keeps it.
 fn replace_keys<T: Copy>(
     numbers: &mut BTreeMap<String, T>,
-    stated: &BTreeSet<String>,
     mut replace: impl FnMut(&String) -> Vec<String>,
 ) {
-    for (old_name, number) in mem::take(numbers) {
-        for name in replace(&old_name) {
-            if name == old_name || !stated.contains(&name) {
+    let stated = mem::take(numbers);
+    for (old_name, &number) in &stated {
+        for name in replace(old_name) {
+            if name == *old_name || !stated.contains_key(&name) {
                 numbers.insert(name, number);
             }
         }
