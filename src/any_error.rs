@@ -5,21 +5,28 @@ use std::{fmt, io, iter};
 
 use thiserror::Error;
 
+use crate::cluster::DecimalWeightError;
 use crate::cluster::{
     InputError, LocationError, PrefixError, RatioError, RulesError, ServiceListError,
     ToleranceError, TopologyError,
 };
-use crate::files::{DecimalWeightError, DegradationError};
+#[cfg(feature = "review")]
+use crate::files::DegradationError;
 use crate::mapping::{AssignError, JsonError};
 use crate::operations::{BootstrapError, DecommissionError, ReaddressError, ReplaceError};
 use crate::placement::Unsatisfiable;
 use crate::plan::{ApplyError, DiffError, PlanFileError, RestError, VerifyError};
 use crate::planner::RebalanceError;
 use crate::proof::CertificateError;
+#[cfg(feature = "run")]
 use crate::proxy::AnswerError;
+#[cfg(feature = "review")]
 use crate::questions::ScenarioError;
+#[cfg(feature = "review")]
 use crate::review::{Objection, Refusal};
+#[cfg(feature = "run")]
 use crate::run::RunError;
+#[cfg(feature = "run")]
 use crate::run::containers::ContainerError;
 use crate::util::WordError;
 
@@ -53,6 +60,7 @@ pub enum AnyError {
     /// Reading or writing failed.
     Io(#[from] io::Error),
     /// An [`AnswerError`].
+    #[cfg(feature = "run")]
     Answer(#[from] AnswerError),
     /// An [`ApplyError`].
     Apply(#[from] ApplyError),
@@ -63,6 +71,7 @@ pub enum AnyError {
     /// A [`CertificateError`].
     Certificate(#[from] CertificateError),
     /// A [`ContainerError`].
+    #[cfg(feature = "run")]
     Container(#[from] ContainerError),
     /// A [`DecommissionError`].
     Decommission(#[from] DecommissionError),
@@ -75,6 +84,7 @@ pub enum AnyError {
     /// A [`LocationError`].
     Location(#[from] LocationError),
     /// An [`Objection`].
+    #[cfg(feature = "review")]
     Objection(#[from] Objection),
     /// A [`PlanFileError`].
     PlanFile(#[from] PlanFileError),
@@ -87,6 +97,7 @@ pub enum AnyError {
     /// A [`RebalanceError`].
     Rebalance(#[from] RebalanceError),
     /// A [`Refusal`].
+    #[cfg(feature = "review")]
     Refusal(#[from] Box<Refusal>),
     /// A [`ReplaceError`].
     Replace(#[from] ReplaceError),
@@ -95,10 +106,13 @@ pub enum AnyError {
     /// A [`RulesError`].
     Rules(#[from] RulesError),
     /// A [`DegradationError`].
+    #[cfg(feature = "review")]
     Degradation(#[from] DegradationError),
     /// A [`RunError`].
+    #[cfg(feature = "run")]
     Run(#[from] RunError),
     /// A [`ScenarioError`].
+    #[cfg(feature = "review")]
     Scenario(#[from] ScenarioError),
     /// A [`ServiceListError`].
     ServiceList(#[from] ServiceListError),

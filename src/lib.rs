@@ -81,8 +81,19 @@
 //!
 //! # Features
 //!
-//! `cli` builds the program `meta0`, and `tls` adds `https://` to it. They add nothing to the
-//! library. `serde` is always on, since the file formats are part of the library.
+//! | feature | adds |
+//! |---|---|
+//! | none | [`PrefixMapping`] with its four operations, plans and proofs |
+//! | `review`, on by default | the modules [`files`], [`review`] and [`questions`], and their methods of mappings and plans |
+//! | `run` | the modules [`proxy`], [`run`] and [`meta2`], and [`Plan::steps`] |
+//! | `cli` | both, and the program `meta0` |
+//! | `tls` | `https://` for the program |
+//!
+//! `serde` is always on, since the file formats are part of the library.
+
+#![cfg_attr(docsrs, feature(doc_cfg))]
+// The pages of one layer link to those of the others.
+#![cfg_attr(not(all(feature = "review", feature = "run")), allow(rustdoc::broken_intra_doc_links))]
 
 // The order of the modules is that of the methods on the page of `PrefixMapping`. Blank lines keep
 // rustfmt from sorting them.
@@ -94,19 +105,25 @@ mod plan;
 
 mod any_error;
 mod cluster;
+#[cfg(feature = "review")]
 pub mod files;
 // The guide is text, for the documentation and its tests only.
-#[cfg(any(doc, doctest))]
+#[cfg(all(any(doc, doctest), feature = "review"))]
 pub mod guide;
+#[cfg(feature = "review")]
 mod impact;
 
 mod options;
 mod placement;
 mod planner;
 pub mod proof;
+#[cfg(feature = "run")]
 pub mod proxy;
+#[cfg(feature = "review")]
 pub mod questions;
+#[cfg(feature = "review")]
 pub mod review;
+#[cfg(feature = "run")]
 pub mod run;
 
 mod util;
@@ -124,6 +141,7 @@ pub use options::{DeadBases, DecommissionOptions, MissingBases, RebalanceOptions
 pub use plan::{Change, Plan};
 pub use planner::RebalanceError;
 
+#[cfg(feature = "run")]
 pub mod meta2 {
     //! Moves, rebuilds and indexes containers, without I/O. A container is a database of meta2 services.
     //!
@@ -142,9 +160,10 @@ pub mod parts {
     //! names, the words for them, and the errors of invalid values.
 
     pub use crate::cluster::{
-        InputError, LocationError, PREFIXES, PrefixError, Ratio, RatioError, RulesError,
-        ServiceIndex, ServiceList, ServiceListError, ToleranceError, TopologyError, count_prefixes,
-        generate_short_prefixes, prefix_siblings, prefix_to_base, service_label,
+        DecimalWeight, DecimalWeightError, InputError, LoadLevel, LocationError, PREFIXES,
+        PrefixError, Ratio, RatioError, RuleKey, RulesError, ServiceIndex, ServiceList,
+        ServiceListError, ToleranceError, TopologyError, count_prefixes, generate_short_prefixes,
+        prefix_siblings, prefix_to_base, service_label,
     };
     pub use crate::mapping::{AssignError, JsonError, Naming, Rows, ServicesOf, SyntaxError};
     pub use crate::util::{WordError, byte_offset, grouped, plural};

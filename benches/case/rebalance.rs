@@ -69,7 +69,7 @@ pub(super) const CASES: [Case; 25] = [
         let options = options(size.rules()).drain(["10.0.0.1:6001"]);
         run(move || {
             let curve = mapping.rebalance_curve(&topology, &options).unwrap();
-            assert!(curve.points().len() > 2);
+            assert!(curve.points.len() > 2);
             curve
         })
     }),

@@ -78,7 +78,7 @@ impl CheckReport {
     #[must_use]
     pub fn highest_load(&self, topology: &Topology) -> Option<HighestLoad> {
         let known =
-            self.loads().iter().filter_map(|load| Some((topology.find(load.name())?, load.load())));
+            self.loads().iter().filter_map(|load| Some((topology.find(&load.name)?, load.load)));
         HighestLoad::new(topology, known, 1)
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use crate::cluster::{DecimalWeight, Domain, Level, Location, Ratio, Service, ServiceIndex};
+use crate::cluster::{DecimalWeight, Domain, Level, Location, Service, ServiceIndex};
 use crate::placement::Band;
 use crate::util::{Shown, Uncompared, padded, serialize_object};
 
@@ -22,28 +22,51 @@ use crate::util::{Shown, Uncompared, padded, serialize_object};
 /// [drained](crate::Topology::drained) service has the `score` that it had before, and
 /// `"drained": true`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct ServiceLoad {
+    /// The address of the service, or its name in the mapping if the topology lacks it.
     #[serde(rename = "addr")]
-    name: Arc<str>,
-    location: Option<Location>,
+    pub(super) name: Arc<str>,
+    /// The location of the service. `None` if the topology lacks it.
+    pub location: Option<Location>,
     score: i64,
+    /// Whether the service is [drained](crate::Topology::drained), and had a score above 0.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    drained: bool,
-    up: bool,
+    pub drained: bool,
+    /// Whether the service is up. False if the topology lacks it.
+    pub up: bool,
+    /// The [weight](Service::with_weight) of the service.
+    ///
+    /// `None` if the topology lacks it, or if all services have the same weight, which then has no
+    /// effect.
     #[serde(skip_serializing_if = "Option::is_none")]
-    weight: Option<NonZeroU16>,
+    pub weight: Option<NonZeroU16>,
     #[serde(skip)]
     unscaled_weight: Uncompared<Option<DecimalWeight>>,
+    /// The [maximum load](Service::with_max_load) of the service, if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
-    max_load: Option<NonZeroU32>,
+    pub max_load: Option<NonZeroU32>,
+    /// The service in the topology of the check. `None` if the topology lacks it.
     #[serde(skip)]
-    service: Option<ServiceIndex>,
-    load: u64,
+    pub service: Option<ServiceIndex>,
+    /// The number of bases that the service holds.
+    pub load: u64,
+    /// The number of bases that the service should hold. It is 0 if the service is unavailable or
+    /// unknown.
+    ///
+    /// `None` if the rules [can't be satisfied](crate::CheckReport::unsatisfiable), since there are
+    /// no fair shares then.
     #[serde(flatten, serialize_with = "serialize_band")]
-    band: Option<Band>,
+    pub band: Option<Band>,
 }
 
 impl ServiceLoad {
+    /// The address of the service, or its name in the mapping if it is unknown.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
     /// The load of a service of the topology.
     pub(super) fn known(
         index: ServiceIndex,
@@ -89,34 +112,10 @@ impl ServiceLoad {
         Self { weight: Some(service.weight()), unscaled_weight, ..self }
     }
 
-    /// The address of the service, or its name in the mapping if the topology lacks it.
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// The location of the service. `None` if the topology lacks it.
-    #[must_use]
-    pub const fn location(&self) -> Option<&Location> {
-        self.location.as_ref()
-    }
-
     /// The score of the service. 0 if it is drained, or if the topology lacks it.
     #[must_use]
     pub const fn score(&self) -> i64 {
         if self.drained { 0 } else { self.score }
-    }
-
-    /// Whether the service is up. False if the topology lacks it.
-    #[must_use]
-    pub const fn is_up(&self) -> bool {
-        self.up
-    }
-
-    /// Whether the service is [drained](crate::Topology::drained), and had a score above 0.
-    #[must_use]
-    pub const fn is_drained(&self) -> bool {
-        self.drained
     }
 
     /// Whether the service is available: it is up, and its score is above 0.
@@ -125,56 +124,10 @@ impl ServiceLoad {
         self.up && self.score() > 0
     }
 
-    /// The [weight](Service::with_weight) of the service.
-    ///
-    /// `None` if the topology lacks it, or if all services have the same weight, which then has no
-    /// effect.
-    #[must_use]
-    pub const fn weight(&self) -> Option<NonZeroU16> {
-        self.weight
-    }
-
     /// The [weight](Self::weight) in the unit of the rules or the list.
     #[must_use]
     pub const fn unscaled_weight(&self) -> Option<DecimalWeight> {
         self.unscaled_weight.0
-    }
-
-    /// The [maximum load](Service::with_max_load) of the service, if it has one.
-    #[must_use]
-    pub const fn max_load(&self) -> Option<NonZeroU32> {
-        self.max_load
-    }
-
-    /// The number of bases for each unit of weight. `None` without a [weight](Self::weight).
-    ///
-    /// The services in a domain of the rules' level have the same value, as far as the rules allow.
-    #[must_use]
-    pub fn load_by_weight(&self) -> Option<Ratio> {
-        let weight = self.weight?.get();
-        Some(Ratio::new(self.load, weight.into()))
-    }
-
-    /// The service in the topology of the check. `None` if the topology lacks it.
-    #[must_use]
-    pub const fn service(&self) -> Option<ServiceIndex> {
-        self.service
-    }
-
-    /// The number of bases that the service holds.
-    #[must_use]
-    pub const fn load(&self) -> u64 {
-        self.load
-    }
-
-    /// The number of bases that the service should hold. It is 0 if the service is unavailable or
-    /// unknown.
-    ///
-    /// `None` if the rules [can't be satisfied](crate::CheckReport::unsatisfiable), since there are
-    /// no fair shares then.
-    #[must_use]
-    pub const fn band(&self) -> Option<Band> {
-        self.band
     }
 
     /// The number of replicas by which the load is outside its band. `None` without a band.
@@ -197,17 +150,31 @@ impl fmt::Display for ServiceLoad {
 /// `floor` and `ceil` are null. The level is the key of the list that has the object in a
 /// [`CheckReport`](crate::CheckReport).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct DomainLoad {
+    /// The level of the domain.
     #[serde(skip)]
-    level: Level,
-    name: Arc<str>,
-    load: u64,
-    unavailable: u64,
+    pub level: Level,
+    /// The name of the domain, as in [`Domain::name`].
+    pub(super) name: Arc<str>,
+    /// The number of replicas on available services. The band is for this number.
+    pub load: u64,
+    /// The number of replicas on unavailable services, which are not part of the load.
+    pub unavailable: u64,
+    /// The number of replicas that the available services should hold.
+    ///
+    /// `None` if the rules [can't be satisfied](crate::CheckReport::unsatisfiable).
     #[serde(flatten, serialize_with = "serialize_band")]
-    band: Option<Band>,
+    pub band: Option<Band>,
 }
 
 impl DomainLoad {
+    /// The name of the domain.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
     pub(super) fn new(domain: &Domain, band: Option<Band>) -> Self {
         Self { level: domain.level(), name: domain.shared_name(), load: 0, unavailable: 0, band }
     }
@@ -219,38 +186,6 @@ impl DomainLoad {
         } else {
             self.unavailable += load;
         }
-    }
-
-    /// The level of the domain.
-    #[must_use]
-    pub const fn level(&self) -> Level {
-        self.level
-    }
-
-    /// The name of the domain, as in [`Domain::name`].
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// The number of replicas on available services. The band is for this number.
-    #[must_use]
-    pub const fn load(&self) -> u64 {
-        self.load
-    }
-
-    /// The number of replicas on unavailable services, which are not part of the load.
-    #[must_use]
-    pub const fn unavailable(&self) -> u64 {
-        self.unavailable
-    }
-
-    /// The number of replicas that the available services should hold.
-    ///
-    /// `None` if the rules [can't be satisfied](crate::CheckReport::unsatisfiable).
-    #[must_use]
-    pub const fn band(&self) -> Option<Band> {
-        self.band
     }
 
     /// The number of replicas by which the load is outside its band. `None` without a band.

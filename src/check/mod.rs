@@ -33,7 +33,7 @@
 //! many domains as its weakest base. This is exact, since each base can be considered alone.
 
 mod breach;
-mod highest;
+pub(crate) mod highest;
 mod inspection;
 mod load;
 mod operation;
@@ -41,9 +41,9 @@ mod plain;
 mod report;
 mod shape;
 mod shares;
-mod space;
+pub(crate) mod space;
 mod spread;
-mod tolerated;
+pub(crate) mod tolerated;
 mod wide;
 
 use serde::{Deserialize, Serialize};
@@ -53,13 +53,10 @@ use crate::cluster::{Rules, Tolerance};
 pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
 pub use highest::HighestLoad;
 
-pub(crate) use highest::FullDomain;
 pub use load::{DomainLoad, ServiceLoad};
 pub use report::{CheckReport, CheckSummary};
 pub use space::UsableSpace;
 pub use spread::Spread;
-
-pub(crate) use tolerated::withstands;
 
 /// The options of a check: the rules, the tolerance, and the number of examples.
 ///
@@ -139,24 +136,6 @@ impl CheckOptions {
     pub const fn examples(mut self, examples: usize) -> Self {
         self.examples = examples;
         self
-    }
-
-    /// The rules of [`new`](Self::new).
-    #[must_use]
-    pub const fn get_rules(&self) -> Rules {
-        self.rules
-    }
-
-    /// The [tolerance](Self::tolerance).
-    #[must_use]
-    pub const fn get_tolerance(&self) -> Tolerance {
-        self.tolerance
-    }
-
-    /// The number of [examples](Self::examples) of each kind of breach.
-    #[must_use]
-    pub const fn get_examples(&self) -> usize {
-        self.examples
     }
 }
 

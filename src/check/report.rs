@@ -404,18 +404,13 @@ impl CheckReport {
     ///
     /// let report = mapping.check(&cluster.with(host(5))?, &CheckOptions::new(rules));
     /// let last = &report.loads()[4];
-    /// assert_eq!((last.name(), last.load()), ("s5", 0));
-    /// assert_eq!(last.band(), Some(Band { floor: 9, ceil: 10 }));
+    /// assert_eq!((last.name(), last.load), ("s5", 0));
+    /// assert_eq!(last.band, Some(Band { floor: 9, ceil: 10 }));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
     pub fn loads(&self) -> &[ServiceLoad] {
         &self.loads
-    }
-
-    /// The load of the service with this name.
-    pub(crate) fn load_of(&self, name: &str) -> Option<&ServiceLoad> {
-        Some(&self.loads[self.loads.binary_search_by(|load| load.name().cmp(name)).ok()?])
     }
 
     /// The load of every domain of a level, in the order of [`Topology::domains`].
@@ -430,7 +425,7 @@ impl CheckReport {
     /// let mapping = PrefixMapping::from_json(r#"{"0000": ["s1", "s2", "s3"]}"#, Digits::try_from(0)?)?;
     /// let report = mapping.check(&cluster, &CheckOptions::new(Rules::new(3)?));
     /// let racks = report.domain_loads(Level::Rack).iter();
-    /// let loads: Vec<_> = racks.map(|rack| (rack.name(), rack.load())).collect();
+    /// let loads: Vec<_> = racks.map(|rack| (rack.name(), rack.load)).collect();
     /// assert_eq!(loads, [("rack1", 2), ("rack2", 1), ("rack3", 0)]);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
@@ -510,7 +505,7 @@ fn load_services(
         service_loads.push(ServiceLoad::unknown(name, load, zero_band));
     }
 
-    service_loads.sort_by(|a, b| a.name().cmp(b.name()));
+    service_loads.sort_by(|a, b| a.name.cmp(&b.name));
     service_loads
 }
 

@@ -58,8 +58,8 @@ impl CheckReport {
     /// check. `None` if none of its services has a replica.
     #[must_use]
     pub fn usable_space(&self, topology: &Topology) -> Option<UsableSpace> {
-        let open = self.loads().iter().filter(|load| load.load() > 0 || load.is_available());
-        let known = open.filter_map(|load| Some((topology.find(load.name())?, load.load())));
+        let open = self.loads().iter().filter(|load| load.load > 0 || load.is_available());
+        let known = open.filter_map(|load| Some((topology.find(&load.name)?, load.load)));
         UsableSpace::new(topology, self.bases - self.count(BreachKind::Missing), known)
     }
 }
@@ -113,14 +113,6 @@ impl UsableSpace {
         self.room_text() + &earlier.unwrap_or_default()
     }
 
-    /// The words for this room beside another: `room for 8 TB of data instead of 12`. `None` if the
-    /// rounded figures are the same.
-    pub(crate) fn room_instead_of(&self, other: &Self) -> Option<String> {
-        let other_room = figure(other.room);
-        (figure(self.room) != other_room)
-            .then(|| format!("{} instead of {other_room}", self.room_text()))
-    }
-
     /// `room for 8 TB of data`.
     pub(crate) fn room_text(&self) -> String {
         let room = figure(self.room);
@@ -144,7 +136,7 @@ impl UsableSpace {
 }
 
 /// A number with about three digits, or all those before its point.
-fn figure(number: Ratio) -> String {
+pub(crate) fn figure(number: Ratio) -> String {
     match number.floor() {
         0 => number.to_decimal(3),
         1..10 => number.to_decimal(2),

@@ -32,12 +32,12 @@ const MAX_ROUNDED_WEIGHT: u128 = 1000;
 /// # Examples
 ///
 /// ```
-/// use meta0::files::DecimalWeight;
+/// use meta0::parts::{DecimalWeight};
 ///
 /// let disks = ["3.63869".parse()?, "3.63869".parse()?, "7.27738".parse()?];
 /// assert!(DecimalWeight::scale(&disks).iter().map(|weight| weight.get()).eq([1, 1, 2]));
 /// assert_eq!("100.0".parse::<DecimalWeight>()?.to_string(), "100");
-/// # Ok::<(), meta0::files::DecimalWeightError>(())
+/// # Ok::<(), meta0::parts::DecimalWeightError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DecimalWeight(u128);
@@ -54,7 +54,7 @@ impl DecimalWeight {
 
     /// Whether another weight is more than a thousand times this one, which suggests another unit.
     #[must_use]
-    pub const fn is_negligible_beside(self, other: Self) -> bool {
+    pub(crate) const fn is_negligible_beside(self, other: Self) -> bool {
         self.0 < other.0 / 1000
     }
 

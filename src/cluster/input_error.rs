@@ -1,7 +1,6 @@
 //! The error for values of files that people write.
 
-use std::error::Error;
-use std::{fmt, iter};
+use std::fmt;
 
 use crate::util::Shown;
 
@@ -63,21 +62,8 @@ impl InputError {
         Self { reason: reason.to_string(), ..Self::default() }
     }
 
-    /// The message of another error, followed by those of its sources.
-    pub(crate) fn of(error: &dyn Error) -> Self {
-        let mut message = error.to_string();
-        for cause in iter::successors(error.source(), |&cause| cause.source()) {
-            message = format!("{message}: {cause}");
-        }
-        Self::new(message)
-    }
-
     pub(crate) fn with_hint(self, hint: impl Into<String>) -> Self {
         Self { hint: Some(hint.into()), ..self }
-    }
-
-    pub(crate) fn about(self, rule: RuleKey) -> Self {
-        Self { key: rule.to_string(), rule: Some(rule), ..self }
     }
 
     /// The same error, with the key of the enclosing object before its own. Both can be empty.

@@ -11,7 +11,7 @@ mod service;
 mod service_list;
 pub(crate) mod short_names;
 mod tolerance;
-mod topology;
+pub(crate) mod topology;
 
 pub use decimal_weight::{DecimalWeight, DecimalWeightError};
 pub use input_error::{InputError, RuleKey};
@@ -32,4 +32,4 @@ pub use rules::LoadLevel;
 pub(crate) use rules::{AtMost, CapRule, RuleSet, RulesObject};
 pub(crate) use service::weight;
 pub use topology::service_label;
-pub(crate) use topology::{JoiningRules, ip_of, unknown_names};
+pub(crate) use topology::{ip_of, unknown_names};

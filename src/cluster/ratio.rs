@@ -198,11 +198,6 @@ impl Ratio {
         other_inverse.cmp_by_parts(inverse)
     }
 
-    /// The product with a whole number.
-    pub(crate) fn times(self, factor: u16) -> Self {
-        Self { numerator: self.numerator * u128::from(factor), ..self }.reduced()
-    }
-
     /// `self * (1 - part)`, for a part of at most 1.
     pub(crate) const fn times_one_minus(self, part: Self) -> Self {
         Self {
@@ -328,13 +323,7 @@ pub struct RatioError {
     text: String,
 }
 
-impl RatioError {
-    /// The text that was read.
-    #[must_use]
-    pub fn text(&self) -> &str {
-        &self.text
-    }
-}
+impl RatioError {}
 
 #[cfg(test)]
 mod tests {

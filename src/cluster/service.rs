@@ -243,20 +243,11 @@ impl Service {
         self
     }
 
-    /// Sets a weight that the rules name, even if it is 1.
-    pub(crate) fn with_stated_weight(self, weight: NonZeroU16) -> Self {
-        Self {
-            own_weight: Uncompared((weight.get() == 1).then_some(true)),
-            ..self.with_weight(weight)
-        }
-    }
-
-    /// Sets the weight of a service that has none in the list or in the rules.
-    pub(crate) fn with_default_weight(self, weight: NonZeroU16) -> Self {
-        Self {
-            own_weight: Uncompared((weight.get() > 1).then_some(false)),
-            ..self.with_weight(weight)
-        }
+    /// The same service with a weight that is stated for it, or that it has only by default.
+    pub(crate) fn with_weight_as(self, weight: NonZeroU16, is_stated: bool) -> Self {
+        // Without the flag, a weight counts as stated unless it is 1.
+        let flag = (is_stated == (weight.get() == 1)).then_some(is_stated);
+        Self { own_weight: Uncompared(flag), ..self.with_weight(weight) }
     }
 
     /// Records the number that the weight was scaled from.
@@ -277,10 +268,9 @@ impl Service {
         Self { blank_in_list: Uncompared(is_blank), ..self }
     }
 
-    /// Whether the weight is 1 only because the list leaves it
-    /// [blank](crate::parts::ServiceList::blank_weights).
+    /// Whether the weight is 1 only because the list leaves it blank.
     #[must_use]
-    pub(crate) fn has_blank_weight(&self) -> bool {
+    pub fn has_blank_weight(&self) -> bool {
         self.blank_in_list.0
             && !self.has_own_weight()
             && self.unscaled_weight().whole() == Some(NonZeroU64::MIN)
@@ -288,7 +278,7 @@ impl Service {
 
     /// Sets the weight of another service as the default weight of this one.
     pub(crate) fn with_weight_of(self, other: &Self) -> Self {
-        self.with_default_weight(other.weight).with_unscaled_weight(other.unscaled_weight())
+        self.with_weight_as(other.weight, false).with_unscaled_weight(other.unscaled_weight())
     }
 
     /// Whether the list or the rules state the weight. If not, the service inherits the weight of a
@@ -369,7 +359,7 @@ impl Service {
     }
 
     /// The weight in the unit of the rules or the list, such as 3.64. [`Service::weight`] is this
-    /// number after [scaling](crate::files::DecimalWeight::scale).
+    /// number after [scaling](crate::parts::DecimalWeight::scale).
     #[must_use]
     pub fn unscaled_weight(&self) -> DecimalWeight {
         self.unscaled_weight.0.unwrap_or_else(|| NonZeroU64::from(self.weight).into())

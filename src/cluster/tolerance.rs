@@ -128,12 +128,6 @@ pub struct ToleranceError {
 }
 
 impl ToleranceError {
-    /// The text that was read.
-    #[must_use]
-    pub fn text(&self) -> &str {
-        &self.text
-    }
-
     fn reason(&self) -> String {
         match self.text.parse::<u32>() {
             Ok(factor @ 2..=100) => {

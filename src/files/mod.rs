@@ -4,11 +4,11 @@
 //! input of a plan. Only the program reads services from CSV or from a table. For such a list,
 //! create each [`Service`](crate::Service), and write the list with serde.
 
+mod holds;
 mod rules_file;
 mod setup;
 pub mod with_digits;
 
-pub use crate::cluster::{DecimalWeight, DecimalWeightError, LoadLevel, RuleKey};
 pub use rules_file::{Caps, Degradation, DegradationError, RulesFile};
 pub use setup::Setup;
 

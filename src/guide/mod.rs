@@ -35,9 +35,11 @@ pub mod strategy {}
 #[doc = include_str!("keeping.md")]
 pub mod keeping {}
 
+#[cfg(feature = "run")]
 #[doc = include_str!("carrying_out.md")]
 pub mod carrying_out {}
 
+#[cfg(feature = "run")]
 #[doc = include_str!("containers.md")]
 pub mod containers {}
 

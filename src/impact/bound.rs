@@ -20,7 +20,7 @@
 use std::borrow::Cow;
 
 use super::exposure::{Exposure, SharedBase};
-use crate::util::Unit;
+use crate::util::index::Unit;
 
 /// The weight of one base in the bound. All numbers up to 16 divide it, so weights are rarely
 /// rounded. They are always rounded up.

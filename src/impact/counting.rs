@@ -19,7 +19,7 @@ use std::collections::BinaryHeap;
 
 use super::exposure::{Exposure, UnitReplicas};
 use super::ranking::UnitsLost;
-use crate::util::Unit;
+use crate::util::index::Unit;
 
 /// The maximum number of units in a [`Set`].
 const MAX_UNITS: usize = 8;

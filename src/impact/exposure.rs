@@ -12,7 +12,8 @@ use std::ops::AddAssign;
 use super::Harm;
 use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, with_rows};
-use crate::util::{Lists, MappingIndex, Place, Unit};
+use crate::util::index::Unit;
+use crate::util::{Lists, MappingIndex, Place};
 
 /// The number of replicas that a base has in a unit.
 #[derive(Debug, Clone, Copy)]
@@ -212,7 +213,7 @@ impl Exposure {
         let mut counter = Counter::new(&places, topology, harm, units);
         let unit_count = units.count;
 
-        let mut by_base = Lists::with_capacity(mapping.num_bases(), mapping.table().len());
+        let mut by_base = Lists::from_starts(vec![0], Vec::with_capacity(mapping.table().len()));
         let mut spare = Vec::with_capacity(mapping.num_bases());
         let mut holdings = Vec::new();
         for row in mapping.rows() {

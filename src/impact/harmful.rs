@@ -9,7 +9,8 @@ use super::exposure::{Exposure, UnitReplicas, Units};
 use super::worst::WorstOptions;
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
-use crate::util::{Lists, Unit, distinct_sorted};
+use crate::util::index::Unit;
+use crate::util::{Lists, distinct_sorted};
 
 /// The maximum number of domains in the losses that can be counted.
 const MAX_DOMAINS: usize = 3;
@@ -42,15 +43,15 @@ impl PrefixMapping {
     /// ```
     #[must_use]
     pub fn count_harmful_losses(&self, topology: &Topology, options: &WorstOptions) -> Option<u64> {
-        let count = options.get_count();
+        let count = options.count;
         if count > MAX_DOMAINS {
             return None;
         }
 
-        let level = options.get_level();
+        let level = options.level;
         let domain_of = |service| Unit::new(topology.domain_at(level, service));
         let units = Units { count: topology.domains(level).len(), unit_of: &domain_of };
-        let exposure = Exposure::new(self, topology, options.get_harm(), units);
+        let exposure = Exposure::new(self, topology, options.harm, units);
 
         let sets_of_base = |base| choices(exposure.units_of(base).len(), count);
         let sets: u64 = (0..exposure.bases()).map(sets_of_base).sum();

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::exposure::{Exposure, SharedBase};
-use crate::util::Unit;
+use crate::util::index::Unit;
 
 /// Units that are lost at once, and the number of bases that this hurts.
 #[derive(Debug)]

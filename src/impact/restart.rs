@@ -34,27 +34,29 @@ use super::exposure::{Exposure, SharedBase, Units};
 use super::{DomainsLost, Harm};
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::util::{Lists, Shown, Unit};
+use crate::util::index::Unit;
+use crate::util::{Lists, Shown};
 
 /// The rounds in which services can restart while every base keeps its quorum.
 ///
 /// Made by [`PrefixMapping::rolling_restart`]. Prints a line for each round. Serializes as an
 /// object with `level`, `rounds` (names of domains), `at_least` and `never`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct RollingRestart {
-    level: Level,
+    /// The level of the domains that restart together.
+    pub level: Level,
     rounds: Vec<Vec<Arc<str>>>,
-    at_least: usize,
-    never: Vec<DomainsLost>,
+    /// A proven lower bound on the number of rounds. There may be no schedule with so few.
+    pub at_least: usize,
+    /// The domains that are in no round, since each takes the quorum of some bases alone, with the
+    /// number of these bases.
+    ///
+    /// The bases must move first, or they lose their quorum during the restart.
+    pub never: Vec<DomainsLost>,
 }
 
 impl RollingRestart {
-    /// The level of the domains that restart together.
-    #[must_use]
-    pub const fn level(&self) -> Level {
-        self.level
-    }
-
     /// The domains of each round, ascending by location.
     ///
     /// The services of a round can be down together, after those of the previous round are back.
@@ -63,21 +65,6 @@ impl RollingRestart {
         &self,
     ) -> impl ExactSizeIterator<Item = impl ExactSizeIterator<Item = &str> + Clone> + Clone {
         self.rounds.iter().map(|round| round.iter().map(AsRef::as_ref))
-    }
-
-    /// A proven lower bound on the number of rounds. There may be no schedule with so few.
-    #[must_use]
-    pub const fn at_least(&self) -> usize {
-        self.at_least
-    }
-
-    /// The domains that are in no round, since each takes the quorum of some bases alone, with the
-    /// number of these bases.
-    ///
-    /// The bases must move first, or they lose their quorum during the restart.
-    #[must_use]
-    pub fn never(&self) -> &[DomainsLost] {
-        &self.never
     }
 }
 

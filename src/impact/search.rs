@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 use super::bound::{Gain, ONE_BASE, Pairs};
 use super::exposure::{Exposure, UnitReplicas};
 use super::ranking::{Ranking, UnitsLost};
-use crate::util::Unit;
+use crate::util::index::Unit;
 
 /// The default limit of the search. A step is a visit to a unit, or to one unit of a base.
 pub(super) const DEFAULT_STEPS: u64 = 400_000_000;

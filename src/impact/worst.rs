@@ -12,7 +12,8 @@ use super::ranking::{Ranking, UnitsLost};
 use super::search;
 use crate::cluster::{Domain, Level, Topology};
 use crate::mapping::PrefixMapping;
-use crate::util::{Listed, Unit, padded};
+use crate::util::index::Unit;
+use crate::util::{Listed, padded};
 
 /// The options of [`PrefixMapping::worst_losses`]: which losses to compare, and which harm counts.
 ///
@@ -22,9 +23,9 @@ use crate::util::{Listed, Unit, padded};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct WorstOptions {
-    level: Level,
-    count: usize,
-    harm: Harm,
+    pub(super) level: Level,
+    pub(super) count: usize,
+    pub(super) harm: Harm,
     examples: usize,
     max_steps: u64,
 }
@@ -54,36 +55,6 @@ impl WorstOptions {
     pub const fn max_steps(mut self, max_steps: u64) -> Self {
         self.max_steps = max_steps;
         self
-    }
-
-    /// The level.
-    #[must_use]
-    pub const fn get_level(&self) -> Level {
-        self.level
-    }
-
-    /// The number of domains that are lost at once.
-    #[must_use]
-    pub const fn get_count(&self) -> usize {
-        self.count
-    }
-
-    /// The harm that counts.
-    #[must_use]
-    pub const fn get_harm(&self) -> Harm {
-        self.harm
-    }
-
-    /// How many of the worst losses are kept, and how many of the best.
-    #[must_use]
-    pub const fn get_examples(&self) -> usize {
-        self.examples
-    }
-
-    /// The maximum number of steps of the search for the worst loss of three or more domains.
-    #[must_use]
-    pub const fn get_max_steps(&self) -> u64 {
-        self.max_steps
     }
 }
 

@@ -92,11 +92,4 @@ impl PrefixMapping {
         Self::from_table(digits, self.names.clone(), self.width, table)
             .with_replaced(self.replaced.clone())
     }
-
-    /// The number of replicas that every base has, unless they differ. Missing bases don't count.
-    pub(crate) fn common_replicas(&self) -> Option<usize> {
-        let mut counts = self.rows().map(<[_]>::len).filter(|&count| count > 0);
-        let first = counts.next()?;
-        counts.all(|count| count == first).then_some(first)
-    }
 }

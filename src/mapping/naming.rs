@@ -159,12 +159,6 @@ impl<'a> Naming<'a> {
         Ok(self.select(&exact_names).into_iter().collect())
     }
 
-    /// The services of the cluster that one name stands for, in ascending order.
-    pub(crate) fn services_named(self, name: &str) -> Result<Vec<ServiceIndex>, InputError> {
-        let exact_names = self.all(&[name.to_owned()])?;
-        Ok(self.select(&exact_names).into_iter().collect())
-    }
-
     /// The services of some exact names.
     fn select(self, names: &[String]) -> BTreeSet<ServiceIndex> {
         names.iter().flat_map(|name| self.cluster.select(name)).collect()
@@ -172,7 +166,7 @@ impl<'a> Naming<'a> {
 
     /// Whether a name is unknown, and doesn't look like a misspelled one.
     #[must_use]
-    pub fn is_gone(self, name: &str) -> bool {
+    pub(crate) fn is_gone(self, name: &str) -> bool {
         self.is_unknown(name) && self.locations_within_typo(name).next().is_none()
     }
 

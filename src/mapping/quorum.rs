@@ -168,14 +168,9 @@ impl PrefixMapping {
         self.bases_where(topology, |replicas, up| up > 0 && up < replicas / 2)
     }
 
-    /// The dead and the stuck bases, ascending.
-    pub(crate) fn immovable_bases(&self, topology: &Topology) -> Vec<Base> {
-        self.bases_where(topology, |replicas, up| replicas > 0 && up < (replicas / 2).max(1))
-    }
-
     /// The bases for which `condition(replicas, up)` is true. It must be false if all replicas are
     /// up.
-    fn bases_where(
+    pub(crate) fn bases_where(
         &self,
         topology: &Topology,
         condition: impl Fn(usize, usize) -> bool,

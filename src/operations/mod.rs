@@ -10,7 +10,7 @@ mod rebalance;
 
 pub(crate) mod decommission;
 
-mod replace;
+pub(crate) mod replace;
 
 mod readdress;
 
@@ -19,6 +19,5 @@ pub use decommission::Stuck;
 pub use readdress::ReaddressError;
 pub use replace::{ReplaceError, ReplaceOptions};
 
-pub(crate) use bootstrap::{BootstrapError, BootstrapOptions};
+pub(crate) use bootstrap::BootstrapError;
 pub(crate) use decommission::DecommissionError;
-pub(crate) use replace::same_restrictions;

@@ -1,5 +1,6 @@
 //! The options of a decommission, and its strategies.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
@@ -240,7 +241,7 @@ impl DecommissionOptions {
     /// let result = |options| -> Result<_, AnyError> {
     ///     let plan = mapping.decommission(&cluster, ["s4"], &options)?;
     ///     let check = mapping.apply(&plan)?.check(&plan.target(&cluster), &CheckOptions::new(rules));
-    ///     Ok((check.loads()[0].load(), check.is_valid()))
+    ///     Ok((check.loads()[0].load, check.is_valid()))
     /// };
     /// assert!(result(DecommissionOptions::new(rules))?.0 > 4);
     /// assert_eq!(result(DecommissionOptions::new(rules).hold(["s1"]))?, (4, true));
@@ -330,10 +331,16 @@ impl DecommissionOptions {
     pub fn get_hold(&self) -> &[String] {
         &self.hold
     }
+}
 
-    /// The [strategy](Self::strategy) that chooses the new service of each freed replica.
-    #[must_use]
-    pub const fn get_strategy(&self) -> Strategy {
-        self.strategy
+impl DecommissionOptions {
+    /// The same options with some bases left as they are. A decommission can't hold bases, so it
+    /// names the others. `freed` are all bases of the services that leave.
+    pub(crate) fn sparing(mut self, held: &[Base], freed: impl Iterator<Item = Base>) -> Self {
+        if !held.is_empty() {
+            let held = BTreeSet::from_iter(held);
+            self.bases.get_or_insert_with(|| freed.collect()).retain(|base| !held.contains(base));
+        }
+        self
     }
 }

@@ -5,7 +5,6 @@
 
 mod data;
 mod decommission;
-mod holds;
 mod rebalance;
 
 pub use data::{DeadBases, MissingBases};

@@ -261,7 +261,7 @@ impl RebalanceOptions {
     /// let options = RebalanceOptions::new(rules).drain(["s4"]);
     /// assert_eq!(mapping.rebalance(&cluster, &options)?.moves(), 12);
     /// let plan = mapping.rebalance(&cluster, &options.max_moves(5))?;
-    /// assert_eq!((plan.moves(), plan.shortfall().map(|left| left.moves())), (5, Some(7)));
+    /// assert_eq!((plan.moves(), plan.shortfall().map(|left| left.moves)), (5, Some(7)));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]

@@ -8,7 +8,7 @@
 //! Several domains can have this room. The domain that holds the least of a base comes first, since
 //! its loss does the least harm.
 //!
-//! Advice adds more than this minimum: see [`Topology::placements`].
+//! The advice of a review adds more than this minimum.
 
 use std::fmt::{self, Write};
 
@@ -35,7 +35,7 @@ pub struct Addition {
     /// The name of the domain around them; `None` if this is the cluster.
     pub domain: Option<String>,
     #[serde(skip)]
-    pub(super) planned: Vec<Service>,
+    pub(crate) planned: Vec<Service>,
 }
 
 impl fmt::Debug for Addition {
@@ -63,20 +63,10 @@ impl Addition {
         let count = services.div_ceil(rules.cap(level).into());
         Self { count, level, services, domain: domain.and_then(real_name), planned: Vec::new() }
     }
-
-    /// The total number of new services.
-    pub(crate) fn total(additions: &[Self]) -> usize {
-        additions.iter().map(|addition| addition.services).sum()
-    }
-
-    /// The total number of new domains.
-    pub(crate) fn domain_count(additions: &[Self]) -> usize {
-        additions.iter().map(|addition| addition.count).sum()
-    }
 }
 
 /// The name of a domain, unless the locations of its services lack this level.
-pub(super) fn real_name(name: &str) -> Option<String> {
+pub(crate) fn real_name(name: &str) -> Option<String> {
     (name != UNNAMED).then(|| name.to_owned())
 }
 
@@ -96,12 +86,6 @@ impl fmt::Display for Addition {
 }
 
 impl Topology {
-    /// The topology with planned services. `None` if they are too many.
-    pub(crate) fn with_additions(&self, additions: &[Addition]) -> Option<Self> {
-        let planned = additions.iter().flat_map(Addition::planned);
-        self.with_services(self.services().iter().chain(planned).cloned()).ok()
-    }
-
     /// Whether a base can have all its replicas under the rules.
     pub(crate) fn can_keep(&self, rules: Rules) -> bool {
         Room::new(self, rules).total() >= rules.replicas().into()
@@ -134,7 +118,7 @@ impl Topology {
 
 /// How much of a cluster is around a service. The domains with the least get new services first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Crowd {
+pub(crate) struct Crowd {
     /// The number of replicas that its site, its rack and its host have room for.
     room: [u64; 3],
     /// Their numbers of services.
@@ -142,7 +126,7 @@ pub(super) struct Crowd {
 }
 
 impl Crowd {
-    pub(super) fn around(domain: &Domain, topology: &Topology, room: &Room) -> Self {
+    pub(crate) fn around(domain: &Domain, topology: &Topology, room: &Room) -> Self {
         let member = topology.members(domain)[0];
         // A domain is not judged by one of its parts.
         let levels = [Level::Site, Level::Rack, Level::Host].map(|level| level.min(domain.level()));
@@ -157,14 +141,14 @@ impl Crowd {
 /// The number of replicas that the cap of each domain allows beyond the room of its parts. New
 /// services in the domain can hold them.
 #[derive(Clone)]
-pub(super) struct SpareRoom {
+pub(crate) struct SpareRoom {
     /// By level and domain.
     domains: [Vec<u64>; 4],
 }
 
 impl SpareRoom {
     /// `room` is that for `bases` bases.
-    pub(super) fn new(topology: &Topology, rules: Rules, room: &Room, bases: u64) -> Self {
+    pub(crate) fn new(topology: &Topology, rules: Rules, room: &Room, bases: u64) -> Self {
         let mut domains = [const { Vec::new() }; 4];
         for level in Level::ALL {
             let cap_of = topology.caps(rules, level);
@@ -183,14 +167,14 @@ impl SpareRoom {
     }
 
     /// The room for new services in a domain. The cluster, which is `None`, has no cap.
-    pub(super) fn of(&self, topology: &Topology, domain: Option<&Domain>) -> u64 {
+    pub(crate) fn of(&self, topology: &Topology, domain: Option<&Domain>) -> u64 {
         let rooms =
             enclosing(topology, domain).map(|(level, index)| self.domains[level.index()][index]);
         rooms.min().unwrap_or(u64::MAX)
     }
 
     /// Takes room for up to `wanted` replicas in a domain, and returns their number.
-    pub(super) fn take(
+    pub(crate) fn take(
         &mut self,
         topology: &Topology,
         domain: Option<&Domain>,

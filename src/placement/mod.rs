@@ -1,16 +1,14 @@
 //! What the rules allow on a topology: the room of one base, and the fair share of each service.
 
-mod addition;
+pub(crate) mod addition;
 mod band;
 mod caps;
 mod default_caps;
 mod filling;
-mod hardware;
 mod held;
 mod remedy;
-mod room;
+pub(crate) mod room;
 mod share;
-mod shortage;
 mod traffic;
 
 pub use addition::Addition;
@@ -22,6 +20,5 @@ pub use share::Shares;
 pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
 pub(crate) use default_caps::Fixed;
 pub(crate) use held::Held;
-pub(crate) use room::Room;
 pub(crate) use share::ShareKind;
 pub(crate) use traffic::{Gains, crosses_sites};

@@ -146,26 +146,6 @@ impl Topology {
         is_enough.then(|| Remedy::AtMostIn { domain: domain.to_owned(), cap: new_cap.get() })
     }
 
-    /// The cluster with its named caps, which were for `old` replicas, scaled to `new` ones. A domain
-    /// whose loss left a quorum still does. `None` if no cap grows.
-    pub(crate) fn with_grown_caps(&self, old: u16, new: u16) -> Option<Self> {
-        if old == 0 || new <= old {
-            return None;
-        }
-        let spare = |replicas: u16| u32::from((replicas - 1) / 2);
-        let mut caps = self.named_caps().clone();
-        for cap in caps.values_mut() {
-            let product = u32::from(cap.get()) * u32::from(new);
-            let grown = if u32::from(cap.get()) <= spare(old) {
-                product.div_ceil(old.into()).min(spare(new))
-            } else {
-                product / u32::from(old)
-            };
-            *cap = NonZeroU16::new(grown.try_into().ok()?)?;
-        }
-        (caps != *self.named_caps()).then(|| self.clone().with_named_caps(caps))
-    }
-
     /// The remedies that loosen one cap of the rules, each with the rules that it leads to.
     pub(crate) fn looser(&self, rules: Rules) -> Vec<(Rules, Remedy)> {
         let mut steps_by_rule = Vec::new();

@@ -17,7 +17,7 @@ use crate::cluster::{CapRule, Domain, Level, Rules, Topology};
 use crate::util::{Shown, first_few, padded, plural};
 
 /// The name of the domain of services whose locations lack its level.
-pub(super) const UNNAMED: &str = "-";
+pub(crate) const UNNAMED: &str = "-";
 
 /// The maximum number of replicas that each domain can hold.
 pub(crate) struct Room {
@@ -53,7 +53,7 @@ impl Room {
 
     /// The room that is left beside the `held` replicas of each domain. Their services must be
     /// unavailable. `even_caps` has further caps for the domains of some levels.
-    pub(super) fn with_holds(
+    pub(crate) fn with_holds(
         topology: &Topology,
         rules: Rules,
         bases: u64,
@@ -84,7 +84,7 @@ impl Room {
     }
 
     /// The held replicas of a domain. They are not part of its room.
-    pub(super) fn held(&self, level: Level, domain: usize) -> u64 {
+    pub(crate) fn held(&self, level: Level, domain: usize) -> u64 {
         self.held[level.index()].get(domain).copied().unwrap_or(0)
     }
 

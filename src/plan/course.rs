@@ -9,10 +9,10 @@ use std::ops::Range;
 
 use serde::Serialize;
 
-use crate::cluster::{Base, Topology};
+use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::plan::position::Position;
-use crate::plan::senders::{Candidates, Senders};
+use crate::plan::senders::Senders;
 use crate::plan::{Digests, Origin, Plan};
 use crate::util::Shown;
 
@@ -27,7 +27,7 @@ pub(crate) fn has_quorum(peers: &Peers, is_up: impl Fn(&str) -> bool) -> bool {
 /// The courses of all bases of a plan. Each is computed on demand.
 #[derive(Debug, Clone)]
 pub(crate) struct Courses {
-    pub(super) plan: Plan,
+    pub(crate) plan: Plan,
     /// The mapping before the plan.
     pub(super) before: PrefixMapping,
     /// The indices of the changes of the plan, [sorted by base](Plan::order_by_base).
@@ -56,16 +56,18 @@ impl Courses {
 
     /// Chooses the sender of each copy, among the services that are not in `down`. `sites` has
     /// their locations, if these are known.
-    pub(crate) fn with_senders(mut self, down: &Peers, sites: Option<&Topology>) -> Self {
+    #[cfg(feature = "run")]
+    pub(crate) fn with_senders(
+        mut self,
+        down: &Peers,
+        sites: Option<&crate::cluster::Topology>,
+    ) -> Self {
         let changes: Vec<_> = self.order.iter().map(|&index| self.plan.changes[index]).collect();
         let is_up = |name: &str| !down.contains(name);
-        let candidates = Candidates::new(&self.plan, &changes, &self.before, is_up, sites);
+        let candidates =
+            super::senders::Candidates::new(&self.plan, &changes, &self.before, is_up, sites);
         self.senders = Senders::balanced(candidates);
         self
-    }
-
-    pub(crate) const fn plan(&self) -> &Plan {
-        &self.plan
     }
 
     /// The course of a base. It has a single row if the plan doesn't change the base.
@@ -114,6 +116,7 @@ pub(crate) struct Course {
     /// The wave of each change.
     pub(crate) waves: Vec<usize>,
     /// The service that should send the copy of each change.
+    #[cfg_attr(not(feature = "run"), expect(dead_code, reason = "only a run sends copies"))]
     pub(crate) senders: Vec<Option<String>>,
     /// See [`Plan::has_copies`].
     pub(crate) has_copies: bool,
@@ -143,24 +146,9 @@ pub(crate) enum Method {
 }
 
 impl Course {
-    /// The course of a base that keeps its services.
-    pub(crate) fn staying(row: Peers) -> Self {
-        Self { rows: vec![row], waves: Vec::new(), senders: Vec::new(), has_copies: true }
-    }
-
     /// The services after the plan.
     pub(crate) fn last(&self) -> &Peers {
         &self.rows[self.waves.len()]
-    }
-
-    /// The number of services in its shortest row.
-    pub(crate) fn fewest_services(&self) -> usize {
-        self.rows.iter().map(Peers::len).min().unwrap_or(0)
-    }
-
-    /// All services that hold the base at some point.
-    pub(crate) fn services(&self) -> Peers {
-        self.rows.iter().flatten().cloned().collect()
     }
 
     /// The point at which the base has exactly these services. `None` if there is no such point.

@@ -67,7 +67,7 @@ impl Plan {
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
     /// let left = plan.shortfall().unwrap();
-    /// assert_eq!(left.report().breaches(), 7);
+    /// assert_eq!(left.report.breaches(), 7);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]

@@ -28,10 +28,12 @@ mod partial;
 
 mod obstacles;
 
-mod course;
+pub(crate) mod course;
 mod display;
 mod left_out;
-mod ownership;
+pub(crate) mod ownership;
+#[cfg(feature = "review")]
+mod peaks;
 mod position;
 mod schedule;
 mod shortfall;
@@ -58,8 +60,6 @@ pub use shortfall::Shortfall;
 pub use verify::{Verified, VerifyError};
 pub use wave::{Change, Wave};
 
-pub(crate) use course::{Course, CoursePoint, Courses, Method, Peers, has_quorum};
-pub(crate) use ownership::{Extent, Intent};
 pub(crate) use settings::Settings;
 
 /// A plan: waves of changes that turn one mapping into another.
@@ -79,7 +79,7 @@ pub(crate) use settings::Settings;
 /// | What does it change? | [`changes`](Plan::changes), [`waves`](Plan::waves), [`moves`](Plan::moves), [`removals`](Plan::removals) |
 /// | What is it for, and what does it leave undone? | [`goal`](Plan::goal), [`drained`](Plan::drained), [`held`](Plan::held), [`shortfall`](Plan::shortfall), [`starting_empty`](Plan::starting_empty) |
 /// | Why is no plan smaller? | [`lower_bound`](Plan::lower_bound), [`certificate`](Plan::certificate), [`verify`](Plan::verify) |
-/// | How is it carried out? | [`Run`](crate::run::Run), [`partial`](Plan::partial), [`rollback`](Plan::rollback), [`steps`](Plan::steps), [`crossing_copies`](Plan::crossing_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_wave`](Plan::max_per_wave) |
+/// | How is it carried out? | [`Run`](crate::run::Run), [`partial`](Plan::partial), [`steps`](Plan::steps), [`crossing_copies`](Plan::crossing_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_wave`](Plan::max_per_wave) |
 /// | How is it stored? | [`to_json`](Plan::to_json), [`from_json`](Plan::from_json), [`read_json`](Plan::read_json), [`write_json`](Plan::write_json) |
 /// | How much is done, and how does it continue? | [`progress`](Plan::progress), [`rest_on`](Plan::rest_on), [`undo_on`](Plan::undo_on), [`split_at`](Plan::split_at) |
 #[derive(Clone, Eq)]

@@ -71,6 +71,7 @@ impl Plan {
     }
 
     /// The number of replicas that a base is meant to have in a mapping that others have changed.
+    #[cfg(feature = "run")]
     pub(crate) fn intended_replicas(&self, now: &PrefixMapping) -> usize {
         let current = now.renamed(&self.aliases);
         ReplicaCounts::new(self, &current, &Position::by_names(self, &current)).intended()

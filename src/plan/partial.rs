@@ -80,32 +80,6 @@ impl Plan {
         let after = mapping.apply(self)?;
         Ok(partial(&after, self.changed_bases()))
     }
-
-    /// Returns the object that undoes [`Plan::partial`]: the same bases with their services before
-    /// the plan. It [copies no data](Partial) back.
-    ///
-    /// # Errors
-    ///
-    /// [`ApplyError`] when the plan was made for another mapping.
-    ///
-    /// # Examples
-    ///
-    /// The second base was missing before the plan, which no object can express:
-    ///
-    /// ```
-    /// use meta0::{Base, Digits, PrefixMapping};
-    ///
-    /// let old = PrefixMapping::from_json(r#"{"0000": ["a"]}"#, Digits::MAX)?;
-    /// let new = PrefixMapping::from_json(r#"{"0000": ["b"], "0001": ["b"]}"#, Digits::MAX)?;
-    /// let rollback = old.diff(&new, None)?.rollback(&old)?;
-    /// assert_eq!(rollback.json(), Some(r#"{"0000":["a"]}"#));
-    /// assert_eq!(rollback.unsaid(), [Base::parse("0001", Digits::MAX)?]);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub fn rollback(&self, mapping: &PrefixMapping) -> Result<Partial, ApplyError> {
-        let before = self.accept(mapping)?;
-        Ok(partial(&before, self.changed_bases()))
-    }
 }
 
 /// The object for some bases of a mapping. Bases without services are listed separately.

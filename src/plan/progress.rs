@@ -59,7 +59,7 @@ impl Plan {
     /// `Some(false)`. Then `now` is the mapping before the plan with the completed changes, and
     /// nothing else: the digest of that mapping proves it. Otherwise, a base is judged by the
     /// services in its changes. If it has changes left, it is also foreign unless its number of
-    /// services fits. A [rest](Plan::own_rest) or an undo can leave out more bases.
+    /// services fits. A [rest](Plan::rest_on) or an undo can leave out more bases.
     ///
     /// [`PrefixMapping::resolve`] can give a base the same service twice. The state of such a base
     /// is known if a whole number of waves is done. Within a wave, the digest may not match. The

@@ -199,7 +199,7 @@ impl Plan {
         }
         topology.with_each(&heirs, |heir| {
             let weight = planned_weight(&heir);
-            heir.with_default_weight(weight)
+            heir.with_weight_as(weight, false)
         })
     }
 }

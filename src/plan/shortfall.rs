@@ -17,50 +17,19 @@ const MAX_NAMED_SERVICES: usize = 3;
 /// Prints as one line, with the reasons. Serializes as an object with the keys `report`, `held`,
 /// `held_bases`, `moves` and `budget`.
 #[derive(Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct Shortfall {
-    pub(crate) report: CheckReport,
-    pub(crate) held: Vec<String>,
-    pub(crate) held_bases: Vec<Base>,
-    pub(crate) moves: usize,
-    pub(crate) budget: Option<Budget>,
-}
-
-impl fmt::Debug for Shortfall {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        debug_struct! { f, self => Shortfall {
-            report, held: Brief(held), held_bases: Brief(held_bases), moves, budget,
-        }}
-    }
-}
-
-impl Shortfall {
     /// The check of the mapping after the plan: broken rules, and loads outside their bands. These
     /// are the bands without the hold, so they show what is left when it ends.
-    #[must_use]
-    pub const fn report(&self) -> &CheckReport {
-        &self.report
-    }
-
+    pub report: CheckReport,
     /// The held services, by address, or as in the mapping if the topology doesn't have them;
     /// ascending.
-    #[must_use]
-    pub fn held(&self) -> &[String] {
-        &self.held
-    }
-
+    pub held: Vec<String>,
     /// The held bases; ascending.
-    #[must_use]
-    pub fn held_bases(&self) -> &[Base] {
-        &self.held_bases
-    }
-
+    pub held_bases: Vec<Base>,
     /// The number of moves of the complete plan, minus those of this plan. It is 0 without limits
     /// on moves.
-    #[must_use]
-    pub const fn moves(&self) -> usize {
-        self.moves
-    }
-
+    pub moves: usize,
     /// A comparison with all other plans that have as many moves.
     ///
     /// `None` without a maximum number of moves for the whole plan. Also `None` if services or
@@ -74,16 +43,23 @@ impl Shortfall {
     #[doc = crate::util::example!(mapping)]
     ///
     /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
-    /// let budget = plan.shortfall().and_then(|left| left.budget()).unwrap();
-    /// assert_eq!((budget.to_mend_before(), budget.to_mend()), (12, 7));
+    /// let budget = plan.shortfall().and_then(|left| left.budget).unwrap();
+    /// assert_eq!((budget.to_mend_before, budget.to_mend), (12, 7));
     /// assert!(budget.is_best());
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    #[must_use]
-    pub const fn budget(&self) -> Option<&Budget> {
-        self.budget.as_ref()
-    }
+    pub budget: Option<Budget>,
+}
 
+impl fmt::Debug for Shortfall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        debug_struct! { f, self => Shortfall {
+            report, held: Brief(held), held_bases: Brief(held_bases), moves, budget,
+        }}
+    }
+}
+
+impl Shortfall {
     /// The restrictions that keep the plan from doing more, each as a clause.
     fn reasons(&self) -> Vec<String> {
         let mut reasons = Vec::new();

@@ -35,7 +35,7 @@ mod caps;
 mod data;
 mod error;
 mod flow;
-mod limited;
+pub(crate) mod limited;
 mod load_nodes;
 mod names;
 mod pairing;
@@ -51,7 +51,7 @@ pub use error::RebalanceError;
 pub use strategy::{Candidate, Freed};
 
 pub(crate) use crate::proof::Role;
-pub(crate) use limited::{Milestone, MoveLimits};
+pub(crate) use limited::MoveLimits;
 pub(crate) use names::Selection;
 pub(crate) use solve::{CompletePlan, Solution, count_moves};
 pub(crate) use strategy::Replacement;

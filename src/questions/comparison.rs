@@ -24,8 +24,8 @@ use crate::check::{CheckOptions, CheckReport};
 use crate::cluster::{Level, Rules, Topology};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
-use crate::operations::BootstrapOptions;
 use crate::operations::ReplaceError;
+use crate::operations::bootstrap::BootstrapOptions;
 use crate::options::RebalanceOptions;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
@@ -38,11 +38,20 @@ use crate::util::serialize_object;
 /// Prints as one line with the costs and the benefits of the new rules. Serializes as an object
 /// with the keys `now`, a report, and `from`, `to` and `anew`, each an [`Outlook`] or null.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct Comparison {
-    now: CheckReport,
-    from: Option<Outlook>,
-    to: Outlook,
-    anew: Option<Outlook>,
+    /// The check of the current mapping with the old rules. If the cluster can't satisfy them, the
+    /// report has the proof.
+    pub now: CheckReport,
+    /// The plan to a mapping that keeps the old rules: the moves that are needed in any case.
+    /// `None` if the cluster can't satisfy them.
+    pub from: Option<Outlook>,
+    /// The plan to a mapping that keeps the new rules.
+    pub to: Outlook,
+    /// The plan to a new mapping with the new rules, made without regard to the current one. It has
+    /// more moves and no proof. `None` if no new mapping is possible, or if both mappings together
+    /// have too many names.
+    pub anew: Option<Outlook>,
 }
 
 /// A cluster under some rules: the plan that leads there, and a check of the mapping after it.
@@ -50,11 +59,18 @@ pub struct Comparison {
 /// Prints as the plan and the rules. Serializes as an object with the keys `rules`, `moves`,
 /// `removals`, `lower_bound`, `report` and `warnings`. The changes of the plan are left out.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Outlook {
-    rules: Rules,
-    plan: Plan,
-    report: CheckReport,
-    warnings: Vec<Drawback>,
+    /// The rules as they are stated. The [report](CheckReport::rules) has those in force.
+    pub rules: Rules,
+    /// The plan from the current mapping to one that keeps the rules.
+    pub plan: Plan,
+    /// The check of the mapping after the plan, with the rules. Drained services count as
+    /// unavailable.
+    pub report: CheckReport,
+    /// The ways in which the plan is less safe than the current mapping, the worst first. Only the
+    /// questions of a [`Setup`] look for them.
+    pub warnings: Vec<Drawback>,
 }
 
 impl PrefixMapping {
@@ -79,8 +95,8 @@ impl PrefixMapping {
     /// let three = RebalanceOptions::new(rules);
     /// let four = RebalanceOptions::new(Rules::new(4)?);
     /// let comparison = mapping.compare_rules(&cluster, &three, &cluster, &four)?;
-    /// assert_eq!(comparison.from().map(|outlook| outlook.plan().moves()), Some(0));
-    /// assert_eq!(comparison.to().plan().moves(), 16);
+    /// assert_eq!(comparison.from.map(|outlook| outlook.plan.moves()), Some(0));
+    /// assert_eq!(comparison.to.plan.moves(), 16);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     ///
@@ -96,8 +112,8 @@ impl PrefixMapping {
     /// let options = RebalanceOptions::new(rules);
     /// let resized = cluster.with_weight("s1", 5.try_into().unwrap())?;
     /// let comparison = mapping.compare_rules(&cluster, &options, &resized, &options)?;
-    /// assert_eq!(comparison.from().unwrap().plan().moves(), 0);
-    /// assert_eq!(comparison.to().plan().moves(), 6);
+    /// assert_eq!(comparison.from.unwrap().plan.moves(), 0);
+    /// assert_eq!(comparison.to.plan.moves(), 6);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn compare_rules(
@@ -158,39 +174,11 @@ impl Setup {
 }
 
 impl Comparison {
-    /// The check of the current mapping with the old rules. If the cluster can't satisfy them, the
-    /// report has the proof.
-    #[must_use]
-    pub const fn now(&self) -> &CheckReport {
-        &self.now
-    }
-
-    /// The plan to a mapping that keeps the old rules: the moves that are needed in any case.
-    /// `None` if the cluster can't satisfy them.
-    #[must_use]
-    pub const fn from(&self) -> Option<&Outlook> {
-        self.from.as_ref()
-    }
-
-    /// The plan to a mapping that keeps the new rules.
-    #[must_use]
-    pub const fn to(&self) -> &Outlook {
-        &self.to
-    }
-
-    /// The plan to a new mapping with the new rules, made without regard to the current one. It has
-    /// more moves and no proof. `None` if no new mapping is possible, or if both mappings together
-    /// have too many names.
-    #[must_use]
-    pub const fn anew(&self) -> Option<&Outlook> {
-        self.anew.as_ref()
-    }
-
     /// The old rules and the new ones, as they are [in force](Rules::in_force). [`Rules::tolerated`]
     /// returns the losses that they guarantee to survive.
     #[must_use]
     pub fn rules(&self) -> [Rules; 2] {
-        [self.from.as_ref().map_or(&self.now, Outlook::report), &self.to.report]
+        [self.from.as_ref().map_or(&self.now, |outlook| &outlook.report), &self.to.report]
             .map(CheckReport::rules)
     }
 }
@@ -249,31 +237,6 @@ impl Outlook {
         let plan = current.resolved(&target).diff(&new_mapping, None).ok()?;
         let report = new_mapping.check(&target, &CheckOptions::new(rules));
         Some(Self { rules, plan, report, warnings: Vec::new() })
-    }
-
-    /// The rules as they are stated. The [report](CheckReport::rules) has those in force.
-    #[must_use]
-    pub const fn rules(&self) -> Rules {
-        self.rules
-    }
-
-    /// The plan from the current mapping to one that keeps the rules.
-    pub const fn plan(&self) -> &Plan {
-        &self.plan
-    }
-
-    /// The check of the mapping after the plan, with the rules. Drained services count as
-    /// unavailable.
-    #[must_use]
-    pub const fn report(&self) -> &CheckReport {
-        &self.report
-    }
-
-    /// The ways in which the plan is less safe than the current mapping, the worst first. Only the
-    /// questions of a [`Setup`] look for them.
-    #[must_use]
-    pub fn warnings(&self) -> &[Drawback] {
-        &self.warnings
     }
 }
 

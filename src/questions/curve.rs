@@ -10,7 +10,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::cluster::Topology;
 use crate::mapping::{PrefixMapping, TABLE_LIMIT};
 use crate::options::RebalanceOptions;
-use crate::planner::{Milestone, RebalanceError, Task};
+use crate::planner::limited::curve::Milestone;
+use crate::planner::{RebalanceError, Task};
 use crate::proof::{Certificate, Goal};
 use crate::util::{distinct_sorted, plural};
 
@@ -35,11 +36,19 @@ const LONGEST_BAR: usize = 40;
 /// `to_revive`, `moves_to_revive` and `points`. Each point has `moves`, `to_mend`, `misplaced`,
 /// `price` and `certificate`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Curve {
-    to_revive: usize,
-    moves_to_revive: usize,
+    /// The number of bases without a quorum that still have a replica on a service that is up.
+    ///
+    /// A plan with a maximum number of moves restores their quorum first. 0 if services or bases
+    /// are held, since these bases are not counted then.
+    pub to_revive: usize,
+    /// The number of moves that restore the quorum of these bases.
+    pub moves_to_revive: usize,
+    /// The points after which each further move achieves less, from no moves to the complete plan.
+    /// Between two points, the curve is a straight line.
     #[serde(deserialize_with = "ascending")]
-    points: Vec<CurvePoint>,
+    pub points: Vec<CurvePoint>,
 }
 
 /// Reads the points of a curve. They must start at 0 moves, and ascend.
@@ -62,12 +71,24 @@ fn ascending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<CurvePoin
 
 /// The problems that are left after a number of moves.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct CurvePoint {
-    moves: usize,
-    to_mend: usize,
-    misplaced: usize,
-    price: usize,
-    certificate: Option<Certificate>,
+    /// The number of moves.
+    pub moves: usize,
+    /// The number of invalid bases that moves can still make valid.
+    pub to_mend: usize,
+    /// The number of misplaced replicas: see [`Curve`].
+    pub misplaced: usize,
+    /// The number of moves of the next improvement: one more valid base or, if all are valid, one
+    /// less misplaced replica. 0 if nothing is left.
+    pub price: usize,
+    /// The proof of the curve from this point to the next. Present if all bases are valid and
+    /// nothing is held.
+    ///
+    /// For every plan that makes all bases valid, the [bound](Certificate::lower_bound) of this
+    /// certificate is at most `moves + price * misplaced`. Here, `price` is the largest difference
+    /// between the numbers of two services.
+    pub certificate: Option<Certificate>,
 }
 
 impl PrefixMapping {
@@ -92,7 +113,7 @@ impl PrefixMapping {
     /// let six_hosts = Topology::new((1..=6).map(host))?;
     /// let curve = mapping.rebalance_curve(&six_hosts, &RebalanceOptions::new(rules))?;
     /// assert_eq!(curve.moves(), 16);
-    /// assert_eq!(curve.after(10).misplaced(), 6);
+    /// assert_eq!(curve.after(10).misplaced, 6);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn rebalance_curve(
@@ -111,32 +132,10 @@ impl PrefixMapping {
 }
 
 impl Curve {
-    /// The number of bases without a quorum that still have a replica on a service that is up.
-    ///
-    /// A plan with a maximum number of moves restores their quorum first. 0 if services or bases
-    /// are held, since these bases are not counted then.
-    #[must_use]
-    pub const fn to_revive(&self) -> usize {
-        self.to_revive
-    }
-
-    /// The number of moves that restore the quorum of these bases.
-    #[must_use]
-    pub const fn moves_to_revive(&self) -> usize {
-        self.moves_to_revive
-    }
-
-    /// The points after which each further move achieves less, from no moves to the complete plan.
-    /// Between two points, the curve is a straight line.
-    #[must_use]
-    pub fn points(&self) -> &[CurvePoint] {
-        &self.points
-    }
-
     /// The number of moves of the complete plan.
     #[must_use]
     pub fn moves(&self) -> usize {
-        self.points.last().map_or(0, CurvePoint::moves)
+        self.points.last().map_or(0, |point| point.moves)
     }
 
     /// The best result with at most this many moves. No plan with as many moves is better.
@@ -174,48 +173,10 @@ impl Curve {
     /// The results that are printed, ascending by moves.
     fn rows(&self) -> Vec<CurvePoint> {
         let all_moves = self.moves();
-        let at_points = self.points.iter().map(CurvePoint::moves);
+        let at_points = self.points.iter().map(|point| point.moves);
         let at_steps = (0..=STEPS).map(|step| all_moves * step / STEPS);
         let budgets = distinct_sorted(at_points.chain(at_steps));
         budgets.into_iter().map(|moves| self.after(moves)).collect()
-    }
-}
-
-impl CurvePoint {
-    /// The number of moves.
-    #[must_use]
-    pub const fn moves(&self) -> usize {
-        self.moves
-    }
-
-    /// The number of invalid bases that moves can still make valid.
-    #[must_use]
-    pub const fn to_mend(&self) -> usize {
-        self.to_mend
-    }
-
-    /// The number of misplaced replicas: see [`Curve`].
-    #[must_use]
-    pub const fn misplaced(&self) -> usize {
-        self.misplaced
-    }
-
-    /// The number of moves of the next improvement: one more valid base or, if all are valid, one
-    /// less misplaced replica. 0 if nothing is left.
-    #[must_use]
-    pub const fn price(&self) -> usize {
-        self.price
-    }
-
-    /// The proof of the curve from this point to the next. Present if all bases are valid and
-    /// nothing is held.
-    ///
-    /// For every plan that makes all bases valid, the [bound](Certificate::lower_bound) of this
-    /// certificate is at most `moves + price * misplaced`. Here, `price` is the largest difference
-    /// between the numbers of two services.
-    #[must_use]
-    pub const fn certificate(&self) -> Option<&Certificate> {
-        self.certificate.as_ref()
     }
 }
 
@@ -228,7 +189,7 @@ impl fmt::Display for Curve {
         }
 
         let rows = self.rows();
-        let max_misplaced = rows.iter().map(CurvePoint::misplaced).max().unwrap_or_default();
+        let max_misplaced = rows.iter().map(|point| point.misplaced).max().unwrap_or_default();
         writeln!(f, "{:>9}  {:>13}  {:>9}", "moves", "invalid bases", "misplaced")?;
         for CurvePoint { moves, to_mend, misplaced, .. } in rows {
             let bar_length = (misplaced * LONGEST_BAR).div_ceil(max_misplaced.max(1));

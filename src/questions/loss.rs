@@ -67,38 +67,19 @@ impl LossOptions {
 /// Prints as `base 0A00 has 1 of 3 replicas left`. Serializes as an object with `base` (its 4-digit
 /// prefix), `replicas`, `before` and `left`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct WeakenedBase {
-    base: Base,
-    replicas: u16,
-    before: u16,
-    left: u16,
+    /// The base.
+    pub base: Base,
+    /// The number of services that the mapping names for the base.
+    pub replicas: u16,
+    /// The number of these services that were up before the loss.
+    pub before: u16,
+    /// The number of these services that are up after the loss.
+    pub left: u16,
 }
 
 impl WeakenedBase {
-    /// The base.
-    #[must_use]
-    pub const fn base(self) -> Base {
-        self.base
-    }
-
-    /// The number of services that the mapping names for the base.
-    #[must_use]
-    pub const fn replicas(self) -> u16 {
-        self.replicas
-    }
-
-    /// The number of these services that were up before the loss.
-    #[must_use]
-    pub const fn before(self) -> u16 {
-        self.before
-    }
-
-    /// The number of these services that are up after the loss.
-    #[must_use]
-    pub const fn left(self) -> u16 {
-        self.left
-    }
-
     /// Whether the loss does this harm to the base. False if the base had it before.
     #[must_use]
     pub const fn is_hurt(self, harm: Harm) -> bool {
@@ -146,21 +127,28 @@ impl fmt::Display for WeakenedBase {
 /// let loss = mapping.lose(&topology, &topology.select_all(["host1"])?, &LossOptions::new(rules))?;
 /// assert!(loss.services().eq(["s2", "s3"]));
 /// // No base has two replicas on one host: all keep their quorum.
-/// assert_eq!((loss.hurt(Harm::WithoutQuorum), loss.meanwhile().tolerated(Level::Host)), (0, Some(0)));
+/// assert_eq!((loss.hurt(Harm::WithoutQuorum), loss.meanwhile.tolerated(Level::Host)), (0, Some(0)));
 /// // Each base that lacks a replica gets one elsewhere, and is as safe as before.
 /// let moves = loss.plan().map(|plan| plan.moves());
-/// assert_eq!(moves, Some(loss.bases().len()));
+/// assert_eq!(moves, Some(loss.bases.len()));
 /// assert_eq!(loss.after().and_then(|after| after.tolerated(Level::Host)), Some(1));
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Loss {
     services: Vec<String>,
     /// The number of replicas that the rules want.
     wanted: u16,
-    bases: Vec<WeakenedBase>,
-    before: CheckReport,
-    meanwhile: CheckReport,
+    /// The bases that lose replicas, ascending.
+    pub bases: Vec<WeakenedBase>,
+    /// The check of the mapping before the loss.
+    pub before: CheckReport,
+    /// The check of the same mapping after the loss, before any repair.
+    ///
+    /// It shows how many more domains can fail. If the other services can't satisfy the rules, it
+    /// has the proof.
+    pub meanwhile: CheckReport,
     takeover: Option<Outlook>,
 }
 
@@ -176,12 +164,6 @@ impl Loss {
     /// The addresses of the lost services, ascending.
     pub fn services(&self) -> impl ExactSizeIterator<Item = &str> + Clone {
         self.services.iter().map(String::as_str)
-    }
-
-    /// The bases that lose replicas, ascending.
-    #[must_use]
-    pub fn bases(&self) -> &[WeakenedBase] {
-        &self.bases
     }
 
     /// The number of bases to which the loss does this harm.
@@ -208,27 +190,12 @@ impl Loss {
         short
     }
 
-    /// The check of the mapping before the loss.
-    #[must_use]
-    pub const fn before(&self) -> &CheckReport {
-        &self.before
-    }
-
-    /// The check of the same mapping after the loss, before any repair.
-    ///
-    /// It shows how many more domains can fail. If the other services can't satisfy the rules, it
-    /// has the proof.
-    #[must_use]
-    pub const fn meanwhile(&self) -> &CheckReport {
-        &self.meanwhile
-    }
-
     /// The plan with which the other services take over: a rebalance without the lost services.
     ///
     /// `None` if the loss is temporary, or if the other services can't satisfy the rules.
     #[must_use]
     pub fn plan(&self) -> Option<&Plan> {
-        self.takeover.as_ref().map(Outlook::plan)
+        self.takeover.as_ref().map(|outlook| &outlook.plan)
     }
 
     /// The same loss with the repair of the command line: the review of a rebalance in which the lost
@@ -241,7 +208,7 @@ impl Loss {
     /// The check of the mapping after the plan.
     #[must_use]
     pub fn after(&self) -> Option<&CheckReport> {
-        self.takeover.as_ref().map(Outlook::report)
+        self.takeover.as_ref().map(|outlook| &outlook.report)
     }
 }
 

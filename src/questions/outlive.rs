@@ -73,24 +73,24 @@ impl Way {
     }
 
     fn cost(&self) -> Cost {
-        Cost { new_services: Addition::total(&self.additions), moves: self.outlook.plan().moves() }
+        Cost { new_services: Addition::total(&self.additions), moves: self.outlook.plan.moves() }
     }
 
     /// Whether a domain may hold more of a base than a cap of the `old` rules allows.
     fn raises_cap_of(&self, old: Rules) -> bool {
         let mut capped = Level::ALL.into_iter().filter(|&level| old.cap(level) < old.replicas());
-        capped.any(|level| self.outlook.report().rules().cap(level) > old.cap(level))
+        capped.any(|level| self.outlook.report.rules().cap(level) > old.cap(level))
     }
 
     /// Whether the result survives fewer losses. A weaker state between two waves doesn't count.
     fn survives_less_than(&self, now: &Exposure) -> bool {
-        let report = self.outlook.report();
+        let report = &self.outlook.report;
         Level::ALL.into_iter().any(|level| report.tolerated(level) < now.tolerated(level))
     }
 
     /// The kind and the size of the worst warning. No warning sorts first, and then the mildest.
     fn risk(&self) -> Option<(Reverse<Concern>, u64)> {
-        self.outlook.warnings().first().map(|worst| (Reverse(worst.concern), worst.bases))
+        self.outlook.warnings.first().map(|worst| (Reverse(worst.concern), worst.bases))
     }
 }
 
@@ -196,7 +196,7 @@ impl PrefixMapping {
     #[doc = crate::util::example!(mapping)]
     ///
     /// let ways = mapping.ways_to_outlive(&cluster, Level::Host, 2, &RebalanceOptions::new(rules))?;
-    /// assert_eq!(ways[0].outlook().rules().replicas(), 5);
+    /// assert_eq!(ways[0].outlook().rules.replicas(), 5);
     /// assert_eq!(ways[0].additions()[0].to_string(), "1 more host");
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
@@ -307,11 +307,11 @@ impl PrefixMapping {
     /// even without the failure don't count: the plan can't change them.
     fn survives(&self, outlook: &Outlook, topology: &Topology, failure: Failure) -> bool {
         let losses = u32::from(failure.losses);
-        if let Some(tolerated) = outlook.report().tolerated(failure.level) {
+        if let Some(tolerated) = outlook.report.tolerated(failure.level) {
             return tolerated >= losses;
         }
         // The report has no number if a base is missing, or lacks its quorum already.
-        let after = self.apply(outlook.plan()).expect("the plan is for this mapping");
+        let after = self.apply(&outlook.plan).expect("the plan is for this mapping");
         let at_risk = after.bases_at_risk(topology, failure.level, losses);
         let without_quorum = after.bases_at_risk(topology, failure.level, 0);
         at_risk.eq(without_quorum)

@@ -9,7 +9,7 @@ use super::drawback::Drawback;
 use super::guards::Exposure;
 use super::setting::Setting;
 use super::wish::{Operation, Wish};
-use crate::check::{CheckReport, ServiceLoad};
+use crate::check::CheckReport;
 use crate::cluster::{Base, Level, Rules, Service, ServiceIndex, Topology};
 use crate::files::SeenRun;
 use crate::mapping::PrefixMapping;
@@ -254,8 +254,8 @@ impl Case<'_> {
     /// The number of replicas on some services.
     pub(super) fn load(&self, check: &CheckReport, names: &[String]) -> u64 {
         let addresses = self.addresses(names);
-        let loads = check.loads().iter().filter(|load| addresses.contains(load.name()));
-        loads.map(ServiceLoad::load).sum()
+        let loads = check.loads().iter().filter(|load| addresses.contains(&load.name()));
+        loads.map(|load| load.load).sum()
     }
 
     pub(super) const fn is_limited(&self) -> bool {

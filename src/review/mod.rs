@@ -39,8 +39,10 @@ pub(crate) mod guards;
 
 // What goes in.
 mod case;
+mod hardware;
 mod setting;
 mod setup;
+mod shortage;
 mod wish;
 
 // The plan and its verdict.
@@ -243,12 +245,12 @@ impl Review {
     /// their loads counts as the nearest one in its band.
     fn final_space(&self) -> Option<UsableSpace> {
         let Self { wish, plan, target, safety, .. } = self;
-        if !wish.is_check() && plan.shortfall().is_none_or(|left| left.moves() == 0) {
+        if !wish.is_check() && plan.shortfall().is_none_or(|left| left.moves == 0) {
             return safety.check_after.usable_space(target);
         }
         let in_band = |load: &ServiceLoad| {
-            let band = load.band().filter(|_| load.is_available())?;
-            Some((load.service()?, load.load().clamp(band.floor, band.ceil)))
+            let band = load.band.filter(|_| load.is_available())?;
+            Some((load.service?, load.load.clamp(band.floor, band.ceil)))
         };
         let bases = plan.digits().count() as u64;
         UsableSpace::new(target, bases, safety.check_after.loads().iter().filter_map(in_band))

@@ -8,9 +8,9 @@ use super::setting::Setting;
 use super::wish::Operation;
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::operations::{
-    BootstrapError, BootstrapOptions, ReplaceError, ReplaceOptions, same_restrictions,
-};
+use crate::operations::bootstrap::BootstrapOptions;
+use crate::operations::replace::same_restrictions;
+use crate::operations::{BootstrapError, ReplaceError, ReplaceOptions};
 use crate::options::RebalanceOptions;
 use crate::plan::{Plan, WithoutSteps};
 use crate::planner::RebalanceError;

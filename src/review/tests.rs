@@ -5,7 +5,7 @@ use super::{Concern, Objection, Review, Setting, Verdict, Wish};
 use crate::cluster::{Digits, Level, Rules, Service, Topology};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
-use crate::operations::BootstrapOptions;
+use crate::operations::bootstrap::BootstrapOptions;
 use crate::options::{DeadBases, RebalanceOptions};
 
 /// Three racks with two hosts each. Each of the 16 bases has one replica in each rack.

@@ -103,7 +103,7 @@ impl RunOptions {
 
     /// Begins no change, and only brings half-changed bases to the next row of the plan, or back to
     /// the previous one. If somebody else has changed the mapping, the
-    /// [foreign bases](crate::Plan::own_rest) stay as they are.
+    /// [foreign bases](crate::Plan::rest_on) stay as they are.
     #[must_use]
     pub fn settle(self, settle: bool) -> Self {
         Self { settle, ..self }
@@ -120,7 +120,7 @@ impl RunOptions {
     }
 
     /// Goes on if somebody else has changed replicas that the plan doesn't move. The run still
-    /// fails if a base is [foreign](crate::Plan::own_rest). Name the [sites](Self::sites), so that it can
+    /// fails if a base is [foreign](crate::Plan::rest_on). Name the [sites](Self::sites), so that it can
     /// check the rules for racks and sites.
     #[must_use]
     pub fn allow_changed(self, allow_changed: bool) -> Self {
@@ -161,7 +161,7 @@ impl RunOptions {
 
     /// Tells the run the site of each service. If no service that is up leaves a base, its file then
     /// comes from the site of the receiver if possible. In a cluster with one site, the same holds for
-    /// its racks. In a changed mapping, the run also keeps the [caps](crate::files::RulesFile::cap_for) of
+    /// its racks. In a changed mapping, the run also keeps the [caps](crate::files::RulesFile::cap) of
     /// `topology`. Without this option, it checks no cap of a rack or site.
     #[must_use]
     pub fn sites(self, topology: Topology) -> Self {

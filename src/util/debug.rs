@@ -1,6 +1,5 @@
 //! `Debug` for values that grow with the cluster, so that `unwrap`, `dbg!` and logs stay readable.
 
-use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 
 /// The maximum length of a list that is printed in full: 3 replicas of 16 bases.
@@ -22,18 +21,6 @@ impl<I: IntoIterator<Item: Debug> + Clone> Debug for Brief<I> {
             list.entry(&format_args!("… {} more", length - shown));
         }
         list.finish()
-    }
-}
-
-/// Applies [`Brief`] to a map, and to each of its values.
-pub(crate) struct BriefMap<'a, V>(pub(crate) &'a BTreeMap<String, V>);
-
-impl<'a, V> Debug for BriefMap<'a, V>
-where
-    &'a V: IntoIterator<Item: Debug>,
-{
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Brief(self.0.iter().map(|(key, list)| (key, Brief(list)))).fmt(f)
     }
 }
 

@@ -25,13 +25,6 @@ impl<T> Default for Lists<T> {
 }
 
 impl<T> Lists<T> {
-    /// Reserves memory for this many lists, and for this many items in total.
-    pub(crate) fn with_capacity(lists: usize, items: usize) -> Self {
-        let mut starts = Vec::with_capacity(lists + 1);
-        starts.push(0);
-        Self { starts, items: Vec::with_capacity(items) }
-    }
-
     /// Divides `items` into lists. `starts` has the start of each list, then the end of the last.
     pub(crate) const fn from_starts(starts: Vec<u32>, items: Vec<T>) -> Self {
         Self { starts, items }

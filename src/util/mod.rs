@@ -5,8 +5,8 @@ mod debug;
 #[cfg(test)]
 pub(crate) mod depth;
 mod example;
-mod excerpt;
-mod index;
+pub(crate) mod excerpt;
+pub(crate) mod index;
 mod json;
 mod lists;
 mod lookup;
@@ -15,10 +15,10 @@ mod uncompared;
 
 pub use text::{WordError, grouped, plural};
 
-pub(crate) use debug::{Brief, BriefMap, BriefText, debug_struct, each_brief};
+pub(crate) use debug::{Brief, BriefText, debug_struct, each_brief};
 pub(crate) use example::example;
-pub(crate) use excerpt::{Excerpt, Scalar, USUAL_ROOM, excerpt};
-pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, Unit, renumbered};
+pub(crate) use excerpt::{Excerpt, Scalar, USUAL_ROOM};
+pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, renumbered};
 pub use json::byte_offset;
 pub(crate) use json::{distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};

@@ -68,7 +68,7 @@ pub(crate) fn first_few<T: fmt::Display>(
 ///
 /// ```
 /// let error = "wrong".parse::<meta0::questions::Harm>().unwrap_err();
-/// assert_eq!(error.text(), "wrong");
+/// assert!(error.to_string().starts_with(r#""wrong" is unknown"#));
 /// assert_eq!(error.to_string(), "\"wrong\" is unknown: expected one of without_quorum, dead");
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -79,13 +79,7 @@ pub struct WordError {
     known: String,
 }
 
-impl WordError {
-    /// The text that was read.
-    #[must_use]
-    pub fn text(&self) -> &str {
-        &self.text
-    }
-}
+impl WordError {}
 
 /// A number with its noun: `1 base`, `10,923 bases`.
 #[must_use]
@@ -176,7 +170,7 @@ mod tests {
             assert_eq!(json.as_str().unwrap().parse(), Ok(value));
             assert_eq!(serde_json::from_value::<T>(json).unwrap(), value);
         }
-        assert_eq!("wrong".parse::<T>().unwrap_err().text(), "wrong");
+        assert_eq!("wrong".parse::<T>().unwrap_err().text, "wrong");
         // Serde names the wrong word and all variants, each between two backticks.
         let known = serde_json::from_str::<T>(r#""wrong""#).err().unwrap().to_string();
         assert_eq!(known.matches('`').count(), 2 * (all.len() + 1), "{known}");

@@ -211,7 +211,7 @@ impl<'a> Recount<'a> {
 
     #[track_caller]
     fn assert_same_loads(&self, report: &CheckReport) {
-        let found = report.loads().iter().map(|load| (load.name().to_owned(), load.load()));
+        let found = report.loads().iter().map(|load| (load.name().to_owned(), load.load));
         itertools::assert_equal(found, self.loads.clone());
     }
 
@@ -228,8 +228,8 @@ impl<'a> Recount<'a> {
                 let members = self.topology.members(domain).iter().map(|member| member.index());
                 let available = members.filter(|&member| domains::is_available(&services[member]));
                 let found = &report.domain_loads(level)[index];
-                assert_eq!(found.load(), available.map(|member| loads[member]).sum::<u64>());
-                assert_eq!(found.band(), Some(bands.domains(level)[index]));
+                assert_eq!(found.load, available.map(|member| loads[member]).sum::<u64>());
+                assert_eq!(found.band, Some(bands.domains(level)[index]));
             }
         }
     }
@@ -256,9 +256,9 @@ fn tolerated_losses(sizes: &[usize], quorum: usize) -> Option<u32> {
 
 #[track_caller]
 fn assert_no_bands(report: &CheckReport) {
-    assert!(report.loads().iter().all(|load| load.band().is_none()));
+    assert!(report.loads().iter().all(|load| load.band.is_none()));
     for level in Level::ALL {
-        assert!(report.domain_loads(level).iter().all(|load| load.band().is_none()));
+        assert!(report.domain_loads(level).iter().all(|load| load.band.is_none()));
     }
     assert_eq!(report.outside_band(), None);
     assert_eq!(report.domains_outside_band(), None);

@@ -7,7 +7,6 @@ use itertools::Itertools;
 use meta0::files::RulesFile;
 use meta0::questions::LossOptions;
 use meta0::reports::Shares;
-use meta0::run::{Audit, Preview, RunError, RunReport};
 use meta0::{
     AnyError, BootstrapOptions, CheckOptions, DecommissionOptions, PrefixMapping, RebalanceOptions,
     Topology,
@@ -90,7 +89,10 @@ fn large_mappings_that_differ_print_differently() {
 }
 
 #[test]
+#[cfg(feature = "run")]
 fn the_values_of_a_run_print_a_summary() {
+    use meta0::run::{Audit, Preview, RunError, RunReport};
+
     let bases = || digits(3).bases().collect_vec();
     assert_shorter(&RunError::OtherMapping { foreign: bases() }, 500);
 

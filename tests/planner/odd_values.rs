@@ -271,8 +271,11 @@ fn use_plan(text: &str, before: &PrefixMapping) -> Result<(), AnyError> {
     attempt(plan.verify(before, &cluster).map(|verified| verified.to_string()));
 
     attempt(plan.warnings(before, &cluster));
-    let max_steps = depth::pick(10, usize::MAX);
-    attempt(plan.steps(before, &cluster, "NS").map(|steps| steps.take(max_steps).count()));
+    #[cfg(feature = "run")]
+    attempt(
+        plan.steps(before, &cluster, "NS")
+            .map(|steps| steps.take(depth::pick(10, usize::MAX)).count()),
+    );
     if let Some(after) = attempt(before.apply(&plan)) {
         attempt(after.apply(&plan.inverse()));
     }

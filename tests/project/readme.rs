@@ -15,6 +15,7 @@ fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
 }
 
 /// The commands of a shell script, one a line.
+#[cfg(feature = "cli")]
 fn commands(script: &str) -> Vec<String> {
     let script = script.replace("\\\n", " ");
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -22,6 +23,7 @@ fn commands(script: &str) -> Vec<String> {
 }
 
 /// The two commands of the README: the main job, and the tests.
+#[cfg(feature = "cli")]
 fn readme_commands() -> [String; 2] {
     let readme = read("README.md");
     let commands: Vec<_> = blocks(&readme, "sh").into_iter().flat_map(commands).collect();

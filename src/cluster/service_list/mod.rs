@@ -3,6 +3,8 @@
 //! Each has its own form, which is recognized by the fields of each service. [`read_services`]
 //! describes the forms.
 
+#[cfg(feature = "run")]
+mod any_type;
 mod error;
 mod fields;
 
@@ -165,15 +167,6 @@ impl fmt::Debug for ServiceList {
 }
 
 impl ServiceList {
-    /// Reads the services of any type from the entries of the conscience.
-    pub(crate) fn of_any_type(entries: &[Value]) -> Result<Self, ServiceListError> {
-        let mut services = Vec::new();
-        for (place, entry) in entries.iter().enumerate() {
-            services.push(read_service_of_any_type(place, entry)?);
-        }
-        Ok(Self { services, ..Self::default() })
-    }
-
     /// Adds an entry if it is a meta1 service, and counts it otherwise.
     fn add(
         &mut self,
@@ -279,13 +272,6 @@ impl ServiceList {
         self.without_score
     }
 
-    /// The addresses of the services whose weight is `null`, `"n/a"` or empty, in the order of the list.
-    /// They have the weight 1, which may be far too low. A service without the key is not among them.
-    #[must_use]
-    pub fn blank_weights(&self) -> &[String] {
-        &self.blank_weights
-    }
-
     /// Rejects a list without any score, since every service would be unavailable.
     fn require_scores(self) -> Result<Self, ServiceListError> {
         if !self.services.is_empty() && self.without_score == self.services.len() {
@@ -297,25 +283,6 @@ impl ServiceList {
 
 fn fields_of(place: usize, entry: &Value) -> Result<Fields<'_>, ServiceListError> {
     entry.as_object().map(Fields).ok_or(ServiceListError::NotAnObject { place })
-}
-
-/// Reads an entry of the conscience. No plan depends on the result, so a location or a score that
-/// can't be read gets its default.
-fn read_service_of_any_type(place: usize, entry: &Value) -> Result<Service, ServiceListError> {
-    let fields = fields_of(place, entry)?;
-    let address = fields.get(&["addr"]).text().ok_or(ServiceListError::NoAddress { place })?;
-    let location = read_location(address, fields, MissingLocation::Refuse)
-        .unwrap_or_else(|_| Location::of_host(address));
-    let state = read_score_state(address, fields).unwrap_or_default();
-
-    let mut service = Service::new(address, location)
-        .with_score(state.score.unwrap_or(Service::DEFAULT_SCORE))
-        .with_put_locked(state.is_put_locked)
-        .with_slots(fields.get(&["tag.slots"]).text());
-    if let Some(id) = fields.get(&["tag.service_id"]).text() {
-        service = service.with_id(id);
-    }
-    Ok(service)
 }
 
 fn read_location(

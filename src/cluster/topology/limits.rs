@@ -94,11 +94,6 @@ impl Topology {
         &self.caps.by_name
     }
 
-    /// Whether some location has this level.
-    pub(crate) fn has_level(&self, level: Level) -> bool {
-        self.domains(level).iter().any(|domain| domain.name() != "-")
-    }
-
     /// Whether a domain of a level has a cap of its own.
     pub(crate) fn has_named_caps(&self, level: Level) -> bool {
         !self.caps.by_domain[level.index()].is_empty()
@@ -124,11 +119,6 @@ impl Topology {
     /// Whether a service has a [maximum load](crate::Service::with_max_load).
     pub(crate) fn has_max_loads(&self) -> bool {
         self.services.iter().any(|service| service.max_load().is_some())
-    }
-
-    /// Whether the topology has the caps, the weights or the maximum loads of a rules file.
-    pub(crate) fn has_rules(&self) -> bool {
-        self.joining.is_some() || !self.named_caps().is_empty()
     }
 
     /// The same topology, in which all maximum loads below `least` rise to it.

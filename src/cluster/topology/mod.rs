@@ -8,6 +8,8 @@ mod limits;
 mod names;
 mod planned;
 mod stored;
+#[cfg(feature = "review")]
+mod weigh;
 
 use std::cmp::Ordering;
 use std::collections::HashMap;

@@ -13,7 +13,8 @@ use serde_json::Value;
 
 use super::values::{level_named, read_by_name, unquoted};
 use super::{Naming, RulesFile};
-use crate::cluster::{InputError, JoiningRules, Level, RuleKey, Rules, Topology};
+use crate::cluster::topology::JoiningRules;
+use crate::cluster::{InputError, Level, RuleKey, Rules, Topology};
 use crate::plan::Plan;
 use crate::util::{Shown, read_whole};
 

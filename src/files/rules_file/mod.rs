@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::num::NonZeroU32;
 use std::str::FromStr;
-use std::{fmt, mem};
+use std::{fmt, iter, mem};
 
 use itertools::Itertools;
 use serde::de::Deserializer;
@@ -349,4 +349,28 @@ impl<'de> Deserialize<'de> for Degradation {
 #[error("{} is not a degradation: expected a whole number, 0 to 65535, or auto", Shown(text))]
 pub struct DegradationError {
     text: String,
+}
+
+impl PrefixMapping {
+    /// The number of replicas that every base has, unless they differ. Missing bases don't count.
+    fn common_replicas(&self) -> Option<usize> {
+        let mut counts = self.rows().map(<[_]>::len).filter(|&count| count > 0);
+        let first = counts.next()?;
+        counts.all(|count| count == first).then_some(first)
+    }
+}
+
+impl InputError {
+    /// The message of another error, followed by those of its sources.
+    pub(crate) fn of(error: &dyn std::error::Error) -> Self {
+        let mut message = error.to_string();
+        for cause in iter::successors(error.source(), |&cause| cause.source()) {
+            message = format!("{message}: {cause}");
+        }
+        Self::new(message)
+    }
+
+    pub(crate) fn about(self, rule: RuleKey) -> Self {
+        Self { key: rule.to_string(), rule: Some(rule), ..self }
+    }
 }

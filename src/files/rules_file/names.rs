@@ -7,7 +7,7 @@ use itertools::Itertools;
 
 use super::limits::ALL_SERVICES;
 use super::{Naming, RulesFile};
-use crate::cluster::names_of;
+use crate::cluster::{InputError, ServiceIndex, names_of};
 use crate::util::LIMIT;
 
 /// The maximum number of bytes in the unknown names that the patterns of one file are expanded to.
@@ -22,7 +22,7 @@ impl RulesFile {
     ///
     /// An unknown name in `drained` always counts: a host is drained before it leaves, and its name
     /// often resembles those of its neighbors. Another unknown name counts if it overlaps with such
-    /// a name. Outside `at_most`, it also counts if it [doesn't look misspelled](Naming::is_gone).
+    /// a name. Outside `at_most`, it also counts if it doesn't look misspelled.
     /// Each name of a pattern counts by itself. After thousands of such names, a pattern without any
     /// known name counts as one.
     ///
@@ -171,4 +171,11 @@ fn runs(name: &str) -> impl Iterator<Item = &str> {
         let starts = end.match_indices('.').take(MAX_PARTS).map(|(dot, _)| &end[..dot]);
         starts.chain([end])
     })
+}
+
+impl Naming<'_> {
+    /// The services of the cluster that one name stands for, in ascending order.
+    pub(crate) fn services_named(self, name: &str) -> Result<Vec<ServiceIndex>, InputError> {
+        self.services(&[name.to_owned()])
+    }
 }

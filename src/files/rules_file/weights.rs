@@ -219,12 +219,7 @@ struct Weight {
 
 impl Weight {
     fn set(&self, service: Service) -> Service {
-        let weighted = if self.is_stated {
-            service.with_stated_weight(self.scaled)
-        } else {
-            service.with_default_weight(self.scaled)
-        };
-        weighted.with_unscaled_weight(self.number)
+        service.with_weight_as(self.scaled, self.is_stated).with_unscaled_weight(self.number)
     }
 }
 
@@ -242,7 +237,7 @@ fn with_usual_weight_for_planned(topology: Topology) -> Topology {
     planned.retain(|&service| !topology.at(service).has_own_weight());
     topology.with_each(&planned, |service| match usual_service {
         Some(usual_service) => service.with_weight_of(usual_service),
-        None => service.with_default_weight(NonZeroU16::MIN),
+        None => service.with_weight_as(NonZeroU16::MIN, false),
     })
 }
 

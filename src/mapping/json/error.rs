@@ -14,7 +14,7 @@ use crate::util::{LIMIT, Shown};
 #[non_exhaustive]
 pub enum JsonError {
     /// The input can't be read. Only [`PrefixMapping::read_json`](crate::PrefixMapping::read_json)
-    /// and `read_json_resolved` return this.
+    /// returns this.
     #[error("the mapping can't be read")]
     Io {
         /// The error of the input.

@@ -117,18 +117,6 @@ impl BootstrapOptions {
         self.seed = seed;
         self
     }
-
-    /// The rules of [`new`](Self::new).
-    #[must_use]
-    pub const fn get_rules(&self) -> Rules {
-        self.rules
-    }
-
-    /// The [seed](Self::seed).
-    #[must_use]
-    pub const fn get_seed(&self) -> u64 {
-        self.seed
-    }
 }
 
 /// # Bootstrap, rebalance, decommission

@@ -46,6 +46,7 @@ impl Shares {
     }
 
     /// Whether a service has its load as its share.
+    #[cfg(feature = "review")]
     pub(crate) fn is_held(&self, service: ServiceIndex) -> bool {
         self.held.as_ref().is_some_and(|held| held.services.binary_search(&service).is_ok())
     }

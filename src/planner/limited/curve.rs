@@ -48,10 +48,8 @@
 //! As for the solver, and one search for each number of lacking replicas, up to [`MAX_GROUPS`].
 
 use super::draft::{Draft, ExtraMoves, Target};
-use super::{LoadBound, MoveLimits, Problem, widened};
+use super::{LoadBound, MoveLimits, Problem};
 use crate::planner::flow::{CapKind, Mixing, Solver};
-use crate::planner::task::Task;
-use crate::proof::Certificate;
 
 /// The maximum number of groups of bases to repair, by the number of replicas that they lack. Each
 /// group takes a search. If there are more, all bases are repaired as one group.
@@ -67,36 +65,6 @@ pub(crate) struct Milestone {
     /// The number of moves for the next improvement: to repair a base, or to place a misplaced
     /// replica if all bases are valid. 0 if nothing is left.
     pub(crate) price: usize,
-}
-
-impl Task<'_> {
-    /// The number of bases whose quorum a limited plan restores first, and the number of moves for
-    /// that.
-    pub(crate) fn to_revive(&self) -> (usize, usize) {
-        self.terms().to_revive()
-    }
-
-    /// The milestones from no moves to all moves. Each has the certificate that proves the part
-    /// after it, if there is one.
-    pub(crate) fn milestones(&self) -> Vec<(Milestone, Option<Certificate>)> {
-        let mut problem = Problem::new(self, self.survey());
-        if self.may_miss_bands {
-            let (bases, _) = problem.solve(Mixing::None);
-            problem.reachable = widened(&problem.load_nodes.nodes, &self.final_loads(&bases));
-        }
-
-        let mut milestones = Vec::new();
-        problem.follow_curve(|milestone, potentials| {
-            let is_proven = !self.may_miss_bands && milestone.short == 0;
-            let certificate = is_proven.then(|| {
-                let potentials =
-                    problem.load_nodes.potentials(&self.topology, &self.caps, potentials);
-                potentials.by_name(&self.topology)
-            });
-            milestones.push((milestone, certificate));
-        });
-        milestones
-    }
 }
 
 impl Problem<'_> {

@@ -24,19 +24,19 @@
 //! [`draft`] has the plan under construction. [`curve`] uses the same repairs to find the best
 //! result for each number of moves, which also gives the bound on the loads.
 
-mod curve;
+pub(crate) mod curve;
 mod draft;
 mod fullest;
 mod harmless;
 mod held;
 mod invalid;
 mod loads;
+#[cfg(feature = "review")]
+mod milestones;
 mod portion;
 mod repair;
 mod search;
 mod select;
-
-pub(crate) use curve::Milestone;
 
 use draft::{Draft, Unrepaired};
 use fullest::Fullest;

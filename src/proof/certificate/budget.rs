@@ -57,20 +57,47 @@ use crate::util::{grouped, plural};
 /// The other plans are those that make no base worse. Unlike a limited plan, they may make loads worse.
 /// Each minimum is a proven lower bound. It is not always reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+#[non_exhaustive]
 pub struct Budget {
-    moves: usize,
-    to_revive_before: usize,
-    to_revive: usize,
-    least_to_revive: usize,
+    /// The maximum number of moves of the plan.
+    pub moves: usize,
+    /// The number of bases whose quorum the plan should restore.
+    ///
+    /// They have no quorum before the plan, but a replica that is up, from which the others can be
+    /// copied.
+    pub to_revive_before: usize,
+    /// The number of these bases that still have no quorum after the plan.
+    pub to_revive: usize,
+    /// A proven minimum of [`Budget::to_revive`], for all plans with as many moves.
+    pub least_to_revive: usize,
     down_before: usize,
-    down: usize,
-    to_mend_before: usize,
-    to_mend: usize,
-    least_to_mend: usize,
-    misplaced_before: usize,
-    misplaced: usize,
-    least_misplaced: usize,
-    price: usize,
+    /// The number of replicas on services that are down or unknown after the plan, and that a copy
+    /// could replace.
+    pub down: usize,
+    /// The number of bases that break rules before the plan. This includes those that stay invalid
+    /// because of held services or bases.
+    pub to_mend_before: usize,
+    /// The number of bases that break rules after the plan.
+    pub to_mend: usize,
+    /// A proven minimum of [`Budget::to_mend`], for all plans with as many moves that
+    /// leave [`Budget::least_to_revive`] bases without a quorum. A plan can miss it because
+    /// it replaces the replicas that are [down](Budget::down) first.
+    pub least_to_mend: usize,
+    /// The number of misplaced replicas before the plan. These have to change their service before
+    /// all loads are in their bands.
+    pub misplaced_before: usize,
+    /// The number of misplaced replicas after the plan.
+    pub misplaced: usize,
+    /// A proven minimum of [`Budget::misplaced`], for all plans with as many moves that repair as
+    /// many bases as possible.
+    pub least_misplaced: usize,
+    /// The number of moves that the next improvement takes if loads may get worse.
+    ///
+    /// The next improvement restores a quorum. If there is none to restore, it replaces a replica that
+    /// is down, repairs a base, or else moves a misplaced replica.
+    /// The price of a misplaced replica is unknown if services are
+    /// held, or if held bases keep loads outside their bands. The result is then 0.
+    pub price: usize,
     /// Like `least_to_mend`, for the plans that replace as many replicas that are down.
     #[serde(skip)]
     least_to_mend_as_safely: usize,
@@ -159,6 +186,7 @@ impl Terms<'_> {
     /// The number of bases whose quorum comes first in a plan with a maximum number of moves, and
     /// the number of moves that restore these quorums. Both are 0 if loads may have to be outside
     /// their bands.
+    #[cfg(feature = "review")]
     pub(crate) fn to_revive(&self) -> (usize, usize) {
         if self.may_miss_bands || !self.names.up.contains(&false) {
             return (0, 0);
@@ -235,97 +263,11 @@ impl LoadRange {
 }
 
 impl Budget {
-    /// The maximum number of moves of the plan.
-    #[must_use]
-    pub const fn moves(&self) -> usize {
-        self.moves
-    }
-
-    /// The number of bases whose quorum the plan should restore.
-    ///
-    /// They have no quorum before the plan, but a replica that is up, from which the others can be
-    /// copied.
-    #[must_use]
-    pub const fn to_revive_before(&self) -> usize {
-        self.to_revive_before
-    }
-
-    /// The number of these bases that still have no quorum after the plan.
-    #[must_use]
-    pub const fn to_revive(&self) -> usize {
-        self.to_revive
-    }
-
-    /// A proven minimum of [`Budget::to_revive`], for all plans with as many moves.
-    #[must_use]
-    pub const fn least_to_revive(&self) -> usize {
-        self.least_to_revive
-    }
-
-    /// The number of replicas on services that are down or unknown after the plan, and that a copy
-    /// could replace.
-    #[must_use]
-    pub const fn down(&self) -> usize {
-        self.down
-    }
-
     /// The minimum of [`Budget::down`] with as many moves, if loads may get worse. A
     /// [decommission](PrefixMapping::decommission) replaces the replicas that the loads hold back.
     #[must_use]
     pub const fn least_down(&self) -> usize {
         self.down_before.saturating_sub(self.moves)
-    }
-
-    /// The number of bases that break rules before the plan. This includes those that stay invalid
-    /// because of held services or bases.
-    #[must_use]
-    pub const fn to_mend_before(&self) -> usize {
-        self.to_mend_before
-    }
-
-    /// The number of bases that break rules after the plan.
-    #[must_use]
-    pub const fn to_mend(&self) -> usize {
-        self.to_mend
-    }
-
-    /// A proven minimum of [`Budget::to_mend`], for all plans with as many moves that
-    /// leave [`Budget::least_to_revive`] bases without a quorum. A plan can miss it because
-    /// it replaces the replicas that are [down](Budget::down) first.
-    #[must_use]
-    pub const fn least_to_mend(&self) -> usize {
-        self.least_to_mend
-    }
-
-    /// The number of misplaced replicas before the plan. These have to change their service before
-    /// all loads are in their bands.
-    #[must_use]
-    pub const fn misplaced_before(&self) -> usize {
-        self.misplaced_before
-    }
-
-    /// The number of misplaced replicas after the plan.
-    #[must_use]
-    pub const fn misplaced(&self) -> usize {
-        self.misplaced
-    }
-
-    /// A proven minimum of [`Budget::misplaced`], for all plans with as many moves that repair as
-    /// many bases as possible.
-    #[must_use]
-    pub const fn least_misplaced(&self) -> usize {
-        self.least_misplaced
-    }
-
-    /// The number of moves that the next improvement takes if loads may get worse.
-    ///
-    /// The next improvement restores a quorum. If there is none to restore, it replaces a replica that
-    /// is down, repairs a base, or else moves a misplaced replica.
-    /// The price of a misplaced replica is unknown if services are
-    /// held, or if held bases keep loads outside their bands. The result is then 0.
-    #[must_use]
-    pub const fn price(&self) -> usize {
-        self.price
     }
 
     /// Whether it is proven that no plan with as many moves leaves less undone.

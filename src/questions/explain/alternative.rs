@@ -16,14 +16,20 @@ use crate::util::Shown;
 /// Prints as `10.0.0.2:6001: at most 1 in host host1; 1 move, from 10.0.0.1:6001`. Serializes as an
 /// object with `addr`, `location`, `obstacle` and `cost`. The index of the service is left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct Alternative {
+    /// The service in the topology.
     #[serde(skip)]
-    service: ServiceIndex,
+    pub service: ServiceIndex,
+    /// The address of the service.
     #[serde(rename = "addr")]
-    address: String,
-    location: Location,
-    obstacle: Option<Obstacle>,
-    cost: Cost,
+    pub address: String,
+    /// The location of the service.
+    pub location: Location,
+    /// The reason why the base is not on the service. `None` if it could be there as well.
+    pub obstacle: Option<Obstacle>,
+    /// The number of moves that it would take.
+    pub cost: Cost,
 }
 
 /// The reason why a base is not on a service.
@@ -73,38 +79,6 @@ pub enum Cost {
     TwoMovesOrMore,
 }
 
-impl Alternative {
-    /// The service in the topology.
-    #[must_use]
-    pub const fn service(&self) -> ServiceIndex {
-        self.service
-    }
-
-    /// The address of the service.
-    #[must_use]
-    pub fn address(&self) -> &str {
-        &self.address
-    }
-
-    /// The location of the service.
-    #[must_use]
-    pub const fn location(&self) -> &Location {
-        &self.location
-    }
-
-    /// The reason why the base is not on the service. `None` if it could be there as well.
-    #[must_use]
-    pub const fn obstacle(&self) -> Option<&Obstacle> {
-        self.obstacle.as_ref()
-    }
-
-    /// The number of moves that it would take.
-    #[must_use]
-    pub const fn cost(&self) -> &Cost {
-        &self.cost
-    }
-}
-
 /// Tries a base on other services, without changing the mapping.
 pub(super) struct Trial<'a> {
     context: &'a Context<'a>,
@@ -130,7 +104,7 @@ impl<'a> Trial<'a> {
     pub(super) fn new(context: &'a Context<'a>, base: Base, replicas: &'a [Replica]) -> Self {
         let topology = &context.topology;
         let mut counts = Level::ALL.map(|level| vec![0; topology.domains(level).len()]);
-        for service in replicas.iter().filter_map(Replica::service) {
+        for service in replicas.iter().filter_map(|replica| replica.service) {
             for level in Level::ALL {
                 counts[level.index()][topology.domain_at(level, service)] += 1;
             }
@@ -154,7 +128,7 @@ impl<'a> Trial<'a> {
     /// Tries to move each replica of the base to a service that can get new replicas.
     fn try_exchanges(&self, to: ServiceIndex) -> Finding {
         let wanted = self.wanted_replicas();
-        if self.count_replicas(Replica::is_held) >= wanted {
+        if self.count_replicas(|replica| replica.is_held) >= wanted {
             return Finding::never(Obstacle::ReplicasHeld);
         }
 
@@ -178,9 +152,9 @@ impl<'a> Trial<'a> {
     /// want if held services are down, since these don't displace replicas that are up.
     fn wanted_replicas(&self) -> usize {
         let by_rules = usize::from(self.context.rules.replicas());
-        let up = self.count_replicas(|replica| replica.state().is_up());
-        let held = self.count_replicas(Replica::is_held);
-        let held_up = self.count_replicas(|replica| replica.is_held() && replica.state().is_up());
+        let up = self.count_replicas(|replica| replica.state.is_up());
+        let held = self.count_replicas(|replica| replica.is_held);
+        let held_up = self.count_replicas(|replica| replica.is_held && replica.state.is_up());
         let min_up = least_up(self.replicas.len(), up, held - held_up, by_rules);
 
         // The held replicas stay. The others make up for what these lack.
@@ -214,9 +188,9 @@ impl<'a> Trial<'a> {
         if self.replicas.len() < wanted {
             return self.fits(None, to).then_some(Cost::OneMove { instead_of: None });
         }
-        let mut movable = self.replicas.iter().filter(|replica| !replica.is_held());
-        let leaving = movable.find(|replica| self.fits(replica.service(), to))?;
-        Some(Cost::OneMove { instead_of: Some(leaving.name().to_owned()) })
+        let mut movable = self.replicas.iter().filter(|replica| !replica.is_held);
+        let leaving = movable.find(|replica| self.fits(replica.service, to))?;
+        Some(Cost::OneMove { instead_of: Some(leaving.name.clone()) })
     }
 
     /// Whether a replica can move between two services. `from` is `None` for a new replica, and for
@@ -262,12 +236,12 @@ impl<'a> Trial<'a> {
             return true;
         }
         let receiver = self.context.domain_load(level, to);
-        if receiver.band().is_some_and(|band| !may_gain(receiver.load(), band)) {
+        if receiver.band.is_some_and(|band| !may_gain(receiver.load, band)) {
             return false;
         }
         let Some(from) = from else { return true };
         let giver = self.context.domain_load(level, from);
-        giver.band().is_none_or(|band| may_lose(giver.load(), band))
+        giver.band.is_none_or(|band| may_lose(giver.load, band))
     }
 
     /// Whether a move begins and ends in the same domain of a level.

@@ -39,22 +39,29 @@ use crate::util::{Brief, debug_struct, serialize_object};
 /// let options = RebalanceOptions::new(Rules::new(2)?.min_dist("2".parse()?));
 ///
 /// let base = mapping.explain_base(&topology, Base::parse("0", digits)?, &options)?;
-/// assert_eq!((base.up(), base.quorum(), base.is_sound()), (2, 2, true));
-/// let [b, d] = base.alternatives() else { panic!("two services are not its own") };
+/// assert_eq!((base.up(), base.quorum(), base.is_sound), (2, 2, true));
+/// let [b, d] = &base.alternatives[..] else { panic!("two services are not its own") };
 /// assert_eq!(b.to_string(), "b: at most 1 in host host1; at least 2 moves");
-/// assert_eq!(d.obstacle(), Some(&Obstacle::Closed(ServiceState::Unavailable)));
+/// assert_eq!(d.obstacle, Some(Obstacle::Closed(ServiceState::Unavailable)));
 ///
 /// // With a tolerance, `b` can hold one base more, and `a` one less.
-/// let base = mapping.explain_base(&topology, base.base(), &options.tolerance("1/8".parse()?))?;
-/// assert_eq!(base.alternatives()[0].cost(), &Cost::OneMove { instead_of: Some("a".to_owned()) });
+/// let base = mapping.explain_base(&topology, base.base, &options.tolerance("1/8".parse()?))?;
+/// assert_eq!(base.alternatives[0].cost, Cost::OneMove { instead_of: Some("a".to_owned()) });
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct ExplainedBase {
-    base: Base,
-    is_sound: bool,
-    replicas: Vec<Replica>,
-    alternatives: Vec<Alternative>,
+    /// The base.
+    pub base: Base,
+    /// Whether the whole mapping is valid and balanced.
+    ///
+    /// If it is, what the alternatives say is exact. If not, a rebalance may move the base anyway.
+    pub is_sound: bool,
+    /// The services of the base, ascending by name, each once.
+    pub replicas: Vec<Replica>,
+    /// All other services, in the order of location.
+    pub alternatives: Vec<Alternative>,
 }
 
 impl fmt::Debug for ExplainedBase {
@@ -66,18 +73,6 @@ impl fmt::Debug for ExplainedBase {
 }
 
 impl ExplainedBase {
-    /// The base.
-    #[must_use]
-    pub const fn base(&self) -> Base {
-        self.base
-    }
-
-    /// The services of the base, ascending by name, each once.
-    #[must_use]
-    pub fn replicas(&self) -> &[Replica] {
-        &self.replicas
-    }
-
     /// The number of services that must be up for the base to work.
     #[must_use]
     pub fn quorum(&self) -> usize {
@@ -87,21 +82,7 @@ impl ExplainedBase {
     /// The number of its services that are up.
     #[must_use]
     pub fn up(&self) -> usize {
-        self.replicas.iter().filter(|replica| replica.state().is_up()).count()
-    }
-
-    /// Whether the whole mapping is valid and balanced.
-    ///
-    /// If it is, what the alternatives say is exact. If not, a rebalance may move the base anyway.
-    #[must_use]
-    pub const fn is_sound(&self) -> bool {
-        self.is_sound
-    }
-
-    /// All other services, in the order of location.
-    #[must_use]
-    pub fn alternatives(&self) -> &[Alternative] {
-        &self.alternatives
+        self.replicas.iter().filter(|replica| replica.state.is_up()).count()
     }
 }
 
@@ -131,9 +112,9 @@ impl PrefixMapping {
     /// let base = Base::of("0000".parse()?, mapping.digits());
     /// let options = RebalanceOptions::new(Rules::new(3)?).hold(["s4"]);
     /// let explained = mapping.explain_base(&cluster, base, &options)?;
-    /// let other = &explained.alternatives()[0];
-    /// assert_eq!(other.address(), "s4");
-    /// assert_eq!(other.obstacle(), Some(&Obstacle::Closed(ServiceState::Held)));
+    /// let other = &explained.alternatives[0];
+    /// assert_eq!(other.address, "s4");
+    /// assert_eq!(other.obstacle, Some(Obstacle::Closed(ServiceState::Held)));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn explain_base(
@@ -148,7 +129,7 @@ impl PrefixMapping {
         let replicas: Vec<_> = names.into_iter().map(|name| Replica::new(&context, name)).collect();
 
         let mut has_base = vec![false; topology.services().len()];
-        for service in replicas.iter().filter_map(Replica::service) {
+        for service in replicas.iter().filter_map(|replica| replica.service) {
             has_base[service.index()] = true;
         }
         let trial = Trial::new(&context, base, &replicas);

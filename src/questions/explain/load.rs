@@ -39,27 +39,46 @@ const SHOWN_PARTNERS: usize = 8;
 /// let mapping = PrefixMapping::bootstrap(&topology, digits, &BootstrapOptions::new(rules))?;
 ///
 /// let load = mapping.explain_load(&topology, "s4", &RebalanceOptions::new(rules))?;
-/// assert_eq!((load.load(), load.band().map(|band| band.ceil)), (16, Some(16)));
+/// assert_eq!((load.load, load.band.map(|band| band.ceil)), (16, Some(16)));
 /// assert_eq!(
-///     load.portions()[0].to_string(),
+///     load.portions[0].to_string(),
 ///     "64 replicas for 3 racks, 16 here, with at most 1 in rack r3; up to 24 each elsewhere"
 /// );
 /// // Every base is on s4, so all bases of each other service are also on s4.
-/// assert!(load.partners().iter().all(|partner| partner.bases() == 12));
+/// assert!(load.partners.iter().all(|partner| partner.bases == 12));
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct ExplainedLoad {
-    name: String,
-    level: Option<Level>,
-    state: Option<ServiceState>,
-    load: u64,
-    unavailable: u64,
-    share: Ratio,
-    band: Option<Band>,
-    portions: Vec<Portion>,
-    bases: Vec<Base>,
-    partners: Vec<Partner>,
+    /// The address of the service, or the location.
+    pub name: String,
+    /// The level of the location, if it is a domain.
+    ///
+    /// `None` for a service, and for a name with which locations of different lengths begin.
+    pub level: Option<Level>,
+    /// The state of the service. `None` for a location.
+    pub state: Option<ServiceState>,
+    /// The number of replicas on the service or at the location.
+    pub load: u64,
+    /// The number of these replicas that don't count for the band of a domain, since their services
+    /// are unavailable. 0 for a service, and for a location that is not a domain.
+    pub unavailable: u64,
+    /// The fair share. For a location, it is the sum of the shares of its services.
+    pub share: Ratio,
+    /// The band. `None` for a location that is not a domain.
+    pub band: Option<Band>,
+    /// The steps in which the share was computed.
+    ///
+    /// For a service, these are the share of its domain of the rules' [level](crate::Rules::level),
+    /// and the part of the service in it, if the domain has other services. For a location, these
+    /// are the shares of the domains of this level that are in it or around it, each different
+    /// share once. There are none without a share.
+    pub portions: Vec<Portion>,
+    /// The bases with replicas on the service or at the location, ascending.
+    pub bases: Vec<Base>,
+    /// The other services that hold some of these bases, starting with those that hold the most.
+    pub partners: Vec<Partner>,
 }
 
 impl fmt::Debug for ExplainedLoad {
@@ -75,94 +94,13 @@ impl fmt::Debug for ExplainedLoad {
 ///
 /// Prints as `10.0.0.2:6001 (12)`. Serializes as an object with `addr` and `bases`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct Partner {
-    #[serde(rename = "addr")]
-    name: String,
-    bases: usize,
-}
-
-impl Partner {
     /// The address of the service, or its name in the mapping if the topology lacks it.
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
+    #[serde(rename = "addr")]
+    pub name: String,
     /// The number of the bases that it also holds.
-    #[must_use]
-    pub const fn bases(&self) -> usize {
-        self.bases
-    }
-}
-
-impl ExplainedLoad {
-    /// The address of the service, or the location.
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// The level of the location, if it is a domain.
-    ///
-    /// `None` for a service, and for a name with which locations of different lengths begin.
-    #[must_use]
-    pub const fn level(&self) -> Option<Level> {
-        self.level
-    }
-
-    /// The state of the service. `None` for a location.
-    #[must_use]
-    pub const fn state(&self) -> Option<ServiceState> {
-        self.state
-    }
-
-    /// The number of replicas on the service or at the location.
-    #[must_use]
-    pub const fn load(&self) -> u64 {
-        self.load
-    }
-
-    /// The number of these replicas that don't count for the band of a domain, since their services
-    /// are unavailable. 0 for a service, and for a location that is not a domain.
-    #[must_use]
-    pub const fn unavailable(&self) -> u64 {
-        self.unavailable
-    }
-
-    /// The fair share. For a location, it is the sum of the shares of its services.
-    #[must_use]
-    pub const fn share(&self) -> Ratio {
-        self.share
-    }
-
-    /// The band. `None` for a location that is not a domain.
-    #[must_use]
-    pub const fn band(&self) -> Option<Band> {
-        self.band
-    }
-
-    /// The steps in which the share was computed.
-    ///
-    /// For a service, these are the share of its domain of the rules' [level](crate::Rules::level),
-    /// and the part of the service in it, if the domain has other services. For a location, these
-    /// are the shares of the domains of this level that are in it or around it, each different
-    /// share once. There are none without a share.
-    #[must_use]
-    pub fn portions(&self) -> &[Portion] {
-        &self.portions
-    }
-
-    /// The bases with replicas on the service or at the location, ascending.
-    #[must_use]
-    pub fn bases(&self) -> &[Base] {
-        &self.bases
-    }
-
-    /// The other services that hold some of these bases, starting with those that hold the most.
-    #[must_use]
-    pub fn partners(&self) -> &[Partner] {
-        &self.partners
-    }
+    pub bases: usize,
 }
 
 impl PrefixMapping {
@@ -185,8 +123,8 @@ impl PrefixMapping {
     ///
     /// let six_hosts = Topology::new((1..=6).map(host))?;
     /// let explained = mapping.explain_load(&six_hosts, "host1", &RebalanceOptions::new(rules))?;
-    /// assert_eq!(explained.load(), 12);
-    /// assert_eq!(explained.share().floor(), 8);
+    /// assert_eq!(explained.load, 12);
+    /// assert_eq!(explained.share.floor(), 8);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn explain_load(
@@ -225,8 +163,8 @@ impl PrefixMapping {
         } else if let Some(domain) = domain_named(topology, name, &selected.services) {
             let domain_load = context.domain_load(domain.level(), selected.services[0]);
             explained.level = Some(domain.level());
-            explained.band = domain_load.band();
-            explained.unavailable = domain_load.unavailable();
+            explained.band = domain_load.band;
+            explained.unavailable = domain_load.unavailable;
             explained.portions = Portion::for_domain(&context, domain);
         }
         Ok(explained)

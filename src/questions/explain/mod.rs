@@ -165,8 +165,8 @@ impl<'a> Context<'a> {
         let report = mapping.check_with_holds(&drained, &check_options, &options.hold);
         let mut loads = vec![0; drained.services().len()];
         for load in report.loads() {
-            if let Some(service) = load.service() {
-                loads[service.index()] = load.load();
+            if let Some(service) = load.service {
+                loads[service.index()] = load.load;
             }
         }
 

@@ -13,15 +13,22 @@ use crate::util::Shown;
 /// Prints as `10.0.0.1:6001 (rack1.host1.disk1), available`. Serializes as an object with `addr`,
 /// `location`, `state` and `held`. The index of the service is left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct Replica {
+    /// The address of the service, or its name in the mapping if the topology lacks it.
     #[serde(rename = "addr")]
-    name: String,
-    location: Option<Location>,
-    state: ServiceState,
+    pub name: String,
+    /// The location of the service. `None` if the topology lacks it.
+    pub location: Option<Location>,
+    /// The state of the service.
+    pub state: ServiceState,
+    /// Whether the service keeps the base even if this breaks rules, because the options hold it or
+    /// because it is put-locked.
     #[serde(rename = "held")]
-    is_held: bool,
+    pub is_held: bool,
+    /// The service in the topology. `None` if the topology lacks it.
     #[serde(skip)]
-    service: Option<ServiceIndex>,
+    pub service: Option<ServiceIndex>,
 }
 
 impl Replica {
@@ -31,37 +38,6 @@ impl Replica {
         let state = service.map_or(ServiceState::Unknown, |service| context.state(service));
         let is_held = context.is_held_service(name);
         Self { name: name.to_owned(), location, state, is_held, service }
-    }
-
-    /// The address of the service, or its name in the mapping if the topology lacks it.
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// The location of the service. `None` if the topology lacks it.
-    #[must_use]
-    pub const fn location(&self) -> Option<&Location> {
-        self.location.as_ref()
-    }
-
-    /// The state of the service.
-    #[must_use]
-    pub const fn state(&self) -> ServiceState {
-        self.state
-    }
-
-    /// Whether the service keeps the base even if this breaks rules, because the options hold it or
-    /// because it is put-locked.
-    #[must_use]
-    pub const fn is_held(&self) -> bool {
-        self.is_held
-    }
-
-    /// The service in the topology. `None` if the topology lacks it.
-    #[must_use]
-    pub const fn service(&self) -> Option<ServiceIndex> {
-        self.service
     }
 }
 

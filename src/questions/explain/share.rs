@@ -13,7 +13,8 @@ use serde::Serialize;
 
 use super::Context;
 use crate::cluster::{DecimalWeight, Domain, Level, Ratio, ServiceIndex};
-use crate::placement::{FullDomain, Room};
+use crate::placement::FullDomain;
+use crate::placement::room::Room;
 
 /// A step in the computation of a fair share: replicas that are divided, and the part of one domain
 /// or service.
@@ -28,19 +29,31 @@ use crate::placement::{FullDomain, Room};
 /// `among`, `water`, `share` and `full`. It also has `weight` and `weights` if the services differ
 /// in weight, and `"at_max_load": true` if maximum loads limit the part.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
 pub struct Portion {
-    replicas: Ratio,
-    level: Option<Level>,
-    among: usize,
+    /// The number of replicas that are divided.
+    pub replicas: Ratio,
+    /// The level of the domains that get the replicas. `None` if the services of one domain get
+    /// them.
+    pub level: Option<Level>,
+    /// The number of domains or services that get a part.
+    pub among: usize,
+    /// The weight of this service, if the services differ in weight.
     #[serde(skip_serializing_if = "Option::is_none")]
-    weight: Option<NonZeroU16>,
+    pub weight: Option<NonZeroU16>,
     #[serde(skip)]
     unscaled_weight: Option<DecimalWeight>,
+    /// The sum of the weights of all these services, if they differ in weight.
     #[serde(skip_serializing_if = "Option::is_none")]
-    weights: Option<u64>,
-    water: Ratio,
-    share: Ratio,
-    full: Option<FullDomain>,
+    pub weights: Option<u64>,
+    /// The part of a domain or service that no rule limits. If services differ in weight, it is the
+    /// part of one with the weight of this one.
+    pub water: Ratio,
+    /// The part of this domain or service.
+    pub share: Ratio,
+    /// The domain that limits this part: it has as many replicas of every base as it can hold.
+    /// `None` if nothing limits it, or only maximum loads.
+    pub full: Option<FullDomain>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     at_max_load: bool,
     /// The domain that limits the lowest part. What it can't hold raises the other parts.
@@ -176,57 +189,6 @@ impl Portion {
             full_elsewhere: lowest.and_then(limit_of),
             filled,
         }
-    }
-
-    /// The number of replicas that are divided.
-    #[must_use]
-    pub const fn replicas(&self) -> Ratio {
-        self.replicas
-    }
-
-    /// The level of the domains that get the replicas. `None` if the services of one domain get
-    /// them.
-    #[must_use]
-    pub const fn level(&self) -> Option<Level> {
-        self.level
-    }
-
-    /// The number of domains or services that get a part.
-    #[must_use]
-    pub const fn among(&self) -> usize {
-        self.among
-    }
-
-    /// The weight of this service, if the services differ in weight.
-    #[must_use]
-    pub const fn weight(&self) -> Option<NonZeroU16> {
-        self.weight
-    }
-
-    /// The sum of the weights of all these services, if they differ in weight.
-    #[must_use]
-    pub const fn weights(&self) -> Option<u64> {
-        self.weights
-    }
-
-    /// The part of a domain or service that no rule limits. If services differ in weight, it is the
-    /// part of one with the weight of this one.
-    #[must_use]
-    pub const fn water(&self) -> Ratio {
-        self.water
-    }
-
-    /// The part of this domain or service.
-    #[must_use]
-    pub const fn share(&self) -> Ratio {
-        self.share
-    }
-
-    /// The domain that limits this part: it has as many replicas of every base as it can hold.
-    /// `None` if nothing limits it, or only maximum loads.
-    #[must_use]
-    pub const fn full(&self) -> Option<&FullDomain> {
-        self.full.as_ref()
     }
 
     /// The part of this domain or service if no rule limited any part.

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
 use super::Advice;
+use crate::cluster::LoadLevel;
 use crate::cluster::Topology;
-use crate::files::{Caps, Degradation, LoadLevel, RulesFile, add_names};
+use crate::files::{Caps, Degradation, RulesFile, add_names};
 use crate::mapping::Naming;
 use crate::review::Setting;
 

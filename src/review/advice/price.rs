@@ -1,6 +1,7 @@
 //! What advice costs in moves, in loads and in room for data.
 
 use super::Advice;
+use crate::check::space::figure;
 use crate::check::{CheckReport, UsableSpace};
 use crate::plan::Plan;
 use crate::review::{Concern, Review};
@@ -68,7 +69,7 @@ fn cost(plan: &Plan, concern: Concern) -> usize {
 /// A sentence if the fair shares differ.
 fn other_shares(old_check: &CheckReport, new_check: &CheckReport) -> Option<String> {
     let tops = |check: &CheckReport| -> Vec<_> {
-        check.loads().iter().filter_map(|load| Some(load.band()?.ceil)).collect()
+        check.loads().iter().filter_map(|load| Some(load.band?.ceil)).collect()
     };
     (tops(old_check) != tops(new_check)).then(|| "the fair shares change".to_owned())
 }
@@ -100,7 +101,7 @@ fn raises_shares(old: &Review, new: &Review) -> bool {
 }
 
 fn highest_share(review: &Review) -> Option<u64> {
-    review.safety.check_after.loads().iter().filter_map(|load| Some(load.band()?.ceil)).max()
+    review.safety.check_after.loads().iter().filter_map(|load| Some(load.band?.ceil)).max()
 }
 
 /// A sentence if the loads of services, or else those of domains, end further from their bands.
@@ -121,4 +122,14 @@ fn larger_miss(loads: &str, old_miss: u64, new_miss: u64) -> Option<String> {
     }
     let replicas = plural(new_miss, "replica");
     Some(format!("{loads} miss their bands by {replicas} instead of {}", grouped(old_miss)))
+}
+
+impl UsableSpace {
+    /// The words for this room beside another: `room for 8 TB of data instead of 12`. `None` if the
+    /// rounded figures are the same.
+    pub(crate) fn room_instead_of(&self, other: &Self) -> Option<String> {
+        let other_room = figure(other.room);
+        (figure(self.room) != other_room)
+            .then(|| format!("{} instead of {other_room}", self.room_text()))
+    }
 }

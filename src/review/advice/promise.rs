@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use crate::check::{BreachKind, CheckOptions, CheckReport};
-use crate::plan::Shortfall;
 use crate::review::case::Case;
 use crate::review::findings::more_even_loads;
 use crate::review::{Concern, Drawback, Proposal, Review};
@@ -100,7 +99,7 @@ impl Promise<'_> {
 
 /// The result of a rebalance as the next check sees it, which ignores holds.
 fn unheld_check(review: &Review) -> &CheckReport {
-    review.plan.shortfall().map_or(&review.safety.check_after, Shortfall::report)
+    review.plan.shortfall().map_or(&review.safety.check_after, |shortfall| &shortfall.report)
 }
 
 /// What is wrong with a mapping. Less is better.
@@ -127,7 +126,7 @@ impl Case<'_> {
     /// Whether a plan does what the wish is for: it leaves no replica that could move on a service
     /// that is to be emptied, unless a limit cuts it short.
     pub(super) fn empties_services(&self, review: &Review) -> bool {
-        if review.plan.shortfall().is_some_and(|left| left.moves() > 0) {
+        if review.plan.shortfall().is_some_and(|left| left.moves > 0) {
             return true;
         }
         let names = if self.wish.moves_nothing_else() {

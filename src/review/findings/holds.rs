@@ -21,11 +21,11 @@ impl Case<'_> {
         let mut names = Vec::new();
         let mut excess = 0;
         for load in safety.check_after.loads() {
-            let Some(service) = load.service() else { continue };
+            let Some(service) = load.service else { continue };
             let ceil = plain.service_band(service).ceil;
-            if target.at(service).is_put_locked() && load.load() > ceil {
+            if target.at(service).is_put_locked() && load.load > ceil {
                 names.push(load.name());
-                excess += load.load() - ceil;
+                excess += load.load - ceil;
             }
         }
         if names.is_empty() {
@@ -56,10 +56,10 @@ impl Case<'_> {
             return None;
         }
         let is_uneven = |load: &&ServiceLoad| {
-            load.is_available() && load.band().is_some_and(|band| band.distance(load.load()) > 0)
+            load.is_available() && load.band.is_some_and(|band| band.distance(load.load) > 0)
         };
         let loads = review.safety.check_after.loads().iter().filter(is_uneven);
-        let uneven: BTreeSet<_> = loads.filter_map(ServiceLoad::service).collect();
+        let uneven: BTreeSet<_> = loads.filter_map(|load| load.service).collect();
         let mut names = self.options.hold.clone();
         names.retain(|name| self.topology.select(name).iter().any(|held| uneven.contains(held)));
         if names.is_empty() {

@@ -6,7 +6,7 @@ use crate::check::{BreachKind, CheckReport, ServiceLoad};
 use crate::cluster::{Level, Topology, service_label};
 use crate::impact::{DomainsLost, WorstOptions};
 use crate::mapping::PrefixMapping;
-use crate::operations::BootstrapOptions;
+use crate::operations::bootstrap::BootstrapOptions;
 use crate::review::guards::SEARCH_STEPS;
 use crate::review::{Concern, Drawback, Review};
 use crate::util::{Shown, grouped, plural};
@@ -114,29 +114,29 @@ struct Loads<'a> {
 
 impl<'a> Loads<'a> {
     fn new(before: &'a CheckReport, after: &[ServiceLoad]) -> Self {
-        let sum = |loads: &[ServiceLoad]| loads.iter().map(|load| u128::from(load.load())).sum();
+        let sum = |loads: &[ServiceLoad]| loads.iter().map(|load| u128::from(load.load)).sum();
         let replicas_before: u128 = sum(before.loads());
         Self {
             before,
-            holders: before.loads().iter().filter(|load| load.load() > 0).count(),
+            holders: before.loads().iter().filter(|load| load.load > 0).count(),
             replicas_before,
             replicas_after: replicas_before.max(sum(after)),
         }
     }
 
     fn before(&self, service: &ServiceLoad) -> u64 {
-        self.before.load_of(service.name()).map_or(0, ServiceLoad::load)
+        self.before.load_of(service.name()).map_or(0, |load| load.load)
     }
 
     /// Whether a load is more than 1.5 times the mean load of this many services.
     fn is_high(&self, service: &ServiceLoad, services: usize) -> bool {
-        2 * u128::from(service.load()) * services as u128 > 3 * self.replicas_after
+        2 * u128::from(service.load) * services as u128 > 3 * self.replicas_after
     }
 
     /// Whether a service's part of all replicas rises by more than half.
     fn is_raised(&self, service: &ServiceLoad) -> bool {
         let before = u128::from(self.before(service));
-        let after = u128::from(service.load());
+        let after = u128::from(service.load);
         before > 0 && 2 * after * self.replicas_before > 3 * before * self.replicas_after
     }
 }
@@ -151,7 +151,7 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
         |load: &&ServiceLoad| loads.is_high(load, loads.holders) && loads.is_raised(load);
     let risen: Vec<_> = after.iter().filter(has_risen).collect();
     // `max_by_key` takes the last of equals.
-    let highest = *risen.iter().rev().max_by_key(|load| load.load())?;
+    let highest = *risen.iter().rev().max_by_key(|load| load.load)?;
 
     let reason = reason_for_rise(review, &loads, highest).unwrap_or_default();
     let others = match risen.len() - 1 {
@@ -162,16 +162,14 @@ pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
         "{} grows from {} to {}{others}{reason}",
         Shown(service_label(highest.name())),
         grouped(loads.before(highest)),
-        plural(highest.load(), "base")
+        plural(highest.load, "base")
     );
-    Some(
-        Drawback::note(Concern::Load, text).with_bases(highest.load()).with_names([highest.name()]),
-    )
+    Some(Drawback::note(Concern::Load, text).with_bases(highest.load).with_names([highest.name()]))
 }
 
 /// The end of the sentence about a risen load, if its reason is known.
 fn reason_for_rise(review: &Review, loads: &Loads<'_>, risen: &ServiceLoad) -> Option<String> {
-    if let Some(weight) = risen.weight()
+    if let Some(weight) = risen.weight
         && weight > review.target.usual_weight()
         && let Some(number) = risen.unscaled_weight()
     {
@@ -183,4 +181,11 @@ fn reason_for_rise(review: &Review, loads: &Loads<'_>, risen: &ServiceLoad) -> O
         return Some(format!(", since only {available} of {} services are left", loads.holders));
     }
     None
+}
+
+impl CheckReport {
+    /// The load of the service with this name.
+    pub(crate) fn load_of(&self, name: &str) -> Option<&ServiceLoad> {
+        Some(&self.loads()[self.loads().binary_search_by(|load| load.name().cmp(name)).ok()?])
+    }
 }

@@ -78,8 +78,8 @@ impl Case<'_> {
         domain: Option<&str>,
         review: &Review,
     ) -> Baseline {
-        let is_down = |load: &ServiceLoad| load.service().is_some() && !load.is_up();
-        if !review.safety.check_before.loads().iter().any(|load| is_down(load) && load.load() > 0) {
+        let is_down = |load: &ServiceLoad| load.service.is_some() && !load.up;
+        if !review.safety.check_before.loads().iter().any(|load| is_down(load) && load.load > 0) {
             return Baseline::Before;
         }
         let now = (loss.domains == 1).then(|| {
@@ -172,7 +172,7 @@ impl Case<'_> {
 
 /// The number of replicas on services that are down or missing from the list.
 pub(in crate::review) fn replicas_down(check: &CheckReport) -> u64 {
-    check.loads().iter().filter(|load| !load.is_up()).map(ServiceLoad::load).sum()
+    check.loads().iter().filter(|load| !load.up).map(|load| load.load).sum()
 }
 
 /// The message for a tolerance that no cap can keep.

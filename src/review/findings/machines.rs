@@ -113,3 +113,10 @@ impl<'a> Machines<'a> {
         Some(Drawback::of_slip(Slip::NoVolume(example.clone()), text).with_names([host.name()]))
     }
 }
+
+impl Topology {
+    /// Whether some location has this level.
+    pub(crate) fn has_level(&self, level: Level) -> bool {
+        self.domains(level).iter().any(|domain| domain.name() != "-")
+    }
+}

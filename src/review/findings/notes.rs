@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::slice;
 
-use crate::check::{BreachKind, CheckReport, ServiceLoad};
+use crate::check::{BreachKind, CheckReport};
 use crate::cluster::{Level, Service, ServiceIndex};
 use crate::plan::Plan;
 use crate::review::case::Case;
@@ -31,7 +31,7 @@ impl Case<'_> {
     pub(super) fn unfinished(&self, review: &Review) -> Option<Drawback> {
         if review.is_clean() {
             // The loads are even beside the held services, but these don't have their own shares.
-            let moves = plural(least_moves(review.plan.shortfall()?.report()), "move");
+            let moves = plural(least_moves(&review.plan.shortfall()?.report), "move");
             let text = format!("the hold leaves at least {moves} for later");
             return Some(Drawback::note(Concern::Unfinished, text));
         }
@@ -87,7 +87,7 @@ impl Case<'_> {
     /// Limits above 0 that allow no move. Some moves are only possible together: otherwise a load
     /// gets worse, or a dead base gets only some of its services.
     fn limit(&self, plan: &Plan) -> Option<Drawback> {
-        let moves_left = plan.shortfall()?.moves();
+        let moves_left = plan.shortfall()?.moves;
         let max_moves = self.options.max_moves;
         let max_per_base = self.options.max_moves_per_base;
         let forbids_moves = max_moves == Some(0) || max_per_base == Some(0);
@@ -179,7 +179,7 @@ impl Case<'_> {
             let services = topology.members(host).iter().map(|&index| topology.at(index));
             services
                 .filter_map(|service| check.load_of(service.address()))
-                .map(ServiceLoad::load)
+                .map(|load| load.load)
                 .sum()
         };
         let mut names = Vec::new();
@@ -259,9 +259,9 @@ fn higher_limits(max_moves: Option<usize>, max_per_base: Option<usize>) -> Vec<P
 fn least_moves(check: &CheckReport) -> u64 {
     let (mut above, mut below) = (0, 0);
     for load in check.loads() {
-        let Some(band) = load.band() else { continue };
-        above += load.load().saturating_sub(band.ceil);
-        below += band.floor.saturating_sub(load.load());
+        let Some(band) = load.band else { continue };
+        above += load.load.saturating_sub(band.ceil);
+        below += band.floor.saturating_sub(load.load);
     }
     above.max(below).max(1)
 }

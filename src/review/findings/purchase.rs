@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use itertools::Itertools;
 
-use crate::check::FullDomain;
+use crate::check::highest::FullDomain;
 use crate::cluster::{Digits, Level, Location, Ratio, Rules, Service, Topology};
 use crate::placement::Shares;
 

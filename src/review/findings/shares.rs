@@ -1,7 +1,8 @@
 //! Fair shares that give some services far more load than others.
 
 use super::purchase::best_purchase_first;
-use crate::check::{CheckReport, FullDomain, HighestLoad, ServiceLoad, UsableSpace};
+use crate::check::highest::FullDomain;
+use crate::check::{CheckReport, HighestLoad, ServiceLoad, UsableSpace};
 use crate::cluster::{Digits, Level, Ratio, Rules, Service, ServiceIndex, Topology};
 use crate::placement::Shares;
 use crate::review::case::Case;
@@ -80,7 +81,7 @@ impl Imbalance {
     /// and a tolerance give it other loads, and rounding can make a small disk the fullest.
     fn is_reached_by(&self, check: &CheckReport, cluster: &Topology) -> bool {
         let has_share = |load: &ServiceLoad| {
-            load.service().is_some_and(|at| self.shares.service_band(at).distance(load.load()) == 0)
+            load.service.is_some_and(|at| self.shares.service_band(at).distance(load.load) == 0)
         };
         let fullest = check.highest_load(cluster).map(|highest| highest.service);
         check.loads().iter().all(has_share)
@@ -240,4 +241,12 @@ fn full_domain(
         }
         Some(format!("the cap {level}={cap}"))
     })
+}
+
+impl Ratio {
+    /// The product with a whole number.
+    pub(crate) fn times(self, factor: u16) -> Self {
+        let (numerator, denominator) = self.parts();
+        Self::wide(numerator * u128::from(factor), denominator).reduced()
+    }
 }

@@ -54,18 +54,18 @@ impl Case<'_> {
         let mut intended = self.addresses(&leaving_or_held);
         intended.extend(plan.drained());
         let is_locked = |load: &&ServiceLoad| {
-            let has_score_0 = load.is_up() && !load.is_available() && !load.is_drained();
-            has_score_0 && load.load() > 0 && !intended.contains(load.name())
+            let has_score_0 = load.up && !load.is_available() && !load.drained;
+            has_score_0 && load.load > 0 && !intended.contains(&load.name())
         };
         let loads = safety.check_before.loads();
         let locked: Vec<_> = loads.iter().filter(is_locked).collect();
 
         // To lock one host is the usual way to empty it.
-        let services = locked.iter().filter_map(|load| load.service());
+        let services = locked.iter().filter_map(|load| load.service);
         let hosts: BTreeSet<_> =
             services.map(|service| self.topology.domain_at(Level::Host, service)).collect();
-        let replicas: u64 = locked.iter().map(|load| load.load()).sum();
-        let all_replicas: u64 = loads.iter().map(ServiceLoad::load).sum();
+        let replicas: u64 = locked.iter().map(|load| load.load).sum();
+        let all_replicas: u64 = loads.iter().map(|load| load.load).sum();
         if hosts.len() < 2 || 4 * replicas <= all_replicas {
             return None;
         }

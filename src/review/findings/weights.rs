@@ -66,12 +66,12 @@ fn nearly_empty(review: &Review) -> Option<Drawback> {
 
     let findings = small.iter().filter_map(|&service| {
         let after = safety.check_after.load_of(service.address())?;
-        let before = safety.check_before.load_of(service.address())?.load();
-        let share = after.band()?.ceil;
+        let before = safety.check_before.load_of(service.address())?.load;
+        let share = after.band?.ceil;
         if share >= service.limit(u64::MAX) {
             return None;
         }
-        if after.load() < before && EMPTIER * after.band()?.floor <= before && share + 1 < before {
+        if after.load < before && EMPTIER * after.band?.floor <= before && share + 1 < before {
             let effect = format!("at most {} of {}", grouped(share), plural(before, "base"));
             return Some(NearlyEmpty { service, effect, is_warning: true });
         }
@@ -80,7 +80,7 @@ fn nearly_empty(review: &Review) -> Option<Drawback> {
         }
         // A listed service can stay empty for long. A warning would stop each repair and each night.
         let is_warning =
-            wish.is_bootstrap() || service.is_imagined() || (after.load() > 0 && !is_outage);
+            wish.is_bootstrap() || service.is_imagined() || (after.load > 0 && !is_outage);
         let effect = format!("at most {}", plural(share, "base"));
         Some(NearlyEmpty { service, effect, is_warning })
     });

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use itertools::Itertools;
 
-use crate::check::withstands;
+use crate::check::tolerated::withstands;
 use crate::cluster::{Level, Topology};
 use crate::impact::Harm;
 use crate::mapping::{PrefixMapping, distinct};

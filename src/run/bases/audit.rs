@@ -17,7 +17,7 @@ use super::outcomes::{record, with_outcomes};
 use super::state::{Bases, Handle, State, confirm};
 use super::{link, meta0};
 use crate::cluster::Base;
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::run::database::Fact;
 use crate::run::engine::{Retry, Task};
 use crate::run::job::{Directory, Files, Job, Outcome, Replicas};

@@ -6,7 +6,8 @@ use super::meta0;
 use super::state::Handle;
 use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
-use crate::plan::{Peers, Plan};
+use crate::plan::Plan;
+use crate::plan::course::Peers;
 use crate::proxy::{Answer, Cause, Request};
 use crate::run::engine::Retry;
 use crate::run::engine::checks::{

@@ -5,7 +5,7 @@
 
 use super::state::{EmptyBases, Handle};
 use crate::cluster::Base;
-use crate::plan::has_quorum;
+use crate::plan::course::has_quorum;
 use crate::proxy::{Answer, DatabaseId, Request, version_in};
 use crate::run::database::Fact;
 use crate::run::job::Replicas;

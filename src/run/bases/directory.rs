@@ -5,7 +5,7 @@ use super::load::{Receipt, load};
 use super::meta0;
 use super::state::{Bases, Handle, State, WaitingLink};
 use crate::cluster::Base;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::DatabaseId;
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Memory};

@@ -8,7 +8,7 @@ use itertools::{Itertools, iproduct};
 
 use super::state::Handle;
 use crate::cluster::{Base, Digits};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::status::{NO_BASE, NO_SUCH_TYPE, OK};
 use crate::proxy::{Answer, Cause, ContainerId, Meta2Request, Reference, Request};
 use crate::run::engine::Retry;

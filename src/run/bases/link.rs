@@ -7,7 +7,7 @@ use super::meta0::{list, record, refresh};
 use super::running;
 use super::state::Handle;
 use crate::cluster::Base;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::{Answer, DatabaseId, Request};
 use crate::run::database::permit::Link;
 use crate::run::engine::{Retry, flush};

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::state::Handle;
 use crate::cluster::Base;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::status::{NO_CONTAINER, NOT_LOADED};
 use crate::proxy::{Answer, Request};
 use crate::run::engine::Retry;

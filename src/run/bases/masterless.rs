@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::cluster::{Base, Digits, Prefix};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::{KEPT_KEY, RECEIVER_KEY, names_in};
 
 #[derive(Default)]

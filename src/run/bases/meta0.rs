@@ -15,7 +15,7 @@ use super::first_mapping::check_unused;
 use super::state::Handle;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::status::{is_hanging, is_silence};
 use crate::proxy::{
     AdminRequest, Answer, Cause, Database, PEERS_KEY, Reference, Request, names_in, version_in,

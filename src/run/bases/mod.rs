@@ -89,7 +89,7 @@ pub enum Next {
     Wait(Duration),
     /// The checks have passed, and nothing has been changed. To go on, call [`Run::next`] again.
     /// To change nothing, drop the run. Ask a person if the preview [has risks](Preview::has_risks).
-    Confirm(Preview),
+    Confirm(Box<Preview>),
     /// The run has ended.
     Done(Result<RunReport, RunError>),
 }
@@ -236,7 +236,7 @@ impl Run {
             return Next::Done(ending.clone());
         }
         if let Some(preview) = self.machine.handle.with(|state| state.own.preview.take()) {
-            return Next::Confirm(preview);
+            return Next::Confirm(Box::new(preview));
         }
         match self.machine.next_call() {
             Ok(call) => Next::Send(call),

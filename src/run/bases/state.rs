@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::masterless::Masterless;
 use crate::cluster::{Base, Digits};
 use crate::mapping::PrefixMapping;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::database::Fact;
 use crate::run::database::permit::Link;
 use crate::run::engine::{self, WaitFor};

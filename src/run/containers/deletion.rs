@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use super::reference::{self, KEPT};
 use super::state::{Containers, Handle, Known, StoredClaim};
 use super::system::is_initialized;
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::{Answer, ContainerId, DatabaseId, mark_in};
 use crate::run::database::only;
 use crate::run::database::permit::{Link, Remains, Unlink};

@@ -7,7 +7,7 @@ use super::index::{self, Change};
 use super::reference::{self, DAMAGE};
 use super::state::{Arrival, Containers, Handle, Known, SeenFiles};
 use super::system::{creation_time, is_initialized};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::{ContainerId, DatabaseId};
 use crate::run::database::permit::Link;
 use crate::run::database::{Effect, Fact, Facts, Memory};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::container::Container;
 use super::event::{ContainerOutcome, LINK_BYTES};
 use super::state::{Comparison, Containers, Handle, Known};
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::status::NO_CONTAINER;
 use crate::proxy::{
     Answer, ContainerId, DatabaseId, DirectoryRequest, LinkedService, MARK_PREFIX, Reference,

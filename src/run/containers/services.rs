@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::cluster::{Level, Service, Topology};
 use crate::mapping::Naming;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::util::{first_few, plural};
 
 /// The services of one type, by their addresses.

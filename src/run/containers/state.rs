@@ -8,7 +8,7 @@ use super::container::Container;
 use super::event::{Event, IndexFault};
 use super::services::Listed;
 use crate::cluster::{Base, Digits};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::{ContainerId, Index, IndexEntry, LinkedService};
 use crate::run::engine;
 use crate::run::job::Files;

@@ -6,7 +6,7 @@ use super::permit::{self, Check, Link, StorePeers};
 use super::restarts::RISKY_PEERS;
 use super::step::{Action, Decision, Step, Then};
 use super::view::View;
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::run::report::Hindrance;
 
 /// Changes the peers to `next`, which is adjacent to the row and to the lists of the master.

@@ -5,7 +5,7 @@ use super::facts::Depth;
 use super::permit::{Link, StorePeers, check_old_data, check_restore};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 
 /// Copies a database without a quorum from a survivor, and links the row `next`.
 pub(super) fn restore(view: &View<'_>, next: &Peers) -> Decision {

@@ -10,7 +10,7 @@ use super::permit::{self, FetchFile, Link, StorePeers};
 use super::situation::{Situation, kept_strangers, situation};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::Fetch;
 use crate::run::report::Hindrance;
 

@@ -5,7 +5,7 @@ use super::goal::Kind;
 use super::permit::{self, Check, RemoveFile, StorePeers};
 use super::step::{Action, Decision, Inspection, Step};
 use super::view::View;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::report::{Hindrance, Retention};
 
 /// Ends the work on a database that has no file.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::memory::{Copied, Memory};
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::History;
 use crate::run::report::{Hindrance, NewerTable};
 

@@ -1,7 +1,7 @@
 //! Where a database is to go, and what the operator allows on the way.
 
 use super::facts::only;
-use crate::plan::{Course, Peers};
+use crate::plan::course::{Course, Peers};
 
 #[derive(Debug, Clone)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a permission of its own")]
@@ -98,5 +98,22 @@ impl Goal<'_> {
     /// The service that should send the next copy of a database with this row.
     pub(super) fn sender(&self, row: &Peers) -> Option<&String> {
         self.course.senders.get(self.course.point(row)?.done)?.as_ref()
+    }
+}
+
+impl Course {
+    /// The course of a base that keeps its services.
+    pub(crate) fn staying(row: Peers) -> Self {
+        Self { rows: vec![row], waves: Vec::new(), senders: Vec::new(), has_copies: true }
+    }
+
+    /// The number of services in its shortest row.
+    pub(crate) fn fewest_services(&self) -> usize {
+        self.rows.iter().map(Peers::len).min().unwrap_or(0)
+    }
+
+    /// All services that hold the base at some point.
+    pub(crate) fn services(&self) -> Peers {
+        self.rows.iter().flatten().cloned().collect()
     }
 }

@@ -5,7 +5,7 @@
 
 use super::facts::{Depth, Facts, Lead, Stray, only};
 use super::memory::{Memory, Succession};
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::Fetch;
 use crate::run::report::{Damage, Hindrance};
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::trail::Trail;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::report::{Damage, NewerTable};
 
 /// What a job knows from its own requests, and no look shows.

@@ -18,7 +18,7 @@ use itertools::Itertools;
 use super::facts::{Fact, Facts};
 use super::memory::Memory;
 use super::trail::Trail;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::History;
 
 /// The number of peers from which a write can fail although a slave has it.

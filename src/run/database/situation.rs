@@ -4,7 +4,7 @@ use super::facts::{Depth, Effect, Fact, Facts, Lead, Version, is_adjacent, only,
 use super::goal::{Goal, Kind};
 use super::memory::Succession;
 use super::succession;
-use crate::plan::{Method, Peers, has_quorum};
+use crate::plan::course::{Method, Peers, has_quorum};
 use crate::run::report::Hindrance;
 
 /// The peers in a variant are the list to reach next, unless its comment says otherwise.

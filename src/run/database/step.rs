@@ -1,7 +1,7 @@
 //! The result of a decision: some actions, and what follows them.
 
 use super::permit::{Check, CopyFile, FetchFile, Link, RemoveFile, StorePeers};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::report::{Hindrance, Retention};
 
 /// A step, or the reason why there is none.

@@ -21,7 +21,7 @@ use std::cmp::Reverse;
 use super::facts::{Facts, Lead, Version, only};
 use super::goal::{Goal, Kind};
 use super::memory::Succession;
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::Fetch;
 use crate::run::report::Hindrance;
 

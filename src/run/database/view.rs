@@ -5,7 +5,7 @@ use super::goal::Goal;
 use super::memory::Copied;
 use super::permit::{Check, CopyFile, needs_reading};
 use super::step::{Action, Inspection, Step};
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::run::report::Hindrance;
 
 #[derive(Clone, Copy)]

@@ -6,7 +6,7 @@ use super::deadline::Retry;
 use super::hanging::{info, note};
 use super::state::Handle;
 use crate::cluster::Digits;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::status::{AVOIDED, is_hanging, is_silence};
 use crate::proxy::{AdminRequest, Answer, Cause, Request};
 use crate::run::report::{Hindrance, RunError};

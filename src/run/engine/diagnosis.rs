@@ -2,7 +2,7 @@
 
 use super::hanging::hung_disks;
 use super::state::{Handle, State};
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::DatabaseId;
 use crate::run::report::Hindrance;
 

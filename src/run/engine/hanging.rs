@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::state::Handle;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::status::{AVOIDED, OK, READ_TIMEOUT, is_silence};
 use crate::proxy::{Answer, Cause, DatabaseId, Request};
 use crate::run::times::{POLL, PROBE_TIME, SLOW_FAILURE};

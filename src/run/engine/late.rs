@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::DatabaseId;
 use crate::run::database::{Effect, Late};
 use crate::run::times::{LATE_TIME, LINK_TIME, RESEND_TIME};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::late::LateRequests;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::status::{is_hanging, is_silence};
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunProgress, RunReport};

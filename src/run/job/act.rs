@@ -2,7 +2,7 @@
 
 use super::directory::Directory;
 use super::replicas::{Properties, Replicas};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Cause, PeerAnswer, Request};
 use crate::run::database::permit::{CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers};

@@ -1,7 +1,7 @@
 //! What a job needs of the directory of its database: meta0 for a base, and meta1 for a container.
 
 use super::replicas::{Files, Replicas};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::database::permit::Link;
 use crate::run::database::{Fact, Facts, Memory};
 use crate::run::engine::State;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::directory::{Directory, Entry};
 use super::replicas::{Election, Files, Properties, Replicas, Roles};
 use super::strays::add_strays;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::database::{
     Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Stray, Version, only,
     single,

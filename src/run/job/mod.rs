@@ -26,7 +26,7 @@ use super::database::{Copied, Kind, Memory, Raise, only};
 use super::engine::{Handle, Retry, WaitFor, diagnose};
 use super::report::{Damage, Hindrance, NewerTable, Retention};
 use super::times::GRACE;
-use crate::plan::{Course, Peers};
+use crate::plan::course::{Course, Peers};
 
 /// The parts of a change in the progress of a run: its two links, and the work around them.
 pub(super) const PARTS: usize = 5;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::cluster::Base;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{
     Answer, CREATED_KEY, Cause, DatabaseId, FREE_PAGES_KEY, History, KEPT_KEY, PAGES_KEY,

@@ -3,7 +3,7 @@
 use super::act::{act, record};
 use super::look::{inspect, look};
 use super::{AfterStep, Aim, Directory, Files, Job, PARTS, Replicas};
-use crate::plan::{CoursePoint, Peers, has_quorum};
+use crate::plan::course::{CoursePoint, Peers, has_quorum};
 use crate::proxy::DatabaseId;
 use crate::run::database::{
     Action, Fact, Facts, Goal, Kind, Presence, Replica, Step, Stray, Then, decide, earlier_effects,

@@ -1,7 +1,7 @@
 //! Compares the files of services outside the row with the file of the master.
 
 use super::replicas::Replicas;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::DatabaseId;
 use crate::run::database::{Effect, Facts, Presence, Stray, only};
 use crate::run::report::Hindrance;

@@ -2,7 +2,7 @@
 
 use super::directory::Directory;
 use super::replicas::Replicas;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::engine::{State, WaitFor};
 use crate::run::report::Hindrance;
 use crate::run::times::POLL;

@@ -55,7 +55,7 @@ pub enum RunError {
     /// The mapping matches no stage of the plan.
     #[error("the plan does not fit the mapping: {}", misfit(.foreign))]
     OtherMapping {
-        /// The [foreign bases](crate::Plan::own_rest) of the plan, ascending. If there are none,
+        /// The [foreign bases](crate::Plan::rest_on) of the plan, ascending. If there are none,
         /// other replicas have changed.
         foreign: Vec<Base>,
     },

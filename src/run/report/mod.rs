@@ -1,5 +1,6 @@
 //! What a run tells its caller: before the first change, on the way, and at the end.
 
+mod brief;
 mod damage;
 mod error;
 mod hindrance;

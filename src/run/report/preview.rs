@@ -5,10 +5,11 @@ use std::fmt;
 
 use serde::Serialize;
 
+use super::brief::BriefMap;
 use super::result::StuckBase;
 use crate::cluster::Base;
 use crate::run::mark::RunMark;
-use crate::util::{Brief, BriefMap, debug_struct};
+use crate::util::{Brief, debug_struct};
 
 /// What a [`Run`](crate::run::Run) is about to do. Bases are ascending.
 ///
@@ -44,7 +45,7 @@ pub struct Preview {
     pub returning: Vec<Base>,
     /// The bases that can't change unless services return.
     pub blocked: Vec<Base>,
-    /// The [foreign bases](crate::Plan::own_rest). They stay as they are.
+    /// The [foreign bases](crate::Plan::rest_on). They stay as they are.
     pub foreign: Vec<Base>,
     /// The services that get replicas, although they are drained, put-locked or have the score 0 in
     /// [`RunOptions::sites`](crate::run::RunOptions::sites).

@@ -5,9 +5,10 @@ use std::fmt;
 
 use serde::Serialize;
 
+use super::brief::BriefMap;
 use super::hindrance::Hindrance;
 use crate::cluster::Base;
-use crate::util::{Brief, BriefMap, debug_struct};
+use crate::util::{Brief, debug_struct};
 
 /// How far a [`Run`](crate::run::Run) has come.
 ///

@@ -3,7 +3,8 @@
 use std::fs;
 
 use meta0::PrefixMapping;
-use meta0::files::{DecimalWeight, RulesFile};
+use meta0::files::RulesFile;
+use meta0::parts::DecimalWeight;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -68,7 +68,7 @@ fn a_service_under_two_names_is_a_duplicate() {
     for mapping in [mapping.resolve(&topology), mapping] {
         let report = check(&mapping, &topology, rules(3, 2));
         assert_only(&report, BreachKind::Duplicate, &["base 1000 names a more than once"]);
-        assert!(report.loads().iter().all(|service| service.load() == 16));
+        assert!(report.loads().iter().all(|service| service.load == 16));
         assert_eq!(report.outside_band(), Some(0));
         assert_eq!(report.domains_outside_band(), Some(0));
     }
@@ -82,9 +82,9 @@ fn a_name_that_no_service_has_is_unknown() {
     assert_only(&report, BreachKind::Unknown, &[wanted]);
     let gone = report.loads().last().unwrap();
     assert_eq!(gone.name(), "gone");
-    assert_eq!(gone.service(), None);
-    assert_eq!(gone.load(), 1);
-    assert_eq!(gone.band(), Some(Band::default()));
+    assert_eq!(gone.service, None);
+    assert_eq!(gone.load, 1);
+    assert_eq!(gone.band, Some(Band::default()));
 }
 
 #[test]

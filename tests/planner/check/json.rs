@@ -51,9 +51,9 @@ fn services_json(report: &CheckReport, topology: &Topology) -> Value {
             "location": service.map(|service| service.location().to_string()),
             "score": service.map_or(0, Service::score),
             "up": service.is_some_and(Service::is_up),
-            "load": load.load(),
-            "floor": load.band().map(|band| band.floor),
-            "ceil": load.band().map(|band| band.ceil),
+            "load": load.load,
+            "floor": load.band.map(|band| band.floor),
+            "ceil": load.band.map(|band| band.ceil),
         });
         if let Some(service) = service
             && topology.has_weights()
@@ -73,13 +73,13 @@ fn domains_json(report: &CheckReport, topology: &Topology, level: Level) -> Valu
     let mut entries = Vec::new();
     for (domain, load) in topology.domains(level).iter().zip(report.domain_loads(level)) {
         assert_eq!(load.name(), domain.name());
-        assert_eq!(load.level(), domain.level());
+        assert_eq!(load.level, domain.level());
         entries.push(json!({
             "name": domain.name(),
-            "load": load.load(),
-            "unavailable": load.unavailable(),
-            "floor": load.band().map(|band| band.floor),
-            "ceil": load.band().map(|band| band.ceil),
+            "load": load.load,
+            "unavailable": load.unavailable,
+            "floor": load.band.map(|band| band.floor),
+            "ceil": load.band.map(|band| band.ceil),
         }));
     }
     entries.into()

@@ -2,8 +2,8 @@
 
 use std::num::NonZeroU64;
 
-use meta0::files::{Degradation, RuleKey, RulesFile, Setup};
-use meta0::parts::Naming;
+use meta0::files::{Degradation, RulesFile, Setup};
+use meta0::parts::{Naming, RuleKey};
 use meta0::questions::ScenarioFile;
 use meta0::review::Wish;
 use meta0::{Base, Level, RebalanceOptions, Rules, Tolerance};

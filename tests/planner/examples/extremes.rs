@@ -33,7 +33,7 @@ fn replicas_on_unknown_services_stay_if_all_other_services_are_held() {
     let plan = mapping.rebalance(&hosts(5), &options.hold(["s1", "s2", "s3", "s4", "s5"])).unwrap();
     assert!(plan.is_empty());
 
-    let report = plan.shortfall().unwrap().report();
+    let report = &plan.shortfall().unwrap().report;
     assert_eq!(report.count(BreachKind::Missing), 0);
     assert_eq!(report.count(BreachKind::Unknown), 32);
 }

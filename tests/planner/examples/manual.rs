@@ -45,8 +45,8 @@ fn the_example_has_its_loads_and_shares_and_its_path_balances_it() {
     let options = CheckOptions::new(rules(2, 2));
 
     for (stated, load) in services().iter().zip_eq(before.check(&cluster, &options).loads()) {
-        let band = load.band().unwrap();
-        assert_eq!([load.load(), band.floor, band.ceil], [stated.load, stated.share, stated.share]);
+        let band = load.band.unwrap();
+        assert_eq!([load.load, band.floor, band.ceil], [stated.load, stated.share, stated.share]);
     }
     let after = mapping(1, &rows.replacen("a d", "c d", 1).replacen("c e", "d e", 1));
     assert!(after.check(&cluster, &options).is_clean());

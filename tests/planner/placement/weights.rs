@@ -3,9 +3,9 @@
 //! Most tests give the services of a random cluster other weights, and compare the results.
 
 use itertools::Itertools;
-use meta0::files::DecimalWeight;
+use meta0::parts::DecimalWeight;
 use meta0::plans::VerifyError;
-use meta0::reports::{ServiceLoad, Shares};
+use meta0::reports::Shares;
 use meta0::{
     BootstrapOptions, CheckOptions, Digits, Level, Plan, PrefixMapping, Service, Tolerance,
     Topology,
@@ -88,7 +88,7 @@ fn a_weight_counts_only_within_a_domain_of_the_level() {
         let options = BootstrapOptions::new(rules);
         let mapping = PrefixMapping::bootstrap(&topology, digits(2), &options).unwrap();
         let report = mapping.check(&topology, &CheckOptions::new(rules));
-        report.loads().iter().map(ServiceLoad::load).collect_vec()
+        report.loads().iter().map(|load| load.load).collect_vec()
     };
     assert_eq!(loads(Level::Volume), [64; 4]);
     assert_eq!(loads(Level::Host)[2..], [85, 86]);

@@ -112,13 +112,13 @@ impl Life<'_> {
 
     fn judge_night(&mut self, review: &Review, limit: usize) {
         let Review { plan, after, options, .. } = review;
-        let Some(budget) = plan.shortfall().and_then(|shortfall| shortfall.budget()) else {
+        let Some(budget) = plan.shortfall().and_then(|shortfall| shortfall.budget) else {
             return;
         };
         let target = plan.target(&review.topology);
         let down_before = recount::lost_replicas(&self.mapping, &target, options);
         let down = recount::lost_replicas(after, &target, options);
-        assert_eq!(budget.down(), down);
+        assert_eq!(budget.down, down);
         self.count("lost replicas that a limit could replace", down_before.min(limit));
 
         let waiting = down - down_before.saturating_sub(limit);

@@ -10,6 +10,7 @@ mod partial;
 mod progress;
 mod replace;
 mod rest;
+#[cfg(feature = "run")]
 mod senders;
 mod two_plans;
 mod waves;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use meta0::plans::Partial;
-use meta0::{Base, PrefixMapping};
+use meta0::plans::{ApplyError, Partial};
+use meta0::{Base, Plan, PrefixMapping};
 
 use crate::notation::{mapping, topology};
 
@@ -39,7 +39,7 @@ fn merged_partial_mappings_lead_to_the_new_mapping_and_back() {
     stored.extend(table(&plan.partial(&before).unwrap().into_json().unwrap()));
     assert_eq!(stored, table(&after.to_json()));
 
-    stored.extend(table(&plan.rollback(&before).unwrap().into_json().unwrap()));
+    stored.extend(table(&rollback_of(&plan, &before).unwrap().into_json().unwrap()));
     assert_eq!(without_base_ff(stored), table(&before.to_json()));
 }
 
@@ -54,7 +54,7 @@ fn only_the_prefixes_of_changed_bases_are_written() {
     assert!(json.ends_with(r#""A7FF":["b","c"]}"#), "{json}");
     assert_eq!(json.matches(':').count(), 16);
 
-    let rollback = plan.rollback(&before).unwrap().into_json();
+    let rollback = rollback_of(&plan, &before).unwrap().into_json();
     assert_eq!(rollback, plan.inverse().partial(&after).unwrap().into_json());
 }
 
@@ -63,7 +63,7 @@ fn an_empty_plan_writes_nothing() {
     let before = mapping(1, "0: a b");
     let plan = before.diff(&before, None).unwrap();
     assert_eq!(plan.partial(&before).unwrap().into_json(), None);
-    assert_eq!(plan.rollback(&before).unwrap().into_json(), None);
+    assert_eq!(rollback_of(&plan, &before).unwrap().into_json(), None);
 }
 
 #[test]
@@ -73,8 +73,8 @@ fn a_base_without_replicas_is_not_written() {
     let plan = before.diff(&after, None).unwrap();
     assert_eq!(plan.partial(&before).unwrap().into_json(), None);
 
-    assert_eq!(plan.inverse().rollback(&after).unwrap().into_json(), None);
-    assert_eq!(plan.rollback(&before).unwrap().into_json(), Some(before.to_json()));
+    assert_eq!(rollback_of(&plan.inverse(), &after).unwrap().into_json(), None);
+    assert_eq!(rollback_of(&plan, &before).unwrap().into_json(), Some(before.to_json()));
 }
 
 fn unsaid_bases(partial: &Partial) -> Vec<String> {
@@ -91,13 +91,13 @@ fn a_base_without_replicas_is_reported_as_unsaid() {
     let partial = plan.partial(&before).unwrap();
     assert_eq!(unsaid_bases(&partial), ["1", "3"]);
     assert_eq!(partial.into_json(), Some(after.to_json()));
-    let rollback = plan.rollback(&before).unwrap();
+    let rollback = rollback_of(&plan, &before).unwrap();
     assert_eq!(unsaid_bases(&rollback), ["4"]);
     assert_eq!(rollback.into_json(), Some(before.to_json()));
 
     let undo = plan.undo_on(&after, None).unwrap().0;
     assert_eq!(unsaid_bases(&undo.partial(&after).unwrap()), ["4"]);
-    assert_eq!(unsaid_bases(&undo.rollback(&after).unwrap()), ["1", "3"]);
+    assert_eq!(unsaid_bases(&rollback_of(&undo, &after).unwrap()), ["1", "3"]);
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn another_mapping_is_refused() {
     let plan = old_mapping().diff(&after, None).unwrap();
     let error = after.apply(&plan).unwrap_err();
     assert_eq!(plan.partial(&after), Err(error));
-    assert_eq!(plan.rollback(&after), Err(error));
+    assert_eq!(rollback_of(&plan, &after), Err(error));
     assert!(plan.partial(&mapping(1, "")).is_err());
 }
 
@@ -115,7 +115,12 @@ fn a_service_that_a_base_names_twice_is_written_once() {
     let topology = topology("a#x=h1 b=h2 c=h3 d=h4");
     let before = mapping(0, ": a x b").resolve(&topology);
     let plan = before.diff(&mapping(0, ": a c d"), None).unwrap();
-    let rollback = plan.rollback(&before).unwrap().into_json();
+    let rollback = rollback_of(&plan, &before).unwrap().into_json();
     let text = rollback.unwrap().replace('\n', "");
     assert!(text.starts_with(r#"{"0000":["a","b"],"0001":"#), "{text}");
+}
+
+/// The object that takes the plan for the mapping `before` back.
+fn rollback_of(plan: &Plan, before: &PrefixMapping) -> Result<Partial, ApplyError> {
+    plan.inverse().partial(&before.apply(plan)?)
 }

@@ -31,15 +31,15 @@ fn a_comparison_has_the_plans_of_both_rules() {
         };
 
         let new_plan = new_plan.unwrap();
-        assert_eq!(comparison.to().plan(), &new_plan);
+        assert_eq!(comparison.to.plan, new_plan);
         let after = mapping.apply(&new_plan).unwrap();
         judge::assert_valid_and_balanced(&after, topology, new_rules, *tolerance);
-        assert!(comparison.to().report().is_clean());
+        assert!(comparison.to.report.is_clean());
 
         assert_has_old_plan(&comparison, &instance, &old_options);
-        if let Some(anew) = comparison.anew() {
-            assert!(anew.report().is_clean());
-            assert!(anew.plan().moves() >= new_plan.moves());
+        if let Some(anew) = comparison.anew {
+            assert!(anew.report.is_clean());
+            assert!(anew.plan.moves() >= new_plan.moves());
         }
         compared += 1;
     });
@@ -50,8 +50,8 @@ fn a_comparison_has_the_plans_of_both_rules() {
 /// A comparison has the plan for the old rules, unless the cluster can't satisfy them.
 fn assert_has_old_plan(comparison: &Comparison, instance: &Instance, options: &RebalanceOptions) {
     let old_plan = instance.mapping.rebalance(&instance.topology, options);
-    match (comparison.from(), old_plan) {
-        (Some(outlook), Ok(plan)) => assert_eq!(outlook.plan(), &plan),
+    match (comparison.from.clone(), old_plan) {
+        (Some(outlook), Ok(plan)) => assert_eq!(outlook.plan, plan),
         (None, Err(RebalanceError::Unsatisfiable(_))) => {}
         other => panic!("{other:?}"),
     }

@@ -21,11 +21,11 @@ struct Point {
 
 fn points(curve: &Curve) -> Vec<Point> {
     let point = |point: &CurvePoint| Point {
-        moves: point.moves(),
-        invalid: point.to_mend(),
-        misplaced: point.misplaced(),
+        moves: point.moves,
+        invalid: point.to_mend,
+        misplaced: point.misplaced,
     };
-    curve.points().iter().map(point).collect()
+    curve.points.iter().map(point).collect()
 }
 
 fn options(instance: &Instance) -> RebalanceOptions {
@@ -45,10 +45,10 @@ fn a_curve_is_proven_and_ends_with_the_complete_plan() {
         assert_is_complete_after(&curve, plan.moves());
         assert_each_point_improves(&curve);
 
-        for point in curve.points() {
-            assert_eq!(point.certificate().is_some(), point.to_mend() == 0);
-            if let Some(certificate) = point.certificate() {
-                assert_proves(certificate, point, &instance);
+        for point in curve.points {
+            assert_eq!(point.certificate.is_some(), point.to_mend == 0);
+            if let Some(certificate) = &point.certificate {
+                assert_proves(certificate, &point, &instance);
                 proven += 1;
             }
         }
@@ -83,11 +83,11 @@ fn assert_proves(certificate: &Certificate, point: &CurvePoint, instance: &Insta
     let Instance { topology, mapping, .. } = instance;
     let goal = Goal::Rebalance(options(instance));
     let bound = certificate.lower_bound(mapping, topology, &goal).unwrap();
-    let cost = point.moves() + point.price() * point.misplaced();
+    let cost = point.moves + point.price * point.misplaced;
     assert_eq!(bound, cost as i128, "{point:?}");
 
     let difference = largest_difference(certificate, topology);
-    let price = i64::try_from(point.price()).unwrap();
+    let price = i64::try_from(point.price).unwrap();
     // Only the last point has the price 0.
     assert!(price == 0 || difference <= price, "{difference}, not {price}");
 }
@@ -111,9 +111,9 @@ fn a_curve_has_the_best_result_for_each_number_of_moves() {
         let curve = curve_of(&instance);
         for (moves, best) in best_results.into_iter().enumerate() {
             let point = curve.after(moves);
-            assert_eq!(point.to_mend(), best.to_mend, "after {moves} moves");
+            assert_eq!(point.to_mend, best.to_mend, "after {moves} moves");
             if let Some(misplaced) = best.misplaced {
-                assert_eq!(point.misplaced(), misplaced, "after {moves} moves");
+                assert_eq!(point.misplaced, misplaced, "after {moves} moves");
             }
         }
         tried += 1;
@@ -134,10 +134,10 @@ fn a_curve_starts_with_the_misplaced_replicas_of_the_current_loads() {
         }
 
         let curve = curve_of(&instance);
-        let start = &curve.points()[0];
-        assert_eq!(start.misplaced(), misplaced);
+        let start = &curve.points[0];
+        assert_eq!(start.misplaced, misplaced);
         tried += 1;
-        with_invalid_bases += usize::from(start.to_mend() > 0);
+        with_invalid_bases += usize::from(start.to_mend > 0);
     });
     figures::coverage("tried", tried);
     figures::coverage("with invalid bases", with_invalid_bases);
@@ -174,7 +174,7 @@ fn a_curve_with_holds_ends_with_the_complete_plan() {
         assert_is_complete_after(&curve, plan.moves());
         judged += 1;
         if plan.goal().is_some_and(Goal::may_miss_bands) {
-            assert!(curve.points().iter().all(|point| point.certificate().is_none()));
+            assert!(curve.points.iter().all(|point| point.certificate.is_none()));
         }
     });
     figures::coverage("judged", judged);

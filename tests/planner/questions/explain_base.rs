@@ -2,7 +2,7 @@
 //! compare these costs with plans, and with a trial of every single move.
 
 use itertools::Itertools;
-use meta0::questions::{Alternative, Cost, ExplainedBase, Obstacle, Replica, ServiceState};
+use meta0::questions::{Alternative, Cost, ExplainedBase, Obstacle, ServiceState};
 use meta0::{
     Base, BootstrapOptions, Level, PrefixMapping, RebalanceOptions, Service, Tolerance, Topology,
 };
@@ -30,13 +30,13 @@ fn moved(mapping: &PrefixMapping, base: Base, to: &str, from: Option<&str>) -> P
 /// it. Each replica is tried as the one that moves. `usize::MAX` if no rebalance is complete.
 fn moves_to_force(instance: &Instance, explained: &ExplainedBase, to: &str) -> usize {
     let Instance { mapping, rules, tolerance, .. } = instance;
-    let base = explained.base();
+    let base = explained.base;
     let options = rebalancing(*rules).tolerance(*tolerance).hold_bases([base]);
-    assert!(!explained.replicas().is_empty());
+    assert!(!explained.replicas.is_empty());
 
     let mut fewest = usize::MAX;
-    for replica in explained.replicas() {
-        let mapping = moved(mapping, base, to, Some(replica.name()));
+    for replica in &explained.replicas {
+        let mapping = moved(mapping, base, to, Some(&replica.name));
         let forced = Instance { mapping, ..instance.clone() };
         if let Some(plan) = forced.rebalance(&options)
             && plan.shortfall().is_none()
@@ -60,15 +60,15 @@ fn in_a_balanced_mapping_each_cost_is_that_of_forcing_the_base_onto_the_service(
         let options = rebalancing(*rules).tolerance(*tolerance);
         let base = choose_base(mapping, seed);
         let explained = mapping.explain_base(topology, base, &options).unwrap();
-        assert!(explained.is_sound());
+        assert!(explained.is_sound);
 
-        for alternative in explained.alternatives() {
-            let service = topology.service(alternative.service()).unwrap();
-            let to = alternative.address();
-            match alternative.cost() {
+        for alternative in &explained.alternatives {
+            let service = topology.service(alternative.service).unwrap();
+            let to = &alternative.address;
+            match &alternative.cost {
                 Cost::Never => assert!(!service.is_available(), "{alternative}"),
                 Cost::OneMove { instead_of } => {
-                    let after = moved(mapping, explained.base(), to, instead_of.as_deref());
+                    let after = moved(mapping, explained.base, to, instead_of.as_deref());
                     judge::assert_valid_and_balanced(&after, topology, *rules, *tolerance);
                     assert_eq!(moves_to_force(&instance, &explained, to), 1, "{alternative}");
                     one_move += 1;
@@ -108,9 +108,9 @@ fn in_any_mapping_a_cost_is_one_move_exactly_if_a_single_move_is_allowed() {
         }
         let trial = Trial { instance: &instance, base, row, kept: instance.kept(&held), held };
         assert_lists_every_service(&explained, &trial);
-        for alternative in explained.alternatives() {
-            assert_has_cost_of_trial(alternative, &trial);
-            assert_blames_loads_only_without_excess(alternative, &trial);
+        for alternative in explained.alternatives {
+            assert_has_cost_of_trial(&alternative, &trial);
+            assert_blames_loads_only_without_excess(&alternative, &trial);
         }
     });
 }
@@ -118,24 +118,27 @@ fn in_any_mapping_a_cost_is_one_move_exactly_if_a_single_move_is_allowed() {
 /// The services of the base are its replicas, and all other services are alternatives.
 fn assert_lists_every_service(explained: &ExplainedBase, trial: &Trial<'_>) {
     let topology = &trial.instance.topology;
-    assert_eq!(explained.replicas().iter().map(Replica::name).collect_vec(), trial.row);
+    assert_eq!(
+        explained.replicas.iter().map(|replica| replica.name.as_str()).collect_vec(),
+        trial.row
+    );
     let known = trial.row.iter().filter(|name| topology.find(name).is_some()).count();
-    assert_eq!(explained.alternatives().len(), topology.services().len() - known);
+    assert_eq!(explained.alternatives.len(), topology.services().len() - known);
 }
 
 /// The cost is `Never` exactly if the service can't get the base. Otherwise, it is `OneMove`
 /// exactly if a single move is allowed, and names the first such move.
 fn assert_has_cost_of_trial(alternative: &Alternative, trial: &Trial<'_>) {
-    let service = trial.instance.topology.service(alternative.service()).unwrap();
-    let to = alternative.address();
+    let service = trial.instance.topology.service(alternative.service).unwrap();
+    let to = &alternative.address;
     let single_move = trial.first_single_move(to);
     let is_open = service.is_available() && !trial.is_held(to) && trial.unheld_places() > 0;
 
-    let cost = alternative.cost();
+    let cost = alternative.cost.clone();
     if !is_open {
-        assert_eq!(*cost, Cost::Never, "{alternative}");
+        assert_eq!(cost, Cost::Never, "{alternative}");
     } else if let Some(single_move) = single_move {
-        assert_eq!(*cost, single_move, "{alternative}");
+        assert_eq!(cost, single_move, "{alternative}");
     } else {
         assert!(!matches!(cost, Cost::Never | Cost::OneMove { .. }), "{alternative}");
     }
@@ -143,7 +146,7 @@ fn assert_has_cost_of_trial(alternative: &Alternative, trial: &Trial<'_>) {
 
 /// Loads are never the obstacle for a base that has more replicas than it has after a rebalance.
 fn assert_blames_loads_only_without_excess(alternative: &Alternative, trial: &Trial<'_>) {
-    if matches!(alternative.obstacle(), Some(Obstacle::AtBandEnd | Obstacle::Unbalances)) {
+    if matches!(alternative.obstacle, Some(Obstacle::AtBandEnd | Obstacle::Unbalances)) {
         let held = trial.count(|name| trial.is_held(name));
         assert!(trial.row.len() <= held + trial.unheld_places(), "{alternative}");
     }
@@ -268,17 +271,17 @@ fn a_service_that_gets_no_new_replicas_has_its_reason() {
     let explained = explain_first_base(&mapping, &topology, &options);
     assert_eq!(explained.up(), 2);
     assert_eq!(explained.quorum(), 2);
-    assert!(!explained.is_sound());
-    assert_eq!(explained.replicas()[2].state(), ServiceState::Unknown);
+    assert!(!explained.is_sound);
+    assert_eq!(explained.replicas[2].state, ServiceState::Unknown);
     assert_eq!(
-        explained.alternatives().iter().join("\n"),
+        explained.alternatives.iter().join("\n"),
         "b: at most 1 in host h1; 1 move, from a\nd: down\ne: unavailable\n\
          f: put-locked\ng: drained\nh: held\ni: 1 move, from a"
     );
 
-    let options = options.hold_bases([explained.base()]);
+    let options = options.hold_bases([explained.base]);
     let explained = explain_first_base(&mapping, &topology, &options);
-    assert_eq!(explained.alternatives()[0].obstacle(), Some(&Obstacle::BaseHeld));
+    assert_eq!(explained.alternatives[0].obstacle, Some(Obstacle::BaseHeld));
 }
 
 #[test]
@@ -288,7 +291,7 @@ fn the_full_domain_with_the_smallest_cap_is_the_obstacle() {
     let options = rebalancing(notation::rules(2, 4));
     let explained = explain_first_base(&mapping, &topology, &options);
     // Both replicas are in the site and in the rack of `d`. The answer names the site.
-    let text = explained.alternatives().iter().join("\n");
+    let text = explained.alternatives.iter().join("\n");
     assert_eq!(text, "d: at most 1 in site s1; at least 2 moves\nc: 1 move, from a");
 }
 
@@ -300,8 +303,8 @@ fn a_replica_on_a_held_service_does_not_move() {
         explain_first_base(&mapping(0, row), &topology, options)
     };
     let line_for_c = |explained: &ExplainedBase| {
-        let alternatives = explained.alternatives();
-        alternatives.iter().find(|alternative| alternative.address() == "c").unwrap().to_string()
+        let alternatives = &explained.alternatives;
+        alternatives.iter().find(|alternative| alternative.address == "c").unwrap().to_string()
     };
 
     // `a` has the score 0, `d` is down, and `gone` is unknown.
@@ -311,9 +314,8 @@ fn a_replica_on_a_held_service_does_not_move() {
 
         let with_hold = explain(&row, &options.clone().hold([service]));
         assert!(!line_for_c(&with_hold).contains(&format!("from {service}")), "{with_hold}");
-        let replica =
-            with_hold.replicas().iter().find(|replica| replica.name() == service).unwrap();
-        assert!(replica.is_held(), "{replica}");
+        let replica = with_hold.replicas.iter().find(|replica| replica.name == service).unwrap();
+        assert!(replica.is_held, "{replica}");
         assert!(replica.to_string().ends_with("held"), "{replica}");
     }
 
@@ -327,7 +329,7 @@ fn a_base_with_too_many_replicas_gets_no_others() {
     let mapping = filled(1, &["a", "b"], "0: a b c | 1: c d | 2: c d | 3: c d | 4: c d | 5: c d");
     let options = rebalancing(notation::rules(2, 1));
     let explained = explain_first_base(&mapping, &topology, &options);
-    assert_eq!(explained.alternatives()[0].obstacle(), Some(&Obstacle::Excess));
+    assert_eq!(explained.alternatives[0].obstacle, Some(Obstacle::Excess));
 }
 
 #[test]
@@ -338,5 +340,5 @@ fn a_base_keeps_its_quorum_beside_held_services_that_are_down() {
     let explained = explain_first_base(&mapping, &topology, &options);
     // The base needs three replicas up, so a replica can go to `f`, and none has to be removed.
     let cost = Cost::OneMove { instead_of: Some("a".to_owned()) };
-    assert_eq!(explained.alternatives()[0].cost(), &cost);
+    assert_eq!(explained.alternatives[0].cost, cost);
 }

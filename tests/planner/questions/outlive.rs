@@ -15,11 +15,11 @@ fn new_services(way: &Way) -> usize {
 }
 
 fn moves(way: &Way) -> usize {
-    way.outlook().plan().moves()
+    way.outlook().plan.moves()
 }
 
 fn replicas(way: &Way) -> u16 {
-    way.outlook().rules().replicas()
+    way.outlook().rules.replicas()
 }
 
 /// The cost of a way. The first field counts most.
@@ -37,7 +37,7 @@ fn cost(way: &Way) -> Cost {
 /// services do now.
 fn is_weaker(way: &Way, instance: &Instance) -> bool {
     let Instance { topology, mapping, rules, .. } = instance;
-    let new_rules = way.outlook().rules();
+    let new_rules = way.outlook().rules;
     let is_raised = |level| rules.cap(level) < rules.replicas().min(new_rules.cap(level));
     let mapping = mapping.resolve(topology);
     let survives_less = |level| {
@@ -45,7 +45,7 @@ fn is_weaker(way: &Way, instance: &Instance) -> bool {
             let domains = row.unique().map(|name| topology.domain_of(level, topology.find(name)?));
             tolerated_by(&domains.collect::<Option<Vec<_>>>()?)
         });
-        way.outlook().report().tolerated(level) < of_bases.min()
+        way.outlook().report.tolerated(level) < of_bases.min()
     };
     Level::ALL.into_iter().any(is_raised) && Level::ALL.into_iter().any(survives_less)
 }
@@ -91,18 +91,18 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
 /// needs no new services, its plan is a plain rebalance, and its mapping does survive.
 fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16) {
     let Instance { topology, mapping, .. } = instance;
-    let rules = way.outlook().rules();
-    let plan = way.outlook().plan();
-    let after = mapping.apply(plan).unwrap();
+    let rules = way.outlook().rules;
+    let plan = way.outlook().plan.clone();
+    let after = mapping.apply(&plan).unwrap();
     let target = plan.target(topology);
     assert!(plan.goal().unwrap().rules().tolerated(level) >= losses, "{rules}");
-    assert!(way.outlook().report().tolerated(level) >= Some(losses.into()), "{rules}");
+    assert!(way.outlook().report.tolerated(level) >= Some(losses.into()), "{rules}");
     if !way.additions().is_empty() {
         return;
     }
 
     let plain_plan = mapping.rebalance(topology, &rebalancing(rules)).unwrap();
-    assert_eq!(plan, &plain_plan);
+    assert_eq!(plan, plain_plan);
     assert!(outlives(&after, &target, level, losses), "{rules}");
     let report = after.check(topology, &CheckOptions::new(rules));
     assert!(report.is_clean(), "{report}");
@@ -188,7 +188,7 @@ fn one_replica_more_may_save_half_the_moves() {
     let options = rebalancing(notation::rules(4, 1));
     let ways = mapping.ways_to_outlive(&topology(racks), Level::Rack, 1, &options).unwrap();
 
-    let rack_cap = |way: &Way| way.outlook().report().rules().get_at_most(Level::Rack);
+    let rack_cap = |way: &Way| way.outlook().report.rules().get_at_most(Level::Rack);
     assert_eq!(ways.iter().map(replicas).collect_vec(), [5, 4]);
     assert_eq!(ways.iter().map(rack_cap).collect_vec(), [Some(2), Some(1)]);
     assert_eq!(ways.iter().map(moves).collect_vec(), [16, 32]);
@@ -253,7 +253,7 @@ fn a_held_base_in_one_rack_prevents_all_ways_unless_it_is_dead() {
     assert!(cheapest.additions().is_empty());
     // Each of the other 15 bases has to move two replicas out of `r1`.
     assert!(moves(cheapest) >= 30);
-    let after = mapping.apply(cheapest.outlook().plan()).unwrap();
+    let after = mapping.apply(&cheapest.outlook().plan).unwrap();
     let at_risk: Vec<_> = after.bases_at_risk(&cluster, Level::Rack, 1).collect();
     assert_eq!(at_risk, mapping.dead_bases(&cluster));
 
@@ -271,7 +271,7 @@ fn caps_that_grow_with_the_replicas_come_before_hardware() {
         let options = rebalancing(old);
         let ways = mapping.ways_to_outlive(&cluster, Level::Host, 2, &options).unwrap();
         assert_eq!(new_services(&ways[0]), 0, "{old}");
-        let after = mapping.apply(ways[0].outlook().plan()).unwrap();
+        let after = mapping.apply(&ways[0].outlook().plan).unwrap();
         assert!(outlives(&after, &cluster, Level::Host, 2), "{old}");
         assert!(outlives(&after, &cluster, Level::Site, 1), "{old}");
     }

@@ -41,12 +41,12 @@ impl Tally {
 
 /// The repairs that the plan leaves.
 pub(super) fn repairs_left(budget: &Budget) -> Repairs {
-    Repairs { to_revive: budget.to_revive(), to_mend: budget.to_mend() }
+    Repairs { to_revive: budget.to_revive, to_mend: budget.to_mend }
 }
 
 /// The proven minimum of [`repairs_left`].
 pub(super) fn least_repairs_left(budget: &Budget) -> Repairs {
-    Repairs { to_revive: budget.least_to_revive(), to_mend: budget.least_to_mend() }
+    Repairs { to_revive: budget.least_to_revive, to_mend: budget.least_to_mend }
 }
 
 /// Whether these loads are no further from their bands than the loads of the instance.
@@ -68,20 +68,20 @@ fn verified_budget(instance: &Instance, max_moves: usize) -> Budget {
     let verified = plan.verify(&instance.mapping, &instance.topology).unwrap();
     let budget = *verified.budget().expect("moves are limited, and nothing is held");
     if let Some(shortfall) = plan.shortfall() {
-        assert_eq!(shortfall.budget(), Some(&budget));
+        assert_eq!(shortfall.budget, Some(budget));
     }
 
     assert!(repairs_left(&budget) >= least_repairs_left(&budget), "{budget:?}");
-    if budget.to_mend() == 0 {
-        assert!(budget.misplaced() >= budget.least_misplaced(), "{budget:?}");
+    if budget.to_mend == 0 {
+        assert!(budget.misplaced >= budget.least_misplaced, "{budget:?}");
     }
     budget
 }
 
 /// If the bound allows the plan to restore a quorum, records whether the plan reaches this bound.
 fn record_quorums(quorums: &mut Tally, budget: &Budget) {
-    if budget.to_revive_before() > budget.least_to_revive() {
-        quorums.record(budget.to_revive() == budget.least_to_revive());
+    if budget.to_revive_before > budget.least_to_revive {
+        quorums.record(budget.to_revive == budget.least_to_revive);
     }
 }
 
@@ -90,14 +90,14 @@ fn record_quorums(quorums: &mut Tally, budget: &Budget) {
 /// The bound can be higher for two reasons: quorums come first, and loads must not get worse.
 /// `within_loads` judges such bounds by trying every plan.
 fn is_raised_by_loads(budget: &Budget, curve_to_mend: usize) -> bool {
-    budget.least_to_mend() > curve_to_mend && budget.to_revive_before() == 0
+    budget.least_to_mend > curve_to_mend && budget.to_revive_before == 0
 }
 
 /// Panics if the bound on invalid bases is below that of the curve, or if the loads raise it and
 /// the text of the budget doesn't mention them.
 #[track_caller]
 fn assert_repair_bound_fits_curve(budget: &Budget, curve_to_mend: usize) {
-    assert!(budget.least_to_mend() >= curve_to_mend, "{curve_to_mend}: {budget:?}");
+    assert!(budget.least_to_mend >= curve_to_mend, "{curve_to_mend}: {budget:?}");
     if is_raised_by_loads(budget, curve_to_mend) {
         assert!(budget.to_string().contains("a load worse"), "{curve_to_mend}: {budget:?}");
     }
@@ -133,14 +133,14 @@ fn bounds_agree_with_an_exhaustive_search() {
             record_quorums(&mut quorums, &budget);
 
             let Some(fewest_of_all) = best.misplaced else { continue };
-            assert!(budget.least_misplaced() <= fewest_of_all, "{budget:?}");
+            assert!(budget.least_misplaced <= fewest_of_all, "{budget:?}");
 
             let best_harmless = &harmless_curve[max_moves.min(harmless_curve.len() - 1)];
             let Some(fewest_of_harmless) = best_harmless.misplaced else { continue };
-            if budget.to_mend() == 0 {
-                assert!(budget.misplaced() >= fewest_of_harmless, "{budget:?}");
+            if budget.to_mend == 0 {
+                assert!(budget.misplaced >= fewest_of_harmless, "{budget:?}");
             }
-            optimal.record(budget.to_mend() == 0 && budget.misplaced() == fewest_of_harmless);
+            optimal.record(budget.to_mend == 0 && budget.misplaced == fewest_of_harmless);
         }
     });
     optimal.publish("optimal");
@@ -150,7 +150,7 @@ fn bounds_agree_with_an_exhaustive_search() {
 
 /// Whether a plan reaches its bound on repairs and, if all bases are valid, its bound on loads.
 fn reaches_its_bounds(budget: &Budget) -> bool {
-    let reaches_load_bound = budget.to_mend() > 0 || budget.misplaced() == budget.least_misplaced();
+    let reaches_load_bound = budget.to_mend > 0 || budget.misplaced == budget.least_misplaced;
     repairs_left(budget) == least_repairs_left(budget) && reaches_load_bound
 }
 
@@ -170,14 +170,14 @@ fn bounds_agree_with_the_curve() {
             for max_moves in (0..curve.moves()).step_by(1 + curve.moves() / 7) {
                 let budget = verified_budget(&instance, max_moves);
                 let best = curve.after(max_moves);
-                assert_repair_bound_fits_curve(&budget, best.to_mend());
-                if budget.to_mend() == 0 {
-                    assert_eq!(budget.least_misplaced(), best.misplaced(), "{budget:?}");
-                } else if budget.to_mend() == best.to_mend() {
-                    assert!(budget.misplaced() >= best.misplaced(), "{budget:?}");
+                assert_repair_bound_fits_curve(&budget, best.to_mend);
+                if budget.to_mend == 0 {
+                    assert_eq!(budget.least_misplaced, best.misplaced, "{budget:?}");
+                } else if budget.to_mend == best.to_mend {
+                    assert!(budget.misplaced >= best.misplaced, "{budget:?}");
                 }
 
-                raised_by_loads.record(is_raised_by_loads(&budget, best.to_mend()));
+                raised_by_loads.record(is_raised_by_loads(&budget, best.to_mend));
                 reached.record(reaches_its_bounds(&budget));
                 record_quorums(&mut quorums, &budget);
             }
@@ -272,13 +272,13 @@ fn the_bounds_of_a_forged_plan_are_true_if_it_is_verified() {
                 continue;
             }
 
-            let best = mapping.rebalance_curve(topology, options).unwrap().after(budget.moves());
-            assert!(plan.moves() <= budget.moves());
-            assert_repair_bound_fits_curve(budget, best.to_mend());
-            if best.to_mend() == 0 {
-                assert!(budget.least_misplaced() <= best.misplaced(), "{budget:?}, {best:?}");
+            let best = mapping.rebalance_curve(topology, options).unwrap().after(budget.moves);
+            assert!(plan.moves() <= budget.moves);
+            assert_repair_bound_fits_curve(budget, best.to_mend);
+            if best.to_mend == 0 {
+                assert!(budget.least_misplaced <= best.misplaced, "{budget:?}, {best:?}");
             }
-            raised_by_loads.record(is_raised_by_loads(budget, best.to_mend()));
+            raised_by_loads.record(is_raised_by_loads(budget, best.to_mend));
         }
     });
     raised_by_loads.publish("raised by loads");

@@ -149,7 +149,7 @@ fn a_held_base_keeps_its_replicas_and_its_breaches() {
     let three_held = options.clone().hold_bases(mapping.digits().bases().take(3));
     let plan = mapping.rebalance(&topology, &three_held).unwrap();
     assert!(plan.changed_bases().all(|base| base.index() > 2));
-    let report = plan.shortfall().unwrap().report();
+    let report = &plan.shortfall().unwrap().report;
     for kind in [BreachKind::Missing, BreachKind::Short, BreachKind::Excess, BreachKind::Unknown] {
         assert_eq!(report.count(kind), 1, "{kind:?}");
     }
@@ -167,7 +167,7 @@ fn a_hold_deletes_no_live_copy() {
     for options in [options.clone(), options.max_moves(0)] {
         let plan = mapping.rebalance(&topology, &options).unwrap();
         assert!(plan.is_empty(), "{plan}");
-        let report = plan.shortfall().unwrap().report();
+        let report = &plan.shortfall().unwrap().report;
         assert_eq!(report.count(BreachKind::TooClose), 16);
         assert_eq!(report.count(BreachKind::Short), 0);
     }

@@ -79,13 +79,13 @@ fn a_limited_plan_reports_its_bound_beside_a_held_service() {
 
     let plan = mapping.rebalance(&topology, &options.clone().max_moves(3)).unwrap();
     let budget = reported_budget(&plan);
-    assert_eq!(budget.to_mend_before(), 6);
-    assert_eq!(budget.to_mend(), 3);
-    assert_eq!(budget.least_to_mend(), 3);
+    assert_eq!(budget.to_mend_before, 6);
+    assert_eq!(budget.to_mend, 3);
+    assert_eq!(budget.least_to_mend, 3);
     assert!(budget.is_best(), "{budget:?}");
 
     let complete = mapping.rebalance(&topology, &options.max_moves(30)).unwrap();
-    assert_eq!(complete.shortfall().unwrap().budget(), None);
+    assert_eq!(complete.shortfall().unwrap().budget, None);
 }
 
 /// Options that hold some services, and for half of the seeds some bases.
@@ -109,13 +109,13 @@ fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
 
         let after = mapping.apply(&plan).unwrap();
         let caps = instance.caps_beside(&Kept::of(&plan, mapping, topology));
-        assert_eq!(budget.to_mend_before(), judge::count_invalid_by(mapping, &caps));
-        assert_eq!(budget.to_mend(), judge::count_invalid_by(&after, &caps));
+        assert_eq!(budget.to_mend_before, judge::count_invalid_by(mapping, &caps));
+        assert_eq!(budget.to_mend, judge::count_invalid_by(&after, &caps));
 
         assert!(repairs_left(budget) >= least_repairs_left(budget), "{budget:?}");
         judged += 1;
-        if budget.to_mend() == budget.least_to_mend() {
-            assert!(budget.misplaced() >= budget.least_misplaced(), "{budget:?}");
+        if budget.to_mend == budget.least_to_mend {
+            assert!(budget.misplaced >= budget.least_misplaced, "{budget:?}");
         }
     });
     figures::coverage("judged", judged);
@@ -149,8 +149,8 @@ fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
     for max_moves in depth::pick(vec![240], vec![120, 240, 349]) {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         let budget = reported_budget(&plan);
-        let repaired = 256 - budget.to_mend();
-        let maximum = 256 - budget.least_to_mend();
+        let repaired = 256 - budget.to_mend;
+        let maximum = 256 - budget.least_to_mend;
         assert!(2 * repaired >= maximum, "{budget:?}");
     }
 }
@@ -185,7 +185,7 @@ fn many_repairs_keep_the_limits_and_make_no_load_worse() {
             let after = before.apply(&plan).unwrap();
             assert!(judge::moves_between(&before, &after) <= max_moves, "seed {seed}");
             assert!(!makes_a_load_worse(&plan, &before, &cluster, rules), "seed {seed}");
-            let bound = reported_budget(&plan).least_to_mend();
+            let bound = reported_budget(&plan).least_to_mend;
             let invalid = count_invalid(&after, &cluster, rules);
             assert!(invalid >= bound, "seed {seed}");
             left += invalid;
@@ -212,15 +212,15 @@ fn with_new_sites(sites: &str, weights: &[u16], rules: Rules, digit_count: u8) -
 #[track_caller]
 fn per_cent_of_bound(instance: &Instance, plan: &Plan) -> usize {
     let Instance { topology, mapping, rules, .. } = instance;
-    let Some(budget) = plan.shortfall().and_then(|shortfall| shortfall.budget()) else {
+    let Some(budget) = plan.shortfall().and_then(|shortfall| shortfall.budget) else {
         assert!(plan.is_empty());
         return 100;
     };
     let after = mapping.apply(plan).unwrap();
-    assert!(judge::moves_between(mapping, &after) <= budget.moves());
+    assert!(judge::moves_between(mapping, &after) <= budget.moves);
 
-    let repaired = budget.to_mend_before() - count_invalid(&after, topology, *rules);
-    let maximum = budget.to_mend_before() - budget.least_to_mend();
+    let repaired = budget.to_mend_before - count_invalid(&after, topology, *rules);
+    let maximum = budget.to_mend_before - budget.least_to_mend;
     assert!(repaired <= maximum, "{repaired} of {maximum}");
     (100 * repaired).checked_div(maximum).unwrap_or(100)
 }

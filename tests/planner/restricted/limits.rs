@@ -71,7 +71,7 @@ fn a_plan_that_its_limit_cuts_short_is_not_minimal_and_counts_the_moves_that_are
         let plan = mapping.rebalance(topology, &options.max_moves(needed / 2)).unwrap();
         assert!(!plan.is_minimal());
         assert!(!plan.verify(mapping, topology).unwrap().is_minimal());
-        assert_eq!(plan.shortfall().unwrap().moves(), needed - plan.moves());
+        assert_eq!(plan.shortfall().unwrap().moves, needed - plan.moves());
         judged += 1;
     });
     figures::coverage("judged", judged);
@@ -112,11 +112,11 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             assert_no_worse(mapping, &after, topology, *rules, *tolerance);
 
             let budget = *plan.verify(mapping, topology).unwrap().budget().unwrap();
-            assert_eq!(budget.to_mend(), count_invalid(&after, topology, *rules));
+            assert_eq!(budget.to_mend, count_invalid(&after, topology, *rules));
             // The bound ignores the limit per base.
             if per_base > 1 {
-                missed += budget.to_mend().saturating_sub(budget.least_to_mend());
-                invalid += budget.to_mend_before();
+                missed += budget.to_mend.saturating_sub(budget.least_to_mend);
+                invalid += budget.to_mend_before;
             }
         }
     });
@@ -131,9 +131,9 @@ fn room_for_quorums_wastes_few_moves() {
     let instance = kept(include_str!("kept/room-for-quorums.txt"));
     let plan = instance.rebalance(&unrestricted(&instance).max_moves(2_051)).unwrap();
     let budget = reported_budget(&plan);
-    assert_eq!((budget.to_revive_before(), budget.to_revive()), (588, 0));
-    let missed = budget.to_mend() - budget.least_to_mend();
-    assert!(missed * 100 <= budget.to_mend_before(), "{budget:?}");
+    assert_eq!((budget.to_revive_before, budget.to_revive), (588, 0));
+    let missed = budget.to_mend - budget.least_to_mend;
+    assert!(missed * 100 <= budget.to_mend_before, "{budget:?}");
 }
 
 /// The linear program leaves 2,578 bases invalid; without the loads, 2,533.
@@ -142,8 +142,8 @@ fn the_repairs_are_near_the_optimum_of_a_linear_program() {
     let instance = kept(include_str!("kept/linear-program.txt"));
     let plan = instance.rebalance(&unrestricted(&instance).max_moves(6_330)).unwrap();
     let budget = reported_budget(&plan);
-    assert_eq!(budget.least_to_mend(), 2_533);
-    assert!((2_578..=2_580).contains(&budget.to_mend()), "{budget:?}");
+    assert_eq!(budget.least_to_mend, 2_533);
+    assert!((2_578..=2_580).contains(&budget.to_mend), "{budget:?}");
 }
 
 /// In these clusters, one of the cheapest paths would take a domain out of its band.
@@ -212,7 +212,7 @@ fn assert_same_plan(instance: &Instance, a: &RebalanceOptions, b: &RebalanceOpti
     let (Some(a), Some(b)) = (a, b) else { return };
 
     assert!(a.changes().eq(b.changes()));
-    let report = |plan: &Plan| plan.shortfall().map(|shortfall| shortfall.report().clone());
+    let report = |plan: &Plan| plan.shortfall().map(|shortfall| shortfall.report.clone());
     assert_eq!(report(&a), report(&b));
 }
 

@@ -96,7 +96,7 @@ fn rebalanced(
 /// The budget that a limited plan reports. Panics if it reports none.
 #[track_caller]
 fn reported_budget(plan: &Plan) -> Budget {
-    *plan.shortfall().unwrap().budget().unwrap()
+    plan.shortfall().unwrap().budget.unwrap()
 }
 
 /// The number of moves of each base that has any. A removal is no move.

@@ -142,7 +142,7 @@ fn a_quorum_is_restored_by_a_copy_and_not_by_removals() {
     assert_eq!(mapping.apply(&plan).unwrap().bases_without_quorum(&topology).len(), 1);
     for options in [options.clone(), options.hold(["a"])] {
         let plan = mapping.rebalance(&topology, &options).unwrap();
-        assert_eq!(plan.shortfall().unwrap().budget().unwrap().least_to_revive(), 1);
+        assert_eq!(plan.shortfall().unwrap().budget.unwrap().least_to_revive, 1);
     }
 }
 

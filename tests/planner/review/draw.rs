@@ -6,7 +6,8 @@
 use std::num::{NonZeroU16, NonZeroU32};
 
 use itertools::Itertools;
-use meta0::files::{Caps, Degradation, LoadLevel, RulesFile};
+use meta0::files::{Caps, Degradation, RulesFile};
+use meta0::parts::LoadLevel;
 use meta0::review::Wish;
 use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Service, Topology};
 use rand::rngs::StdRng;

@@ -8,7 +8,7 @@ use meta0::meta2::{
     Container, ContainerOutcome as Outcome, Event, Handled, Maintenance, Operation,
 };
 use meta0::proxy::Answer;
-use meta0::run::{Call, Hindrance, Next, Preview, Retention, RunReport};
+use meta0::run::{Call, Hindrance, Next, Retention, RunReport};
 
 use super::judge::{self, Verdict, Way, fail};
 use super::operator::{CALM, COMMANDS, Operator};
@@ -41,7 +41,7 @@ impl Procedure for Runs {
                     Event::Send(call) => return Next::Send(call),
                     Event::Confirm(workload) => {
                         self.down.extend(workload.down);
-                        return Next::Confirm(Preview::default());
+                        return Next::Confirm(Box::default());
                     }
                     Event::Handled(handled) => self.handled.push(handled),
                     Event::Wait(time) => break waits.push(time),

@@ -215,7 +215,7 @@ impl Player {
                 Next::Confirm(preview) => {
                     self.note(|| format!("the checks pass: {preview:?}"));
                     self.watch.see_preview(number, &preview);
-                    self.preview = Some(preview);
+                    self.preview = Some(*preview);
                     if let Some(sent) = &mut self.sent {
                         sent.clear();
                     }

@@ -243,7 +243,7 @@ fn the_namespace_comes_from_the_plan_its_steps_or_the_option() {
     answer(&mut lab.meta0(&format!("{} --namespace NS", plan_to_finish())), 0);
     assert_is_for_ns();
 
-    answer(&mut lab.meta0(&plan_to_finish()), 0);
+    answer(&mut lab.meta0(plan_to_finish()), 0);
     let unnamed = lab.read("plan.json");
     let steps_for = |name| json!([{"route": format!("/v3.0/{name}/admin/has")}]);
     lab.write("plan.json", &with_steps(&unnamed, &steps_for("NS")));

@@ -22,7 +22,7 @@ use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
-use meta0::files::LoadLevel;
+use meta0::parts::LoadLevel;
 use meta0::parts::{LocationError, RulesError};
 use meta0::{Level, Rules};
 

@@ -1,6 +1,6 @@
 //! The value of `--weight`: a number, or a size as a column of `--weight-from` has it.
 
-use meta0::files::DecimalWeight;
+use meta0::parts::DecimalWeight;
 
 use crate::failure::Failure;
 use crate::input::Unit;

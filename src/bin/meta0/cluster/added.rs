@@ -5,7 +5,6 @@ use std::fmt::Display;
 
 use itertools::Itertools;
 use meta0::parts::ServiceIndex;
-use meta0::reports::ServiceLoad;
 use meta0::{CheckReport, Level, Service, Topology};
 
 use crate::text::words::{first_n, plural};
@@ -25,8 +24,8 @@ pub(crate) fn added_text(cluster: &Topology, check: Option<&CheckReport>) -> Opt
     let mut text = format!("{} with weight {}", plural(services.len(), "service"), range(weights)?);
 
     let loads = check.into_iter().flat_map(CheckReport::loads);
-    let loads = loads.filter(|load| load.service().is_some_and(|index| services.contains(&index)));
-    if let Some(loads) = range(loads.map(ServiceLoad::load)) {
+    let loads = loads.filter(|load| load.service.is_some_and(|index| services.contains(&index)));
+    if let Some(loads) = range(loads.map(|load| load.load)) {
         text = format!("{text} and load {loads}");
     }
 

@@ -55,7 +55,7 @@ impl Driver {
                     if let Some(mark) = &mut preview.mark {
                         mark.has_ended |= is_killed(mark);
                     }
-                    return Event::Preview(preview);
+                    return Event::Preview(*preview);
                 }
                 Next::Done(result) => return Event::End(result),
             }

@@ -55,10 +55,10 @@ pub(crate) fn unknown_services_note(state: &CheckReport, expected: &[String]) ->
     let mut names = Vec::new();
     let mut replicas = 0;
     for load in state.loads() {
-        let is_unknown = load.service().is_none() && load.load() > 0;
+        let is_unknown = load.service.is_none() && load.load > 0;
         if is_unknown && !expected.contains(load.name()) {
             names.push(load.name());
-            replicas += load.load();
+            replicas += load.load;
         }
     }
     if names.is_empty() {

@@ -1,7 +1,6 @@
 //! The lines with a title in the report of a review: its input, and what the cluster survives.
 
 use meta0::Base;
-use meta0::plans::Shortfall;
 use meta0::reports::{BreachKind, Spread, UsableSpace};
 use meta0::review::Review;
 
@@ -76,7 +75,7 @@ impl Facts<'_> {
         let unavailable = service_count - topology.available();
         // The check of a mapping counts its drained services as unavailable.
         let loads = self.checks.before.unwrap_or(self.checks.state).loads().iter();
-        let drained = loads.filter(|load| load.is_drained() && load.is_up()).count();
+        let drained = loads.filter(|load| load.drained && load.up).count();
         let mut states = Vec::new();
         for (count, state) in
             [(drained, "drained"), (unavailable.saturating_sub(drained), "unavailable")]
@@ -163,8 +162,8 @@ impl Facts<'_> {
 
     /// What the moves of a limited plan achieve, and what is proven about other plans.
     fn budget(&self) -> Vec<String> {
-        let budget = self.review.plan.shortfall().and_then(Shortfall::budget);
-        let sentences = budget.map(ToString::to_string).unwrap_or_default();
+        let budget = self.review.plan.shortfall().and_then(|shortfall| shortfall.budget);
+        let sentences = budget.map(|budget| budget.to_string()).unwrap_or_default();
         sentences.split_terminator("; ").map(str::to_owned).collect()
     }
 

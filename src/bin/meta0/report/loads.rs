@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use meta0::files::DecimalWeight;
+use meta0::parts::DecimalWeight;
 use meta0::reports::{Band, DomainLoad, ServiceLoad};
 use meta0::{Level, Location};
 
@@ -76,11 +76,11 @@ impl<'a> Row<'a> {
             name: after.name(),
             location: None,
             weight: None,
-            before: before.map(DomainLoad::load),
-            load: after.load(),
-            band: after.band(),
-            unavailable: after.unavailable(),
-            unavailable_before: before.map_or(0, DomainLoad::unavailable),
+            before: before.map(|load| load.load),
+            load: after.load,
+            band: after.band,
+            unavailable: after.unavailable,
+            unavailable_before: before.map_or(0, |load| load.unavailable),
             note: None,
         }
     }
@@ -89,14 +89,14 @@ impl<'a> Row<'a> {
     fn for_service(checks: Checks<'_>, LoadPair { before, after }: LoadPair<'a>) -> Option<Self> {
         let earliest = before.or(after)?;
         let latest = after.or(before)?;
-        let load_before = before.map_or(0, ServiceLoad::load);
+        let load_before = before.map_or(0, |load| load.load);
         Some(Self {
             name: service_label(earliest.name()),
-            location: earliest.location(),
+            location: earliest.location.as_ref(),
             weight: latest.unscaled_weight(),
             before: checks.before.is_some().then_some(load_before),
-            load: after.map_or(0, ServiceLoad::load),
-            band: latest.band(),
+            load: after.map_or(0, |load| load.load),
+            band: latest.band,
             unavailable: 0,
             unavailable_before: 0,
             note: reason_to_be_empty(earliest, latest),
@@ -197,13 +197,13 @@ impl<'a> Row<'a> {
 /// Why a service should be empty, from the first and the last check that has it. `None` if the
 /// service may hold replicas.
 fn reason_to_be_empty(earliest: &ServiceLoad, latest: &ServiceLoad) -> Option<&'static str> {
-    if earliest.service().is_none() {
+    if earliest.service.is_none() {
         Some("unknown")
-    } else if !earliest.is_up() {
+    } else if !earliest.up {
         Some("down")
-    } else if !latest.is_up() {
+    } else if !latest.up {
         Some("lost")
-    } else if earliest.is_drained() {
+    } else if earliest.drained {
         Some("drained")
     } else if !earliest.is_available() {
         Some("unavailable")
@@ -373,7 +373,7 @@ fn load_pairs<'a>(checks: Checks<'a>) -> BTreeMap<ServiceKey<'a>, LoadPair<'a>> 
         ranks[service.index()] = rank;
     }
     let key = |load: &'a ServiceLoad| {
-        let rank = load.service().map_or(usize::MAX, |service| ranks[service.index()]);
+        let rank = load.service.map_or(usize::MAX, |service| ranks[service.index()]);
         ServiceKey { rank, name: load.name() }
     };
 

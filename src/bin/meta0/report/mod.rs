@@ -21,9 +21,8 @@ mod worst;
 
 use std::{fmt, iter};
 
-use meta0::plans::Shortfall;
 use meta0::proof::Budget;
-use meta0::reports::{Breach, BreachKind, ServiceLoad};
+use meta0::reports::{Breach, BreachKind};
 use meta0::{CheckReport, Level, Plan, Topology};
 use serde::Serialize;
 
@@ -370,10 +369,10 @@ impl<'a> Checks<'a> {
     /// The word for the services that should be empty and aren't: `drained` if all of them are.
     pub(crate) fn unavailable_word(self) -> &'static str {
         let loads = self.before.unwrap_or(self.state).loads();
-        let mut unavailable = loads.iter().filter(|load| !load.is_available() && load.load() > 0);
+        let mut unavailable = loads.iter().filter(|load| !load.is_available() && load.load > 0);
         let first = unavailable.next();
         let are_drained =
-            first.is_some_and(ServiceLoad::is_drained) && unavailable.all(ServiceLoad::is_drained);
+            first.is_some_and(|load| load.drained) && unavailable.all(|load| load.drained);
         if are_drained { "drained" } else { "unavailable" }
     }
 
@@ -386,7 +385,7 @@ impl<'a> Checks<'a> {
     pub(crate) fn example(self, breach: &Breach) -> String {
         let loads = self.before.unwrap_or(self.state).loads();
         if let (BreachKind::Unavailable, [service]) = (breach.kind(), breach.services())
-            && loads.iter().any(|load| load.is_drained() && load.name() == service)
+            && loads.iter().any(|load| load.drained && load.name() == service)
         {
             let base = breach.base().first_prefix();
             return format!("base {base} is on {}, which is drained", escaped(service));
@@ -424,7 +423,7 @@ impl PlanCounts {
             lower_bound,
             minimal: lower_bound == Some(plan.moves()),
             waves: plan.waves().len(),
-            budget: plan.shortfall().and_then(Shortfall::budget).copied(),
+            budget: plan.shortfall().and_then(|shortfall| shortfall.budget),
         }
     }
 }
@@ -432,7 +431,7 @@ impl PlanCounts {
 /// The levels that are worth a table. The others have a single domain, the same domains as a
 /// coarser level, or one service in each domain.
 pub(crate) fn distinct_levels(state: &CheckReport) -> impl Iterator<Item = Level> {
-    let services = state.loads().iter().filter(|load| load.location().is_some()).count();
+    let services = state.loads().iter().filter(|load| load.location.is_some()).count();
     let mut coarser_domains = 1;
     Level::ALL.into_iter().filter(move |&level| {
         let domains = state.domain_loads(level).len();

@@ -31,8 +31,8 @@ pub(super) struct Outage {
 impl Outage {
     /// `None` if no service that is down or missing from the list holds a replica.
     pub(super) fn new(Checks { topology, state, .. }: Checks<'_>) -> Option<Self> {
-        let down_loads = state.loads().iter().filter(|load| !load.is_up() && load.load() > 0);
-        let mut unnamed: BTreeSet<_> = down_loads.filter_map(ServiceLoad::service).collect();
+        let down_loads = state.loads().iter().filter(|load| !load.up && load.load > 0);
+        let mut unnamed: BTreeSet<_> = down_loads.filter_map(|load| load.service).collect();
         let unlisted = unlisted(topology, state);
         if unnamed.is_empty() && unlisted.is_empty() {
             return None;
@@ -113,12 +113,11 @@ impl fmt::Display for Outage {
 /// The hint for the lost replicas that a limited plan leaves although it has the moves for them.
 pub(super) fn decommission_hint(checks: Checks<'_>, review: &Review) -> Option<Hint> {
     let held: BTreeSet<_> = review.plan.held().collect();
-    let is_lost =
-        |load: &&ServiceLoad| !load.is_up() && load.load() > 0 && !held.contains(load.name());
+    let is_lost = |load: &&ServiceLoad| !load.up && load.load > 0 && !held.contains(load.name());
     let lost = checks.state.loads().iter().filter(is_lost);
-    let mut listed = lost.clone().filter_map(ServiceLoad::service).collect();
+    let mut listed = lost.clone().filter_map(|load| load.service).collect();
     let domains = take_domains(checks.topology, &mut listed, |_| true, 2);
-    let single = lost.filter(|load| load.service().is_none_or(|service| listed.contains(&service)));
+    let single = lost.filter(|load| load.service.is_none_or(|service| listed.contains(&service)));
     let names = domains
         .into_iter()
         .map(quoted_name)
@@ -178,7 +177,7 @@ fn unlisted(topology: &Topology, state: &CheckReport) -> Vec<String> {
         topology.services().iter().filter_map(|service| ip_of(service.address())).collect();
     // The key `None` has the services whose IP address is in the list, and those without one.
     let mut by_host = BTreeMap::<_, Vec<_>>::new();
-    for load in state.loads().iter().filter(|load| load.service().is_none() && load.load() > 0) {
+    for load in state.loads().iter().filter(|load| load.service.is_none() && load.load > 0) {
         let unlisted_ip = ip_of(load.name()).filter(|ip| !listed_ips.contains(ip));
         by_host.entry(unlisted_ip).or_default().push(load.name());
     }

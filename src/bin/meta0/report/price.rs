@@ -38,12 +38,12 @@ impl Group {
             let domain = &location[..depth];
             available.iter().copied().filter(move |load| is_in_domain(load, domain))
         };
-        let has_one_band = |depth: usize| members(depth).all(|load| load.band() == service.band());
+        let has_one_band = |depth: usize| members(depth).all(|load| load.band == service.band);
         let depth =
             (0..location.len()).find(|&depth| has_one_band(depth)).unwrap_or(location.len());
 
         let loads_before = range(members(depth).filter_map(|load| load_in(before, load.name())));
-        let loads_after = range(members(depth).map(ServiceLoad::load));
+        let loads_after = range(members(depth).map(|load| load.load));
         let name = if depth == 0 {
             "each service".to_owned()
         } else if loads_before.is_none() {
@@ -69,7 +69,7 @@ impl Group {
 fn load_in(check: &CheckReport, name: &str) -> Option<u64> {
     let loads = check.loads();
     let index = loads.binary_search_by(|load| load.name().cmp(name)).ok()?;
-    Some(loads[index].load())
+    Some(loads[index].load)
 }
 
 /// Whether the location of a service begins with the tokens of `domain`.
@@ -78,7 +78,7 @@ fn is_in_domain(load: &ServiceLoad, domain: &[&str]) -> bool {
 }
 
 fn tokens(load: &ServiceLoad) -> impl Iterator<Item = &str> {
-    load.location().into_iter().flat_map(Location::tokens)
+    load.location.as_ref().into_iter().flat_map(Location::tokens)
 }
 
 fn range(loads: impl Iterator<Item = u64> + Clone) -> Option<Band> {

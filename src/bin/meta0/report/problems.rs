@@ -1,6 +1,6 @@
 //! What is wrong with a mapping and its namespace, the worst first.
 
-use meta0::reports::{BreachKind, ServiceLoad};
+use meta0::reports::BreachKind;
 use meta0::{CheckReport, Plan, Rules};
 
 use crate::report::cluster::Snapshot;
@@ -173,12 +173,12 @@ fn invalid_phrases(state: &CheckReport, rules: Rules) -> Vec<String> {
     }
 
     // Replicas on services that are down are counted as missing.
-    let unavailable = state.loads().iter().filter(|load| load.is_up() && !load.is_available());
-    let (drained, locked): (Vec<_>, Vec<_>) = unavailable.partition(|load| load.is_drained());
+    let unavailable = state.loads().iter().filter(|load| load.up && !load.is_available());
+    let (drained, locked): (Vec<_>, Vec<_>) = unavailable.partition(|load| load.drained);
     for (loads, services) in
         [(drained, "drained services"), (locked, "services that are up, but unavailable")]
     {
-        let replicas: u64 = loads.into_iter().map(ServiceLoad::load).sum();
+        let replicas: u64 = loads.into_iter().map(|load| load.load).sum();
         if replicas > 0 {
             phrases
                 .push(format!("{} on {services}", agree(replicas, "replica is", "replicas are")));

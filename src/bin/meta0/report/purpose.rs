@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use meta0::parts::ServiceIndex;
-use meta0::reports::ServiceLoad;
 use meta0::{CheckReport, Topology};
 
 use crate::cluster::topology::{domain_level, take_domains};
@@ -35,7 +34,7 @@ pub(super) fn title(
 
 /// The listed services that hold replicas.
 fn loaded_services(check: &CheckReport) -> BTreeSet<ServiceIndex> {
-    check.loads().iter().filter(|load| load.load() > 0).filter_map(ServiceLoad::service).collect()
+    check.loads().iter().filter(|load| load.load > 0).filter_map(|load| load.service).collect()
 }
 
 /// The largest domains that consist of these services, and then the other services.

@@ -193,7 +193,7 @@ fn why_nothing_is_survived(state: &CheckReport) -> String {
 
 /// How many bases losses can destroy, and which losses leave every base a replica: a line for each.
 pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> Vec<String> {
-    let are_all_replicas_up = state.loads().iter().all(|load| load.is_up() || load.load() == 0);
+    let are_all_replicas_up = state.loads().iter().all(|load| load.up || load.load == 0);
     let replicas = if are_all_replicas_up { "all replicas" } else { "all running replicas" };
 
     let mut safe_levels = Vec::new();
@@ -257,13 +257,13 @@ pub(crate) fn uneven_loads(state: &CheckReport) -> Option<String> {
 /// coarsest level that has some.
 fn outside_bands(state: &CheckReport) -> Option<String> {
     let available = state.loads().iter().filter(|load| load.is_available());
-    let services = available.filter(|load| is_outside(load.load(), load.band())).count();
+    let services = available.filter(|load| is_outside(load.load, load.band)).count();
     if services > 0 {
         return Some(outside_phrase(services, "service"));
     }
     for level in Level::ALL {
         let loads = state.domain_loads(level).iter();
-        let domains = loads.filter(|load| is_outside(load.load(), load.band())).count();
+        let domains = loads.filter(|load| is_outside(load.load, load.band)).count();
         if domains > 0 {
             return Some(outside_phrase(domains, level));
         }
@@ -281,7 +281,7 @@ fn is_outside(load: u64, band: Option<Band>) -> bool {
 }
 
 fn is_above_max_load(load: &ServiceLoad) -> bool {
-    load.max_load().is_some_and(|max_load| load.load() > u64::from(max_load.get()))
+    load.max_load.is_some_and(|max_load| load.load > u64::from(max_load.get()))
 }
 
 /// The number of bases or replicas with a kind of breach.

@@ -11,7 +11,7 @@ use super::round::RoundFile;
 use crate::cluster::{InputError, Location, RuleKey, Service, Topology};
 use crate::files::RulesFile;
 use crate::mapping::{Naming, PrefixMapping};
-use crate::operations::BootstrapOptions;
+use crate::operations::bootstrap::BootstrapOptions;
 use crate::questions::scenario::{Round, Scenario};
 use crate::util::LIMIT;
 

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::Level;
 use crate::files::{level_named, truth, unquoted, whole};
 use crate::questions::scenario::Outcome;
-use crate::util::{Scalar, Shown, distinct, excerpt, read_whole};
+use crate::util::excerpt::excerpt;
+use crate::util::{Scalar, Shown, distinct, read_whole};
 
 /// The expected result of a [`RoundFile`](super::RoundFile).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,7 +8,7 @@ use super::expected::ExpectedOutcome;
 use crate::cluster::Location;
 use crate::files::{RulesFile, names, texts, truth, whole};
 use crate::questions::scenario::Round;
-use crate::util::excerpt;
+use crate::util::excerpt::excerpt;
 
 /// A round of a [`ScenarioFile`](super::ScenarioFile).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

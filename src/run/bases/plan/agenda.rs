@@ -6,9 +6,9 @@ use std::collections::{BTreeSet, VecDeque};
 use super::order::{Order, Turn};
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::plan::{
-    Course, CoursePoint, Courses, Extent, Intent, Method, Peers, Plan, WithoutSteps, has_quorum,
-};
+use crate::plan::course::{Course, CoursePoint, Courses, Method, Peers, has_quorum};
+use crate::plan::ownership::{Extent, Intent};
+use crate::plan::{Plan, WithoutSteps};
 use crate::run::bases::link::NewRow;
 use crate::run::bases::state::State;
 use crate::run::database::Kind;
@@ -142,7 +142,7 @@ impl Agenda {
     /// The agenda for a whole plan that has not begun.
     pub(super) fn whole(courses: Courses, dead: Peers) -> Self {
         Self {
-            starting_empty: courses.plan().starting_empty().collect(),
+            starting_empty: courses.plan.starting_empty().collect(),
             courses,
             order: Order::ByDanger,
             dead,
@@ -163,7 +163,7 @@ impl Agenda {
         match (self.starts_empty(base), self.is_back) {
             (true, false) => Kind::StartEmpty,
             (true, true) => Kind::Return,
-            (false, _) if self.courses.plan().has_copies() => Kind::Move,
+            (false, _) if self.courses.plan.has_copies() => Kind::Move,
             (false, _) => Kind::Readdress,
         }
     }
@@ -175,7 +175,7 @@ impl Agenda {
 
     /// The bases of the plan that are not left out, ascending.
     fn bases(&self) -> impl Iterator<Item = Base> {
-        let bases = self.courses.plan().changed_bases();
+        let bases = self.courses.plan.changed_bases();
         bases.filter(|base| self.left_out.binary_search(base).is_err())
     }
 
@@ -358,7 +358,7 @@ impl Agenda {
         let movable = standings.filter(|standing| standing.method(&state.services.dead).is_ok());
         match movable.filter_map(|standing| standing.next_wave()).min() {
             Some(first) if first < only => {
-                let waves = self.courses.plan().waves().len();
+                let waves = self.courses.plan.waves().len();
                 let wave = if self.is_back { waves - 1 - first } else { first };
                 Err(RunError::WaveOrder { wave })
             }
@@ -380,7 +380,7 @@ impl Agenda {
     /// The services from which the run may remove a file. A finished change can have left its old
     /// file, and a receiver loses its copy if a change is given up.
     pub(super) fn services_with_removals(&self) -> Peers {
-        let plan = self.courses.plan();
+        let plan = &self.courses.plan;
         let mut services = BTreeSet::new();
         if plan.has_copies() {
             services.extend(plan.changes().flat_map(|change| [change.from, change.to]).flatten());

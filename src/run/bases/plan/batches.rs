@@ -11,7 +11,7 @@ use super::agenda::{Agenda, PendingJob};
 use super::order::Order;
 use super::queue::Queue;
 use crate::cluster::Base;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::bases::outcomes::with_outcomes;
 use crate::run::bases::state::{Handle, State, WaitingLink};
 use crate::run::bases::{link, meta0, running};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::agenda::Agenda;
 use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
-use crate::plan::{Course, Peers, has_quorum};
+use crate::plan::course::{Course, Peers, has_quorum};
 use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, REFUSED, SLAVE};
 use crate::proxy::{
     AdminRequest, Answer, FREE_PAGES_KEY, Fetch, History, KEPT_KEY, PAGES_KEY, PEERS_KEY,

@@ -2,7 +2,7 @@
 
 use crate::cluster::Base;
 use crate::mapping::Danger;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 
 /// The order of the bases within a wave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

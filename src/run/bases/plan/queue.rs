@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use super::agenda::{Agenda, PendingJob};
 use crate::cluster::Base;
-use crate::plan::Course;
+use crate::plan::course::Course;
 use crate::run::bases::directory::InMeta0;
 use crate::run::bases::outcomes::record;
 use crate::run::bases::state::{Handle, State};

@@ -8,7 +8,8 @@ use super::ideal::IdealNamespace;
 
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
-use crate::plan::{ApplyError, Courses, Peers, Plan};
+use crate::plan::course::{Courses, Peers};
+use crate::plan::{ApplyError, Plan};
 use crate::proxy::{Request, Step, percent_encode};
 use crate::run::bases::state::Bases;
 use crate::run::engine::{Call, Machine};
@@ -114,7 +115,7 @@ impl Rehearsal {
     ) -> Self {
         let run = run_after_checks(agenda.clone(), options, &mapping, &down);
         let first_base =
-            agenda.courses.plan().changed_bases().find(|base| !agenda.left_out.contains(base));
+            agenda.courses.plan.changed_bases().find(|base| !agenda.left_out.contains(base));
         Self {
             run,
             now: Duration::ZERO,

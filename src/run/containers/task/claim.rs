@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::subject::{Attempt, Subject};
-use crate::plan::{Course, Peers};
+use crate::plan::course::{Course, Peers};
 use crate::proxy::{mark_in, names_in};
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::reference::{self, KEPT, key_of};

@@ -2,7 +2,7 @@
 //! again on such a service, its deleted objects return.
 
 use super::subject::{Attempt, Subject};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::containers::system::{System, is_initialized};
 use crate::run::database::only;
 use crate::run::database::permit::{Leftovers, Remains, RemoveFile, Unlink};

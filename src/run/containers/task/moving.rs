@@ -3,7 +3,7 @@
 use super::claim::{self, Claim, Claims};
 use super::subject::{Attempt, Subject};
 use super::{leftovers, receiver};
-use crate::plan::{Method, Peers};
+use crate::plan::course::{Method, Peers};
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::index::{self, Change};
 use crate::run::containers::reference::{self, KEPT};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::claim;
 use super::subject::{Attempt, Subject, refuse_down};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::job::{Files, Job, Properties};
 

@@ -1,7 +1,7 @@
 //! Chooses the receiver of a container, and checks a receiver that the caller has named.
 
 use super::subject::Attempt;
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::{Answer, Meta2Request, Request};
 use crate::run::containers::event::ContainerOutcome as Outcome;
 use crate::run::containers::state::{Handle, State};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::{ContainerId, DatabaseId, IndexEntry, is_failed_election};
 use crate::run::containers::container::Container;
 use crate::run::containers::deletion::Deletion;

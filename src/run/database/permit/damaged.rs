@@ -5,7 +5,7 @@ use super::ordinary::{
     require, row,
 };
 use super::request::{Link, StorePeers};
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Fact, Facts, is_adjacent};
 use crate::run::database::goal::{Goal, Kind};
 use crate::run::report::Hindrance;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::request::{Link, Permitted, RemoveFile};
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::{ContainerId, DatabaseId, DirectoryRequest};
 use crate::run::database::facts::Effect;
 

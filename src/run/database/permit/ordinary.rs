@@ -1,7 +1,7 @@
 //! The conditions for storing peers and for linking.
 
 use super::request::{Link, StorePeers};
-use crate::plan::{Peers, has_quorum};
+use crate::plan::course::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Facts, Lead, is_adjacent};
 use crate::run::database::goal::Goal;
 use crate::run::database::memory::Raise;

@@ -2,7 +2,7 @@
 
 use crate::cluster::{Base, Digits};
 use crate::mapping::{AssignError, PrefixMapping};
-use crate::plan::Peers;
+use crate::plan::course::Peers;
 use crate::proxy::{ContainerId, DatabaseId, DirectoryRequest, LinkedService, Request};
 use crate::run::database::facts::Effect;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::plan::{Course, Peers};
+use crate::plan::course::{Course, Peers};
 use crate::proxy::{Fetch, History};
 use crate::run::database::trail::Trail;
 use crate::run::database::{

@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use itertools::Itertools;
+#[cfg(feature = "run")]
 use meta0::proxy::{Step, StepKind};
 use meta0::{BootstrapOptions, Plan, PrefixMapping, Rules, Service, Topology};
 
@@ -223,12 +224,14 @@ fn a_small_growth_and_a_limit_per_base_take_one_wave() {
 }
 
 /// The service that sends the file of a copy.
+#[cfg(feature = "run")]
 fn sender(copy: &Step) -> String {
     let body: serde_json::Value = serde_json::from_str(copy.body().unwrap()).unwrap();
     body["from"].to_string()
 }
 
 #[test]
+#[cfg(feature = "run")]
 fn all_peers_share_the_copies_of_a_dead_service() {
     let topology = hosts(0..16, 4);
     let mapping = small_bootstrap(&topology);

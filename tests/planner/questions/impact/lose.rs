@@ -40,8 +40,8 @@ fn assert_hurts_the_bases_of_the_recount(loss: &Loss, instance: &Instance, down:
     for harm in [Harm::WithoutQuorum, Harm::Dead] {
         let before = hurt_bases(mapping, topology, &[], harm);
         let after = hurt_bases(mapping, topology, down, harm);
-        let listed = loss.bases().iter().filter(|weakened| weakened.is_hurt(harm));
-        let listed: BTreeSet<_> = listed.map(|weakened| weakened.base()).collect();
+        let listed = loss.bases.iter().filter(|weakened| weakened.is_hurt(harm));
+        let listed: BTreeSet<_> = listed.map(|weakened| weakened.base).collect();
         assert_eq!(listed, &after - &before, "{harm}");
         assert_eq!(loss.hurt(harm), listed.len());
     }
@@ -57,7 +57,7 @@ fn assert_is_as_if_unlisted(
     let Instance { rules, tolerance, .. } = instance;
     let report = mapping.check(remaining, &CheckOptions::new(*rules).tolerance(*tolerance));
     for level in Level::ALL {
-        assert_eq!(loss.meanwhile().tolerated(level), report.tolerated(level), "{level}");
+        assert_eq!(loss.meanwhile.tolerated(level), report.tolerated(level), "{level}");
     }
 
     // The repair gives up no data.

@@ -33,11 +33,11 @@ fn every_round_of_a_restart_keeps_every_quorum() {
         assert_each_domain_is_listed_once(&restart, &recount);
 
         let rounds = restart.rounds().len();
-        assert!(restart.at_least() <= rounds);
+        assert!(restart.at_least <= rounds);
         let scheduled = restart.rounds().flatten().collect_vec();
         if scheduled.len() <= MAX_SEARCHED_DOMAINS {
             let fewest = fewest_rounds(&scheduled, &recount);
-            assert!((restart.at_least()..=rounds).contains(&fewest), "{fewest}: {restart}");
+            assert!((restart.at_least..=rounds).contains(&fewest), "{fewest}: {restart}");
             extra_rounds += rounds - fewest;
         }
     });
@@ -53,7 +53,7 @@ fn assert_no_round_stops_a_base(restart: &RollingRestart, recount: &Recount<'_>)
 }
 
 fn assert_each_unscheduled_domain_stops_bases(restart: &RollingRestart, recount: &Recount<'_>) {
-    for unscheduled in restart.never() {
+    for unscheduled in &restart.never {
         let stopped = recount.stopped_by(&unscheduled.domains().collect_vec());
         assert_eq!(u32::try_from(stopped).unwrap(), unscheduled.hurt());
         assert!(stopped > 0);
@@ -63,7 +63,7 @@ fn assert_each_unscheduled_domain_stops_bases(restart: &RollingRestart, recount:
 /// Each domain with a service to restart is in one round, or is listed as impossible to restart.
 fn assert_each_domain_is_listed_once(restart: &RollingRestart, recount: &Recount<'_>) {
     let scheduled = restart.rounds().flatten();
-    let unscheduled = restart.never().iter().flat_map(DomainsLost::domains);
+    let unscheduled = restart.never.iter().flat_map(DomainsLost::domains);
     let listed = scheduled.chain(unscheduled).sorted().collect_vec();
     let domains = recount.services.iter().map(|service| recount.domain_of(service));
     assert_eq!(listed, domains.sorted().dedup().collect_vec());

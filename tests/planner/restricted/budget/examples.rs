@@ -23,7 +23,7 @@ fn the_best_move_is_not_made_if_it_makes_a_load_worse() {
     let options = rebalancing(rules(2, 2).level(Level::Volume));
     let curve = mapping.rebalance_curve(&topology, &options).unwrap();
     assert_eq!(curve.moves(), 2);
-    assert_eq!(curve.after(1).misplaced(), 1);
+    assert_eq!(curve.after(1).misplaced, 1);
 
     let plan = |limit| mapping.rebalance(&topology, &options.clone().max_moves(limit)).unwrap();
     assert_eq!(plan(0).moves(), 0);
@@ -31,8 +31,8 @@ fn the_best_move_is_not_made_if_it_makes_a_load_worse() {
     assert_eq!(plan(2).moves(), 2);
 
     let budget = reported_budget(&plan(1));
-    assert_eq!(budget.misplaced(), 2);
-    assert_eq!(budget.least_misplaced(), 1);
+    assert_eq!(budget.misplaced, 2);
+    assert_eq!(budget.least_misplaced, 1);
     assert!(!budget.is_best());
 }
 
@@ -49,15 +49,15 @@ fn a_quorum_is_restored_before_other_bases_are_repaired() {
         let budget = reported_budget(&plan);
         assert!(budget.is_best(), "{budget:?}");
         assert_eq!(after.bases_without_quorum(&topology).len(), without_quorum, "{budget:?}");
-        assert_eq!(budget.to_mend(), invalid, "{budget:?}");
+        assert_eq!(budget.to_mend, invalid, "{budget:?}");
     }
 
     let after = rebalanced(&mapping, &topology, &options.clone().hold(["a"]).max_moves(1));
     assert_eq!(after.bases_without_quorum(&topology), [], "a hold doesn't change the order");
 
     let curve = mapping.rebalance_curve(&topology, &options).unwrap();
-    assert_eq!(curve.to_revive(), 1);
-    assert_eq!(curve.moves_to_revive(), 1);
+    assert_eq!(curve.to_revive, 1);
+    assert_eq!(curve.moves_to_revive, 1);
 }
 
 /// No load may rise. But bases 2 and 3 have excess replicas on the services that base 0 needs.
@@ -72,12 +72,12 @@ fn excess_replicas_make_room_for_a_short_base() {
     };
 
     let without_quorum = budget("axy", 1);
-    assert_eq!(without_quorum.to_revive_before(), 1);
-    assert_eq!(without_quorum.to_revive(), 0);
+    assert_eq!(without_quorum.to_revive_before, 1);
+    assert_eq!(without_quorum.to_revive, 0);
 
     let short = budget("a", 2);
-    assert_eq!(short.to_mend_before(), 3);
-    assert_eq!(short.to_mend(), 0);
+    assert_eq!(short.to_mend_before, 3);
+    assert_eq!(short.to_mend, 0);
 }
 
 /// No plan repairs more than 2 of the 7 invalid bases, but another plan leaves fewer replicas
@@ -89,10 +89,10 @@ fn a_budget_that_repairs_only_some_bases_claims_no_more_than_is_proven() {
     let options = rebalancing(rules(2, 2)).max_moves(2);
 
     let budget = reported_budget(&mapping.rebalance(&topology, &options).unwrap());
-    assert_eq!(budget.to_mend(), 5);
-    assert_eq!(budget.least_to_mend(), 5);
+    assert_eq!(budget.to_mend, 5);
+    assert_eq!(budget.least_to_mend, 5);
     assert!(!budget.is_best(), "{budget:?}");
-    assert!(budget.misplaced() > budget.least_misplaced(), "{budget:?}");
+    assert!(budget.misplaced > budget.least_misplaced, "{budget:?}");
     assert!(budget.to_string().contains("no plan repairs more"), "{budget}");
 }
 
@@ -106,7 +106,7 @@ fn another_base_makes_room_for_one_without_quorum() {
     for (max_moves, to_revive) in [(1, 1), (2, 0), (5, 0)] {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         assert!(plan.moves() <= max_moves);
-        assert_eq!(reported_budget(&plan).to_revive(), to_revive, "{max_moves} moves");
+        assert_eq!(reported_budget(&plan).to_revive, to_revive, "{max_moves} moves");
     }
 }
 
@@ -127,7 +127,7 @@ fn every_move_repairs_a_base_while_some_are_invalid() {
             let plan = mapping.rebalance(&topology, &options).unwrap();
             let budget = reported_budget(&plan);
             assert_eq!(plan.moves(), max_moves, "{budget:?}");
-            assert_eq!(budget.to_mend(), 256 - max_moves, "{budget:?}");
+            assert_eq!(budget.to_mend, 256 - max_moves, "{budget:?}");
         }
 
         let held_base = mapping.digits().base(5).unwrap();
@@ -152,12 +152,12 @@ fn a_missing_base_gets_one_replica_if_the_limit_is_one_move() {
     assert_eq!(changes[0].to, Some("d"));
 
     let budget = reported_budget(&plan);
-    assert_eq!(budget.to_mend(), 1);
-    assert_eq!(budget.misplaced(), 1);
+    assert_eq!(budget.to_mend, 1);
+    assert_eq!(budget.misplaced, 1);
 
     let curve = mapping.rebalance_curve(&topology, &options).unwrap();
     for (moves, misplaced) in [(0, 2), (1, 1), (2, 1), (3, 0)] {
-        assert_eq!(curve.after(moves).misplaced(), misplaced, "after {moves} moves");
+        assert_eq!(curve.after(moves).misplaced, misplaced, "after {moves} moves");
     }
 }
 
@@ -170,8 +170,8 @@ fn a_dead_base_does_not_count_as_a_quorum_to_restore() {
     let options = rebalancing(notation::rules(3, 1)).max_moves(3);
     for options in [options.clone(), options.max_moves_per_base(1)] {
         let budget = reported_budget(&mapping.rebalance(&topology, &options).unwrap());
-        assert_eq!(budget.to_revive_before(), 1);
-        assert_eq!(budget.to_revive(), 0);
+        assert_eq!(budget.to_revive_before, 1);
+        assert_eq!(budget.to_revive, 0);
         assert!(budget.to_string().contains(" 1 of 1 base, "), "{budget}");
     }
 }

@@ -188,7 +188,7 @@ fn verified_budget(instance: &Instance, options: &RebalanceOptions) -> Option<Bu
     let plan = instance.rebalance(options)?;
     let budget = plan.verify(&instance.mapping, &instance.topology).unwrap().budget().copied();
     if let Some(shortfall) = plan.shortfall() {
-        assert_eq!(shortfall.budget(), budget.as_ref());
+        assert_eq!(shortfall.budget, budget);
     }
     budget
 }
@@ -207,8 +207,8 @@ fn no_plan_that_keeps_the_loads_beats_the_bound() {
             let limited = options.clone().max_moves(max_moves);
             let Some(budget) = verified_budget(&instance, &limited) else { continue };
             let bound = Gain {
-                quorums: budget.to_revive_before() - budget.least_to_revive(),
-                repairs: budget.to_mend_before() - budget.least_to_mend(),
+                quorums: budget.to_revive_before - budget.least_to_revive,
+                repairs: budget.to_mend_before - budget.least_to_mend,
             };
             assert!(best <= bound, "{max_moves} moves reach {best:?}: {budget:?}");
 
@@ -238,17 +238,17 @@ struct BudgetCounts {
 
 fn counts(instance: &Instance, options: &RebalanceOptions) -> Counts {
     let plan = instance.mapping.rebalance(&instance.topology, options).unwrap();
-    let budget = plan.shortfall().and_then(|shortfall| shortfall.budget());
+    let budget = plan.shortfall().and_then(|shortfall| shortfall.budget);
     let budget = budget.map(|budget| BudgetCounts {
         repairs_before: Repairs {
-            to_revive: budget.to_revive_before(),
-            to_mend: budget.to_mend_before(),
+            to_revive: budget.to_revive_before,
+            to_mend: budget.to_mend_before,
         },
-        repairs_left: repairs_left(budget),
-        least_repairs_left: least_repairs_left(budget),
-        misplaced_before: budget.misplaced_before(),
-        misplaced: budget.misplaced(),
-        least_misplaced: budget.least_misplaced(),
+        repairs_left: repairs_left(&budget),
+        least_repairs_left: least_repairs_left(&budget),
+        misplaced_before: budget.misplaced_before,
+        misplaced: budget.misplaced,
+        least_misplaced: budget.least_misplaced,
     });
     Counts { moves: plan.moves(), removals: plan.removals(), budget }
 }

@@ -5,7 +5,8 @@ use std::num::NonZeroU32;
 
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
-use meta0::files::{Caps, Degradation, LoadLevel, RulesFile};
+use meta0::files::{Caps, Degradation, RulesFile};
+use meta0::parts::LoadLevel;
 use meta0::{Digits, MinDist, Tolerance};
 
 use crate::args::{Weight, at_most, file, load_level, max_load, name, replicas, weight, whole};
@@ -153,8 +154,8 @@ impl Flags {
     }
 }
 
-fn layer(fill: impl FnOnce(&mut RulesFile)) -> RulesFile {
+fn layer(set: impl FnOnce(&mut RulesFile)) -> RulesFile {
     let mut file = RulesFile::default();
-    fill(&mut file);
+    set(&mut file);
     file
 }

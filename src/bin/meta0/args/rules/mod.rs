@@ -10,7 +10,8 @@ mod rules_file;
 use std::borrow::Borrow;
 
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use meta0::files::{RuleKey, RulesFile, Setup};
+use meta0::files::{RulesFile, Setup};
+use meta0::parts::RuleKey;
 use meta0::parts::{InputError, Naming, RulesError, ServiceIndex};
 use meta0::{
     Base, Digits, Level, Location, MissingLocation, Plan, PrefixMapping, RebalanceError, Rules,

@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 use std::{env, fmt};
 
 use meta0::PrefixMapping;
-use meta0::files::{RuleKey, RulesFile};
+use meta0::files::RulesFile;
+use meta0::parts::RuleKey;
 use meta0::parts::{InputError, Naming};
 use serde::Serialize;
 use serde_json::{Value, json};

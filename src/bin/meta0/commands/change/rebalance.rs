@@ -2,7 +2,7 @@
 
 use clap::Args;
 use meta0::proof::Goal;
-use meta0::questions::{Curve, CurvePoint};
+use meta0::questions::Curve;
 use meta0::review::{Review, Wish};
 use serde::Serialize;
 
@@ -132,12 +132,13 @@ fn curve_section(curve: &Curve) -> Section {
                        load is in its band.";
     let legend = "misplaced  replicas that have to move until every load is in its band";
     let table = Table::new([">moves", ">invalid bases", ">misplaced", ">moves per improvement"]);
-    let rows = curve.points().iter().map(|point| {
-        [point.moves(), point.to_mend(), point.misplaced(), point.price()].map(Cell::new)
-    });
+    let rows = curve
+        .points
+        .iter()
+        .map(|point| [point.moves, point.to_mend, point.misplaced, point.price].map(Cell::new));
     Section::new("Result for each number of moves", explanation)
-        .figure(None, &Chart::new(curve, "invalid bases", CurvePoint::to_mend))
-        .figure(None, &Chart::new(curve, "misplaced replicas", CurvePoint::misplaced))
+        .figure(None, &Chart::new(curve, "invalid bases", |point| point.to_mend))
+        .figure(None, &Chart::new(curve, "misplaced replicas", |point| point.misplaced))
         .table("Results", table.rows(rows))
         .text(if_any(curve.moves(), |_| format!("{curve}\n{legend}\n")))
 }

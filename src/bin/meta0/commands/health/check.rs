@@ -457,9 +457,9 @@ fn metrics<'a>(
     }
 
     let replicas = Gauge::new("service_replicas", "Replicas on a service.");
-    add_service_gauge(&mut metrics, replicas, check, ServiceLoad::load);
+    add_service_gauge(&mut metrics, replicas, check, |load| load.load);
     let up = Gauge::new("service_up", "1 if a service is listed and up.");
-    add_service_gauge(&mut metrics, up, check, |service| service.is_up().into());
+    add_service_gauge(&mut metrics, up, check, |service| service.up.into());
 
     if let Some(namespace) = live.contacted() {
         metrics.gauge(Gauge::new("running", "1 if a plan is running."));
@@ -484,7 +484,7 @@ fn add_service_gauge(
 ) {
     metrics.gauge(gauge);
     for service in check.loads() {
-        let location = service.location().map(ToString::to_string).unwrap_or_default();
+        let location = service.location.as_ref().map(ToString::to_string).unwrap_or_default();
         metrics.sample(&[("service", service.name()), ("location", &location)], value(service));
     }
 }

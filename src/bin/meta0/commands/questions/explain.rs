@@ -88,7 +88,7 @@ impl ExplainArgs {
         let explained = mapping.explain_base(topology, base, options).map_err(refused)?;
 
         // Only a base with a problem gets the lines about a rebalance.
-        let review = (!explained.is_sound()).then(|| self.input.rebalance(setup)).transpose();
+        let review = (!explained.is_sound).then(|| self.input.rebalance(setup)).transpose();
         let review = review.map_err(|failure| with_services(failure, base, mapping))?;
         let changes = match &review {
             Some(review) => review.plan.changes().filter(|change| change.base == base).collect(),
@@ -224,7 +224,7 @@ fn base_report<'a>(found: &FoundBase<'_>, topology: &Topology, all: bool) -> Rep
     facts.push(Fact::new("base", state_text(explained)));
     facts.extend(Fact::list("rebalance", found.changes.iter().map(change_text)));
 
-    let replicas = if_any(explained.replicas().len(), |_| replicas_table(explained).to_string());
+    let replicas = if_any(explained.replicas.len(), |_| replicas_table(explained).to_string());
     let others = if all || topology.services().len() <= WIDE {
         alternatives_table(explained)
     } else {
@@ -235,7 +235,7 @@ fn base_report<'a>(found: &FoundBase<'_>, topology: &Topology, all: bool) -> Rep
 
 /// The prefix of a base, its replicas and its quorum.
 fn state_text(explained: &ExplainedBase) -> String {
-    let replicas = explained.replicas().len();
+    let replicas = explained.replicas.len();
     let up = explained.up();
     let quorum = explained.quorum();
     let state = if replicas == 0 {
@@ -245,7 +245,7 @@ fn state_text(explained: &ExplainedBase) -> String {
     } else {
         "it has a quorum".to_owned()
     };
-    let prefix = explained.base().first_prefix();
+    let prefix = explained.base.first_prefix();
     format!("{prefix}, {}, {up} up: {state}", plural(replicas, "replica"))
 }
 
@@ -268,20 +268,20 @@ fn report<'a>(facts: Vec<Fact>, tables: impl IntoIterator<Item = String>) -> Rep
 
 /// A row for each replica.
 fn replicas_table(explained: &ExplainedBase) -> Table {
-    Table::new(["on", "location", "state"]).rows(explained.replicas().iter().map(|replica| {
-        let style = if replica.state().is_up() { PLAIN } else { BAD };
-        let held = if replica.is_held() && !replica.state().is_up() { ", held" } else { "" };
-        let state = Cell::styled(format_args!("{}{held}", replica.state()), style);
-        [Cell::new(replica.name()), Cell::optional(replica.location()), state]
+    Table::new(["on", "location", "state"]).rows(explained.replicas.iter().map(|replica| {
+        let style = if replica.state.is_up() { PLAIN } else { BAD };
+        let held = if replica.is_held && !replica.state.is_up() { ", held" } else { "" };
+        let state = Cell::styled(format_args!("{}{held}", replica.state), style);
+        [Cell::new(&replica.name), Cell::optional(replica.location.as_ref()), state]
     }))
 }
 
 /// A row for each other service.
 fn alternatives_table(explained: &ExplainedBase) -> Table {
-    let rows = explained.alternatives().iter().map(|other| {
-        let reason = Cell::optional(other.obstacle());
-        let cost = Cell::new(other.cost());
-        [Cell::new(other.address()), Cell::new(other.location()), reason, cost]
+    let rows = explained.alternatives.iter().map(|other| {
+        let reason = Cell::optional(other.obstacle.as_ref());
+        let cost = Cell::new(&other.cost);
+        [Cell::new(&other.address), Cell::new(&other.location), reason, cost]
     });
     Table::new(["not on", "location", "reason", "cost"]).rows(rows)
 }
@@ -290,14 +290,14 @@ fn alternatives_table(explained: &ExplainedBase) -> Table {
 fn reasons_table(explained: &ExplainedBase, topology: &Topology) -> Table {
     // The reasons stay in the order of their first services.
     let mut reasons: Vec<(Option<&Obstacle>, Vec<&Alternative>)> = Vec::new();
-    for other in explained.alternatives() {
-        match reasons.iter_mut().find(|(obstacle, _)| *obstacle == other.obstacle()) {
+    for other in &explained.alternatives {
+        match reasons.iter_mut().find(|(obstacle, _)| *obstacle == other.obstacle.as_ref()) {
             Some((_, others)) => others.push(other),
-            None => reasons.push((other.obstacle(), vec![other])),
+            None => reasons.push((other.obstacle.as_ref(), vec![other])),
         }
     }
     let rows = reasons.into_iter().map(|(obstacle, others)| {
-        let costs = || others.iter().map(|other| other.cost());
+        let costs = || others.iter().map(|other| &other.cost);
         let one_move = costs().filter(|cost| matches!(cost, Cost::OneMove { .. })).count();
         let more_moves = costs().filter(|cost| matches!(cost, Cost::TwoMovesOrMore)).count();
         [
@@ -318,25 +318,26 @@ fn filled_domains(
     explained: &ExplainedBase,
     topology: &Topology,
 ) -> Option<String> {
-    let all: BTreeSet<_> = explained.alternatives().iter().map(Alternative::service).collect();
-    let mut left: BTreeSet<_> = others.iter().map(|other| other.service()).collect();
+    let all: BTreeSet<_> =
+        explained.alternatives.iter().map(|alternative| alternative.service).collect();
+    let mut left: BTreeSet<_> = others.iter().map(|other| other.service).collect();
     let names = take_domains(topology, &mut left, |service| all.contains(service), 1);
     (names.len() <= DOMAINS).then(|| names.join(" "))
 }
 
 /// The report about the load of a service or location. `all` lists all bases and partners.
 fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) -> Report<'a> {
-    let noun = match (explained.level(), explained.state()) {
+    let noun = match (explained.level, explained.state) {
         (Some(level), _) => level.to_string(),
         (None, Some(_)) => "service".to_owned(),
         (None, None) => "location".to_owned(),
     };
-    let state = match explained.state() {
+    let state = match explained.state {
         Some(state) => format!(", {state}"),
-        None if explained.band() == Some(Band::default()) => ", can't get replicas".to_owned(),
+        None if explained.band == Some(Band::default()) => ", can't get replicas".to_owned(),
         None => String::new(),
     };
-    let name = escaped(explained.name());
+    let name = escaped(&explained.name);
     let mut facts = vec![
         Fact::new(noun, format_args!("{name}{state}")),
         Fact::new("load", load_text(explained)),
@@ -344,24 +345,23 @@ fn load_report<'a>(explained: &ExplainedLoad, topology: &Topology, all: bool) ->
 
     // Levels that the locations lack have no effect on the share.
     let is_named = |level| has_level(topology, level);
-    let portions =
-        explained.portions().iter().filter(|portion| portion.level().is_none_or(is_named));
+    let portions = explained.portions.iter().filter(|portion| portion.level.is_none_or(is_named));
     facts.extend(Fact::list("share", portions));
 
-    let bases = explained.bases();
+    let bases = &explained.bases;
     if !bases.is_empty() {
         let mut prefixes = bases.iter().map(|base| base.first_prefix());
         let names = if all { prefixes.join(", ") } else { first_bases(bases) };
         let count = plural(bases.len(), "base");
         facts.push(Fact::new("holds", format_args!("{count}: {names}")));
     }
-    report(facts, [partners_text(explained.partners(), all)])
+    report(facts, [partners_text(&explained.partners, all)])
 }
 
 /// The replicas on available services with their band, and the other replicas.
 fn load_text(explained: &ExplainedLoad) -> String {
-    let available = explained.load() - explained.unavailable();
-    let band = match explained.band() {
+    let available = explained.load - explained.unavailable;
+    let band = match explained.band {
         Some(band) => {
             let style = if band.distance(available) == 0 { PLAIN } else { BAD };
             format!(", band {style}{band}{style:#}")
@@ -369,7 +369,7 @@ fn load_text(explained: &ExplainedLoad) -> String {
         None => String::new(),
     };
     let unavailable =
-        if_any(explained.unavailable(), |count| format!(", and {count} on unavailable services"));
+        if_any(explained.unavailable, |count| format!(", and {count} on unavailable services"));
     format!("{}{band}{unavailable}", plural(available, "replica"))
 }
 
@@ -382,7 +382,7 @@ fn partners_text(partners: &[Partner], all: bool) -> String {
     let shown = if all { count } else { PARTNERS.min(count) };
     let rows = partners[..shown]
         .iter()
-        .map(|partner| [Cell::new(partner.name()), Cell::new(partner.bases())]);
+        .map(|partner| [Cell::new(&partner.name), Cell::new(partner.bases)]);
     let table = Table::new(["partner", ">bases in common"]).rows(rows);
     if shown == count {
         return table.to_string();

@@ -164,7 +164,7 @@ impl Outlived<'_> {
     /// A way with its moves, its risks, and its price in load.
     fn hint(&self, way: &Way, rules: Rules, current: &CheckReport) -> Hint {
         let outlook = way.outlook();
-        let plan = outlook.plan();
+        let plan = &outlook.plan;
         let removals =
             if_any(plan.removals(), |count| format!(" and {}", plural(count, "removal")));
         let options = changed_options(way, rules, self.cluster);
@@ -175,12 +175,12 @@ impl Outlived<'_> {
         let grown = Topology::new(self.cluster.services().iter().chain(planned.clone()).cloned());
         let mut loads = None;
         if let Ok(grown) = grown {
-            loads = load_change(current, outlook.report(), &grown);
+            loads = load_change(current, &outlook.report, &grown);
             let [before, after] =
-                [current, outlook.report()].map(|check| check.usable_space(&grown));
+                [current, &outlook.report].map(|check| check.usable_space(&grown));
             let change = RoomChange::new(before, after, &grown);
             if let Some(room) = change.and_then(|change| change.text(Mention::Price)) {
-                if outlook.rules().replicas() == rules.replicas() {
+                if outlook.rules.replicas() == rules.replicas() {
                     loads = loads.map(|change| format!("{change}, which leaves {room}"));
                 } else {
                     // This is the main cost of replicas, whether the sizes are known or not.
@@ -189,7 +189,7 @@ impl Outlived<'_> {
             }
         }
         let has_sizes = current.usable_space(self.cluster).is_some_and(|space| space.has_sizes);
-        let hint = Hint::from(text).with_prices(risk_lines(outlook.warnings()));
+        let hint = Hint::from(text).with_prices(risk_lines(&outlook.warnings));
         Hint { remark: trial(planned, self.cluster, &options), ..hint.with_loads(loads, has_sizes) }
     }
 
@@ -215,7 +215,7 @@ impl Outlived<'_> {
 
 /// The options of a way that differ from the current rules.
 fn changed_options(way: &Way, old: Rules, cluster: &Topology) -> String {
-    let new = way.outlook().rules();
+    let new = way.outlook().rules;
     let mut options = Vec::new();
     if new.replicas() != old.replicas() {
         options.push(format!("--replicas {}", new.replicas()));
@@ -228,7 +228,7 @@ fn changed_options(way: &Way, old: Rules, cluster: &Topology) -> String {
     }
     let levels =
         Level::ALL.into_iter().filter(|&level| new.get_at_most(level) != old.get_at_most(level));
-    let named = way.outlook().plan().at_most().filter(|cap| !cluster.at_most().contains(cap));
+    let named = way.outlook().plan.at_most().filter(|cap| !cluster.at_most().contains(cap));
     let caps = joined_caps(levels.map(|level| (level, new.get_at_most(level))), named);
     if !caps.is_empty() {
         options.push(format!("--at-most {caps}"));
@@ -238,7 +238,7 @@ fn changed_options(way: &Way, old: Rules, cluster: &Topology) -> String {
 
 /// The changes of a way, for readers who don't know the options.
 fn changes_in_words(way: &Way, old: Rules, cluster: &Topology) -> String {
-    let new = way.outlook().rules();
+    let new = way.outlook().rules;
     let mut changes = Vec::new();
     if new.replicas() != old.replicas() {
         changes.push(plural(new.replicas(), "replica") + " of each base");
@@ -260,7 +260,7 @@ fn changes_in_words(way: &Way, old: Rules, cluster: &Topology) -> String {
             });
         }
     }
-    for ((name, cap), (_, old_cap)) in way.outlook().plan().at_most().zip(cluster.at_most()) {
+    for ((name, cap), (_, old_cap)) in way.outlook().plan.at_most().zip(cluster.at_most()) {
         if cap != old_cap {
             changes.push(format!("at most {} of a base in {name}", plural(cap.get(), "replica")));
         }

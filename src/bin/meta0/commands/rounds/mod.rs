@@ -9,7 +9,7 @@ use meta0::files::RulesFile;
 use meta0::parts::InputError;
 use meta0::plans::Shortfall;
 use meta0::questions::{ExpectedOutcome, Outcome, Round, RoundFile, Scenario};
-use meta0::reports::{ServiceLoad, UsableSpace};
+use meta0::reports::UsableSpace;
 use meta0::review::{Concern, Drawback};
 use meta0::{Level, PrefixMapping};
 use serde::Serialize;
@@ -196,7 +196,7 @@ impl PlayedRounds {
 
         let (mapping, topology) = end;
         let closed = check.loads().iter().filter(|load| !load.is_available());
-        let open = topology.drained(&closed.filter_map(ServiceLoad::service).collect::<Vec<_>>());
+        let open = topology.drained(&closed.filter_map(|load| load.service).collect::<Vec<_>>());
         self.where_to_buy =
             Drawback::of_shares(&open, mapping.digits(), check).iter().map(plain_note).collect();
     }

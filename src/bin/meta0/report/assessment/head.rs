@@ -158,7 +158,7 @@ impl Assessment<'_> {
             return if is_postponed { "no change is needed now" } else { "no change is needed" };
         }
         match plan.shortfall() {
-            Some(shortfall) if shortfall.moves() > 0 => "the limits allow no change",
+            Some(shortfall) if shortfall.moves > 0 => "the limits allow no change",
             None if self.held_bases().is_empty() => "the services have no replica to move",
             _ => "no change is possible",
         }

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
 use meta0::parts::Naming;
-use meta0::plans::Shortfall;
 use meta0::reports::{Spread, UsableSpace};
 use meta0::review::{Concern, Drawback, Relevance, Review};
 use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Tolerance};
@@ -352,17 +351,18 @@ impl<'a> Assessment<'a> {
         if let Some(repair) = repair {
             hints.push(self.wording().hint(repair));
         }
-        if let Some(budget) = self.plan().and_then(Plan::shortfall).and_then(Shortfall::budget)
-            && budget.down() > budget.least_down()
+        if let Some(budget) =
+            self.plan().and_then(Plan::shortfall).and_then(|shortfall| shortfall.budget)
+            && budget.down > budget.least_down()
         {
             hints.extend(decommission_hint(self.checks(), self.review));
         }
         if let Some(plan) = self.plan()
             && let Some(shortfall) = plan.shortfall()
-            && shortfall.moves() > 0
+            && shortfall.moves > 0
             && !plan.is_empty()
         {
-            let more = agree(shortfall.moves(), "more move is", "more moves are");
+            let more = agree(shortfall.moves, "more move is", "more moves are");
             hints.push(
                 format!("carry out this plan, and plan again: at least {more} needed").into(),
             );
@@ -374,14 +374,14 @@ impl<'a> Assessment<'a> {
     fn restrictions(&self) -> Vec<Note> {
         let Some(shortfall) = self.plan().and_then(Plan::shortfall) else { return Vec::new() };
         let mut lines = Vec::new();
-        if !shortfall.held().is_empty() {
-            let services = plural(shortfall.held().len(), "held or put-locked service");
-            let names = first_n(3, shortfall.held().iter());
+        if !shortfall.held.is_empty() {
+            let services = plural(shortfall.held.len(), "held or put-locked service");
+            let names = first_n(3, shortfall.held.iter());
             lines.push(format!("no replica can leave or join {services} ({names})"));
         }
-        if !shortfall.held_bases().is_empty() {
-            let bases = plural(shortfall.held_bases().len(), "held base");
-            let prefixes = first_bases(shortfall.held_bases());
+        if !shortfall.held_bases.is_empty() {
+            let bases = plural(shortfall.held_bases.len(), "held base");
+            let prefixes = first_bases(&shortfall.held_bases);
             lines.push(format!("{bases} can't change ({prefixes})"));
         }
         lines.into_iter().map(|text| Note::new("held", text)).collect()

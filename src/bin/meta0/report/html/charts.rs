@@ -219,9 +219,9 @@ impl Chart {
         title: &'static str,
         value: impl Fn(&CurvePoint) -> usize,
     ) -> Self {
-        let largest = curve.points().iter().map(&value).max().unwrap_or_default();
-        let points = curve.points().iter().map(|point| {
-            let x = point.moves() * CHART_WIDTH / curve.moves().max(1);
+        let largest = curve.points.iter().map(&value).max().unwrap_or_default();
+        let points = curve.points.iter().map(|point| {
+            let x = point.moves * CHART_WIDTH / curve.moves().max(1);
             let y = CHART_HEIGHT - value(point) * CHART_HEIGHT / largest.max(1);
             [x, y]
         });

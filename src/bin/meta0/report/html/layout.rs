@@ -50,10 +50,10 @@ pub(crate) enum Content<'a> {
 /// The outermost blocks of a cluster, in the order of their locations. Unknown services come last.
 pub(crate) fn blocks(state: &CheckReport) -> Vec<Block<'_>> {
     let (mut known, unknown): (Vec<_>, Vec<_>) =
-        state.loads().iter().partition(|load| load.location().is_some());
+        state.loads().iter().partition(|load| load.location.is_some());
     // This is the order of the domains. Services of one location stay in the order of their
     // addresses.
-    known.sort_by_key(|load| load.location());
+    known.sort_by_key(|&load| &load.location);
 
     let mut levels: Vec<_> = distinct_levels(state)
         .map(|level| LevelCursor { level, domains: state.domain_loads(level).iter() })
@@ -91,7 +91,7 @@ fn nest<'a>(levels: &mut [LevelCursor<'a>], services: &[&'a ServiceLoad]) -> Vec
 }
 
 fn share_domain(a: &ServiceLoad, b: &ServiceLoad, level: Level) -> bool {
-    match (a.location(), b.location()) {
+    match (a.location.as_ref(), b.location.as_ref()) {
         (Some(a), Some(b)) => a.shares(b, level),
         _ => false,
     }
@@ -106,7 +106,7 @@ fn service_blocks<'a>(services: &[&'a ServiceLoad]) -> Vec<Block<'a>> {
 fn sorted(mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
     blocks.sort_by_cached_key(|block| match block.content {
         Content::Domain(domain) => natural_key(domain.name()),
-        Content::Service(load) => match load.location() {
+        Content::Service(load) => match &load.location {
             Some(location) => natural_key(&location.to_string()),
             None => natural_key(load.name()),
         },

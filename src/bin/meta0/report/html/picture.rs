@@ -134,9 +134,7 @@ impl Shape {
 fn css_class(block: &Block<'_>, Marks { effects, fullest }: Marks<'_>, depth: usize) -> String {
     let has_spare = |service| fullest.is_some_and(|all| all.binary_search(&service).is_err());
     let colour = match block.content {
-        Content::Service(load)
-            if colour(load) == "fair" && load.service().is_some_and(has_spare) =>
-        {
+        Content::Service(load) if colour(load) == "fair" && load.service.is_some_and(has_spare) => {
             "spare".to_owned()
         }
         Content::Service(load) => colour(load).to_owned(),
@@ -162,7 +160,7 @@ fn lines(block: &Block<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line>
     let mut lines = vec![Line { class, x: MARGIN, y, text: name }];
 
     if let Content::Domain(domain) = block.content {
-        let labels = load_labels(running_load(block), domain.band());
+        let labels = load_labels(running_load(block), domain.band);
         if let Some(text) = labels.into_iter().find(|text| Font::Plain.width(text) <= room) {
             lines.push(Line { class: "soft end", x: width - MARGIN, y, text });
         }
@@ -173,7 +171,7 @@ fn lines(block: &Block<'_>, scale: Scale, depth: usize, width: u32) -> Vec<Line>
 /// The replicas on the services of a block that are up. Those of drained services have to move too.
 fn running_load(block: &Block<'_>) -> u64 {
     match block.content {
-        Content::Service(load) if load.is_up() => load.load(),
+        Content::Service(load) if load.up => load.load,
         _ => block.parts.iter().map(running_load).sum(),
     }
 }
@@ -182,12 +180,12 @@ fn service_lines(load: &ServiceLoad, cells: Cells, width: u32) -> Vec<Line> {
     match cells {
         Cells::Names => {
             let fits = |text: &String| Font::Plain.width(text) + 2 * MARGIN <= width;
-            let state = if load.location().is_none() {
-                format!("unknown, {}", load.load())
-            } else if load.is_up() {
-                load_labels(load.load(), load.band()).into_iter().find(fits).unwrap_or_default()
+            let state = if load.location.is_none() {
+                format!("unknown, {}", load.load)
+            } else if load.up {
+                load_labels(load.load, load.band).into_iter().find(fits).unwrap_or_default()
             } else {
-                format!("down, {}", load.load())
+                format!("down, {}", load.load)
             };
             let with_weight =
                 load.unscaled_weight().map(|weight| format!("{state}, weight {weight}"));
@@ -198,7 +196,7 @@ fn service_lines(load: &ServiceLoad, cells: Cells, width: u32) -> Vec<Line> {
             ]
         }
         Cells::Loads => {
-            vec![Line { class: "end", x: width - MARGIN, y: 13, text: load.load().to_string() }]
+            vec![Line { class: "end", x: width - MARGIN, y: 13, text: load.load.to_string() }]
         }
         Cells::Colours => Vec::new(),
     }
@@ -232,17 +230,17 @@ fn load_labels(load: u64, band: Option<Band>) -> [String; 2] {
 
 /// The class of the colour of a service.
 pub(crate) fn colour(load: &ServiceLoad) -> &'static str {
-    if !load.is_up() {
+    if !load.up {
         return "down";
     }
-    let Some(band) = load.band() else { return "unjudged" };
-    let distance = band.distance(load.load());
+    let Some(band) = load.band else { return "unjudged" };
+    let distance = band.distance(load.load);
     if distance == 0 {
         return if band.ceil == 0 { "empty" } else { "fair" };
     }
 
     // The shades change at 10 % and at 33 %, as the legend says.
-    let is_below = load.load() < band.floor;
+    let is_below = load.load < band.floor;
     let [light, medium, dark] =
         if is_below { ["less1", "less2", "less3"] } else { ["more1", "more2", "more3"] };
     if distance * 10 <= band.ceil {
@@ -272,9 +270,9 @@ fn title(block: &Block<'_>, effects: &LossEffects) -> String {
 }
 
 fn domain_title(domain: &DomainLoad, load: u64) -> String {
-    let holds = holds_text(load, "replica", domain.band());
-    let title = format!("{} {} {holds}", domain.level(), domain.name());
-    match domain.load() + domain.unavailable() - load {
+    let holds = holds_text(load, "replica", domain.band);
+    let title = format!("{} {} {holds}", domain.level, domain.name());
+    match domain.load + domain.unavailable - load {
         0 => title,
         replicas => format!("{title}; {replicas} more on services that are down"),
     }
@@ -282,9 +280,9 @@ fn domain_title(domain: &DomainLoad, load: u64) -> String {
 
 fn service_title(load: &ServiceLoad) -> String {
     let name = load.name();
-    let holds = holds_text(load.load(), "base", load.band());
-    match load.location() {
-        Some(location) if load.is_up() => format!("{name} at {location} {holds}"),
+    let holds = holds_text(load.load, "base", load.band);
+    match &load.location {
+        Some(location) if load.up => format!("{name} at {location} {holds}"),
         Some(location) => format!("{name} at {location} is down and {holds}"),
         None => format!("{name} is not in the list of services and {holds}"),
     }
@@ -293,8 +291,8 @@ fn service_title(load: &ServiceLoad) -> String {
 /// The effect of losing a block.
 fn loss_effect(content: Content<'_>, effects: &LossEffects) -> LossEffect {
     match content {
-        Content::Domain(domain) => effects.get(domain.level(), domain.name()),
-        Content::Service(load) => match load.location() {
+        Content::Domain(domain) => effects.get(domain.level, domain.name()),
+        Content::Service(load) => match &load.location {
             Some(location) => effects.get(Level::Volume, &location.to_string()),
             None => LossEffect::default(),
         },

@@ -4,7 +4,7 @@ mod table;
 
 use clap::{Args, ValueHint};
 use meta0::files::RulesFile;
-use meta0::questions::{Comparison, Outlook};
+use meta0::questions::Comparison;
 use meta0::review::{Concern, Relevance, Review};
 use meta0::{Level, Rules, Topology};
 use serde::Serialize;
@@ -106,9 +106,9 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
 
     let comparison = &old.compare(review).map_err(|error| Failure::because("no answer", &error))?;
     let planned = (&review.after, &new.topology);
-    let check = comparison.to().report();
+    let check = &comparison.to.report;
     let mut after = Snapshot::new("with the new rules", check, planned);
-    let mut before = Snapshot::new("now", comparison.now(), (&mapping, &old.topology));
+    let mut before = Snapshot::new("now", &comparison.now, (&mapping, &old.topology));
     // Sizes that one set of rules lacks, or takes from another column, describe the same disks.
     let had_sizes = before.sized_space().is_some();
     if had_sizes && after.sized_space().is_none() {
@@ -259,7 +259,7 @@ impl Compared<'_> {
     /// price.
     fn head(&self) -> String {
         let verdict = self.verdict();
-        let new = self.comparison.to();
+        let new = &self.comparison.to;
         let changes = self.changes();
         let main = self.findings.iter().find(|note| note.relevance == Relevance::Main);
         let change = changes.iter().find(|change| change.is_worse).or(changes.first());
@@ -271,7 +271,7 @@ impl Compared<'_> {
             (_, Some(Survival { text, subject, is_worse: true }), _) => {
                 format!("{verdict} {subject} less: {text}")
             }
-            _ if !new.report().is_clean() => format!("{verdict} problems remain"),
+            _ if !new.report.is_clean() => format!("{verdict} problems remain"),
             (_, _, Some(loss)) => format!("{verdict}: {}", destroyed_text(loss)),
             (_, Some(Survival { text, subject, .. }), _) => {
                 format!("{verdict}: {subject} more: {text}")
@@ -282,7 +282,7 @@ impl Compared<'_> {
             (_, None, _) => format!("{verdict}: the cluster survives the same losses"),
         };
 
-        let plan = new.plan();
+        let plan = &new.plan;
         let moves =
             if plan.is_empty() { "no move".to_owned() } else { plural(plan.moves(), "move") };
         let removals =
@@ -366,12 +366,12 @@ fn restrictions_note(from_file: &Input, from: &RuleArgs, to: &RuleArgs) -> Optio
 
 /// The plan for the new rules, and the moves that the old ones need too.
 fn costs(comparison: &Comparison) -> Vec<String> {
-    let new = comparison.to().plan();
+    let new = &comparison.to.plan;
     let mut costs = vec![new.to_string()];
     if new.is_minimal() && !new.is_empty() {
         costs.push("proven: no plan has fewer moves".to_owned());
     }
-    match comparison.from().map(Outlook::plan) {
+    match comparison.from.as_ref().map(|outlook| &outlook.plan) {
         None => costs.push("the cluster can't satisfy the old rules".to_owned()),
         Some(old) if old.is_empty() => {}
         Some(old) => {
@@ -398,11 +398,11 @@ const BY_MAPPING: &str = "the cluster survives";
 /// which the mapping survives less than now.
 fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival> {
     let [old_rules, new_rules] = comparison.rules();
-    let can_satisfy_old = comparison.from().is_some();
+    let can_satisfy_old = comparison.from.is_some();
     let mut changes = Vec::new();
     for level in named_levels(cluster) {
-        let current = comparison.now().tolerated(level);
-        let Some(planned) = comparison.to().report().tolerated(level) else {
+        let current = comparison.now.tolerated(level);
+        let Some(planned) = comparison.to.report.tolerated(level) else {
             // A base without a quorum lacks it at every level, so one entry is enough.
             let text = "no further failure: some bases have no quorum".to_owned();
             changes.push(Survival { text, subject: BY_MAPPING, is_worse: current.is_some() });

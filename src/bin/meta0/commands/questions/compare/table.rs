@@ -1,7 +1,7 @@
 //! The table of `meta0 compare`: a column for the current mapping, and for each plan.
 
 use meta0::questions::{Comparison, DomainsLost, Harm, Outlook, WorstOptions};
-use meta0::reports::{Band, ServiceLoad};
+use meta0::reports::Band;
 use meta0::{CheckReport, Level, Plan, PrefixMapping, Topology};
 use serde::Serialize;
 
@@ -22,10 +22,10 @@ pub(super) struct Destroyed {
 impl Destroyed {
     /// The losses of each level that destroy bases in some column, the coarsest first.
     pub(super) fn all(comparison: &Comparison, (mapping, cluster): Placement<'_>) -> Vec<Self> {
-        let after = |outlook: &Outlook| mapping.apply(outlook.plan()).ok();
-        let from = comparison.from().and_then(after);
-        let anew = comparison.anew().and_then(after);
-        let Some(to) = after(comparison.to()) else { return Vec::new() };
+        let after = |outlook: &Outlook| mapping.apply(&outlook.plan).ok();
+        let from = comparison.from.as_ref().and_then(after);
+        let anew = comparison.anew.as_ref().and_then(after);
+        let Some(to) = after(&comparison.to) else { return Vec::new() };
 
         let mut losses = Vec::new();
         for level in named_levels(cluster).filter(|&level| cluster.domains(level).len() > 1) {
@@ -63,7 +63,7 @@ pub(super) fn sections(
     let explanation = "0..1 means that the rules guarantee 0, and this mapping survives 1. A new \
                        mapping is a bootstrap with the new rules, which ignores the current \
                        mapping.";
-    let checks = [comparison.now(), comparison.to().report()];
+    let checks = [&comparison.now, &comparison.to.report];
     let has_stopped = checks.iter().any(|check| check.tolerated(Level::Volume).is_none());
     let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
     let legend = format!(
@@ -85,17 +85,17 @@ struct Column<'a> {
 
 impl<'a> Column<'a> {
     const fn of(outlook: &'a Outlook) -> Self {
-        Self { plan: Some(outlook.plan()), report: outlook.report() }
+        Self { plan: Some(&outlook.plan), report: &outlook.report }
     }
 }
 
 /// A column for each mapping, and a row for each value.
 fn table(comparison: &Comparison, destroyed: &[Destroyed], cluster: &Topology) -> Table {
     let columns = [
-        Some(Column { plan: None, report: comparison.now() }),
-        comparison.from().map(Column::of),
-        Some(Column::of(comparison.to())),
-        comparison.anew().map(Column::of),
+        Some(Column { plan: None, report: &comparison.now }),
+        comparison.from.as_ref().map(Column::of),
+        Some(Column::of(&comparison.to)),
+        comparison.anew.as_ref().map(Column::of),
     ];
 
     let mut rows = Vec::new();
@@ -146,6 +146,6 @@ fn tolerated(guaranteed: u16, report: &CheckReport, level: Level) -> String {
 /// The smallest and the largest load of the available services.
 fn loads(report: &CheckReport) -> Band {
     let available = || report.loads().iter().filter(|load| load.is_available());
-    let loads = || available().map(ServiceLoad::load);
+    let loads = || available().map(|load| load.load);
     Band { floor: loads().min().unwrap_or(0), ceil: loads().max().unwrap_or(0) }
 }

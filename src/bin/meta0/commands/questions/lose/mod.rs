@@ -5,7 +5,8 @@ mod restart;
 
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use meta0::files::{LoadLevel, Setup};
+use meta0::files::Setup;
+use meta0::parts::LoadLevel;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
 use meta0::review::{self, Setting, Wish};
@@ -125,7 +126,7 @@ impl Outage<'_> {
     fn verdict(&self) -> Verdict {
         if self.loss.hurt(Harm::WithoutQuorum) > 0 || self.loss.hurt(Harm::Dead) > 0 {
             Verdict::NOT_OK
-        } else if self.already_down > 0 && !self.loss.bases().is_empty() {
+        } else if self.already_down > 0 && !self.loss.bases.is_empty() {
             // The loss is real, at least in part: bases run with fewer replicas now.
             Verdict::AT_RISK
         } else {
@@ -221,7 +222,7 @@ impl LoseArgs {
         match &mut repair {
             Ok(review) => self.publish_with_repair(report, &outage, review),
             // If the remaining services can satisfy the rules, the refusal is an error.
-            Err(refusal) if loss.meanwhile().unsatisfiable().is_none() => {
+            Err(refusal) if loss.meanwhile.unsatisfiable().is_none() => {
                 Err(Failure::impossible("no repair is possible", refusal))
             }
             Err(refusal) => {
@@ -270,7 +271,7 @@ impl LoseArgs {
         let services = if self.what.is_empty() { topology.by_location() } else { &named };
         let restart = mapping.rolling_restart(topology, services, level);
 
-        let verdict = Verdict::ok_if(restart.never().is_empty());
+        let verdict = Verdict::ok_if(restart.never.is_empty());
         let stopped = mapping.bases_without_quorum(topology).len();
         let head = format!("{verdict}: {}\n", restart::head(&restart, &self.what, stopped));
         let mut report = Report::new("lose", verdict, head);
@@ -327,8 +328,8 @@ impl LoseArgs {
             report.facts.push(Fact::new("short", format!("{lack} {}", plural(lacking, "replica"))));
         }
         let survived = [
-            format!("before the loss: {}", survived_losses(loss.before(), topology)),
-            format!("after the loss: {}", survived_losses(loss.meanwhile(), topology)),
+            format!("before the loss: {}", survived_losses(&loss.before, topology)),
+            format!("after the loss: {}", survived_losses(&loss.meanwhile, topology)),
         ];
         report.facts.extend(Fact::list("survives", survived));
         report
@@ -343,17 +344,17 @@ impl LoseArgs {
             count => format!(", {count} of them already down"),
         };
         let services = plural(loss.services().len(), "service");
-        let bases = plural(loss.bases().len(), "base");
+        let bases = plural(loss.bases.len(), "base");
         let lost = format!("{services} with replicas of {bases}{already}");
         report.facts.push(Fact::new("lost", lost));
 
         if self.list {
-            let lines = loss.bases().iter().map(|base| format!("{base}\n"));
+            let lines = loss.bases.iter().map(|base| format!("{base}\n"));
             report.sections.push(Section::plain(lines.collect::<String>()));
         }
         report.cluster = Some(ClusterView {
-            earlier: vec![Snapshot::new("before", loss.before(), (mapping, before))],
-            latest: Snapshot::new("after the loss", loss.meanwhile(), (mapping, after)),
+            earlier: vec![Snapshot::new("before", &loss.before, (mapping, before))],
+            latest: Snapshot::new("after the loss", &loss.meanwhile, (mapping, after)),
             details: None,
         });
     }
@@ -402,7 +403,7 @@ fn common_level(topology: &Topology, loss: &Loss) -> Option<Level> {
 
 /// The fact of a page that says why no repair is possible.
 fn no_repair_fact(loss: &Loss) -> Option<Fact> {
-    let proof = loss.meanwhile().unsatisfiable()?;
+    let proof = loss.meanwhile.unsatisfiable()?;
     Some(Fact::new("repair", format!("not possible: {proof}")).only(Medium::Page))
 }
 
@@ -420,7 +421,7 @@ fn effects(loss: &Loss) -> Vec<String> {
         effects.push(if dead == 0 { text + "; each keeps a replica" } else { text });
     }
     if effects.is_empty() {
-        effects.push(match loss.before().without_quorum() {
+        effects.push(match loss.before.without_quorum() {
             0 => "every base keeps its quorum".to_owned(),
             already => {
                 let have = agree(already, "base has", "bases have");

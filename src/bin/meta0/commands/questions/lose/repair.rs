@@ -26,7 +26,7 @@ impl LoseArgs {
         let survived = survived_losses(repaired, topology);
         let mut repair_facts = vec![Fact::continued(format!("after the repair: {survived}"))];
         let assessment = Assessment {
-            before: Some(Snapshot::new("before", loss.before(), (mapping, topology))),
+            before: Some(Snapshot::new("before", &loss.before, (mapping, topology))),
             subject: Snapshot::new("after the repair", repaired, (&repair.after, topology)),
             ..Assessment::of_plan("lose", repair, mapping, &self.input.rules)
         };
@@ -54,7 +54,7 @@ impl LoseArgs {
         let down = repeated_option("--down", &self.what);
         // A rebalance rejects dead bases unless it is told what to do with them.
         let needs_answer =
-            self.input.confirm.dead == DeadBases::Refuse && loss.meanwhile().dead() > 0;
+            self.input.confirm.dead == DeadBases::Refuse && loss.meanwhile.dead() > 0;
         let dead = if needs_answer { " --dead recreate" } else { "" };
         format!("`meta0 rebalance {down}{dead}` shows the whole repair{KEEP_OPTIONS}")
     }

@@ -30,9 +30,9 @@ pub(super) fn head(restart: &RollingRestart, named: &[String], stopped: usize) -
     let already = agree(stopped, "base has", "bases have") + " no quorum already";
 
     let mut lines = Vec::new();
-    if restart.never().is_empty() {
+    if restart.never.is_empty() {
         let subject =
-            if named.is_empty() { format!("all {}s", restart.level()) } else { first_names(named) };
+            if named.is_empty() { format!("all {}s", restart.level) } else { first_names(named) };
         lines.push(if stopped == 0 {
             format!("{subject} can restart in {in_rounds}, and no base stops")
         } else {
@@ -49,7 +49,7 @@ pub(super) fn head(restart: &RollingRestart, named: &[String], stopped: usize) -
     }
 
     if rounds > 0 {
-        let minimum = restart.at_least();
+        let minimum = restart.at_least;
         lines.push(if minimum == rounds {
             "proven: no plan has fewer rounds".to_owned()
         } else {
@@ -66,16 +66,16 @@ pub(super) fn refusal_note(
     (mapping, cluster): Placement<'_>,
     services: &[ServiceIndex],
 ) -> Option<Note> {
-    if restart.never().is_empty() {
+    if restart.never.is_empty() {
         return None;
     }
-    let level = restart.level();
+    let level = restart.level;
     let all_up = with_changed(cluster, cluster.by_location(), |service| service.with_up(true));
-    let harmful_anyway = mapping.rolling_restart(&all_up, services, level).never().len();
+    let harmful_anyway = mapping.rolling_restart(&all_up, services, level).never.len();
     let down = cluster.services().iter().filter(|service| !service.is_up());
     let down = sorted_names(down.map(Service::address));
 
-    let note = if harmful_anyway < restart.never().len() {
+    let note = if harmful_anyway < restart.never.len() {
         let are_down = agree(down.len(), "service is", "services are");
         let text = format!("{are_down} down already ({})", first_names(&down));
         let pronoun = if down.len() == 1 { "it" } else { "them" };
@@ -99,8 +99,8 @@ pub(super) fn refusal_note(
 
 /// The domains that are in no round, in words such as `2 hosts of par1`.
 fn harmful_domains(restart: &RollingRestart, named: &[String]) -> String {
-    let count = restart.never().len();
-    let domains = plural(count, restart.level());
+    let count = restart.never.len();
+    let domains = plural(count, restart.level);
     if named.is_empty() {
         return domains;
     }
@@ -111,8 +111,8 @@ fn harmful_domains(restart: &RollingRestart, named: &[String]) -> String {
 /// The rounds of a restart, and the domains that are in none. Without `all`, the text has only the
 /// first domains of a large cluster.
 pub(super) fn section(restart: &RollingRestart, all: bool) -> Section {
-    let level = restart.level().to_string();
-    let never = restart.never();
+    let level = restart.level.to_string();
+    let never = &restart.never;
 
     let mut paragraphs = Vec::new();
     if restart.rounds().len() > 0 {
@@ -170,6 +170,6 @@ fn rounds_table(restart: &RollingRestart) -> Table {
 
 /// The table of the rounds, without rows.
 fn titled_rounds(restart: &RollingRestart) -> Table {
-    let domains = format!(">{}s", restart.level());
+    let domains = format!(">{}s", restart.level);
     Table::new([">round", domains.as_str(), ""])
 }

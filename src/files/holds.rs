@@ -5,8 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use super::{DecommissionOptions, RebalanceOptions};
-use crate::cluster::Base;
+use crate::cluster::{Base, Topology};
+use crate::mapping::PrefixMapping;
+use crate::options::RebalanceOptions;
 
 impl RebalanceOptions {
     /// The bases that the user has asked to hold.
@@ -34,14 +35,9 @@ impl RebalanceOptions {
     }
 }
 
-impl DecommissionOptions {
-    /// The same options with some bases left as they are. A decommission can't hold bases, so it
-    /// names the others. `freed` are all bases of the services that leave.
-    pub(crate) fn sparing(mut self, held: &[Base], freed: impl Iterator<Item = Base>) -> Self {
-        if !held.is_empty() {
-            let held = BTreeSet::from_iter(held);
-            self.bases.get_or_insert_with(|| freed.collect()).retain(|base| !held.contains(base));
-        }
-        self
+impl PrefixMapping {
+    /// The dead and the stuck bases, ascending.
+    pub(crate) fn immovable_bases(&self, topology: &Topology) -> Vec<Base> {
+        self.bases_where(topology, |replicas, up| replicas > 0 && up < (replicas / 2).max(1))
     }
 }

@@ -7,11 +7,10 @@
 use std::collections::BTreeMap;
 use std::num::{NonZeroU16, NonZeroU32};
 
-use super::addition::{Addition, real_name};
-use super::room::Room;
-use crate::cluster::{
-    Domain, JoiningRules, Level, Location, Rules, Service, ServiceIndex, Topology,
-};
+use crate::cluster::topology::JoiningRules;
+use crate::cluster::{Domain, Level, Location, Rules, Service, ServiceIndex, Topology};
+use crate::placement::addition::{Addition, real_name};
+use crate::placement::room::Room;
 
 /// A new volume, host, rack or site. Its hosts are equal, and are dealt to its racks in turn.
 #[derive(Clone, PartialEq, Eq)]

@@ -7,11 +7,12 @@
 //! The safest place depends on the mapping, so callers plan each [placement](Topology::placements).
 
 use std::collections::{BTreeSet, VecDeque};
+use std::num::NonZeroU16;
 
-use super::addition::{Addition, Crowd, SpareRoom};
 use super::hardware::{Models, Purchase};
-use super::room::{Room, UNNAMED};
 use crate::cluster::{Digits, Domain, Level, Rules, ServiceIndex, Topology};
+use crate::placement::addition::{Addition, Crowd, SpareRoom};
+use crate::placement::room::{Room, UNNAMED};
 
 /// The maximum number of placements. Each costs a plan.
 const MAX_PLACEMENTS: usize = 4;
@@ -149,5 +150,47 @@ impl<'a> Shortage<'a> {
         }
         ranked.sort_by_key(|&(rank, _)| rank);
         ranked.into_iter().map(|(_, domain)| Some(domain)).collect()
+    }
+}
+
+impl Addition {
+    /// The total number of new services.
+    pub(crate) fn total(additions: &[Self]) -> usize {
+        additions.iter().map(|addition| addition.services).sum()
+    }
+
+    /// The total number of new domains.
+    pub(crate) fn domain_count(additions: &[Self]) -> usize {
+        additions.iter().map(|addition| addition.count).sum()
+    }
+}
+
+impl Topology {
+    /// The topology with planned services. `None` if they are too many.
+    pub(crate) fn with_additions(&self, additions: &[Addition]) -> Option<Self> {
+        let planned = additions.iter().flat_map(Addition::planned);
+        self.with_services(self.services().iter().chain(planned).cloned()).ok()
+    }
+}
+
+impl Topology {
+    /// The cluster with its named caps, which were for `old` replicas, scaled to `new` ones. A domain
+    /// whose loss left a quorum still does. `None` if no cap grows.
+    pub(crate) fn with_grown_caps(&self, old: u16, new: u16) -> Option<Self> {
+        if old == 0 || new <= old {
+            return None;
+        }
+        let spare = |replicas: u16| u32::from((replicas - 1) / 2);
+        let mut caps = self.named_caps().clone();
+        for cap in caps.values_mut() {
+            let product = u32::from(cap.get()) * u32::from(new);
+            let grown = if u32::from(cap.get()) <= spare(old) {
+                product.div_ceil(old.into()).min(spare(new))
+            } else {
+                product / u32::from(old)
+            };
+            *cap = NonZeroU16::new(grown.try_into().ok()?)?;
+        }
+        (caps != *self.named_caps()).then(|| self.clone().with_named_caps(caps))
     }
 }
