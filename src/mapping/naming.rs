@@ -8,7 +8,7 @@ use super::PrefixMapping;
 use crate::cluster::{
     Domain, InputError, Level, Location, Service, ServiceIndex, Topology, names_of,
 };
-use crate::util::{Shown, first_few, plural};
+use crate::util::{lower_case, Shown, first_few, plural};
 
 /// The maximum number of locations that are listed for an ambiguous name.
 const MAX_LISTED_LOCATIONS: usize = 8;
@@ -114,25 +114,25 @@ impl<'a> Naming<'a> {
 
     /// The locations that `name` would match in another letter case, or else without a typo.
     fn similar_locations(self, name: &str) -> Vec<&'a str> {
-        let lower_name = name.to_lowercase();
+        let lower_name = lower_case(name);
         // With a dot before both texts, only whole parts of a location match.
         let suffix = format!(".{lower_name}");
         let has_suffix =
-            |location: &&str| format!(".{}", location.to_lowercase()).ends_with(&suffix);
+            |location: &&str| format!(".{}", lower_case(location)).ends_with(&suffix);
         let mut similar: Vec<_> = self.locations_like(name).filter(has_suffix).collect();
 
         if similar.is_empty() {
             // Another serial number or letter is not a typo: `r01` doesn't suggest `r02`, nor
             // `node-a` `node-b`.
             let has_same_serials =
-                |location: &&str| serials(&location.to_lowercase()).eq(serials(&lower_name));
+                |location: &&str| serials(&lower_case(location)).eq(serials(&lower_name));
             similar = self.locations_within_typo(name).filter(has_same_serials).collect();
         }
         if similar.is_empty() {
             let hosts = self.cluster.domains_like(name.split('.').next().unwrap_or(name));
             let hosts = hosts.filter(|domain| domain.level() == Level::Host).map(Domain::name);
             similar =
-                hosts.filter(|host| differs_by_domain(&host.to_lowercase(), &lower_name)).collect();
+                hosts.filter(|host| differs_by_domain(&lower_case(host), &lower_name)).collect();
         }
         similar.dedup();
         similar
@@ -143,9 +143,9 @@ impl<'a> Naming<'a> {
         let is_checked = (MIN_LENGTH_FOR_TYPOS..=MAX_LENGTH_FOR_TYPOS).contains(&name.len());
         let domains = is_checked.then(|| self.cluster.domains_with_digits_of(name));
         let locations = domains.into_iter().flatten().map(Domain::name);
-        let lower_name = name.to_lowercase();
+        let lower_name = lower_case(name);
         let max_edits = 1 + name.len() / 10;
-        locations.filter(move |location| is_near(&location.to_lowercase(), &lower_name, max_edits))
+        locations.filter(move |location| is_near(&lower_case(location), &lower_name, max_edits))
     }
 
     /// The services of the cluster that the names stand for, in ascending order, without

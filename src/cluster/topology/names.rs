@@ -7,7 +7,7 @@ use itertools::Itertools;
 use super::{Domain, Topology};
 use crate::cluster::location::{Level, Location};
 use crate::cluster::service::{Service, ServiceIndex};
-use crate::util::Lookup;
+use crate::util::{lower_case, Lookup};
 
 /// The maximum number of dashes in the name of a host before its domain begins.
 const MAX_DASHES: usize = 16;
@@ -60,9 +60,9 @@ impl Topology {
     /// The name is an end of their location, or the start of their last part up to a dash. Letter case,
     /// blanks around it, dashes in place of dots, and [`Location::ONLY_RACK`] make no difference.
     pub(crate) fn domains_like(&self, name: &str) -> impl Iterator<Item = &Domain> {
-        let key = name.trim().to_lowercase().replace('.', "-");
+        let key = lower_case(name.trim()).replace('.', "-");
         self.find_domains(&self.places.names.ends, &key, |name, add| {
-            let name = name.to_lowercase();
+            let name = lower_case(name);
             let dashed = name.replace('.', "-");
             add(dashed.trim());
             let mut last = name.as_str();

@@ -97,3 +97,10 @@ fn an_unknown_name_gets_the_location_that_it_resembles() {
         assert_eq!(*naming.all(&[name.to_owned()]).unwrap_err().similar, [location], "{name}");
     }
 }
+
+#[test]
+fn the_end_of_a_location_is_found_in_any_alphabet() {
+    // In a whole text, this letter is lowered by its neighbours.
+    let cluster = &topology("a=dc.Σ1.h1.d b=dc.Σ2.h2.d");
+    assert_eq!(Naming { cluster, mapping: None }.find("Σ1").unwrap(), ["dc.Σ1"]);
+}
