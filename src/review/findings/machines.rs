@@ -6,6 +6,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use itertools::Itertools;
 
+use unicode_normalization::UnicodeNormalization;
+
 use crate::cluster::{Domain, Level, Service, Topology};
 use crate::review::{Drawback, Slip};
 use crate::util::{Shown, first_few, plural};
@@ -18,9 +20,32 @@ pub(super) fn slips(cluster: &Topology) -> impl Iterator<Item = Drawback> {
     [machines.split(), machines.shared_volume(), machines.missing_volume()].into_iter().flatten()
 }
 
-/// What the spellings of a name have in common.
+/// What the spellings of a name have in common: no quotes, blanks or leading zeros, and one form of
+/// each letter and of the dash.
 pub(super) fn folded(name: &str) -> String {
-    name.replace(['\'', '"', '`', '´', '‘', '’', '“', '”', '„'], "").trim().to_lowercase()
+    const QUOTES: [char; 9] = ['\'', '"', '`', '´', '‘', '’', '“', '”', '„'];
+    let is_blank = |letter: char| {
+        letter.is_whitespace()
+            || matches!(letter, '\u{AD}' | '\u{200B}'..='\u{200F}' | '\u{2060}' | '\u{FEFF}')
+    };
+    let mut folded = String::with_capacity(name.len());
+    let mut is_in_number = false;
+    let mut is_after_leading_zero = false;
+    for letter in name.chars().filter(|letter| !QUOTES.contains(letter)).nfkc() {
+        if is_blank(letter) {
+            continue;
+        }
+        if is_after_leading_zero && letter.is_ascii_digit() {
+            folded.pop();
+        }
+        is_after_leading_zero = letter == '0' && (is_after_leading_zero || !is_in_number);
+        is_in_number = letter.is_ascii_digit();
+        match letter {
+            '\u{2010}'..='\u{2015}' | '\u{2212}' => folded.push('-'),
+            _ => folded.extend(letter.to_lowercase()),
+        }
+    }
+    folded
 }
 
 struct Machines<'a> {

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 use meta0::files::RulesFile;
 use meta0::parts::Naming;
-use meta0::{MissingLocation, PrefixMapping, Topology, read_services};
+use meta0::review::{Drawback, Slip};
+use meta0::{Level, Location, MissingLocation, PrefixMapping, Service, Topology, read_services};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -103,4 +104,20 @@ fn the_end_of_a_location_is_found_in_any_alphabet() {
     // In a whole text, this letter is lowered by its neighbours.
     let cluster = &topology("a=dc.Σ1.h1.d b=dc.Σ2.h2.d");
     assert_eq!(Naming { cluster, mapping: None }.find("Σ1").unwrap(), ["dc.Σ1"]);
+}
+
+#[test]
+fn racks_that_look_the_same_get_a_warning() {
+    let are_alike = |racks: [&str; 2]| {
+        let service = |rack| Service::new(rack, Location::new(["dc", rack, "h", "d"]).unwrap());
+        let warnings = Drawback::of_locations(&Topology::new(racks.map(service)).unwrap(), &[]);
+        warnings.iter().any(|warning| warning.slip == Some(Slip::TwoSpellings(Level::Rack)))
+    };
+    for other in ["zü\u{A0}-10", "zü  -10", "zü\u{200B}-10", "zu\u{308}-10", "zü–10", "ZÜ-0010"]
+    {
+        assert!(are_alike(["zü-10", other]), "{other:?}");
+    }
+    for racks in [["r10", "r1"], ["r100", "r10"], ["r101", "r11"], ["r0", "r"], ["zü", "zu"]] {
+        assert!(!are_alike(racks), "{racks:?}");
+    }
 }
