@@ -1,5 +1,6 @@
 //! Tests rules files, and the changes of rules in scenario files, on examples.
 
+use serde_json::json;
 use std::num::NonZeroU64;
 
 use meta0::files::{Degradation, RulesFile, Setup};
@@ -191,4 +192,16 @@ fn an_assigned_topology_gets_the_weights_of_the_rules() {
         setup.topology = topology("a=h1.d b=h2.d c=h3.d");
         assert_eq!(moves(&setup), file.weight_from.is_none().then_some(3), "{weights}");
     }
+}
+
+#[test]
+fn a_scenario_has_at_most_1000_rounds() {
+    let with_rounds = |count| json!({"services": [], "rounds": vec![json!({}); count]});
+    let mut file: ScenarioFile = serde_json::from_value(with_rounds(1000)).unwrap();
+    let error = serde_json::from_value::<ScenarioFile>(with_rounds(1001)).unwrap_err();
+    assert!(error.to_string().contains("at most 1,000"), "{error}");
+
+    file.rounds.push(file.rounds[0].clone());
+    let error = file.play(|_| unreachable!("it names no file")).unwrap_err();
+    assert!(error.to_string().contains("at most 1,000"), "{error}");
 }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::concat;
 
-use super::round::RoundFile;
+use super::round::{RoundFile, check_round_count};
 use crate::cluster::{InputError, Location, RuleKey, Service, Topology};
 use crate::files::RulesFile;
 use crate::mapping::{Naming, PrefixMapping};
@@ -34,6 +34,7 @@ impl Scenario {
         list: &str,
         mapping: Option<PrefixMapping>,
     ) -> Result<(Self, Vec<Round>), InputError> {
+        check_round_count(rounds.len())?;
         let mut joins = joining_locations(rounds)?;
         if rules.location_from_address == Some(true) {
             place_on_hosts(cluster, &mut joins);

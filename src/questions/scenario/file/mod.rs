@@ -15,6 +15,7 @@ use serde::ser::{Error as _, Serializer};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+use self::round::read_rounds;
 use super::{Outcome, Scenario};
 use crate::cluster::InputError;
 use crate::files::RulesFile;
@@ -59,7 +60,8 @@ pub struct ScenarioFile {
     /// The [`RulesFile`]. Without it, the defaults of the command line apply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rules: Option<FilePart>,
-    /// The rounds, in their order.
+    /// The rounds, in their order. There can be 1,000.
+    #[serde(deserialize_with = "read_rounds")]
     pub rounds: Vec<RoundFile>,
 }
 

@@ -1,14 +1,17 @@
 //! A round as a scenario file has it.
 
-use serde::de::{Deserializer, Error as _};
+use std::fmt;
+
+use serde::de::{Deserializer, Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::expected::ExpectedOutcome;
-use crate::cluster::Location;
+use crate::cluster::{InputError, Location};
 use crate::files::{RulesFile, names, texts, truth, whole};
 use crate::questions::scenario::Round;
 use crate::util::excerpt::excerpt;
+use crate::util::grouped;
 
 /// A round of a [`ScenarioFile`](super::ScenarioFile).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -144,4 +147,42 @@ fn first_fixed_key(rules: &RulesFile) -> Option<String> {
         ["replicas", "min_dist", "level", "degradation", "at_most", "spread"];
     let given = json!(rules);
     given.as_object()?.keys().find(|key| !CHANGEABLE.contains(&key.as_str())).cloned()
+}
+
+/// The maximum number of rounds. The outcome of each one stays in memory.
+const MAX_ROUNDS: usize = 1_000;
+
+pub(super) fn check_round_count(count: usize) -> Result<(), InputError> {
+    if count > MAX_ROUNDS {
+        return Err(InputError::new(format!(
+            "too many rounds: expected at most {}",
+            grouped(MAX_ROUNDS)
+        )));
+    }
+    Ok(())
+}
+
+/// Reads rounds, and stops at the first one too many.
+pub(super) fn read_rounds<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<RoundFile>, D::Error> {
+    struct Rounds;
+
+    impl<'de> Visitor<'de> for Rounds {
+        type Value = Vec<RoundFile>;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("a sequence")
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Self::Value, A::Error> {
+            let mut rounds = Vec::new();
+            while let Some(round) = elements.next_element()? {
+                rounds.push(round);
+                check_round_count(rounds.len()).map_err(A::Error::custom)?;
+            }
+            Ok(rounds)
+        }
+    }
+    deserializer.deserialize_seq(Rounds)
 }
