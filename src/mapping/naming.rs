@@ -8,7 +8,7 @@ use super::PrefixMapping;
 use crate::cluster::{
     Domain, InputError, Level, Location, Service, ServiceIndex, Topology, names_of,
 };
-use crate::util::{lower_case, Shown, first_few, plural};
+use crate::util::{Shown, first_few, lower_case, plural};
 
 /// The maximum number of locations that are listed for an ambiguous name.
 const MAX_LISTED_LOCATIONS: usize = 8;
@@ -117,8 +117,7 @@ impl<'a> Naming<'a> {
         let lower_name = lower_case(name);
         // With a dot before both texts, only whole parts of a location match.
         let suffix = format!(".{lower_name}");
-        let has_suffix =
-            |location: &&str| format!(".{}", lower_case(location)).ends_with(&suffix);
+        let has_suffix = |location: &&str| format!(".{}", lower_case(location)).ends_with(&suffix);
         let mut similar: Vec<_> = self.locations_like(name).filter(has_suffix).collect();
 
         if similar.is_empty() {

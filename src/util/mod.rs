@@ -23,5 +23,7 @@ pub use json::byte_offset;
 pub(crate) use json::{distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
 pub(crate) use lookup::Lookup;
-pub(crate) use text::{Listed, Shown, Written, first_few, lower_case, padded, read_whole, read_word};
+pub(crate) use text::{
+    Listed, Shown, Written, first_few, lower_case, padded, read_whole, read_word,
+};
 pub(crate) use uncompared::Uncompared;

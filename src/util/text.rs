@@ -140,7 +140,6 @@ pub(crate) fn padded(f: &mut fmt::Formatter<'_>, text: fmt::Arguments<'_>) -> fm
     f.pad(&text.to_string())
 }
 
-
 /// A text in lower case. Unlike `str::to_lowercase`, it lowers a letter alike wherever it stands, so
 /// the end of a name matches the end of its location.
 pub(crate) fn lower_case(text: &str) -> String {

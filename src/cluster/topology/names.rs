@@ -7,7 +7,7 @@ use itertools::Itertools;
 use super::{Domain, Topology};
 use crate::cluster::location::{Level, Location};
 use crate::cluster::service::{Service, ServiceIndex};
-use crate::util::{lower_case, Lookup};
+use crate::util::{Lookup, lower_case};
 
 /// The maximum number of dashes in the name of a host before its domain begins.
 const MAX_DASHES: usize = 16;

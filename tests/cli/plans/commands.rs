@@ -418,3 +418,17 @@ fn the_rest_of_a_plan_removes_no_replica_that_a_base_needs() {
     let mapping = |text: &str| PrefixMapping::from_json(text, digits(0)).unwrap();
     assert_eq!(mapping(&read(&folder, "new.json")), mapping(&now));
 }
+
+#[test]
+fn a_name_that_cannot_be_written_changes_no_other_file() {
+    let folder = folder_with_rebalance();
+    write(&folder, "after.json", "old");
+    for name in ["plans/", "plans/.", "mapping.json/plan.json", &"p".repeat(300)] {
+        let mut command = meta0("rebalance --services services.json --mapping mapping.json");
+        command.args(["--replicas", "2", "-o", "after.json", "--plan", name]).current_dir(&folder);
+        let output = command.output().unwrap();
+        assert_eq!((output.status.code(), output.stdout.len()), (Some(2), 0), "{name}");
+        assert!(String::from_utf8(output.stderr).unwrap().contains("can't write"), "{name}");
+        assert_eq!(read(&folder, "after.json"), "old", "{name}");
+    }
+}

@@ -220,7 +220,8 @@ mod linux {
             String::from_utf8(output.stderr).unwrap(),
             "error: can't write standard output: No space left on device (os error 28)\n"
         );
-        assert_eq!(fs::read_to_string(path).unwrap(), "old");
+        // The report says "written", so it comes after the file.
+        assert!(fs::read_to_string(path).unwrap().starts_with(r#"{"0000":"#));
         assert_eq!(names_in(folder.path()), ["mapping.json"]);
     }
 }

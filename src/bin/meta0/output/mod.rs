@@ -163,7 +163,15 @@ fn stage_file(
 ) -> io::Result<Option<Temporary>> {
     // Replaces the file that a link points to, not the link.
     let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
-    let old = fs::metadata(&path).ok();
+    // The rename would find a bad name only after other files have been replaced.
+    let old = match fs::metadata(&path) {
+        Ok(old) => Some(old),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        Err(_) if names_folder(&path) => {
+            return Err(io::Error::other("this is the name of a folder"));
+        }
+        Err(_) => None,
+    };
     if old.as_ref().is_some_and(|old| !old.is_file()) {
         let mut file = OpenOptions::new().write(true).open(&path)?;
         ignore_closed_pipe(content(&mut file))?;
@@ -226,6 +234,12 @@ fn temporary_in(folder: &Path, mode: u32) -> io::Result<Builder<'static, 'static
     let _ = mode;
     watch_interrupts();
     Ok(builder)
+}
+
+/// Whether a path ends with a separator or a dot in place of the name of a file.
+fn names_folder(path: &Path) -> bool {
+    let text = path.as_os_str().as_encoded_bytes();
+    path.file_name().is_none_or(|name| !text.ends_with(name.as_encoded_bytes()))
 }
 
 fn folder_of(path: &Path) -> &Path {
@@ -334,16 +348,23 @@ pub(crate) fn write_folder(
     let builder = temporary_in(parent, 0o777).map_err(unwritable)?;
     let temporary = builder.tempdir_in(parent).map_err(unwritable)?;
     for (name, text) in files {
-        fs::write(temporary.path().join(name), text).map_err(unwritable)?;
+        let mut file = File::create(temporary.path().join(name)).map_err(unwritable)?;
+        // A dump is the backup for a recovery, so it has to survive a crash of the machine.
+        file.write_all(text.as_bytes()).and_then(|()| sync(&file)).map_err(unwritable)?;
     }
 
     fail_if_interrupted()?;
     if exists {
-        return move_files(files, temporary.path(), dir).map_err(unwritable);
+        move_files(files, temporary.path(), dir).map_err(unwritable)?;
+    } else {
+        fs::rename(temporary.path(), dir).map_err(unwritable)?;
+        // The temporary folder has become `dir`, so there is nothing to delete.
+        let _ = temporary.keep();
+        sync_name(dir);
     }
-    fs::rename(temporary.path(), dir).map_err(unwritable)?;
-    // The temporary folder has become `dir`, so there is nothing to delete.
-    let _ = temporary.keep();
+    if let Some((name, _)) = files.first() {
+        sync_name(&dir.join(name));
+    }
     Ok(())
 }
 

@@ -130,9 +130,8 @@ impl<'a> PlanContext<'a> {
         if args.strict {
             report = report.strict();
         }
-        let verdict = report.print(&assessment.json(), args.report.format, to_stderr)?;
         staged.commit()?;
-        Ok(verdict)
+        report.print(&assessment.json(), args.report.format, to_stderr)
     }
 
     fn assessment<'r>(&'r self, command: &'static str, review: &'r Review) -> Assessment<'r> {

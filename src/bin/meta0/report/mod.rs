@@ -281,8 +281,9 @@ impl Report<'_> {
         files: Staged<'_>,
     ) -> Result<Verdict, Failure> {
         self.notes.extend_from_slice(&files.notes);
-        self.print(keys, format, files.use_stdout())?;
+        let to_stderr = files.use_stdout();
         files.commit()?;
+        self.print(keys, format, to_stderr)?;
         Ok(self.verdict)
     }
 }

@@ -156,6 +156,7 @@ impl CheckArgs {
 
         let kinds = self.listed_kinds();
         let to_stderr = !kinds.is_empty() || files.use_stdout();
+        files.commit()?;
         let status = || plugin_status(assessment, self.counts(Finding::Loads));
         let verdict = match self.format {
             MonitorFormat::Prometheus => {
@@ -166,7 +167,6 @@ impl CheckArgs {
             MonitorFormat::Text if self.cron => print_for_cron(assessment, to_stderr)?,
             format => report.print(&assessment.json(), format.plain(), to_stderr)?,
         };
-        files.commit()?;
 
         if !kinds.is_empty() {
             self.print_list(&kinds, assessment)?;
