@@ -145,7 +145,9 @@ pub use planner::RebalanceError;
 pub mod meta2 {
     //! Moves, rebuilds and indexes containers, without I/O. A container is a database of meta2 services.
     //!
-    //! It is replicated as a base is, so a [`Maintenance`] uses the decisions and the guarded requests
+    //! Needs the feature `run`.
+    //!
+    //! A container is replicated as a base is, so a [`Maintenance`] uses the decisions and the guarded requests
     //! of [`run`](crate::run). Only the directory differs: it is the base of the container, and not the
     //! mapping.
 

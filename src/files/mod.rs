@@ -1,5 +1,7 @@
 //! Reads the JSON files of the command line: rules, lists of services, and mappings.
 //!
+//! Needs the feature `review`.
+//!
 //! [`RulesFile::apply`] turns rules, a list of services and a mapping into a [`Setup`], which is the
 //! input of a plan. Only the program reads services from CSV or from a table. For such a list,
 //! create each [`Service`](crate::Service), and write the list with serde.

@@ -1,5 +1,7 @@
 //! The requests to a proxy of a namespace, and their answers, as data.
 //!
+//! Needs the feature `run`.
+//!
 //! [`AdminRequest`], [`DirectoryRequest`] and [`Meta0Request`] make a [`Request`]. Send it with any
 //! HTTP client, and read the result as an [`Answer`]. To move bases, use [`run`](crate::run).
 

@@ -1,5 +1,7 @@
 //! Questions about a cluster: what a loss does, why a base is where it is, and what a change costs.
 //!
+//! Needs the feature `review`.
+//!
 //! | method of [`PrefixMapping`](crate::PrefixMapping) | answer |
 //! |---|---|
 //! | [`lose`](crate::PrefixMapping::lose), [`worst_losses`](crate::PrefixMapping::worst_losses) | the effects of a loss, and its repair; the worst losses |

@@ -1,5 +1,7 @@
 //! The final plan for a [`Wish`], with its verdict, its drawbacks and advice.
 //!
+//! Needs the feature `review`.
+//!
 //! [`Setup::review`](crate::files::Setup::review) is what every command of the program plans with.
 //! Unlike the plain operations, it leaves out the bases that OpenIO can't change.
 //! [`Review::approved_plan`] then answers whether a program may carry

@@ -1,5 +1,7 @@
 //! Carries out a plan on a running namespace, without I/O.
 //!
+//! Needs the feature `run`.
+//!
 //! A [`Run`] says which requests to send, and takes their answers. The
 //! [guide](crate::guide::carrying_out) has a complete program.
 
@@ -18,7 +20,7 @@ pub use engine::Call;
 pub use mark::RunMark;
 pub use options::RunOptions;
 pub use report::{
-    Audit, Hindrance, NewerTable, OldCopies, Preview, Retention, RunError, RunProgress, RunReport,
-    StuckBase,
+    Audit, Hindrance, NewerTable, OldCopies, Preview, Retention, Risk, RunError, RunProgress,
+    RunReport, StuckBase,
 };
 pub use times::LINK_TIME;

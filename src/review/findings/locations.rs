@@ -106,13 +106,13 @@ fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Drawback>
 fn two_spellings(cluster: &Topology) -> Option<Drawback> {
     let mut siblings = BTreeMap::new();
     for level in Level::ALL {
-        let named = cluster.domains(level).iter().map(|domain| {
+        let parts = cluster.domains(level).iter().map(|domain| {
             let (parent, own_part) = domain.name().rsplit_once('.').unwrap_or(("", domain.name()));
             (parent, own_part, domain.name())
         });
         // The parts of a domain are neighbours, and most have a single one or a few.
         for family in
-            named.collect_vec().chunk_by(|a, b| a.0 == b.0).filter(|parts| parts.len() > 1)
+            parts.collect_vec().chunk_by(|a, b| a.0 == b.0).filter(|family| family.len() > 1)
         {
             let spellings = family.iter().map(|&(_, own_part, name)| (folded(own_part), name));
             for alike in spellings.sorted().collect_vec().chunk_by(|a, b| a.0 == b.0) {

@@ -7,7 +7,9 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::run::engine::Call;
-use crate::run::report::{Hindrance, NewerTable, Retention, RunError, RunReport, failing_disks};
+use crate::run::report::{
+    Hindrance, NewerTable, Retention, Risk, RunError, RunReport, failing_disks,
+};
 use crate::util::{Shown, first_few, plural};
 
 /// The maximum length of a row in meta1, with commas between its services.
@@ -71,39 +73,39 @@ pub struct Workload {
 }
 
 impl Workload {
-    /// A sentence for each fact that a person should know before the run goes on, after a word for its
-    /// subject: `only_file`, `down`, `failing`, `service`, `source`, `receiver` or `index`.
+    /// A sentence for each fact that a person should know before the run goes on, after its kind.
     #[must_use]
-    pub fn warnings(&self) -> Vec<(&'static str, String)> {
+    pub fn warnings(&self) -> Vec<(Risk, String)> {
         let service = few_names(self.service.as_slice());
         let receiver = few_names(self.receiver.as_slice());
         let mut warnings = Vec::new();
         if self.only_file {
             let text = "containers have a single replica, whose file can't be probed. If it is \
                 damaged, its copy empties the container";
-            warnings.push(("only_file", text.to_owned()));
+            warnings.push((Risk::OnlyFile, text.to_owned()));
         }
         if !self.down.is_empty() {
             let verb = if self.down.len() == 1 { "is" } else { "are" };
             let count = plural(self.down.len(), "service");
-            warnings.push(("down", format!("{count} {verb} down: {}", few_names(&self.down))));
+            warnings.push((Risk::Down, format!("{count} {verb} down: {}", few_names(&self.down))));
         }
         if let Some(text) = failing_disks(&self.failing) {
-            warnings.push(("failing", text));
+            warnings.push((Risk::Failing, text));
         }
         if self.unknown_service {
-            warnings.push(("service", format!("the conscience lists no meta2 service {service}")));
+            warnings
+                .push((Risk::Service, format!("the conscience lists no meta2 service {service}")));
         }
         if self.open_source {
             let text = format!(
                 "{service} still gets new containers. If a container is deleted and created there \
                  again during its move, its deleted objects can return"
             );
-            warnings.push(("source", text));
+            warnings.push((Risk::Source, text));
         }
         if self.locked_receiver {
             let text = format!("the receiver {receiver} has the score 0: it may be locked or full");
-            warnings.push(("receiver", text));
+            warnings.push((Risk::Receiver, text));
         }
         if !self.neighbors.is_empty() {
             let text = format!(
@@ -111,11 +113,11 @@ impl Workload {
                  replica on this host only if no other host is free",
                 few_names(&self.neighbors)
             );
-            warnings.push(("receiver", text));
+            warnings.push((Risk::Receiver, text));
         }
         for reason in self.unread.values() {
             let text = "a replica of the index can't be listed, and is left out";
-            warnings.push(("index", format!("{text}: {}", Shown(reason))));
+            warnings.push((Risk::Index, format!("{text}: {}", Shown(reason))));
         }
         warnings
     }

@@ -6,6 +6,7 @@ mod error;
 mod hindrance;
 mod preview;
 mod result;
+mod risk;
 mod text;
 
 pub(super) use damage::Damage;
@@ -13,4 +14,5 @@ pub use error::RunError;
 pub use hindrance::Hindrance;
 pub use preview::{Audit, Preview};
 pub use result::{NewerTable, OldCopies, Retention, RunProgress, RunReport, StuckBase};
+pub use risk::Risk;
 pub(super) use text::failing_disks;

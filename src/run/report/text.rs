@@ -5,6 +5,7 @@ use std::fmt;
 
 use super::preview::{Audit, Preview};
 use super::result::{RunProgress, RunReport};
+use super::risk::Risk;
 use crate::cluster::Base;
 use crate::util::{Shown, first_few, grouped, plural};
 
@@ -34,9 +35,9 @@ impl Preview {
         !self.risks().is_empty()
     }
 
-    /// A sentence for each risk, after the name of its field. The risks for data come first.
+    /// A sentence for each risk, after its kind. The risks for data come first.
     #[must_use]
-    pub fn risks(&self) -> Vec<(&'static str, String)> {
+    pub fn risks(&self) -> Vec<(Risk, String)> {
         // A new field has to be judged here.
         #[rustfmt::skip]
         let Self {
@@ -50,33 +51,36 @@ impl Preview {
         let mark =
             mark.as_ref().map(|mark| format!("a run is under way, or was interrupted: {mark}"));
         let lines = [
-            ("restored", bases(restored, RESTORED)),
-            ("starting_empty", bases(starting_empty, "dead, and starting empty")),
-            ("returning", bases(returning, RETURNING)),
-            ("single", bases(single, "a single replica, whose move on OpenIO 4 can lose writes")),
-            ("only_file", bases(only_file, ONLY_FILE)),
-            ("blocked", bases(blocked, "can't change with the services that are up")),
+            (Risk::Restored, bases(restored, RESTORED)),
+            (Risk::StartingEmpty, bases(starting_empty, "dead, and starting empty")),
+            (Risk::Returning, bases(returning, RETURNING)),
             (
-                "foreign",
+                Risk::Single,
+                bases(single, "a single replica, whose move on OpenIO 4 can lose writes"),
+            ),
+            (Risk::OnlyFile, bases(only_file, ONLY_FILE)),
+            (Risk::Blocked, bases(blocked, "can't change with the services that are up")),
+            (
+                Risk::Foreign,
                 bases(foreign, "left out, since somebody else may have made changes there"),
             ),
-            ("closed_receivers", services(closed_receivers, CLOSED_RECEIVERS)),
-            ("down", services(down, "down")),
-            ("failing", failing_disks(failing)),
-            ("hanging", services(hanging, "hanging, so that writes to their bases wait")),
-            ("stale_meta0", services(stale_meta0, STALE_META0)),
-            ("down_meta0", services(down_meta0, "meta0 is down")),
-            ("meta0_failure", meta0_failure),
-            ("mark", mark),
+            (Risk::ClosedReceivers, services(closed_receivers, CLOSED_RECEIVERS)),
+            (Risk::Down, services(down, "down")),
+            (Risk::Failing, failing_disks(failing)),
+            (Risk::Hanging, services(hanging, "hanging, so that writes to their bases wait")),
+            (Risk::StaleMeta0, services(stale_meta0, STALE_META0)),
+            (Risk::DownMeta0, services(down_meta0, "meta0 is down")),
+            (Risk::Meta0Failure, meta0_failure),
+            (Risk::Mark, mark),
         ];
 
         let mut risks = Vec::new();
         if let Some(audit) = audit {
-            risks.extend(audit.risk_lines().into_iter().map(|line| ("audit", line)));
+            risks.extend(audit.risk_lines().into_iter().map(|line| (Risk::Audit, line)));
         }
-        for (field, line) in lines {
+        for (risk, line) in lines {
             if let Some(line) = line {
-                risks.push((field, line));
+                risks.push((risk, line));
             }
         }
         risks

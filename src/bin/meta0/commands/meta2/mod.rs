@@ -13,7 +13,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand, ValueHint};
 use meta0::meta2::{Maintenance, Operation, Workload};
 use meta0::review::Concern;
-use meta0::run::{RunError, RunOptions};
+use meta0::run::{Risk, RunError, RunOptions};
 
 use crate::args::{FormatArgs, TargetArgs, up_to, whole};
 use crate::failure::Failure;
@@ -214,13 +214,17 @@ impl CommonArgs {
 
 /// The notes that a person reads before the question.
 fn warnings(workload: &Workload) -> Vec<Note> {
-    let note = |(about, text)| match about {
-        "only_file" => Note::new(Concern::LastCopies, text).hints(ONLY_FILE).warning(),
-        "source" => {
+    let note = |(risk, text)| match risk {
+        Risk::OnlyFile => Note::new(Concern::LastCopies, text).hints(ONLY_FILE).warning(),
+        Risk::Source => {
             let service = quoted(workload.service.as_deref().unwrap_or_default());
-            Note::with_hint(about, text, format!("run `openio cluster lock meta2 {service}` first"))
+            Note::with_hint(
+                risk.name(),
+                text,
+                format!("run `openio cluster lock meta2 {service}` first"),
+            )
         }
-        _ => Note::new(about, text),
+        _ => Note::new(risk.name(), text),
     };
     workload.warnings().into_iter().map(note).collect()
 }

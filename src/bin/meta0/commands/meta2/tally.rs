@@ -5,7 +5,7 @@ use std::io::{self, BufWriter, Seek, Write};
 use std::mem;
 use std::time::Instant;
 
-use meta0::meta2::{ContainerOutcome as Outcome, Handled, Workload};
+use meta0::meta2::{ContainerOutcome, ContainerOutcome as Outcome, Handled, Workload};
 use meta0::run::RunReport;
 use serde::Serialize;
 use tempfile::SpooledTempFile;
@@ -80,6 +80,8 @@ pub(super) struct Tally<'a> {
     counts: Counts,
     /// The containers of the present run that are left, and don't count.
     uncounted: usize,
+    /// Whether any container was on the service.
+    has_containers: bool,
     groups: Groups,
     /// The notes that were shown before the run.
     risks: Vec<Note>,
@@ -111,6 +113,7 @@ impl<'a> Tally<'a> {
                 ..Counts::default()
             },
             uncounted: 0,
+            has_containers: false,
             groups: Groups::new(namespace),
             risks,
             other_problems: Vec::new(),
@@ -197,6 +200,10 @@ impl<'a> Tally<'a> {
             return Ok(());
         }
 
+        self.has_containers |= !matches!(
+            outcome,
+            ContainerOutcome::Elsewhere | ContainerOutcome::Unknown | ContainerOutcome::Deleted
+        );
         // Outcomes are counted by their names in the JSON.
         let json = serde_json::to_value(outcome).unwrap_or_default();
         let outcome_name = json["outcome"].as_str().unwrap_or("");
@@ -243,9 +250,7 @@ impl<'a> Tally<'a> {
 
     /// The problem if neither the namespace nor any container has known the service.
     fn unknown_service_note(&self, workload: &Workload, report: &RunReport) -> Option<Note> {
-        let is_on_service = |outcome: &str| !matches!(outcome, "elsewhere" | "unknown" | "deleted");
-        let has_containers = self.counts.outcomes.keys().any(|outcome| is_on_service(outcome));
-        if !workload.unknown_service || has_containers {
+        if !workload.unknown_service || self.has_containers {
             return None;
         }
         let service = workload.service.as_ref()?;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use meta0::Base;
-use meta0::run::{Audit, Preview, RunReport};
+use meta0::run::{Audit, Preview, Risk, RunReport};
 
 use crate::live::{FIND_RENAMED, stuck_notes};
 use crate::text::note::Note;
@@ -61,8 +61,12 @@ pub(super) fn other_peers_note(report: &RunReport) -> Option<Note> {
 }
 
 pub(super) fn failing_note(preview: &Preview) -> Option<Note> {
-    let (about, text) = preview.risks().into_iter().find(|(about, _)| *about == "failing")?;
-    Some(Note::with_hint(about, text, "repair the disk, or plan with --drain to empty the service"))
+    let (risk, text) = preview.risks().into_iter().find(|(risk, _)| *risk == Risk::Failing)?;
+    Some(Note::with_hint(
+        risk.name(),
+        text,
+        "repair the disk, or plan with --drain to empty the service",
+    ))
 }
 
 pub(super) fn destroyed_note(audit: &Audit) -> Option<Note> {

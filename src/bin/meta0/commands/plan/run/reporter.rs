@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use meta0::proxy::{Step, StepKind};
 use meta0::review::Concern;
-use meta0::run::{Preview, Retention, RunError, RunMark, RunReport};
+use meta0::run::{Preview, Retention, Risk, RunError, RunMark, RunReport};
 use serde::Serialize;
 
 use super::{COMMAND, RunArgs};
@@ -171,8 +171,8 @@ impl Reporter<'_> {
     /// The risks that the checks have found, and those of the options.
     fn risks(&self, preview: &Preview) -> Vec<Note> {
         let mut notes = Vec::new();
-        for (field, text) in preview.risks() {
-            notes.extend(self.risk_note(preview, field, text));
+        for (risk, text) in preview.risks() {
+            notes.extend(self.risk_note(preview, risk, text));
         }
         notes.extend(conf_note(self.namespace));
         if !self.has_sites {
@@ -191,29 +191,29 @@ impl Reporter<'_> {
         notes
     }
 
-    /// The note for the risk in one field of the preview.
-    fn risk_note(&self, preview: &Preview, field: &'static str, text: String) -> Option<Note> {
-        let note = match field {
-            "returning" | "single" if !self.args.clients_stopped => {
+    /// The note for a risk of the preview.
+    fn risk_note(&self, preview: &Preview, risk: Risk, text: String) -> Option<Note> {
+        let note = match risk {
+            Risk::Returning | Risk::Single if !self.args.clients_stopped => {
                 let hint = "these bases change only with --clients-stopped";
                 Note::with_hint(Concern::LastCopies, text, hint).warning()
             }
-            "restored" if !self.args.restore => {
+            Risk::Restored if !self.args.restore => {
                 let hints =
                     ["start their services", "otherwise these bases change only with --restore"];
                 Note::new(Concern::LastCopies, text).hints(hints).warning()
             }
-            "restored" | "starting_empty" | "returning" | "single" => {
+            Risk::Restored | Risk::StartingEmpty | Risk::Returning | Risk::Single => {
                 Note::new(Concern::LastCopies, text).warning()
             }
-            "only_file" => Note::new(Concern::LastCopies, text).hints(ONLY_FILE).warning(),
-            "foreign" => Note::with_hint(field, text, NEW_PLAN),
-            "closed_receivers" => Note::with_hint(field, text, CLOSED_RECEIVERS).warning(),
-            "hanging" => {
+            Risk::OnlyFile => Note::new(Concern::LastCopies, text).hints(ONLY_FILE).warning(),
+            Risk::Foreign => Note::with_hint(risk.name(), text, NEW_PLAN),
+            Risk::ClosedReceivers => Note::with_hint(risk.name(), text, CLOSED_RECEIVERS).warning(),
+            Risk::Hanging => {
                 let hint = "kill such a service, or make the conscience list it as down";
-                Note::with_hint(field, text, hint)
+                Note::with_hint(risk.name(), text, hint)
             }
-            "mark" => {
+            Risk::Mark => {
                 let mark = preview.mark.as_ref()?;
                 // An earlier run of the same plan is no risk: this run continues it.
                 if mark.is_same_plan(&self.mark) {
@@ -221,7 +221,7 @@ impl Reporter<'_> {
                 }
                 mark_note(mark, !preview.down.is_empty())
             }
-            _ => Note::new(field, text),
+            _ => Note::new(risk.name(), text),
         };
         Some(note)
     }
