@@ -101,6 +101,8 @@ fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16
         return;
     }
 
+    // The caps of named domains can grow with the replicas.
+    let topology = &topology.with_at_most(plan.at_most()).unwrap();
     let plain_plan = mapping.rebalance(topology, &rebalancing(rules)).unwrap();
     assert_eq!(plan, plain_plan);
     assert!(outlives(&after, &target, level, losses), "{rules}");
