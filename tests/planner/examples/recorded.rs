@@ -86,7 +86,7 @@ fn line_of(seed: u64) -> String {
         if topology.traffic_level() == Level::Site {
             between_sites += plan.crossing_copies(mapping, topology);
         }
-        files += &plan.to_json().replace("]}\n", "],\"steps\":[]}\n");
+        files += &plan.to_json();
     }
 
     let [exact, files] = [exact, files].map(|text| digest(&without_idle_caps(&text, *rules)));
