@@ -54,7 +54,7 @@ impl DecimalWeight {
 
     /// Whether another weight is more than a thousand times this one, which suggests another unit.
     #[must_use]
-    pub(crate) const fn is_negligible_beside(self, other: Self) -> bool {
+    pub const fn is_negligible_beside(self, other: Self) -> bool {
         self.0 < other.0 / 1000
     }
 

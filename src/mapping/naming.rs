@@ -138,7 +138,7 @@ impl<'a> Naming<'a> {
     }
 
     /// The locations with the same digits as a name, and nearly the same letters.
-    fn locations_within_typo(self, name: &str) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn locations_within_typo(self, name: &str) -> impl Iterator<Item = &'a str> {
         let is_checked = (MIN_LENGTH_FOR_TYPOS..=MAX_LENGTH_FOR_TYPOS).contains(&name.len());
         let domains = is_checked.then(|| self.cluster.domains_with_digits_of(name));
         let locations = domains.into_iter().flatten().map(Domain::name);
@@ -161,17 +161,6 @@ impl<'a> Naming<'a> {
     /// The services of some exact names.
     fn select(self, names: &[String]) -> BTreeSet<ServiceIndex> {
         names.iter().flat_map(|name| self.cluster.select(name)).collect()
-    }
-
-    /// Whether a name is unknown, and doesn't look like a misspelled one.
-    #[must_use]
-    pub(crate) fn is_gone(self, name: &str) -> bool {
-        self.is_unknown(name) && self.locations_within_typo(name).next().is_none()
-    }
-
-    /// Whether a name stands for nothing. An ambiguous name is known.
-    pub(crate) fn is_unknown(self, name: &str) -> bool {
-        self.find(name).is_ok_and(|found| found.is_empty())
     }
 
     /// Converts a name to a single exact one. An unknown name stays as it is.

@@ -174,6 +174,16 @@ fn runs(name: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Naming<'_> {
+    /// Whether a name is unknown, and doesn't look like a misspelled one.
+    pub(crate) fn is_gone(self, name: &str) -> bool {
+        self.is_unknown(name) && self.locations_within_typo(name).next().is_none()
+    }
+
+    /// Whether a name stands for nothing. An ambiguous name is known.
+    pub(crate) fn is_unknown(self, name: &str) -> bool {
+        self.find(name).is_ok_and(|found| found.is_empty())
+    }
+
     /// The services of the cluster that one name stands for, in ascending order.
     pub(crate) fn services_named(self, name: &str) -> Result<Vec<ServiceIndex>, InputError> {
         self.services(&[name.to_owned()])
