@@ -98,6 +98,12 @@ fn a_round_changes_the_rules_and_keeps_the_weights() {
 }
 
 #[test]
+fn a_round_may_state_that_locations_are_not_from_addresses() {
+    assert!(read_scenario(r#"{"location_from_address": false}"#).is_ok());
+    assert!(read_scenario(r#"{"location_from_address": true}"#).is_err());
+}
+
+#[test]
 fn a_round_that_changes_the_digits_is_refused() {
     let error = read_scenario(r#"{"digits": 2}"#).unwrap_err().to_string();
     assert!(error.contains("unknown field `digits`"), "{error}");

@@ -145,7 +145,9 @@ fn changed_rules<'de, D: Deserializer<'de>>(
 fn first_fixed_key(rules: &RulesFile) -> Option<String> {
     const CHANGEABLE: [&str; 6] =
         ["replicas", "min_dist", "level", "degradation", "at_most", "spread"];
-    let given = json!(rules);
+    let mut given = json!(rules);
+    // A flag that is false states nothing.
+    given.as_object_mut()?.retain(|_, value| *value != false);
     given.as_object()?.keys().find(|key| !CHANGEABLE.contains(&key.as_str())).cloned()
 }
 
