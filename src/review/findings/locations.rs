@@ -104,25 +104,17 @@ fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Drawback>
 /// Domains whose names [look the same](folded). If they are one
 /// domain, a base can have more replicas in it than the rules allow.
 fn two_spellings(cluster: &Topology) -> Option<Drawback> {
-    let mut siblings = BTreeMap::new();
-    for level in Level::ALL {
-        let parts = cluster.domains(level).iter().map(|domain| {
-            let (parent, own_part) = domain.name().rsplit_once('.').unwrap_or(("", domain.name()));
-            (parent, own_part, domain.name())
-        });
-        // The parts of a domain are neighbours, and most have a single one or a few.
-        for family in
-            parts.collect_vec().chunk_by(|a, b| a.0 == b.0).filter(|family| family.len() > 1)
-        {
-            let spellings = family.iter().map(|&(_, own_part, name)| (folded(own_part), name));
-            for alike in spellings.sorted().collect_vec().chunk_by(|a, b| a.0 == b.0) {
-                if let [(spelling, _), _, ..] = alike {
-                    let names = alike.iter().map(|&(_, name)| name).collect_vec();
-                    siblings.insert((level, family[0].0, spelling.clone()), names);
-                }
-            }
-        }
+    // Most clusters have only names that are folded already.
+    if cluster.domains(Level::Volume).iter().all(|volume| is_folded(volume.name())) {
+        return None;
     }
+    let mut siblings = BTreeMap::<_, Vec<_>>::new();
+    for domain in Level::ALL.into_iter().flat_map(|level| cluster.domains(level)) {
+        let name = domain.name();
+        let (parent, own_part) = name.rsplit_once('.').unwrap_or(("", name));
+        siblings.entry((domain.level(), parent, folded(own_part))).or_default().push(name);
+    }
+    siblings.retain(|_, names| names.len() > 1);
 
     let listed =
         |names: &Vec<&str>| first_few(names.iter().map(|name| format!("{name:?}")), SHOWN_NAMES);
@@ -136,6 +128,13 @@ fn two_spellings(cluster: &Topology) -> Option<Drawback> {
     }
     let others = first_few(siblings.values().skip(1).map(listed), SHOWN_NAMES);
     Some(warning.because(format!("the same applies to {others}")))
+}
+
+/// Whether a name has only plain letters, and no number with a leading zero.
+fn is_folded(name: &str) -> bool {
+    let is_plain = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'-' | b'_');
+    let mut numbers = name.split(|letter: char| !letter.is_ascii_digit());
+    name.bytes().all(is_plain) && !numbers.any(|number| number.len() > 1 && number.starts_with('0'))
 }
 
 /// Listed services without a site or rack, if others have one.

@@ -117,6 +117,7 @@ fn racks_that_look_the_same_get_a_warning() {
     {
         assert!(are_alike(["zü-10", other]), "{other:?}");
     }
+    assert!(are_alike(["r01", "r1"]));
     for racks in [["r10", "r1"], ["r100", "r10"], ["r101", "r11"], ["r0", "r"], ["zü", "zu"]] {
         assert!(!are_alike(racks), "{racks:?}");
     }
