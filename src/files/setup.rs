@@ -49,9 +49,11 @@ use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Setup {
-    /// The services with their weights and maximum loads, and the caps of single domains. If you assign
-    /// a topology without these, each review applies the rules file to it. Weights from a list of
-    /// services stay those of this list, so a service that it lacks is an error then.
+    /// The services with their weights and maximum loads, and the caps of single domains.
+    ///
+    /// You can assign a topology that lacks these values: each review then takes them from the rules
+    /// file. If the weights are sizes from a list, a new service has no size, and the review fails.
+    /// Then call [`RulesFile::apply`] with the new list.
     pub topology: Topology,
     /// The mapping, with addresses in place of service IDs.
     pub mapping: PrefixMapping,

@@ -88,8 +88,10 @@ impl RulesFile {
             _ => name,
         };
         let mut file = self.expanded(naming);
-        file.weight = file.weight.into_iter().map(|(name, n)| (address(name), n)).collect();
-        file.max_load = file.max_load.into_iter().map(|(name, n)| (address(name), n)).collect();
+        file.weight =
+            file.weight.into_iter().map(|(name, weight)| (address(name), weight)).collect();
+        file.max_load =
+            file.max_load.into_iter().map(|(name, load)| (address(name), load)).collect();
         file.replace_capped(|name| naming.domains_named(name).unwrap_or(vec![name.clone()]));
         file
     }
