@@ -38,7 +38,7 @@ const THREADS: usize = 2;
 const NOTHING: Limit = Limit { replicas_16: 0, service: 0, change: 0, besides: 4 << 10 };
 
 /// The limit of the operations whose names begin so; the first that fits.
-const LIMITS: [(&str, Limit); 30] = [
+const LIMITS: [(&str, Limit); 29] = [
     ("bootstrap", Limit { replicas_16: 1, service: 100, ..NOTHING }),
     ("check", Limit { service: 200, ..NOTHING }),
     ("compare", Limit { replicas_16: 16 * 40, service: 1600, ..NOTHING }),
@@ -70,10 +70,6 @@ const LIMITS: [(&str, Limit); 30] = [
     ("apply-capped-waves", Limit { service: 100, change: 64, ..NOTHING }),
     ("apply", Limit { service: 64, ..NOTHING }),
     ("from-rows", Limit { replicas_16: 16 * 4, service: 100, besides: 580 << 10, ..NOTHING }),
-    (
-        "read-json-streamed",
-        Limit { replicas_16: 16 * 4, service: 100, besides: 836 << 10, ..NOTHING },
-    ),
     ("read-json", Limit { replicas_16: 16 * 4, service: 100, besides: 516 << 10, ..NOTHING }),
     ("write-json-streamed", Limit { service: 132, besides: 132 << 10, ..NOTHING }),
     ("write-json", Limit { service: 132, ..NOTHING }),

@@ -4,7 +4,6 @@
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::hint::black_box;
-use std::io::Cursor;
 
 use criterion::Criterion;
 use meta0::{Digits, PrefixMapping};
@@ -33,12 +32,6 @@ pub(super) fn read(criterion: &mut Criterion) {
                 bencher.iter(|| PrefixMapping::from_json(black_box(text), Digits::MAX).unwrap());
             });
         }
-        group.bench_function("streamed", |bencher| {
-            let text = text.as_str();
-            bencher.iter(|| {
-                PrefixMapping::read_json(Cursor::new(black_box(text)), Digits::MAX).unwrap()
-            });
-        });
         group.bench_function("rows in memory", |bencher| {
             let rows = mapping.iter().map(|(base, names)| (base, names.map(str::to_owned)));
             let rows: Vec<(_, Vec<_>)> =

@@ -325,10 +325,6 @@ impl GatheredRows {
         self.cells.len() - self.open_start as usize
     }
 
-    pub(crate) fn clear_open_row(&mut self) {
-        self.cells.truncate(self.open_start as usize);
-    }
-
     /// Clears the open row. Returns whether it had the names of the row at an index, in any order.
     fn discard_repeat(&mut self, index: usize) -> bool {
         let repeat = distinct_sorted(self.cells.drain(self.open_start as usize..));
@@ -406,7 +402,7 @@ mod tests {
                 rows.cells.extend(&row);
                 let is_new = length > 0 && wanted[index].is_empty();
                 prop_assert_eq!(rows.close(index).is_some(), is_new);
-                rows.clear_open_row();
+                rows.cells.truncate(rows.open_start as usize);
                 if is_new {
                     wanted[index] = row;
                 }

@@ -14,27 +14,14 @@ pub(super) struct TextCursor<'a> {
     rest: &'a [u8],
 }
 
-/// The key of an entry.
-pub(super) struct Key {
-    pub(super) prefix: Prefix,
-    /// Its digits as they are written, if one of them is in lower case.
-    pub(super) unusual_spelling: Option<[u8; 4]>,
-    /// The number of bytes from after its first quote to the end of the cursor's text.
-    pub(super) bytes_after_quote: usize,
-}
-
 impl<'a> TextCursor<'a> {
-    pub(super) const fn new(text: &'a [u8]) -> Self {
-        Self { rest: text }
+    pub(super) fn new(text: &'a [u8]) -> Self {
+        Self { rest: text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text) }
     }
 
-    pub(super) const fn bytes_left(self) -> usize {
-        self.rest.len()
-    }
-
-    #[inline]
-    pub(super) fn skip_byte_order_mark(&mut self) {
-        self.rest = self.rest.strip_prefix(BYTE_ORDER_MARK).unwrap_or(self.rest);
+    /// Whether only white space is left.
+    pub(super) fn is_at_end(self) -> bool {
+        skip_space(self.rest).is_empty()
     }
 
     #[inline]
@@ -51,13 +38,6 @@ impl<'a> TextCursor<'a> {
             self.rest = skip_space(self.rest);
         }
         self.next_byte()
-    }
-
-    /// Reads one byte of white space.
-    #[inline]
-    pub(super) fn expect_space(&mut self) -> Option<()> {
-        let byte = self.next_byte()?;
-        if is_space(byte) { Some(()) } else { None }
     }
 
     /// Reads this byte, after any white space.
@@ -104,17 +84,13 @@ impl<'a> TextCursor<'a> {
 
     /// Reads a key and the start of its array, including the first quote in it.
     #[inline]
-    pub(super) fn key(&mut self) -> Option<Key> {
+    pub(super) fn key(&mut self) -> Option<Prefix> {
         self.expect(b'"')?;
-        let bytes_after_quote = self.rest.len();
         let (&[digits @ .., b'"'], rest) = self.rest.split_first_chunk::<5>()? else { return None };
         self.rest = rest;
         self.expect_array_start()?;
 
-        match upper_case_prefix(digits) {
-            Some(prefix) => Some(Key { prefix, unusual_spelling: None, bytes_after_quote }),
-            None => lower_case_key(digits, bytes_after_quote),
-        }
+        upper_case_prefix(digits).or_else(|| lower_case_prefix(digits))
     }
 
     /// Reads the colon, the bracket and the quote between a key and its first string.
@@ -171,13 +147,11 @@ fn upper_case_prefix(digits: [u8; 4]) -> Option<Prefix> {
     Some(Prefix::new(value))
 }
 
-/// Parses a key with a lower-case digit. `None` if the bytes are not hex digits.
+/// Parses four hex digits in any case.
 #[cold]
 #[inline(never)]
-fn lower_case_key(digits: [u8; 4], bytes_after_quote: usize) -> Option<Key> {
-    let text = str::from_utf8(&digits).ok()?;
-    let prefix = text.parse().ok()?;
-    Some(Key { prefix, unusual_spelling: Some(digits), bytes_after_quote })
+fn lower_case_prefix(digits: [u8; 4]) -> Option<Prefix> {
+    str::from_utf8(&digits).ok()?.parse().ok()
 }
 
 const NOT_HEX: u8 = 16;

@@ -15,25 +15,18 @@
 //! 2. `thorough` reads what `quick` declines, with `serde_json`. It finds errors and their
 //!    positions, and accepts what is only unusual, such as an escape in a name.
 //!
-//! `quick` reads a document in pieces, which `stream` takes from an input. `thorough` continues
-//! where `quick` stopped.
-//!
 //! Both fill a `Document`, which has a row for each prefix. Then the rows of each base are compared
-//! as sets.  Everything takes linear
-//! time in the length of the text, and the order of the keys does not matter.
+//! as sets. Everything takes linear time in the length of the text, and the order of the keys does
+//! not matter.
 
 mod cursor;
 mod error;
 mod quick;
-mod seen_keys;
-mod stream;
 mod thorough;
 mod write;
 
 use std::io;
 
-use self::quick::QuickReader;
-use self::seen_keys::SeenKeys;
 use self::write::Writer;
 
 use super::{GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT};
@@ -42,7 +35,7 @@ use crate::util::{MappingIndex, distinct_sorted};
 
 pub use error::{JsonError, SyntaxError};
 
-/// The number of bytes that are read or written at once.
+/// The number of bytes that are written at once.
 const PIECE_SIZE: usize = 64 << 10;
 
 /// # Read and write JSON
@@ -134,8 +127,10 @@ impl PrefixMapping {
     /// assert_eq!(mapping.managed_bases("a").count(), 2);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn read_json(input: impl io::Read, digits: Digits) -> Result<Self, JsonError> {
-        stream::read(input, PIECE_SIZE)?.into_mapping(digits)
+    pub fn read_json(mut input: impl io::Read, digits: Digits) -> Result<Self, JsonError> {
+        let mut text = Vec::new();
+        input.read_to_end(&mut text)?;
+        Self::from_json(text, digits)
     }
 
     /// Like [`PrefixMapping::to_json`], for some bases only.
@@ -218,15 +213,10 @@ impl PrefixMapping {
     }
 }
 
-/// Reads a document that is in memory as a whole.
 fn read(bytes: &[u8]) -> Result<Document, JsonError> {
-    // The thorough reader can start again from the beginning, so it needs no record of the keys.
-    let mut reader = QuickReader::new(SeenKeys::disabled());
-    let bytes_read = reader.feed(bytes);
-    if bytes_read == bytes.len() && reader.is_done() {
-        return Ok(reader.document);
+    if let Some(document) = quick::read(bytes) {
+        return Ok(document);
     }
-
     let text = str::from_utf8(bytes)
         .map_err(|error| JsonError::Encoding { offset: error.valid_up_to() })?;
     thorough::read(text)

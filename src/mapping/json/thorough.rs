@@ -8,63 +8,32 @@
 
 use std::fmt;
 
-use serde::de::{self, Deserializer as _, IgnoredAny, MapAccess, Visitor};
+use serde::de::{self, Deserializer as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use super::Document;
 use super::error::{JsonError, SyntaxError};
-use super::quick::{QuickReader, Section};
-use super::seen_keys::{SeenKey, SeenKeys};
 use crate::cluster::{PREFIXES, Prefix};
 use crate::mapping::{Declined, PackedName};
 use crate::util::{MappingIndex, byte_offset};
 
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
 
-/// The start of an object, with an entry that stands for those that the quick reader has read.
-const OPENING_WITH_DUMMY: &str = "{\"\":0,";
-
-/// Reads a document from its beginning.
+/// Reads a document, or finds its first error.
 pub(super) fn read(document: &str) -> Result<Document, JsonError> {
-    let text = document.strip_prefix(BYTE_ORDER_MARK).unwrap_or(document);
-    let mark_length = document.len() - text.len();
-    ThoroughReader::new(text, mark_length).run()
-}
-
-/// Reads the rest of a document, from where the quick reader has stopped.
-pub(super) fn resume(quick: QuickReader, rest: &str) -> Result<Document, JsonError> {
-    match quick.next_section {
-        Section::Opening => read(rest),
-        Section::Entry => resume_at_entry(quick, rest),
-        Section::TrailingSpace => Err(JsonError::Trailing { offset: quick.offset }),
-    }
-}
-
-fn resume_at_entry(quick: QuickReader, rest: &str) -> Result<Document, JsonError> {
-    // An opening is prepended, so that `serde_json` reports the same errors as for the whole
-    // document. It needs an entry if the document had one: `}` is valid after `{`, but not after
-    // `,`.
-    let last_key = quick.seen_keys.last();
-    let opening = if last_key.is_some() { OPENING_WITH_DUMMY } else { "{" };
-    let text = format!("{opening}{rest}");
-
-    let mut reader = ThoroughReader::new(&text, quick.offset);
-    reader.added_opening = opening;
-    reader.last_key = last_key;
-    reader.earlier_keys = quick.seen_keys;
-    reader.document = quick.document;
+    let reader = ThoroughReader {
+        text: document,
+        last_key: None,
+        key_parts: vec![None; PREFIXES],
+        document: Document::new(),
+        entry_error: None,
+    };
     reader.run()
 }
 
 /// Reads a text with `serde_json`. A *part* is a slice of this text, such as a key or a value.
 struct ThoroughReader<'a> {
     text: &'a str,
-    /// The start of `text`, if it is not from the document.
-    added_opening: &'static str,
-    /// The number of bytes of the document that come before those in `text`.
-    skipped_bytes: usize,
-    /// The keys that the quick reader has read.
-    earlier_keys: SeenKeys,
     /// The key of the current entry, or of the last one between entries.
     last_key: Option<String>,
     /// For each prefix, the part with its key.
@@ -75,21 +44,8 @@ struct ThoroughReader<'a> {
 }
 
 impl<'a> ThoroughReader<'a> {
-    fn new(text: &'a str, skipped_bytes: usize) -> Self {
-        Self {
-            text,
-            added_opening: "",
-            skipped_bytes,
-            earlier_keys: SeenKeys::disabled(),
-            last_key: None,
-            key_parts: vec![None; PREFIXES],
-            document: Document::new(),
-            entry_error: None,
-        }
-    }
-
     fn run(mut self) -> Result<Document, JsonError> {
-        let text = self.text;
+        let text = self.text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(self.text);
         let mut parser = serde_json::Deserializer::from_str(text);
         let result = parser.deserialize_map(&mut self);
         if let Some(error) = self.entry_error {
@@ -98,8 +54,9 @@ impl<'a> ThoroughReader<'a> {
         match result {
             // Entries are read as raw values, so only the outermost value can have a wrong type.
             Err(error) if error.is_data() => {
-                let leading_space = text.len() - text.trim_ascii_start().len();
-                return Err(JsonError::NotAnObject { offset: self.skipped_bytes + leading_space });
+                return Err(JsonError::NotAnObject {
+                    offset: self.offset_of(text.trim_ascii_start()),
+                });
             }
             Err(error) => return Err(self.syntax_error(text, &error)),
             Ok(()) => {}
@@ -117,20 +74,17 @@ impl<'a> ThoroughReader<'a> {
         let Ok(prefix) = key.parse::<Prefix>() else {
             return Err(JsonError::Key { offset, key });
         };
-        if let Some(SeenKey { text: first, offset: first_offset }) = self.first_key_of(prefix)? {
-            return Err(JsonError::RepeatedKey { offset, key, first_offset, first });
+        if let Some(first) = self.key_parts[usize::from(prefix.get())].replace(part) {
+            let first_offset = self.offset_of(first);
+            return Err(JsonError::RepeatedKey {
+                offset,
+                key,
+                first_offset,
+                first: self.parse_string(first)?,
+            });
         }
-        self.key_parts[usize::from(prefix.get())] = Some(part);
         self.last_key = Some(key);
         Ok(prefix)
-    }
-
-    /// The key of a prefix, if this reader or the quick one has read it.
-    fn first_key_of(&self, prefix: Prefix) -> Result<Option<SeenKey>, JsonError> {
-        let Some(part) = self.key_parts[usize::from(prefix.get())] else {
-            return Ok(self.earlier_keys.get(prefix));
-        };
-        Ok(Some(SeenKey { text: self.parse_string(part)?, offset: self.offset_of(part) }))
     }
 
     /// Reads the value of an entry into the row of its prefix.
@@ -163,9 +117,7 @@ impl<'a> ThoroughReader<'a> {
         }
         let address = self.parse_string(part)?;
 
-        // The quick reader counts its entries up from 1. Counting down avoids its numbers, which
-        // would make a name look repeated.
-        let entry_number = u32::MAX - u32::from(prefix.get());
+        let entry_number = u32::from(prefix.get());
         let unless_empty = |_| if address.is_empty() { None } else { Some(address.as_str()) };
         let packed = PackedName::from_short(&address);
         let index =
@@ -205,20 +157,12 @@ impl<'a> ThoroughReader<'a> {
 
     /// The offset of a part in the document.
     fn offset_of(&self, part: &str) -> usize {
-        self.offset_in_document(self.position_in_text(part))
+        part.as_ptr().addr() - self.text.as_ptr().addr()
     }
 
     /// The offset in the document of an error in a part.
     fn offset_of_error(&self, part: &str, error: &serde_json::Error) -> usize {
-        self.offset_in_document(self.position_in_text(part) + byte_offset(part, error))
-    }
-
-    fn position_in_text(&self, part: &str) -> usize {
-        part.as_ptr().addr() - self.text.as_ptr().addr()
-    }
-
-    const fn offset_in_document(&self, position_in_text: usize) -> usize {
-        self.skipped_bytes + position_in_text - self.added_opening.len()
+        self.offset_of(part) + byte_offset(part, error)
     }
 }
 
@@ -230,9 +174,6 @@ impl<'de> Visitor<'de> for &mut ThoroughReader<'de> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
-        if self.added_opening == OPENING_WITH_DUMMY {
-            entries.next_entry::<IgnoredAny, IgnoredAny>()?;
-        }
         // The key is checked before its value is parsed, so that the first error is reported.
         while let Some(key) = entries.next_key::<&RawValue>()? {
             let prefix =

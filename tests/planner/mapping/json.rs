@@ -3,8 +3,8 @@
 
 mod naive;
 mod random;
+mod readers;
 mod resolved;
-mod stream;
 
 use std::error::Error as _;
 

@@ -250,7 +250,6 @@ fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> 
     let status = response.status();
     let body = response.body_mut().with_config();
     match call.request() {
-        // The text is ten times as large as the mapping, so it is read in pieces.
         &Request::List { digits } if status.is_success() => {
             Ok(match PrefixMapping::read_json(body.limit(MAPPING_SIZE).reader(), digits) {
                 Ok(mapping) => Answer::Mapping(mapping),
