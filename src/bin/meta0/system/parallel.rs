@@ -2,24 +2,22 @@
 
 use std::panic::resume_unwind;
 use std::sync::Barrier;
-use std::thread::{self, Builder};
+use std::thread;
 
-/// Returns the results of both jobs. If the system refuses a thread, one runs after the other.
-pub(crate) fn both<A, B: Send>(here: impl FnOnce() -> A, beside: impl Fn() -> B + Sync) -> (A, B) {
+/// Returns the results of both jobs.
+pub(crate) fn both<A, B: Send>(
+    here: impl FnOnce() -> A,
+    beside: impl FnOnce() -> B + Send,
+) -> (A, B) {
     // Linux often queues a new thread behind its parent, for milliseconds. But a thread that wakes
     // up gets an idle core. So the parent sleeps until the new thread runs.
     let start = Barrier::new(2);
-    let wait_and_work = || {
-        start.wait();
-        beside()
-    };
     thread::scope(|scope| {
-        let Ok(thread) = Builder::new().spawn_scoped(scope, wait_and_work) else {
-            return (here(), beside());
-        };
+        let thread = scope.spawn(|| {
+            start.wait();
+            beside()
+        });
         start.wait();
-        let result_here = here();
-        let result_beside = thread.join().unwrap_or_else(|panic| resume_unwind(panic));
-        (result_here, result_beside)
+        (here(), thread.join().unwrap_or_else(|panic| resume_unwind(panic)))
     })
 }
