@@ -21,15 +21,13 @@ use std::io::{self, BufWriter, Write};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use serde_json::ser::Formatter;
+use serde_path_to_error::Track;
 
 use crate::plan::Plan;
 use crate::proof::Certificate;
 
-use error::Text;
 use keys::Keys;
 use values::Object;
-
-const FORMAT: &str = "meta0-plan/1";
 
 /// The number of bytes that are written at once.
 const BUFFER_SIZE: usize = 64 << 10;
@@ -127,11 +125,11 @@ impl Plan {
     /// fits a mapping, and [`Plan::verify`] whether it reaches its goal.
     ///
     /// Takes linear time in the length of the text. Besides the plan, it allocates a few words for
-    /// each name, and for each change if the text is rejected.
+    /// each name.
     ///
     /// # Errors
     ///
-    /// [`PlanFileError`], with the path and the byte offset of the rejected value.
+    /// [`PlanFileError`], with the path of the rejected value.
     ///
     /// # Examples
     ///
@@ -146,10 +144,18 @@ impl Plan {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn from_json(text: impl AsRef<[u8]>) -> Result<Self, PlanFileError> {
-        let text = Text::new(text.as_ref())?;
-        let read = serde_json::from_str::<Object<Keys>>(text.json);
-        let Object(keys) = read.map_err(|error| text.explain(&error))?;
-        keys.into_plan().map_err(|invalid| text.locate(invalid))
+        let text = text.as_ref();
+        let json = text.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(text);
+        let Object(keys) = serde_json::from_slice::<Object<Keys>>(json).map_err(|error| {
+            // Tracking the path takes time, so only a rejected text is read in this way.
+            let mut track = Track::new();
+            let parser = &mut serde_json::Deserializer::from_slice(json);
+            drop(Object::<Keys>::deserialize(serde_path_to_error::Deserializer::new(
+                parser, &mut track,
+            )));
+            PlanFileError::of_parser(&track.path(), &error)
+        })?;
+        keys.into_plan()
     }
 
     /// Like [`Plan::from_json`], but reads a file or a pipe until its end.
@@ -172,8 +178,7 @@ impl Serialize for Plan {
 }
 
 impl<'de> Deserialize<'de> for Plan {
-    /// Reads the object of [`Plan::to_json`]. Errors are those of [`Plan::from_json`] without the
-    /// byte offset.
+    /// Reads the object of [`Plan::to_json`].
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let Object(keys) = Object::<Keys>::deserialize(deserializer)?;
         keys.into_plan().map_err(de::Error::custom)

@@ -154,7 +154,7 @@ fn a_plan_is_verified() {
     let text = complaint(&mut lie("digest_after", json!("0123456789abcdef")), 1);
     assert!(text.contains("0123456789abcdef"), "{text}");
     let text = complaint(&mut lie("moves", json!(9)), 2);
-    assert!(text.starts_with("error: lie.json: moves at byte "), "{text}");
+    assert!(text.starts_with("error: lie.json: moves: expected "), "{text}");
     write(&folder, "lie.json", "{");
     let text = complaint(&mut verify("lie.json", "services.json"), 2);
     assert!(text.ends_with("`meta0 rebalance --plan FILE` writes such a plan\n"), "{text}");

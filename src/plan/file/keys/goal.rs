@@ -3,7 +3,7 @@
 use super::{Command, Keys, StrategyName, base_set, base_set_unless_empty, take, to_bases};
 use crate::cluster::{Digits, Rules, RulesError, RulesObject};
 use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
-use crate::plan::file::error::{Invalid, Path};
+use crate::plan::file::PlanFileError;
 use crate::plan::file::values::{Fraction, LevelName, Name, Object, Set};
 use crate::plan::{Origin, Proof};
 use crate::proof::{CountedBands, Goal};
@@ -59,7 +59,11 @@ impl Keys {
         }
     }
 
-    pub(super) fn origin(&mut self, command: Command, digits: Digits) -> Result<Origin, Invalid> {
+    pub(super) fn origin(
+        &mut self,
+        command: Command,
+        digits: Digits,
+    ) -> Result<Origin, PlanFileError> {
         let goal = match command {
             Command::Rebalance => Goal::Rebalance(self.rebalance(digits)?),
             Command::Decommission => self.decommission(digits)?,
@@ -70,7 +74,7 @@ impl Keys {
         Ok(Origin::Goal(Box::new(goal)))
     }
 
-    fn rules(&mut self) -> Result<Rules, Invalid> {
+    fn rules(&mut self) -> Result<Rules, PlanFileError> {
         let rules = RulesObject {
             replicas: take!(self.replicas)?,
             min_dist: take!(self.min_dist)?,
@@ -79,22 +83,22 @@ impl Keys {
             at_most: take!(self.at_most)?.0,
             spread: self.spread.take().unwrap_or_default(),
         };
-        let invalid = |error: RulesError| Invalid::new(Path::key(error.key()), error.to_string());
+        let invalid = |error: RulesError| PlanFileError::new(error.key(), error.to_string());
         // A plan means the caps that it has. Nothing is derived for it.
         rules.try_into().map(Rules::without_default_caps).map_err(invalid)
     }
 
-    fn services(&mut self) -> Result<GoalServices, Invalid> {
+    fn services(&mut self) -> Result<GoalServices, PlanFileError> {
         let drained = to_names(take!(self.drained)?);
         let held = to_names(take!(self.held)?);
         if let Some(service) = held.iter().find(|name| drained.binary_search(name).is_ok()) {
             let message = format!("{service:?} is both held and drained: expected one of the two");
-            return Err(Invalid::new(Path::key("held"), message));
+            return Err(PlanFileError::new("held", message));
         }
         Ok(GoalServices { drained, held })
     }
 
-    fn rebalance(&mut self, digits: Digits) -> Result<RebalanceOptions, Invalid> {
+    fn rebalance(&mut self, digits: Digits) -> Result<RebalanceOptions, PlanFileError> {
         let GoalServices { drained, held } = self.services()?;
         let rules = self.rules()?;
         let Fraction(tolerance) = take!(self.tolerance)?;
@@ -115,14 +119,14 @@ impl Keys {
         Ok(options)
     }
 
-    fn decommission(&mut self, digits: Digits) -> Result<Goal, Invalid> {
+    fn decommission(&mut self, digits: Digits) -> Result<Goal, PlanFileError> {
         let rules = self.rules()?;
         let Fraction(tolerance) = take!(self.tolerance)?;
         let GoalServices { drained, held } = self.services()?;
         let leaving = self.leaving.take().map_or_else(|| drained.clone(), to_names);
         if let Some(service) = held.iter().find(|name| leaving.binary_search(name).is_ok()) {
             let message = format!("{service:?} is both held and leaving: expected one of the two");
-            return Err(Invalid::new(Path::key("held"), message));
+            return Err(PlanFileError::new("held", message));
         }
 
         let mut options = DecommissionOptions::new(rules).tolerance(tolerance);
@@ -131,7 +135,7 @@ impl Keys {
             options = options.bases(to_bases(prefixes, "bases", digits)?);
         } else if let Some(service) = leaving.iter().find(is_undrained) {
             let message = format!("{service:?} loses all its bases: expected it in \"drained\"");
-            return Err(Invalid::new(Path::key("leaving"), message));
+            return Err(PlanFileError::new("leaving", message));
         }
 
         let strategy = match self.strategy.take() {

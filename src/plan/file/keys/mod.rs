@@ -7,8 +7,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 
-use super::FORMAT;
-use super::error::{Invalid, Path};
+use super::PlanFileError;
 use super::values::{
     AliasMap, BaseName, ByName, Digest, DigitCount, Fraction, LevelName, Name, Object, Set,
     SkippedStep, Weight,
@@ -42,7 +41,7 @@ macro_rules! keys {
 }
 
 keys! {
-    format: String,
+    format: Format,
     command: Command,
     namespace: Name,
     digits: DigitCount,
@@ -92,6 +91,12 @@ fn present<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     T::deserialize(deserializer).map(Some)
 }
 
+#[derive(Serialize, Deserialize)]
+enum Format {
+    #[serde(rename = "meta0-plan/1")]
+    First,
+}
+
 #[derive(Clone, Copy, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Command {
@@ -117,7 +122,7 @@ enum StrategyName {
 macro_rules! take {
     ($object:ident.$key:ident) => {
         $object.$key.take().ok_or_else(|| {
-            Invalid::new(Path::default(), concat!("key \"", stringify!($key), "\" is missing"))
+            PlanFileError::new("", concat!("key \"", stringify!($key), "\" is missing"))
         })
     };
 }
@@ -143,7 +148,7 @@ impl Keys {
     pub(super) fn new(plan: &Plan) -> Self {
         let weights = plan.weights().map(|(address, weight)| (address, Weight(weight)));
         let mut keys = Self {
-            format: Some(FORMAT.to_owned()),
+            format: Some(Format::First),
             namespace: plan.namespace.clone().map(Name),
             digits: Some(DigitCount(plan.digits)),
             weight: ByName::unless_empty(weights),
@@ -172,11 +177,8 @@ impl Keys {
     }
 
     /// Builds the plan, and rejects values that contradict each other.
-    pub(super) fn into_plan(mut self) -> Result<Plan, Invalid> {
-        let format = take!(self.format)?;
-        if format != FORMAT {
-            return Err(Invalid::other_format(&format));
-        }
+    pub(super) fn into_plan(mut self) -> Result<Plan, PlanFileError> {
+        take!(self.format)?;
         let command = take!(self.command)?;
         let DigitCount(digits) = take!(self.digits)?;
 
@@ -228,13 +230,13 @@ impl Keys {
     }
 
     /// The bases that start empty. The plan must change each of them.
-    fn starting_empty(&mut self, plan: &Plan) -> Result<Vec<u16>, Invalid> {
+    fn starting_empty(&mut self, plan: &Plan) -> Result<Vec<u16>, PlanFileError> {
         let Some(prefixes) = self.starting_empty.take() else { return Ok(Vec::new()) };
         let bases = to_bases(prefixes, "starting_empty", plan.digits)?;
         let is_changed = plan.changed_flags();
         if let Some(base) = bases.iter().find(|base| !is_changed[base.index()]) {
             let message = format!("the plan doesn't change base {base}");
-            return Err(Invalid::new(Path::key("starting_empty"), message));
+            return Err(PlanFileError::new("starting_empty", message));
         }
         Ok(bases.into_iter().map(Base::number).collect())
     }
@@ -249,10 +251,14 @@ impl Keys {
     }
 
     /// The bound and its certificate. A file has both if `is_wanted`, and otherwise neither.
-    fn proof(&mut self, is_wanted: bool, bands: CountedBands) -> Result<Option<Proof>, Invalid> {
+    fn proof(
+        &mut self,
+        is_wanted: bool,
+        bands: CountedBands,
+    ) -> Result<Option<Proof>, PlanFileError> {
         let bound = take!(self.lower_bound)?;
         let certificate = take!(self.certificate)?;
-        let invalid = |key, message| Err(Invalid::new(Path::key(key), message));
+        let invalid = |key, message| Err(PlanFileError::new(key, message));
         match (bound, certificate) {
             (Some(lower_bound), Some(Object(certificate))) if is_wanted => {
                 Ok(Some(Proof { certificate, lower_bound, bands }))
@@ -272,20 +278,20 @@ impl Keys {
 
     /// Rejects keys that belong to another command. Reading the goal has taken those of this
     /// command.
-    fn check_unused_keys(&self, command: Command) -> Result<(), Invalid> {
+    fn check_unused_keys(&self, command: Command) -> Result<(), PlanFileError> {
         // Serializing skips the keys that are absent or taken.
         let unread = serde_json::to_value(self).expect("the keys are texts");
         for (key, _) in unread.as_object().into_iter().flatten() {
             if !COMMON_KEYS.contains(&key.as_str()) {
                 let message = format!("a plan of command {} can't have this key", json!(command));
-                return Err(Invalid::new(Path::key(key), message));
+                return Err(PlanFileError::new(key, message));
             }
         }
         Ok(())
     }
 
     /// Rejects summary values that disagree with the waves and the bound.
-    fn check_counts(&mut self, plan: &Plan) -> Result<(), Invalid> {
+    fn check_counts(&mut self, plan: &Plan) -> Result<(), PlanFileError> {
         let moves = take!(self.moves)?;
         let removals = take!(self.removals)?;
         check_count("moves", moves, plan.moves())?;
@@ -294,38 +300,38 @@ impl Keys {
         let is_minimal = plan.is_minimal();
         if take!(self.minimal)? != is_minimal {
             let message = format!("expected {is_minimal}, according to the bound and the moves");
-            return Err(Invalid::new(Path::key("minimal"), message));
+            return Err(PlanFileError::new("minimal", message));
         }
         Ok(())
     }
 }
 
 /// Rejects a key that claims another number than was counted in the waves.
-fn check_count(key: &str, claimed: usize, counted: usize) -> Result<(), Invalid> {
+fn check_count(key: &str, claimed: usize, counted: usize) -> Result<(), PlanFileError> {
     if claimed != counted {
         let message = format!("expected {counted}, the number in the waves");
-        return Err(Invalid::new(Path::key(key), message));
+        return Err(PlanFileError::new(key, message));
     }
     Ok(())
 }
 
 /// Replaces the first prefix of each base by its index.
-fn prefixes_to_indices(schedule: &mut Schedule, digits: Digits) -> Result<(), Invalid> {
+fn prefixes_to_indices(schedule: &mut Schedule, digits: Digits) -> Result<(), PlanFileError> {
     for (index, change) in schedule.changes.iter_mut().enumerate() {
         let Some(base) = base_starting_at(Prefix::new(change.base), digits) else {
-            let path = path_of_change(index, &schedule.ends).then("base");
-            return Err(not_a_base(path, digits));
+            let path = path_of_change(index, &schedule.ends);
+            return Err(not_a_base(&path, digits));
         };
         change.base = base.number();
     }
     Ok(())
 }
 
-/// The path of the change with this index among all changes. `ends` has the end of each wave.
-fn path_of_change(index: usize, ends: &[usize]) -> Path {
+/// The path of the base of the change with this index among all changes. `ends` has the end of each wave.
+fn path_of_change(index: usize, ends: &[usize]) -> String {
     let wave = ends.partition_point(|&end| end <= index);
     let start = if wave == 0 { 0 } else { ends[wave - 1] };
-    Path::key("waves").at(wave).at(index - start)
+    format!("waves[{wave}][{}].base", index - start)
 }
 
 /// The base with this first prefix.
@@ -334,16 +340,19 @@ fn base_starting_at(prefix: Prefix, digits: Digits) -> Option<Base> {
     (base.first_prefix() == prefix).then_some(base)
 }
 
-fn not_a_base(path: Path, digits: Digits) -> Invalid {
+fn not_a_base(path: &str, digits: Digits) -> PlanFileError {
     let message = format!("this is not a base of {digits} digits: expected its first prefix");
-    Invalid::new(path, message)
+    PlanFileError::new(path, message)
 }
 
 /// The bases with the first prefixes that `key` lists.
-fn to_bases(Set(prefixes): Set<BaseName>, key: &str, digits: Digits) -> Result<Vec<Base>, Invalid> {
-    let to_base = |BaseName(prefix)| {
-        base_starting_at(prefix, digits).ok_or_else(|| not_a_base(Path::key(key), digits))
-    };
+fn to_bases(
+    Set(prefixes): Set<BaseName>,
+    key: &str,
+    digits: Digits,
+) -> Result<Vec<Base>, PlanFileError> {
+    let to_base =
+        |BaseName(prefix)| base_starting_at(prefix, digits).ok_or_else(|| not_a_base(key, digits));
     prefixes.into_iter().map(to_base).collect()
 }
 

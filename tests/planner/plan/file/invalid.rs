@@ -10,13 +10,18 @@ use super::example_file;
 use crate::depth;
 use crate::notation::{self, decommissioning, mapping, topology};
 
-/// The message with which the reader refuses a text, without the offset.
+/// The message with which the reader refuses a text, without the line and column.
 #[track_caller]
 fn refusal(text: &str) -> String {
-    let error = Plan::from_json(text).unwrap_err();
-    let offset = error.offset().unwrap();
-    assert!(offset <= text.len());
-    error.to_string().replace(&format!(" at byte {offset}"), "")
+    let message = Plan::from_json(text).unwrap_err().to_string();
+    message.split(" at line ").next().unwrap().to_owned()
+}
+
+/// Asserts that the example is refused if it has an unknown key.
+#[track_caller]
+fn assert_unknown(edits: &Value, start: &str) {
+    let message = refusal(&edited(&serde_json::from_str(&example_file()).unwrap(), edits));
+    assert!(message.starts_with(start), "{message}");
 }
 
 /// Sets one value of the example, which a JSON pointer selects, and asserts the reader's message.
@@ -60,7 +65,7 @@ fn an_unknown_format_command_or_key_is_refused() {
     assert_refused(
         "/format",
         json!("meta0-plan/2"),
-        "format: this is format \"meta0-plan/2\": expected \"meta0-plan/1\"",
+        "format: unknown variant `meta0-plan/2`, expected `meta0-plan/1`",
     );
     assert_refused(
         "/command",
@@ -72,11 +77,7 @@ fn an_unknown_format_command_or_key_is_refused() {
         json!([]),
         "leaving: a plan of command \"rebalance\" can't have this key",
     );
-    assert_refused(
-        "/more",
-        json!([]),
-        "more: unknown field `more`: expected only keys of format \"meta0-plan/1\"",
-    );
+    assert_unknown(&json!({"more": []}), "more: unknown field `more`");
 }
 
 #[test]
@@ -96,11 +97,7 @@ fn invalid_rules_are_refused() {
         json!("room"),
         "level: \"room\" is not a level: expected site, rack, host or volume",
     );
-    assert_refused(
-        "/at_most",
-        json!({"room": 1}),
-        "at_most.room: unknown field `room`: expected only keys of format \"meta0-plan/1\"",
-    );
+    assert_unknown(&json!({"at_most": {"room": 1}}), "at_most.room: unknown field `room`");
     assert_refused(
         "/at_most",
         json!({"rack": 0}),
@@ -298,7 +295,7 @@ fn a_duplicate_key_is_refused() {
     for (key, value) in &file {
         let with_duplicate = text.replacen('{', &format!("{{\"{key}\":{value},"), 1);
         let message = refusal(&with_duplicate);
-        assert!(message.ends_with(&format!("{key}: duplicate field `{key}`")), "{message}");
+        assert!(message.ends_with(&format!("duplicate field `{key}`")), "{message}");
     }
 }
 
@@ -313,48 +310,25 @@ fn a_missing_key_is_refused_unless_it_is_optional() {
         if optional_keys.contains(&key.as_str()) {
             assert!(Plan::from_json(text).is_ok(), "{key}");
         } else {
-            assert_eq!(refusal(&text), format!("the plan: key {key:?} is missing"));
+            assert_eq!(refusal(&text), format!("key {key:?} is missing"));
         }
     }
 }
 
 #[test]
-fn a_text_that_is_no_plan_is_refused_with_the_offset_of_the_fault() {
-    let message = |text: &str| Plan::from_json(text).unwrap_err().to_string();
-    let not_json_at = |offset: usize| format!("the plan at byte {offset}: this is not JSON");
-    assert_eq!(message(""), not_json_at(0));
-    assert_eq!(message("[]"), "the plan at byte 0: invalid type: sequence, expected an object");
-    assert_eq!(message("{}"), "the plan at byte 0: key \"format\" is missing");
-
-    let text = example_file();
-    assert_eq!(message(&format!("{text}x")), not_json_at(text.len()));
-    let without_last_brace = text.replace("]}\n", "]\n");
-    assert_eq!(message(&without_last_brace), not_json_at(text.len() - 1));
+fn a_text_that_is_no_plan_is_refused_with_the_place_of_the_fault() {
+    let message = |text: &[u8]| Plan::from_json(text).unwrap_err().to_string();
+    assert_eq!(message(b"{}"), "key \"format\" is missing");
+    assert_eq!(message(b"{\n\"moves\": 1"), "EOF while parsing an object at line 2 column 10");
+    assert!(message(b"[]").starts_with("invalid type: sequence, expected an object"));
+    assert!(message(b"{\"namespace\":\n\"\xE9\"}").contains("unicode code point at line 2"));
+    assert_eq!(refusal(&format!("{}x", example_file())), "trailing characters");
 }
 
 #[test]
-fn a_byte_order_mark_is_accepted_and_counts_for_the_offset() {
+fn a_byte_order_mark_is_accepted() {
     let text = example_file();
-    assert!(Plan::from_json(format!("\u{FEFF}{text} \n")).is_ok());
-
-    let with_unknown_key = format!("\u{FEFF}{{\"x\":1,{}", &text[1..]);
-    assert_eq!(
-        Plan::from_json(with_unknown_key).unwrap_err().to_string(),
-        "x at byte 4: unknown field `x`: expected only keys of format \"meta0-plan/1\""
-    );
-}
-
-#[test]
-fn invalid_utf_8_is_refused_with_its_offset() {
-    let text = example_file().replace("\"id-a\"", "\"id-é\"");
-    let offset = text.find('é').unwrap();
-    let mut bytes = text.into_bytes();
-    assert!(Plan::from_json(&bytes).is_ok());
-
-    // This replaces the second byte of `é`.
-    bytes[offset + 1] = b'x';
-    let error = Plan::from_json(&bytes).unwrap_err();
-    assert_eq!(error.to_string(), format!("the plan at byte {offset}: this is not UTF-8"));
+    assert_eq!(Plan::from_json(format!("\u{FEFF}{text} \n")).unwrap().to_json(), text);
 }
 
 #[test]
@@ -367,9 +341,8 @@ fn randomly_damaged_files_cause_no_panic() {
         for _ in 0..rng.random_range(1..4) {
             damage_one_byte(&mut bytes, &mut rng);
         }
-        match Plan::from_json(&bytes) {
-            Ok(plan) => _ = mapping.apply(&plan),
-            Err(error) => assert!(error.offset().unwrap() <= bytes.len(), "{error}"),
+        if let Ok(plan) = Plan::from_json(&bytes) {
+            _ = mapping.apply(&plan);
         }
     }
 }
