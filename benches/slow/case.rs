@@ -4,9 +4,10 @@ use std::hint::black_box;
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
+use meta0::parts::ServicesOf;
 use meta0::questions::{LossOptions, Round, Scenario};
 use meta0::review::Wish;
-use meta0::{BootstrapOptions, Digits, Level, MissingLocation, PrefixMapping, Topology};
+use meta0::{Base, BootstrapOptions, Digits, Level, MissingLocation, PrefixMapping, Topology};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -48,12 +49,44 @@ pub(crate) struct Command {
     question: Question,
 }
 
+/// How the mapping of a case was made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Start {
+    Bootstrap,
+    /// Each base has random services.
+    Random,
+    /// Each base has neighbours in the sorted list of services.
+    Neighbours,
+}
+
+impl Start {
+    /// Changes a bootstrap to a mapping of this kind with the same services.
+    fn change(self, first: &PrefixMapping, random: &mut StdRng) -> PrefixMapping {
+        let names = first.names().collect_vec();
+        let row = |(base, services): (Base, ServicesOf<'_>)| {
+            let row = match self {
+                Self::Bootstrap => services.map(str::to_owned).collect_vec(),
+                Self::Random => {
+                    names.sample(random, services.len()).map(|&name| name.to_owned()).collect()
+                }
+                Self::Neighbours => {
+                    let places = (base.index()..).take(services.len());
+                    places.map(|place| names[place % names.len()].to_owned()).collect()
+                }
+            };
+            (base, row)
+        };
+        PrefixMapping::from_rows(Digits::MAX, first.iter().map(row)).unwrap()
+    }
+}
+
 /// A command, and the plain rebalance that it is compared with.
 #[derive(Debug)]
 pub(crate) struct Case {
     pub(crate) services: usize,
+    pub(crate) start: Start,
     pub(crate) command: Command,
-    /// One host joins the same cluster with the same mapping.
+    /// One host joins the same cluster with its bootstrap.
     pub(crate) plain: Command,
 }
 
@@ -64,22 +97,34 @@ impl Case {
             let cluster = Cluster::draw(random);
             let rules = draw_rules(random);
             if let Some(mapping) = bootstrap(&cluster, &rules) {
-                return Self::draw_for(cluster, mapping, rules, random);
+                return Self::draw_for(cluster, &mapping, rules, random);
             }
         }
     }
 
-    fn draw_for(mut cluster: Cluster, mapping: String, rules: Value, random: &mut StdRng) -> Self {
+    fn draw_for(
+        mut cluster: Cluster,
+        first: &PrefixMapping,
+        rules: Value,
+        random: &mut StdRng,
+    ) -> Self {
         let mut larger = cluster.clone();
         larger.add_host(random);
-        let plain = Command { services: larger.to_json(), mapping, rules, question: PLAIN };
+        let plain = Command {
+            services: larger.to_json(),
+            mapping: first.to_json(),
+            rules,
+            question: PLAIN,
+        };
 
         let mut rules = plain.rules.clone();
         change_cluster(&mut cluster, random);
         change_rules(&mut rules, &cluster, random);
         let question = draw_question(&cluster, random);
-        let command = Command { services: cluster.to_json(), rules, question, ..plain.clone() };
-        Self { services: cluster.services(), command, plain }
+        let start = *[Start::Bootstrap, Start::Random, Start::Neighbours].choose(random).unwrap();
+        let mapping = start.change(first, random).to_json();
+        let command = Command { services: cluster.to_json(), mapping, rules, question };
+        Self { services: cluster.services(), start, command, plain }
     }
 }
 
@@ -93,8 +138,8 @@ fn draw_rules(random: &mut StdRng) -> Value {
     })
 }
 
-/// The JSON of a first mapping. `None` if the cluster can't satisfy the rules.
-fn bootstrap(cluster: &Cluster, rules: &Value) -> Option<String> {
+/// A first mapping. `None` if the cluster can't satisfy the rules.
+fn bootstrap(cluster: &Cluster, rules: &Value) -> Option<PrefixMapping> {
     let file: RulesFile = serde_json::from_value(rules.clone()).unwrap();
     let services = cluster.to_json();
     let listed = Topology::new(meta0::read_services(&services, MissingLocation::Refuse).unwrap());
@@ -102,7 +147,7 @@ fn bootstrap(cluster: &Cluster, rules: &Value) -> Option<String> {
     // Only a setup reads the weights from the list, and it needs some mapping.
     let setup = file.apply(&services, &json!({"0000": [first]}).to_string()).unwrap();
     let options = BootstrapOptions::new(setup.options.get_rules());
-    Some(PrefixMapping::bootstrap(&setup.topology, Digits::MAX, &options).ok()?.to_json())
+    PrefixMapping::bootstrap(&setup.topology, Digits::MAX, &options).ok()
 }
 
 fn change_cluster(cluster: &mut Cluster, random: &mut StdRng) {

@@ -17,6 +17,9 @@ use case::{Case, Command};
 
 const DEFAULT_COUNT: u64 = 300;
 
+/// Up to this number of services, each command should take under a second.
+const ORDINARY: usize = 1_000;
+
 /// The number of cases whose files are written.
 const WORST: usize = 10;
 
@@ -26,6 +29,7 @@ const RUNS: usize = 2;
 struct Measurement {
     seed: u64,
     kind: &'static str,
+    services: usize,
     time: Duration,
     /// The time as a multiple of the plain rebalance.
     multiple: f64,
@@ -36,24 +40,29 @@ fn main() -> Result<(), Box<dyn Error>> {
     let first: u64 = numbers.next().map_or(Ok(0), |number| number.parse())?;
     let count = numbers.next().map_or(Ok(DEFAULT_COUNT), |number| number.parse())?;
     let mut all: Vec<_> = (first..first.saturating_add(count)).map(measure).collect();
-    all.sort_by(|a, b| a.multiple.total_cmp(&b.multiple));
+    all.sort_by_key(|measured| measured.time);
 
-    println!("| times a plain rebalance | cases | median | 90 % | worst |\n|---|--:|--:|--:|--:|");
+    println!(
+        "| ms, up to {ORDINARY} services | cases | median | 90 % | worst |\n|---|--:|--:|--:|--:|"
+    );
+    let (ordinary, large): (Vec<_>, Vec<_>) =
+        all.iter().partition(|measured| measured.services <= ORDINARY);
     for kind in all.iter().map(|measured| measured.kind).sorted().dedup() {
-        print_row(kind, all.iter().filter(|measured| measured.kind == kind));
+        print_row(kind, ordinary.iter().copied().filter(|measured| measured.kind == kind));
     }
-    print_row("all", all.iter());
-    for measured in all.iter().rev().take(WORST) {
+    print_row("all", ordinary.iter().copied());
+    print_row("all, with more services", large.into_iter());
+    for measured in ordinary.iter().rev().take(WORST) {
         print_replay(measured)?;
     }
     Ok(())
 }
 
 fn measure(seed: u64) -> Measurement {
-    let Case { command, plain, .. } = Case::draw(seed);
+    let Case { services, command, plain, .. } = Case::draw(seed);
     let time = shortest_time(&command);
     let multiple = time.div_duration_f64(shortest_time(&plain));
-    Measurement { seed, kind: command.kind(), time, multiple }
+    Measurement { seed, kind: command.kind(), services, time, multiple }
 }
 
 fn shortest_time(command: &Command) -> Duration {
@@ -67,36 +76,35 @@ fn shortest_time(command: &Command) -> Duration {
 
 /// Prints the distribution of some measurements, which ascend.
 fn print_row<'a>(name: &str, ascending: impl Iterator<Item = &'a Measurement>) {
-    let multiples: Vec<_> = ascending.map(|measured| measured.multiple).collect();
-    let count = multiples.len();
+    let times: Vec<_> = ascending.map(|measured| measured.time.as_millis()).collect();
+    let count = times.len();
     if count > 0 {
         let [median, most, worst] =
-            [50, 90, 100].map(|per_cent| multiples[(count * per_cent).div_ceil(100) - 1]);
-        println!("| {name} | {count} | {median:.1} | {most:.1} | {worst:.1} |");
+            [50, 90, 100].map(|per_cent| times[(count * per_cent).div_ceil(100) - 1]);
+        println!("| {name} | {count} | {median} | {most} | {worst} |");
     }
 }
 
 /// Writes the input files of a case, and prints the command that reads them.
 fn print_replay(measured: &Measurement) -> Result<(), Box<dyn Error>> {
     let Measurement { seed, time, multiple, .. } = measured;
-    let Case { services, command, plain } = Case::draw(*seed);
+    let Case { services, start, command, plain } = Case::draw(*seed);
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("slow").join(seed.to_string());
     fs::create_dir_all(&folder)?;
-    fs::write(folder.join("mapping.json"), &command.mapping)?;
     println!(
-        "\nseed {seed}: {multiple:.1} times, {time:.0?}, {services} services, {}",
+        "\nseed {seed}: {multiple:.1} times, {time:.0?}, {services} services, {start:?}, {}",
         command.rules
     );
     println!("  cd {}", folder.display());
     for (prefix, command) in [("", &command), ("plain-", &plain)] {
         let services = format!("{prefix}services.json");
         let rules = format!("{prefix}rules.json");
+        let mapping = format!("{prefix}mapping.json");
+        fs::write(folder.join(&mapping), &command.mapping)?;
         fs::write(folder.join(&services), &command.services)?;
         fs::write(folder.join(&rules), command.rules.to_string())?;
         let arguments = command.arguments();
-        println!(
-            "  meta0 {arguments} --services {services} --rules {rules} --mapping mapping.json"
-        );
+        println!("  meta0 {arguments} --services {services} --rules {rules} --mapping {mapping}");
     }
     Ok(())
 }
