@@ -168,7 +168,7 @@ pub mod parts {
         prefix_siblings, prefix_to_base, service_label,
     };
     pub use crate::mapping::{AssignError, JsonError, Naming, Rows, ServicesOf, SyntaxError};
-    pub use crate::util::{WordError, byte_offset, grouped, plural};
+    pub use crate::util::{Limit, WordError, grouped, plural};
 }
 
 pub mod plans {

@@ -226,7 +226,7 @@ fn patterns_beyond_a_limit_are_not_expanded() {
         (json!({}), json!({"add": patterns(500_000)}), false),
         (json!({}), json!({"add": patterns(60_000)}), false),
         (json!({}), json!({"lose": patterns(500_000)}), false),
-        (json!({"drained": patterns(500_000)}), json!({}), true),
+        (json!({"drained": patterns(60_000)}), json!({}), false),
     ];
     for (mut rules, round, is_valid) in cases {
         rules["digits"] = 0.into();

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::util::Shown;
+use crate::util::{Limit, Shown};
 
 /// A value of a rules file or a scenario file that is invalid, or doesn't fit the cluster. Prints
 /// with its key, and without its hint.
@@ -71,5 +71,11 @@ impl InputError {
     pub fn under(self, outer_key: &str) -> Self {
         let separator = if outer_key.is_empty() || self.key.is_empty() { "" } else { ": " };
         Self { key: format!("{outer_key}{separator}{}", self.key), ..self }
+    }
+}
+
+impl From<Limit> for InputError {
+    fn from(limit: Limit) -> Self {
+        Self::new(limit)
     }
 }

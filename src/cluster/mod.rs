@@ -31,5 +31,7 @@ pub(crate) use pattern::names_of;
 pub use rules::LoadLevel;
 pub(crate) use rules::{AtMost, CapRule, RuleSet, RulesObject};
 pub(crate) use service::weight;
+#[cfg(feature = "review")]
+pub(crate) use service_list::{Field, Fields};
 pub use topology::service_label;
 pub(crate) use topology::{ip_of, unknown_names};

@@ -2,38 +2,16 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use itertools::iproduct;
-
 use crate::cluster::input_error::InputError;
 use crate::cluster::location::{Level, Location};
-use crate::cluster::service::ServiceIndex;
-
-/// The maximum number of groups in or after each other. It bounds the recursion.
-const MAX_DEPTH: usize = 200;
-
-/// The maximum number of texts that a part of a pattern stands for. The exact limit of a cluster is
-/// checked when the services are added.
-const MAX_TEXTS: usize = 8 * ServiceIndex::LIMIT;
-
-/// The maximum number of digits of a padded number. `format!` panics beyond it.
-const MAX_WIDTH: usize = u16::MAX as usize;
-
-/// The maximum number of bytes that an expansion writes. It bounds time and memory.
-const MAX_BYTES: usize = 1 << 27;
-
-/// The bytes that each text costs beside its letters, so that empty texts are bounded too.
-const BYTES_OF_A_TEXT: usize = 8;
-
-/// The maximum number of bytes that the expansion of one name writes, on average.
-const MAX_BYTES_OF_A_NAME: usize = 4096;
+use crate::util::Limit;
 
 impl Location {
     /// The locations of a pattern with ranges and lists in braces, as a shell expands it.
     ///
     /// # Errors
     ///
-    /// [`InputError`] if this is no pattern of locations, or it has far more than a cluster can.
-    /// Also if it has over 200 groups in or after each other, or locations of many kilobytes.
+    /// [`InputError`] if this is no pattern of locations, or is past a [`Limit`].
     /// [`Location::count`] tells beforehand how large the result is.
     ///
     /// # Examples
@@ -43,12 +21,12 @@ impl Location {
     /// # Ok::<(), meta0::parts::InputError>(())
     /// ```
     pub fn expand(pattern: &str) -> Result<Vec<Self>, InputError> {
-        let count = Self::count(pattern)?;
-        Ok(first_locations(pattern, count)?.0)
+        let parts = of_locations(pattern)?;
+        (0..parts.count).map(|index| location(&parts, index)).collect()
     }
 
     /// The number of locations in a pattern. Its time follows the length of the pattern, so use it to
-    /// check that the patterns of a user fit into [one cluster](ServiceIndex::LIMIT).
+    /// check that the patterns of a user fit into [one cluster](Limit::Services).
     ///
     /// # Errors
     ///
@@ -57,43 +35,62 @@ impl Location {
     /// # Examples
     ///
     /// ```
-    /// assert_eq!(meta0::Location::count("par1.r{1..500}.h{1..1000}.d")?, 500_000);
+    /// assert_eq!(meta0::Location::count("par1.r{1..500}.h{1..100}.d")?, 50_000);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn count(pattern: &str) -> Result<usize, InputError> {
-        Ok(first_locations(pattern, 1)?.1)
+        let parts = of_locations(pattern)?;
+        location(&parts, 0).map(|_| parts.count)
     }
 }
 
-/// The first locations of a pattern, up to `budget` of them, and the number of all.
-fn first_locations(pattern: &str, budget: usize) -> Result<(Vec<Location>, usize), InputError> {
-    let texts = texts_of(pattern, budget).map_err(|fault| match fault {
-        Fault::TooMany => InputError::new(fault),
-        _ => {
-            InputError::new(format!("{fault}: expected locations like par1.r09.h{{1..4}}.d{{1,2}}"))
+/// Parses a pattern of locations, and checks its limits.
+fn of_locations(pattern: &str) -> Result<Sequence, InputError> {
+    Limit::Pattern.check(pattern.len())?;
+    if pattern.parse::<SocketAddr>().is_ok() || pattern.parse::<IpAddr>().is_ok() {
+        return Err(Fault::Address.into());
+    }
+    let mut parts = Sequence::parse(pattern)?;
+    if !parts.has_groups() {
+        // A plain location has no escapes, except for a comma.
+        parts = Sequence::new(vec![Part::Letters(pattern.replace(r"\,", ","))]);
+    }
+    if parts.count == 0 {
+        return Err(Fault::Empty.into());
+    }
+    parts.check_limits()?;
+    Ok(parts)
+}
+
+/// The location at an index of a pattern.
+fn location(parts: &Sequence, index: usize) -> Result<Location, InputError> {
+    let text = parts.text(index);
+    if text.contains([';', '[', ']', '*']) {
+        return Err(Fault::NoBraces.into());
+    }
+    let is_long = text.split('.').count() > Level::ALL.len();
+    let advice = if is_long { ", with dashes for the dots in the name of a host" } else { "" };
+    text.parse().map_err(|error| InputError::new(format!("{error}{advice}")))
+}
+
+/// The names of services that a pattern stands for. Unlike locations, they can be addresses, and can
+/// begin with `*.`. There are none unless this is a valid pattern with braces.
+pub(crate) fn names_of(
+    pattern: &str,
+) -> Result<impl ExactSizeIterator<Item = String> + use<>, Limit> {
+    let mut parts = Sequence::new(vec![Part::List(Vec::new())]);
+    if pattern.contains('{') {
+        Limit::Pattern.check(pattern.len())?;
+        if let Ok(parsed) = Sequence::parse(pattern)
+            && parsed.has_groups()
+        {
+            parsed.check_limits()?;
+            parts = parsed;
         }
-    })?;
-    let parse = |text: String| {
-        let is_long = text.split('.').count() > Level::ALL.len();
-        let advice = if is_long { ", with dashes for the dots in the name of a host" } else { "" };
-        text.parse().map_err(|error| InputError::new(format!("{error}{advice}")))
-    };
-    Ok((texts.first.into_iter().map(parse).collect::<Result<_, _>>()?, texts.count))
-}
-
-/// The names of services that a pattern stands for. Unlike locations, they can be addresses, and
-/// can begin with `*.`. `None` unless this is a valid pattern with braces, and has at most `limit` names.
-pub(crate) fn names_of(pattern: &str, limit: usize) -> Option<Vec<String>> {
-    if !pattern.contains('{') {
-        return None;
+    } else {
+        Limit::Name.check(pattern.len())?;
     }
-    let mut reader = Reader::new(pattern, 0);
-    reader.bytes_left = MAX_BYTES.min(limit * MAX_BYTES_OF_A_NAME);
-    let count = reader.sequence(0).ok()?.count;
-    if !reader.has_groups || !reader.rest.is_empty() || !(1..=limit).contains(&count) {
-        return None;
-    }
-    Some(Reader::new(pattern, count).sequence(0).ok()?.first)
+    Ok((0..parts.count).map(move |index| parts.text(index)))
 }
 
 /// Why a pattern is refused.
@@ -111,89 +108,135 @@ enum Fault {
     NoBraces,
     #[error("no location: ranges have to ascend")]
     Empty,
-    #[error("too many braces")]
-    TooDeep,
-    #[error("the locations are too long")]
-    TooLong,
-    #[error("too many locations: a cluster has at most {} services", ServiceIndex::LIMIT)]
-    TooMany,
 }
 
-/// The texts that a part of a pattern stands for, with the last group varying fastest.
-struct Texts {
-    /// As many as the budget of the reader allows.
-    first: Vec<String>,
+impl From<Fault> for InputError {
+    fn from(fault: Fault) -> Self {
+        Self::new(format!("{fault}: expected locations like par1.r09.h{{1..4}}.d{{1,2}}"))
+    }
+}
+
+enum Part {
+    Letters(String),
+    /// The numbers from `first` on, with leading zeros up to `width` digits.
+    Range {
+        first: u64,
+        count: usize,
+        width: usize,
+    },
+    List(Vec<Sequence>),
+}
+
+impl Part {
+    /// The number of texts. It saturates.
+    fn count(&self) -> usize {
+        match self {
+            Self::Letters(_) => 1,
+            Self::Range { count, .. } => *count,
+            Self::List(options) => {
+                options.iter().map(|option| option.count).fold(0, usize::saturating_add)
+            }
+        }
+    }
+
+    /// The number of bytes of the longest text.
+    fn longest(&self) -> usize {
+        match self {
+            Self::Letters(letters) => letters.len(),
+            Self::Range { count, .. } => self.text(count.saturating_sub(1)).len(),
+            Self::List(options) => options.iter().map(Sequence::longest).max().unwrap_or(0),
+        }
+    }
+
+    fn text(&self, mut index: usize) -> String {
+        match self {
+            Self::Letters(letters) => letters.clone(),
+            Self::Range { first, width, .. } => format!("{:0width$}", first + index as u64),
+            Self::List(options) => {
+                for option in options {
+                    if index < option.count {
+                        return option.text(index);
+                    }
+                    index -= option.count;
+                }
+                unreachable!("the index is below the count")
+            }
+        }
+    }
+}
+
+/// Parts after each other. The last one varies fastest.
+struct Sequence {
+    parts: Vec<Part>,
+    /// The number of texts. It saturates.
     count: usize,
-    /// No text is longer.
-    longest: usize,
 }
 
-impl Texts {
-    fn one(text: String) -> Self {
-        Self { count: 1, longest: text.len(), first: vec![text] }
+impl Sequence {
+    fn new(parts: Vec<Part>) -> Self {
+        Self { count: parts.iter().map(Part::count).fold(1, usize::saturating_mul), parts }
+    }
+
+    /// The limit on the length of a pattern bounds the recursion.
+    fn parse(pattern: &str) -> Result<Self, Fault> {
+        let mut reader = Reader { rest: pattern };
+        let sequence = reader.sequence()?;
+        match reader.rest.chars().next() {
+            None => Ok(sequence),
+            Some('}') => Err(Fault::Unopened),
+            Some(_) => Err(Fault::NoBraces),
+        }
+    }
+
+    const fn has_groups(&self) -> bool {
+        self.parts.len() > 1
+    }
+
+    fn check_limits(&self) -> Result<(), Limit> {
+        Limit::Services.check(self.count).and(Limit::Name.check(self.longest()))
+    }
+
+    fn longest(&self) -> usize {
+        self.parts.iter().map(Part::longest).sum()
+    }
+
+    /// The text at an index below the count.
+    fn text(&self, index: usize) -> String {
+        let mut text = String::new();
+        // The number of texts in which a part stays the same.
+        let mut run = self.count;
+        for part in &self.parts {
+            let count = part.count();
+            run /= count;
+            text += &part.text(index / run % count);
+        }
+        text
     }
 }
 
-fn texts_of(pattern: &str, budget: usize) -> Result<Texts, Fault> {
-    if pattern.parse::<SocketAddr>().is_ok() || pattern.parse::<IpAddr>().is_ok() {
-        return Err(Fault::Address);
-    }
-    let mut reader = Reader::new(pattern, budget);
-    let mut texts = reader.sequence(0)?;
-    if reader.rest.starts_with('}') {
-        return Err(Fault::Unopened);
-    }
-    if !reader.has_groups {
-        // A plain location has no escapes, except for a comma.
-        texts = Texts::one(pattern.replace(r"\,", ","));
-    }
-    // The reader stops early at a comma outside of braces.
-    let is_other_syntax = |text: &String| text.contains([';', '[', ']', '*']);
-    if !reader.rest.is_empty() || texts.first.iter().any(is_other_syntax) {
-        return Err(Fault::NoBraces);
-    }
-    if texts.count == 0 { Err(Fault::Empty) } else { Ok(texts) }
-}
-
-/// Counts the texts of a pattern while it reads it, and writes the first of them.
 struct Reader<'a> {
     rest: &'a str,
-    /// The maximum number of texts that are written for each part of the pattern.
-    budget: usize,
-    bytes_left: usize,
-    has_groups: bool,
 }
 
-impl<'a> Reader<'a> {
-    const fn new(pattern: &'a str, budget: usize) -> Self {
-        Self { rest: pattern, budget, bytes_left: MAX_BYTES, has_groups: false }
-    }
-
+impl Reader<'_> {
     /// Reads letters and groups, up to a comma, a closing brace or the end.
-    fn sequence(&mut self, mut depth: usize) -> Result<Texts, Fault> {
-        let mut texts = self.letters();
+    fn sequence(&mut self) -> Result<Sequence, Fault> {
+        let mut parts = vec![self.letters()];
         while self.skip('{') {
-            depth += 1;
-            if depth > MAX_DEPTH {
-                return Err(Fault::TooDeep);
-            }
-            self.has_groups = true;
-            let group = self.group(depth)?;
-            texts = self.combine(texts, group)?;
-            let letters = self.letters();
-            texts = self.combine(texts, letters)?;
+            parts.push(self.group()?);
+            parts.push(self.letters());
         }
-        Ok(texts)
+        Ok(Sequence::new(parts))
     }
 
     /// Reads up to the next brace or comma. A backslash makes the next character a letter.
-    fn letters(&mut self) -> Texts {
+    fn letters(&mut self) -> Part {
         let mut letters = String::new();
         let mut characters = self.rest.chars();
         loop {
             self.rest = characters.as_str();
             match characters.next() {
-                None | Some('{' | '}' | ',') => return Texts::one(letters),
+                None | Some('{' | '}' | ',') => return Part::Letters(letters),
                 Some('\\') => letters.extend(characters.next()),
                 Some(letter) => letters.push(letter),
             }
@@ -201,80 +244,19 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a range or a list, after its opening brace.
-    fn group(&mut self, depth: usize) -> Result<Texts, Fault> {
+    fn group(&mut self) -> Result<Part, Fault> {
         let end = self.rest.find(['{', '}', ',']).ok_or(Fault::Unclosed)?;
         let (content, after) = self.rest.split_at(end);
         if let Some(rest) = after.strip_prefix('}') {
             self.rest = rest;
-            return self.range(content);
+            return range(content).ok_or_else(|| Fault::PlainGroup(content.to_owned()));
         }
-        let mut texts = self.sequence(depth)?;
+
+        let mut options = vec![self.sequence()?];
         while self.skip(',') {
-            let next = self.sequence(depth)?;
-            texts.first.extend(next.first);
-            texts.first.truncate(self.budget);
-            texts.count += next.count;
-            texts.longest = texts.longest.max(next.longest);
-            if texts.count > MAX_TEXTS {
-                return Err(Fault::TooMany);
-            }
+            options.push(self.sequence()?);
         }
-        if self.skip('}') { Ok(texts) } else { Err(Fault::Unclosed) }
-    }
-
-    /// The numbers of `FIRST..LAST`. A leading zero pads all of them to the same width.
-    fn range(&mut self, content: &str) -> Result<Texts, Fault> {
-        let is_number =
-            |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        let (first, last) = match content.split_once("..") {
-            Some((first, last)) if is_number(first) && is_number(last) => (first, last),
-            _ => return Err(Fault::PlainGroup(content.to_owned())),
-        };
-        let longest = first.len().max(last.len());
-        if longest > MAX_WIDTH {
-            return Err(Fault::TooLong);
-        }
-        let is_padded = (first != "0" && first.starts_with('0')) || last.starts_with('0');
-        let width = if is_padded { longest } else { 0 };
-
-        let parse = |digits: &str| digits.parse::<usize>().map_err(|_| Fault::TooMany);
-        let first = parse(first)?;
-        let last = parse(last)?;
-        let count = last.checked_sub(first).map_or(0, |span| span.saturating_add(1));
-        self.reserve(count, longest)?;
-        let numbers = (first..=last).take(self.budget).map(|number| format!("{number:0width$}"));
-        Ok(Texts { first: numbers.collect(), count, longest })
-    }
-
-    /// Each of the `heads`, followed by each of the `tails`.
-    fn combine(&mut self, mut heads: Texts, tails: Texts) -> Result<Texts, Fault> {
-        if heads.count == 1 && heads.longest == 0 {
-            return Ok(tails);
-        }
-        let count = heads.count.saturating_mul(tails.count);
-        let longest = if count == 0 { 0 } else { heads.longest + tails.longest };
-        self.reserve(count, if tails.count == 1 { tails.longest } else { longest })?;
-        if let [tail] = &tails.first[..] {
-            // Most tails are single, and need no copy of the heads.
-            heads.first.iter_mut().for_each(|head| head.push_str(tail));
-            return Ok(Texts { count, longest, ..heads });
-        }
-        let pairs = iproduct!(&heads.first, &tails.first).take(self.budget);
-        Ok(Texts {
-            first: pairs.map(|(head, tail)| format!("{head}{tail}")).collect(),
-            count,
-            longest,
-        })
-    }
-
-    /// Fails unless `count` texts of this length may still be written.
-    fn reserve(&mut self, count: usize, length: usize) -> Result<(), Fault> {
-        if count > MAX_TEXTS {
-            return Err(Fault::TooMany);
-        }
-        let bytes = count.saturating_mul(length + BYTES_OF_A_TEXT);
-        self.bytes_left = self.bytes_left.checked_sub(bytes).ok_or(Fault::TooLong)?;
-        Ok(())
+        if self.skip('}') { Ok(Part::List(options)) } else { Err(Fault::Unclosed) }
     }
 
     /// Reads this character if it comes next.
@@ -285,38 +267,16 @@ impl<'a> Reader<'a> {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// The numbers of `FIRST..LAST`. A leading zero pads all of them to the same width.
+fn range(content: &str) -> Option<Part> {
+    let (first, last) = content.split_once("..")?;
+    let is_padded = (first != "0" && first.starts_with('0')) || last.starts_with('0');
+    let width = if is_padded { first.len().max(last.len()) } else { 0 };
 
-    fn read(pattern: &str) -> Vec<String> {
-        Location::expand(pattern).unwrap().iter().map(Location::to_string).collect()
-    }
-
-    #[test]
-    fn braces_stand_for_each_of_their_parts() {
-        assert_eq!(read("r1.h1.v1"), ["r1.h1.v1"]);
-        assert_eq!(read("r.h{8..10}.v{0,1}").len(), 6);
-        assert_eq!(read("r.h{08..10}"), ["r.h08", "r.h09", "r.h10"]);
-        assert_eq!(read("{paris,rome}.r"), ["paris.r", "rome.r"]);
-        assert_eq!(read("Zürich.r~1.h{1,2}"), ["Zürich.r~1.h1", "Zürich.r~1.h2"]);
-        assert_eq!(read("{東,京}.r"), ["東.r", "京.r"]);
-    }
-
-    #[test]
-    fn what_is_no_pattern_is_refused() {
-        for wrong in
-            ["", "r.{", "r.{1..}", "a.b.c.d.{1,2}", "h{1..4000000000}", "h{1,2}..v", "h{3..1}"]
-        {
-            assert!(Location::expand(wrong).is_err(), "{wrong}");
-        }
-        for (wrong, why) in [
-            ("10.0.9.9:6111", "this is an address"),
-            ("10.0.9.9", "this is an address"),
-            ("r1.h1.d{1-2}", "{1-2} is neither a range nor a list"),
-        ] {
-            let error = Location::expand(wrong).unwrap_err().reason;
-            assert!(error.starts_with(why), "{error}");
-        }
-    }
+    // The parser alone would accept a sign.
+    let number =
+        |digits: &str| if digits.starts_with('+') { None } else { digits.parse::<u64>().ok() };
+    let first = number(first)?;
+    let count = number(last)?.checked_sub(first).map_or(0, |span| span.saturating_add(1));
+    Some(Part::Range { first, count: count.try_into().unwrap_or(usize::MAX), width })
 }

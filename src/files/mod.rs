@@ -11,8 +11,10 @@ mod rules_file;
 mod setup;
 pub mod with_digits;
 
-pub use rules_file::{Caps, Degradation, DegradationError, RulesFile};
+pub use rules_file::{Caps, Degradation, DegradationError, RulesFile, Sizes};
 pub use setup::Setup;
 
-pub(crate) use rules_file::{add_names, level_named, names, texts, truth, unquoted, whole};
+pub(crate) use rules_file::{
+    add_names, level_named, names, read_by_name, texts, truth, unquoted, whole,
+};
 pub(crate) use setup::SeenRun;

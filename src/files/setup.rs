@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use super::rules_file::RulesFile;
+use super::rules_file::{RulesFile, Sizes};
 use crate::cluster::{InputError, Topology};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::options::{DeadBases, MissingBases, RebalanceOptions};
@@ -124,6 +124,7 @@ impl RulesFile {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
+        self.check_limits()?;
         let mut file = self.clone();
         let cluster = file.read_cluster(services)?;
         let mapping = file.read_mapping(mapping, &cluster)?;
@@ -145,7 +146,7 @@ impl RulesFile {
         let mut file = self.completed_by(&mapping);
         file.remove_names(&gone);
         let options = file.options(naming)?;
-        let topology = naming.weigh(&file, list)?;
+        let topology = naming.weigh(&file, Sizes::Json(list))?;
         let changes_cluster = topology != *cluster;
         Ok(Setup {
             gone,
@@ -197,7 +198,7 @@ impl Setup {
         let naming = Naming { cluster: &self.topology, mapping: Some(&self.mapping) };
         let mut file = source.file.clone();
         file.remove_names(&file.gone(naming));
-        let topology = naming.weigh(&file, &source.list)?;
+        let topology = naming.weigh(&file, Sizes::Json(&source.list))?;
         Ok(Cow::Owned(Self { topology, source: None, ..self.clone() }))
     }
 

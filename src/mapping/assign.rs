@@ -10,9 +10,9 @@
 //! Names that no base has are kept, since most of them are used again. They are dropped when new
 //! names need their room.
 
-use super::{PrefixMapping, TABLE_LIMIT};
+use super::PrefixMapping;
 use crate::cluster::{Base, Digits};
-use crate::util::{LIMIT, Lookup, MappingIndex, Shown, renumbered};
+use crate::util::{Limit, Lookup, MappingIndex, Shown, renumbered};
 
 /// Up to this number of new names, one pass for each is faster than one pass for all.
 const FEW_NAMES: usize = 8;
@@ -116,16 +116,14 @@ impl PrefixMapping {
         let new_names: Vec<_> =
             services.iter().copied().filter(|name| !self.has_name(name)).collect();
 
-        let names = self.names.len() + new_names.len();
-        let replicas = services.len();
-        if names > LIMIT || replicas * self.num_bases() > TABLE_LIMIT {
+        Limit::Replicas.check(services.len())?;
+        if Limit::Services.check(self.names.len() + new_names.len()).is_err() {
             // Rebuilding the mapping drops unused names, which may make enough room.
-            let rebuilt = self.try_extend([(base, services)]);
-            return rebuilt.map_err(|_| AssignError::TooLarge { names, replicas });
+            return self.try_extend([(base, services)]);
         }
 
         self.insert_names(&new_names);
-        self.widen(replicas);
+        self.widen(services.len());
         self.set_row(base, &services);
         Ok(())
     }
@@ -242,14 +240,9 @@ pub enum AssignError {
         /// The number of these services.
         replicas: usize,
     },
-    /// The mapping would have too many names, or too many replicas in total.
-    #[error("the mapping is too large: {names} services, and up to {replicas} for one base")]
-    TooLarge {
-        /// The number of names that the mapping would have.
-        names: usize,
-        /// The number of replicas that the base would have.
-        replicas: usize,
-    },
+    /// The mapping would have too many services, or a base too many replicas.
+    #[error(transparent)]
+    Limit(#[from] Limit),
 }
 
 #[cfg(test)]
@@ -281,30 +274,23 @@ mod tests {
 
     #[test]
     fn a_mapping_full_of_names_drops_those_that_no_base_has() {
-        let mut mapping = PrefixMapping::new(Digits::try_from(0).unwrap());
-        let limit = LIMIT;
-        assign(&mut mapping, 0, &names(0..limit)).unwrap();
-        assign(&mut mapping, 0, &names(5..8)).unwrap();
-        assert_eq!(mapping.names().len(), limit);
-        assign(&mut mapping, 0, &names(limit - 1..limit + 1)).unwrap();
-        let kept = names(limit - 1..limit + 1);
-        assert!(mapping.names().eq(kept.iter().map(String::as_str)));
-        assert!(mapping.services_of(mapping.digits().base(0).unwrap()).eq(mapping.names()));
-    }
-
-    #[test]
-    fn the_other_bases_keep_their_services_when_names_are_dropped() {
-        let mut mapping = PrefixMapping::new(Digits::try_from(1).unwrap());
-        let limit = LIMIT;
-        assign(&mut mapping, 1, &names(3..6)).unwrap();
-        assign(&mut mapping, 0, &names(0..limit)).unwrap();
-        assign(&mut mapping, 0, &names(7..9)).unwrap();
-        assign(&mut mapping, 0, &names(limit..limit + 1)).unwrap();
-        for (base, kept) in [(0, names(limit..limit + 1)), (1, names(3..6))] {
-            let base = mapping.digits().base(base).unwrap();
-            assert!(mapping.services_of(base).eq(kept.iter().map(String::as_str)));
+        let digits = Digits::try_from(3).unwrap();
+        let limit = Limit::Services.max();
+        let mut mapping =
+            PrefixMapping::from_rows(digits, digits.bases().zip(names(0..limit).chunks(32)))
+                .unwrap();
+        for base in 2..digits.count() {
+            assign(&mut mapping, base, &[]).unwrap();
         }
-        assert_eq!(mapping.names().len(), 4);
+        assert_eq!(mapping.names().len(), limit);
+
+        assign(&mut mapping, 0, &names(limit - 1..limit + 1)).unwrap();
+        for (base, kept) in [(0, names(limit - 1..limit + 1)), (1, names(32..64))] {
+            assert!(
+                mapping.services_of(digits.base(base).unwrap()).eq(kept.iter().map(String::as_str))
+            );
+        }
+        assert_eq!(mapping.names().len(), 34);
     }
 
     #[test]
@@ -346,30 +332,25 @@ mod tests {
     }
 
     #[test]
-    fn a_table_is_no_larger_than_its_limit() {
+    fn a_base_has_at_most_32_replicas() {
         let mut mapping = PrefixMapping::new(Digits::MAX);
-        let limit = TABLE_LIMIT / mapping.num_bases();
-        assert_eq!(
-            assign(&mut mapping, 0, &names(0..limit + 1)).unwrap_err().to_string(),
-            "the mapping is too large: 4097 services, and up to 4097 for one base"
-        );
+        assert_eq!(assign(&mut mapping, 0, &names(0..33)), Err(Limit::Replicas.into()));
         assert_eq!(mapping.names().len(), 0);
     }
 
     #[test]
     fn a_mapping_whose_names_are_all_used_takes_no_more() {
-        let mut mapping = PrefixMapping::new(Digits::try_from(1).unwrap());
-        let half = 1 << 15;
-        let limit = LIMIT;
-        assign(&mut mapping, 0, &names(0..half)).unwrap();
-        assign(&mut mapping, 1, &names(half..limit)).unwrap();
+        let digits = Digits::try_from(3).unwrap();
+        let all = names(0..Limit::Services.max() + 1);
+        let (used, unused) = all.split_at(Limit::Services.max());
+        let mut mapping =
+            PrefixMapping::from_rows(digits, digits.bases().zip(used.chunks(32))).unwrap();
         let before = mapping.clone();
-        let refused = assign(&mut mapping, 2, &names(limit..limit + 1));
-        assert_eq!(refused, Err(AssignError::TooLarge { names: limit + 1, replicas: 1 }));
+        assert_eq!(assign(&mut mapping, 4_000, unused), Err(Limit::Services.into()));
         assert_eq!(mapping, before);
         assert!(mapping.names().eq(before.names()));
         // The names of a replaced row make room for others.
-        assign(&mut mapping, 1, &names(limit..limit + 1)).unwrap();
-        assert_eq!(mapping.names().len(), half + 1);
+        assign(&mut mapping, 1, unused).unwrap();
+        assert_eq!(mapping.names().len(), used.len() - 31);
     }
 }

@@ -5,9 +5,9 @@
 
 use std::borrow::Cow;
 
-use super::{PrefixMapping, TABLE_LIMIT, by_width};
+use super::{PrefixMapping, by_width};
 use crate::cluster::Base;
-use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
+use crate::util::{LIMIT, Limit, MappingIndex, PlanIndex, renumbered};
 
 impl PrefixMapping {
     /// The mapping after some changes, which refer to `names`. `None` if a change removes a replica
@@ -110,7 +110,7 @@ impl PrefixMapping {
         }
 
         // The change adds a replica to a full row.
-        let max_width = TABLE_LIMIT / self.num_bases();
+        let max_width = Limit::Replicas.max();
         if self.width >= max_width {
             return None;
         }

@@ -7,9 +7,9 @@
 use std::ops::Range;
 use std::sync::OnceLock;
 
-use super::{AssignError, Declined, KnownNames, PackedName, PrefixMapping, TABLE_LIMIT};
+use super::{AssignError, Declined, KnownNames, PackedName, PrefixMapping};
 use crate::cluster::{Base, Digits};
-use crate::util::{LIMIT, Lookup, MappingIndex, distinct_sorted};
+use crate::util::{Limit, Lookup, MappingIndex, distinct_sorted};
 
 /// # Build and edit
 impl PrefixMapping {
@@ -146,7 +146,6 @@ impl MappingBuilder {
     where
         N: IntoIterator<Item: AsRef<str>>,
     {
-        let max_replicas = TABLE_LIMIT / self.digits.count();
         for (row_number, (base, names)) in (0_u32..).zip(rows) {
             if base.digits() != self.digits {
                 return Err(AssignError::OtherDigits { base, digits: self.digits });
@@ -161,10 +160,7 @@ impl MappingBuilder {
                 self.rows.push(index);
             }
 
-            let replicas = self.rows.open_len();
-            if replicas > max_replicas {
-                return Err(AssignError::TooLarge { names: self.names.len(), replicas });
-            }
+            Limit::Replicas.check(self.rows.open_len())?;
             let is_repeated = std::mem::replace(&mut self.has_row[base.index()], true);
             if !is_repeated {
                 // This fails only for a row without names. Its base is then rightly missing.
@@ -191,9 +187,7 @@ impl MappingBuilder {
         }
         let index = self.names.search(packed, name.as_bytes(), row_number, |_| Some(name));
         index.map_err(|declined| match declined {
-            Declined::NoRoom => {
-                AssignError::TooLarge { names: LIMIT + 1, replicas: self.rows.open_len() + 1 }
-            }
+            Declined::NoRoom => Limit::Services.into(),
             // The closure accepts every text, so only a repeat is possible here.
             Declined::Repeated | Declined::InvalidText => {
                 AssignError::Repeated { base, name: name.to_owned() }
@@ -360,7 +354,7 @@ impl GatheredRows {
     pub(crate) fn into_table(mut self) -> Vec<MappingIndex> {
         let width = self.width;
         let num_cells = self.num_rows * width;
-        assert!(num_cells <= TABLE_LIMIT);
+
         if self.is_table() {
             // Only rows at the end can be absent.
             self.cells.resize(num_cells, MappingIndex::NONE);

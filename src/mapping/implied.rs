@@ -1,7 +1,7 @@
 //! The digits and the number of replicas that a mapping shows.
 
+use super::PrefixMapping;
 use super::json::JsonError;
-use super::{PrefixMapping, TABLE_LIMIT};
 use crate::cluster::{Base, Digits, generate_prefixes};
 
 /// # Digits and replicas of a dump
@@ -57,9 +57,6 @@ impl PrefixMapping {
     pub fn with_digits(self, digits: Digits) -> Result<Self, JsonError> {
         if digits == self.digits {
             return Ok(self);
-        }
-        if self.width > TABLE_LIMIT / digits.count() {
-            return Err(JsonError::TooManyReplicas { replicas: self.width, digits });
         }
         let old_base = |prefix| Base::of(prefix, self.digits).index();
         let mut table = Vec::with_capacity(digits.count() * self.width);

@@ -66,10 +66,6 @@ impl KnownNames {
         }
     }
 
-    pub(crate) fn len(&self) -> usize {
-        self.texts.len()
-    }
-
     /// The names, in the order of their first occurrence.
     pub(crate) fn into_vec(self) -> Vec<Box<str>> {
         self.texts
@@ -249,7 +245,7 @@ mod tests {
         for length in 1..40 {
             for last_letter in 'a'..='z' {
                 let name = format!("{}{last_letter}", "-".repeat(length - 1));
-                let next_index = MappingIndex::new(names.len());
+                let next_index = MappingIndex::new(names.texts.len());
                 assert_eq!(intern(&mut names, &name, 1), Some(next_index), "{name}");
             }
         }
@@ -284,7 +280,7 @@ mod tests {
                 colliding.iter().map(|name| intern(&mut names, name, row)).collect();
             let again = colliding.iter().map(|name| intern(&mut names, name, row));
             assert!(again.eq(found.iter().map(|_| None)));
-            assert_eq!(names.len(), colliding.len());
+            assert_eq!(names.texts.len(), colliding.len());
         }
         assert!(!names.overflow.is_empty());
     }

@@ -47,9 +47,6 @@ pub(crate) use quorum::{
 pub(crate) use resolve::Alias;
 pub(crate) use rows::{NameLoads, by_width, distinct, map_row, with_rows};
 
-/// The maximum number of cells of a table, including empty ones: 2^28, which take 512 MiB.
-pub(crate) const TABLE_LIMIT: usize = 1 << 28;
-
 /// The services of each base, and the operations that plan their changes.
 ///
 /// | task | call |
@@ -252,14 +249,4 @@ pub(crate) fn write_other_digits(
 ) -> fmt::Result {
     let name = base.to_string();
     write!(f, "base {name:?} has {} digits, and the mapping has {digits}", base.digits())
-}
-
-/// Writes that a mapping has no room for this many replicas of each base.
-pub(crate) fn write_too_many_replicas(
-    f: &mut fmt::Formatter<'_>,
-    replicas: usize,
-    digits: Digits,
-) -> fmt::Result {
-    let limit = TABLE_LIMIT / digits.count();
-    write!(f, "{replicas} replicas are too many: with {digits} digits, a base can have {limit}")
 }

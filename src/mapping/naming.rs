@@ -8,7 +8,7 @@ use super::PrefixMapping;
 use crate::cluster::{
     Domain, InputError, Level, Location, Service, ServiceIndex, Topology, names_of,
 };
-use crate::util::{Shown, first_few, lower_case, plural};
+use crate::util::{Limit, Shown, first_few, lower_case, plural};
 
 /// The maximum number of locations that are listed for an ambiguous name.
 const MAX_LISTED_LOCATIONS: usize = 8;
@@ -19,14 +19,8 @@ const MAX_LISTED_SERVICES: usize = 4;
 /// The minimum length of a name in which a typo is suspected.
 const MIN_LENGTH_FOR_TYPOS: usize = 4;
 
-/// The maximum length of such a name. A comparison takes the square of the length.
-const MAX_LENGTH_FOR_TYPOS: usize = 255;
-
 /// The maximum number of suggested locations. If more are similar, none is suggested.
 const MAX_SUGGESTIONS: usize = 3;
-
-/// A pattern can stand for as many names as the cluster has services, and this many more.
-const MAX_SURPLUS_NAMES: usize = 1000;
 
 /// Finds services by the names that the command line, rules files and scenario files accept.
 ///
@@ -82,19 +76,23 @@ impl<'a> Naming<'a> {
     /// The names that a pattern with braces stands for, as in
     /// [`Location::expand`](crate::Location::expand). They need not exist.
     ///
-    /// A name stays as it is if it matches as it is typed, if it is no valid pattern, or if it stands
-    /// for over 1,000 names more than the cluster has services, or for megabytes of long names.
+    /// A name stays as it is if it matches as it is typed, if it is no valid pattern, or if it is
+    /// past a [`Limit`].
     #[must_use]
     pub fn expand(self, name: &str) -> Vec<String> {
-        if let Some(names) = names_of(name, self.cluster.services().len() + MAX_SURPLUS_NAMES)
+        if let Ok(names) = names_of(name)
+            && names.len() > 0
             && self.find_plain(name).is_ok_and(|found| found.is_empty())
         {
-            return names;
+            return names.collect();
         }
         vec![name.to_owned()]
     }
 
     fn unknown_name_error(self, name: &str) -> InputError {
+        if let Err(limit) = names_of(name) {
+            return limit.into();
+        }
         let mut similar = self.similar_locations(name);
         if similar.len() > MAX_SUGGESTIONS {
             similar.clear();
@@ -139,7 +137,7 @@ impl<'a> Naming<'a> {
 
     /// The locations with the same digits as a name, and nearly the same letters.
     pub(crate) fn locations_within_typo(self, name: &str) -> impl Iterator<Item = &'a str> {
-        let is_checked = (MIN_LENGTH_FOR_TYPOS..=MAX_LENGTH_FOR_TYPOS).contains(&name.len());
+        let is_checked = (MIN_LENGTH_FOR_TYPOS..=Limit::Name.max()).contains(&name.len());
         let domains = is_checked.then(|| self.cluster.domains_with_digits_of(name));
         let locations = domains.into_iter().flatten().map(Domain::name);
         let lower_name = lower_case(name);

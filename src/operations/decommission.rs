@@ -342,14 +342,6 @@ pub enum DecommissionError {
         /// The digits of the mapping.
         digits: Digits,
     },
-    /// A mapping has no room for this many replicas of each base.
-    #[error("{}", RebalanceError::TooManyReplicas { replicas: *replicas, digits: *digits })]
-    TooManyReplicas {
-        /// The number of replicas.
-        replicas: usize,
-        /// The digits of the mapping.
-        digits: Digits,
-    },
     /// The mapping and the topology together have too many names.
     #[error("{}", RebalanceError::TooManyNames { count: *count })]
     TooManyNames {
@@ -388,9 +380,6 @@ impl fmt::Debug for DecommissionError {
             }
             Self::NotHeld { base } => debug_struct!(f, NotHeld { base }),
             Self::OtherDigits { base, digits } => debug_struct!(f, OtherDigits { base, digits }),
-            Self::TooManyReplicas { replicas, digits } => {
-                debug_struct!(f, TooManyReplicas { replicas, digits })
-            }
             Self::TooManyNames { count } => debug_struct!(f, TooManyNames { count }),
             Self::Stranded { base } => debug_struct!(f, Stranded { base }),
             Self::DeadBases { count, first } => debug_struct!(f, DeadBases { count, first }),
@@ -408,9 +397,6 @@ impl DecommissionError {
                 Self::AmbiguousService { service, address, located }
             }
             RebalanceError::OtherDigits { base, digits } => Self::OtherDigits { base, digits },
-            RebalanceError::TooManyReplicas { replicas, digits } => {
-                Self::TooManyReplicas { replicas, digits }
-            }
             RebalanceError::TooManyNames { count } => Self::TooManyNames { count },
             RebalanceError::DeadBases { count, first } => Self::DeadBases { count, first },
             RebalanceError::MissingBases { .. } => unreachable!("a missing base frees no replica"),

@@ -6,7 +6,7 @@ use thiserror::Error;
 
 use crate::mapping::{AssignError, PrefixMapping};
 use crate::plan::Plan;
-use crate::util::Shown;
+use crate::util::{Limit, Shown};
 
 impl PrefixMapping {
     /// Plans to give services new addresses, from pairs of an old and a new address.
@@ -57,7 +57,7 @@ impl PrefixMapping {
                 None => name,
             });
             after.assign_services(base, new_row).map_err(|error| match error {
-                AssignError::TooLarge { .. } => ReaddressError::TooMany,
+                AssignError::Limit(_) => ReaddressError::TooMany,
                 _ => ReaddressError::Taken { base: base.first_prefix().to_string() },
             })?;
         }
@@ -84,7 +84,7 @@ pub enum ReaddressError {
         base: String,
     },
     /// The mapping would have too many services.
-    #[error("a mapping can have at most 65535 services")]
+    #[error("{}", Limit::Services)]
     TooMany,
     /// A new address is empty.
     #[error("the new address of {} is empty", Shown(old))]

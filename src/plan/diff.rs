@@ -12,7 +12,7 @@ use thiserror::Error;
 use super::{Origin, Plan};
 use crate::cluster::{Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{LIMIT, MappingIndex, PlanIndex, renumbered};
+use crate::util::{LIMIT, Limit, MappingIndex, PlanIndex, renumbered};
 
 impl PrefixMapping {
     /// Returns the plan that changes this mapping into another.
@@ -237,7 +237,7 @@ pub enum DiffError {
         new: Digits,
     },
     /// Together, the mappings have more names than one mapping can have.
-    #[error("the two mappings name {count} services: at most {LIMIT} fit")]
+    #[error("{}: the two mappings name {count}", Limit::Services)]
     TooManyNames {
         /// The number of names.
         count: usize,

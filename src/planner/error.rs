@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use crate::cluster::{Base, Digits, ServiceIndex, unknown_names};
-use crate::mapping::{write_other_digits, write_too_many_replicas};
+use crate::cluster::{Base, Digits, unknown_names};
+use crate::mapping::write_other_digits;
 use crate::placement::Unsatisfiable;
-use crate::util::{Shown, Written, plural};
+use crate::util::{Limit, Shown, Written, plural};
 
 /// The reason why there is no plan.
 ///
@@ -59,14 +59,6 @@ pub enum RebalanceError {
         /// The digits of the mapping.
         digits: Digits,
     },
-    /// A mapping has no room for this many replicas of each base.
-    #[error("{}", Written(|f| write_too_many_replicas(f, *replicas, *digits)))]
-    TooManyReplicas {
-        /// The number of replicas.
-        replicas: usize,
-        /// The digits of the mapping.
-        digits: Digits,
-    },
     /// The mapping and the topology together have too many names.
     #[error("{}", Written(|f| write_too_many_names(f, *count)))]
     TooManyNames {
@@ -103,8 +95,7 @@ pub enum RebalanceError {
 
 /// Writes that a cluster and a mapping have too many names together.
 pub(crate) fn write_too_many_names(f: &mut fmt::Formatter<'_>, count: usize) -> fmt::Result {
-    let limit = ServiceIndex::LIMIT;
-    write!(f, "the cluster and the mapping have {count} services: expected at most {limit}")
+    write!(f, "{}: the cluster and the mapping have {count}", Limit::Services)
 }
 
 /// Writes both meanings of a name. The arguments are the fields of

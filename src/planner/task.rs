@@ -10,7 +10,7 @@ use super::names::TaskIndices;
 use super::roles::{NamedServices, Roles, sparing_dead_bases};
 use super::survey::Survey;
 use crate::cluster::{Level, ServiceIndex, Topology};
-use crate::mapping::{Alias, PrefixMapping, RawChange, TABLE_LIMIT, distinct};
+use crate::mapping::{Alias, PrefixMapping, RawChange, distinct};
 use crate::options::{DeadBases, MissingBases};
 use crate::placement::{DomainCaps, Shares, Unsatisfiable};
 use crate::plan::{Origin, Plan, Proof, Settings};
@@ -107,9 +107,6 @@ impl<'a> Task<'a> {
 
         let digits = mapping.digits();
         let replicas = goal.rules().replicas();
-        if usize::from(replicas) > TABLE_LIMIT / digits.count() {
-            return Err(RebalanceError::TooManyReplicas { replicas: replicas.into(), digits });
-        }
         let ids = TaskIndices::new(&places, topology.services().len())
             .map_err(|count| RebalanceError::TooManyNames { count })?;
         let roles = named.roles(&mapping, &topology, &ids, &goal)?;

@@ -7,13 +7,13 @@ use std::fmt;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::cluster::Topology;
-use crate::mapping::{PrefixMapping, TABLE_LIMIT};
+use crate::cluster::{PREFIXES, Topology};
+use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::planner::limited::curve::Milestone;
 use crate::planner::{RebalanceError, Task};
 use crate::proof::{Certificate, Goal};
-use crate::util::{distinct_sorted, plural};
+use crate::util::{Limit, distinct_sorted, plural};
 
 /// The printed curve has a row for each of its points, and for this many equal steps.
 const STEPS: usize = 10;
@@ -56,8 +56,9 @@ fn ascending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<CurvePoin
     let points = Vec::<CurvePoint>::deserialize(deserializer)?;
     // No mapping has more replicas. Larger numbers would overflow between two points.
     let largest = points.iter().flat_map(|point| [point.moves, point.misplaced, point.price]).max();
-    if let Some(number) = largest.filter(|number| *number > TABLE_LIMIT) {
-        return Err(D::Error::custom(format!("expected at most {TABLE_LIMIT}, not {number}")));
+    let most = PREFIXES * Limit::Replicas.max();
+    if let Some(number) = largest.filter(|number| *number > most) {
+        return Err(D::Error::custom(format!("expected at most {most}, not {number}")));
     }
 
     let starts_at_zero = points.first().is_some_and(|first| first.moves == 0);

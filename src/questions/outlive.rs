@@ -34,7 +34,7 @@ use serde::Serialize;
 
 use crate::cluster::{Level, MinDist, Rules, Topology};
 use crate::files::Setup;
-use crate::mapping::{PrefixMapping, TABLE_LIMIT};
+use crate::mapping::PrefixMapping;
 use crate::operations::ReplaceError;
 use crate::options::RebalanceOptions;
 use crate::placement::{Addition, Held};
@@ -224,13 +224,6 @@ impl PrefixMapping {
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
         let target = topology.drained(&drained);
-        // The search would try each lower number, before the plan for this one fails.
-        let (replicas, digits) = (usize::from(options.get_rules().replicas()), self.digits());
-        if replicas > TABLE_LIMIT / digits.count()
-            && usize::from(failure.losses) <= target.available()
-        {
-            return Err(RebalanceError::TooManyReplicas { replicas, digits });
-        }
         let candidates = candidates_with_grown_caps(&target, options.get_rules(), failure);
 
         let mut ways = Vec::new();

@@ -113,12 +113,8 @@ impl Case<'_> {
         let options = BootstrapOptions::new(self.options.rules).seed(seed);
         let result =
             PrefixMapping::bootstrap(&self.open_topology(), self.mapping.digits(), &options);
-        let first = result.map_err(|error| match error {
-            BootstrapError::Unsatisfiable(proof) => RebalanceError::Unsatisfiable(proof),
-            BootstrapError::TooManyReplicas { replicas, digits } => {
-                RebalanceError::TooManyReplicas { replicas, digits }
-            }
-        })?;
+        let first = result
+            .map_err(|BootstrapError::Unsatisfiable(proof)| RebalanceError::Unsatisfiable(proof))?;
         let empty = PrefixMapping::new(self.mapping.digits());
         Ok(empty.diff(&first, None).expect("the digits are equal, and only one mapping has names"))
     }

@@ -1,6 +1,7 @@
 //! Helpers for serde: objects with distinct keys, objects of computed values, and the offset of an
 //! error.
 
+use super::Limit;
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 use std::marker::PhantomData;
@@ -40,6 +41,7 @@ where
                 return Err(A::Error::custom(format_args!("{key} stands twice: expected it once")));
             }
             entries.insert(key, value);
+            Limit::Names.check(entries.len()).map_err(A::Error::custom)?;
         }
         Ok(entries)
     }
@@ -57,8 +59,7 @@ macro_rules! serialize_object {
 pub(crate) use serialize_object;
 
 /// The byte offset at which `serde_json` stopped in a text.
-#[must_use]
-pub fn byte_offset(text: &str, error: &serde_json::Error) -> usize {
+pub(crate) fn byte_offset(text: &str, error: &serde_json::Error) -> usize {
     if error.is_eof() {
         return text.len();
     }

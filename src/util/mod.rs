@@ -3,26 +3,30 @@
 
 mod debug;
 #[cfg(test)]
+#[expect(dead_code, reason = "the properties of the core are in `tests/`")]
 pub(crate) mod depth;
 mod example;
-pub(crate) mod excerpt;
 pub(crate) mod index;
 mod json;
+mod limit;
 mod lists;
 mod lookup;
+mod scalar;
 mod text;
 mod uncompared;
 
+pub use limit::Limit;
 pub use text::{WordError, grouped, plural};
 
 pub(crate) use debug::{Brief, BriefText, debug_struct, each_brief};
 pub(crate) use example::example;
-pub(crate) use excerpt::{Excerpt, Scalar, USUAL_ROOM};
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, renumbered};
-pub use json::byte_offset;
-pub(crate) use json::{distinct, serialize_object};
+pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
 pub(crate) use lookup::Lookup;
+pub(crate) use scalar::Scalar;
+#[cfg(feature = "review")]
+pub(crate) use scalar::flat;
 pub(crate) use text::{
     Listed, Shown, Written, first_few, lower_case, padded, read_whole, read_word,
 };

@@ -121,16 +121,16 @@ proptest! {
 }
 
 #[test]
-fn more_replicas_than_a_mapping_can_hold_are_rejected() {
-    let topology = (0..4097).map(|index| format!("s{index:04}=h{index}")).join(" ");
-    let topology = notation::topology(&topology);
-    let options = BootstrapOptions::new(notation::rules(4097, 1));
-    let error = PrefixMapping::bootstrap(&topology, Digits::MAX, &options).unwrap_err();
-    assert_eq!(
-        error.to_string(),
-        "4097 replicas are too many: with 4 digits, a base can have 4096"
-    );
-    assert!(PrefixMapping::bootstrap(&topology, notation::digits(1), &options).is_ok());
+fn a_base_can_have_32_replicas_and_no_more() {
+    let topology =
+        notation::topology(&(0..33).map(|index| format!("s{index:02}=h{index}")).join(" "));
+    let rules = notation::rules(32, 1);
+    let mapping =
+        PrefixMapping::bootstrap(&topology, notation::digits(1), &BootstrapOptions::new(rules))
+            .unwrap();
+    assert!(mapping.iter().all(|(_, services)| services.len() == 32));
+    assert_eq!(rules.with_replicas(33), Err(meta0::parts::RulesError::TooManyReplicas));
+    assert_eq!(meta0::Rules::new(33), rules.with_replicas(33));
 }
 
 /// Users can repeat a bootstrap from its seed, so no later version may change these unnoticed.

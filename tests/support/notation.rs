@@ -215,5 +215,5 @@ pub(crate) fn short_json(mapping: &PrefixMapping) -> String {
 
 /// A cluster with the weights and limits of a rules file.
 pub(crate) fn weighed(file: &RulesFile, cluster: &Topology) -> Result<Topology, InputError> {
-    Naming { cluster, mapping: None }.weigh(file, "[]")
+    Naming { cluster, mapping: None }.weigh(file, meta0::files::Sizes::Json("[]"))
 }

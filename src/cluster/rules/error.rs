@@ -1,7 +1,7 @@
 //! Errors of rules that no base could satisfy.
 
 use crate::cluster::location::Level;
-use crate::util::plural;
+use crate::util::{Limit, plural};
 
 /// The reason why no base could satisfy the rules, on any topology.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -10,6 +10,9 @@ pub enum RulesError {
     /// The number of replicas is 0.
     #[error("a base can't have 0 replicas: expected 1 or more")]
     NoReplicas,
+    /// The number of replicas is above [`Limit::Replicas`].
+    #[error("{}", Limit::Replicas)]
+    TooManyReplicas,
     /// The rules ask to survive the loss of more domains than a base has replicas beyond its
     /// quorum.
     #[error(
@@ -38,7 +41,7 @@ impl RulesError {
     #[must_use]
     pub const fn key(&self) -> &'static str {
         match self {
-            Self::NoReplicas => "replicas",
+            Self::NoReplicas | Self::TooManyReplicas => "replicas",
             Self::TooMuchDegradation { .. } => "degradation",
             Self::NoReplicaAllowed { .. } => "at_most",
         }

@@ -11,7 +11,7 @@ use std::num::NonZeroU16;
 use serde::{Deserialize, Serialize};
 
 use super::location::{Level, MinDist};
-use crate::util::padded;
+use crate::util::{Limit, padded};
 
 pub use error::RulesError;
 
@@ -105,7 +105,7 @@ impl Rules {
     ///
     /// # Errors
     ///
-    /// [`RulesError::NoReplicas`] if `replicas` is 0.
+    /// [`RulesError`] unless `replicas` is from 1 to 32.
     ///
     /// # Examples
     ///
@@ -120,10 +120,7 @@ impl Rules {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn new(replicas: u16) -> Result<Self, RulesError> {
-        match NonZeroU16::new(replicas) {
-            Some(replicas) => Ok(Self { replicas, ..Self::DEFAULT }),
-            None => Err(RulesError::NoReplicas),
-        }
+        Self::DEFAULT.with_replicas(replicas)
     }
 
     /// Sets the minimum distance between two replicas of a base. Defaults to [`MinDist::VOLUME`].
@@ -342,6 +339,9 @@ impl Rules {
     /// ```
     pub const fn with_replicas(self, replicas: u16) -> Result<Self, RulesError> {
         let Some(replicas) = NonZeroU16::new(replicas) else { return Err(RulesError::NoReplicas) };
+        if Limit::Replicas.check(replicas.get() as usize).is_err() {
+            return Err(RulesError::TooManyReplicas);
+        }
         // The setter checks the degradation against the new number of replicas.
         Self { replicas, ..self }.degradation(self.degradation)
     }

@@ -1,13 +1,13 @@
 //! The lists of services that a run reads, of any type.
 
-use serde_json::Value;
+use serde_json::value::RawValue;
 
-use super::{ServiceList, ServiceListError, fields_of, read_location, read_score_state};
+use super::{Fields, ServiceList, ServiceListError, read_location, read_score_state};
 use crate::cluster::{Location, MissingLocation, Service};
 
 impl ServiceList {
     /// Reads the services of any type from the entries of the conscience.
-    pub(crate) fn of_any_type(entries: &[Value]) -> Result<Self, ServiceListError> {
+    pub(crate) fn of_any_type(entries: &[&RawValue]) -> Result<Self, ServiceListError> {
         let mut services = Vec::new();
         for (place, entry) in entries.iter().enumerate() {
             services.push(read_service_of_any_type(place, entry)?);
@@ -18,8 +18,8 @@ impl ServiceList {
 
 /// Reads an entry of the conscience. No plan depends on the result, so a location or a score that
 /// can't be read gets its default.
-fn read_service_of_any_type(place: usize, entry: &Value) -> Result<Service, ServiceListError> {
-    let fields = fields_of(place, entry)?;
+fn read_service_of_any_type(place: usize, entry: &RawValue) -> Result<Service, ServiceListError> {
+    let fields = &Fields::of_json(entry).ok_or(ServiceListError::NotAnObject { place })?;
     let address = fields.get(&["addr"]).text().ok_or(ServiceListError::NoAddress { place })?;
     let location = read_location(address, fields, MissingLocation::Refuse)
         .unwrap_or_else(|_| Location::of_host(address));

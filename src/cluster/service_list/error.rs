@@ -3,7 +3,7 @@
 use std::str::Utf8Error;
 
 use crate::cluster::location::LocationError;
-use crate::util::{LIMIT, Shown, grouped};
+use crate::util::{Limit, Shown};
 
 /// Why a list of services can't be read.
 #[derive(Debug, thiserror::Error)]
@@ -28,9 +28,9 @@ pub enum ServiceListError {
     /// The text is JSON, but not an array.
     #[error("the list of services is not an array: expected the output of the conscience")]
     NotAnArray,
-    /// The list has more meta1 services than a topology can have.
-    #[error("the list exceeds the limit of {} services", grouped(LIMIT))]
-    TooManyServices,
+    /// The list has too many meta1 services, or a name that is too long.
+    #[error(transparent)]
+    Limit(#[from] Limit),
     /// An entry is not an object.
     #[error("entry {place} of the list is not an object")]
     NotAnObject {

@@ -1,26 +1,16 @@
 //! The fields of a service, whatever the form of its list.
 
-use serde_json::{Map, Value};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-use crate::util::{Excerpt, USUAL_ROOM, read_whole};
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
 
-/// The keys that are read. Those of tags and scores are in objects of their own.
-#[rustfmt::skip]
-pub(crate) const KEYS: [&str; 31] = [
-    "addr", "Addr", "Id", "address", "id", "Service Id", "location", "Location", "type", "Type",
-    "up", "Up", "score", "Score", "Scores", "Locks", "Slots", "weight", "Weight", "max_load",
-    "put_locked", "scores", "score.put", "score.get", "tags", "tag.loc", "tag.up", "tag.slots",
-    "tag.service_id", "tag.putlock", "tag.getlock",
-];
-
-/// Reads the keys of an entry that [`Fields`] needs.
-pub(super) fn entry_reader() -> Excerpt<impl Fn(&str) -> Option<usize>> {
-    let room_of = |key: &str| (KEYS.contains(&key) || is_size(key)).then_some(USUAL_ROOM);
-    Excerpt { room: USUAL_ROOM, room_of }
-}
+use crate::util::{Limit, read_whole};
 
 /// Whether a key is `size` or `capacity`, alone or with a unit: `size_tb`, `Capacity (GiB)`.
-fn is_size(key: &str) -> bool {
+pub(super) fn is_size(key: &str) -> bool {
     let after = |word: &str| {
         let (start, rest) = key.split_at_checked(word.len())?;
         start.eq_ignore_ascii_case(word).then_some(rest)
@@ -40,65 +30,121 @@ pub(super) fn letters(key: &str) -> String {
     key.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "")
 }
 
+/// A JSON string. It is copied only if it has an escape.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
+
+/// A value of a list. An array or an object stays text, so that a large one takes no memory.
+enum Stored<'a> {
+    Text(Cow<'a, str>),
+    Json(&'a str),
+}
+
+impl<'a> Stored<'a> {
+    fn of_json(json: &'a RawValue) -> Self {
+        if json.get().starts_with('"')
+            && let Ok(Text(text)) = Text::deserialize(json)
+        {
+            return Self::Text(text);
+        }
+        Self::Json(json.get())
+    }
+
+    fn field(&self) -> Field<'_> {
+        match self {
+            Self::Text(text) => Field::from_text(text),
+            Self::Json("null") => Field::Absent,
+            Self::Json(json) => Field::Other(json),
+        }
+    }
+}
+
+/// The keys of an object, each with its value.
+type Object<'a> = Vec<(Cow<'a, str>, Stored<'a>)>;
+
+/// `None` if the text is not an object.
+fn read_object(json: &str) -> Option<Object<'_>> {
+    let values: BTreeMap<Text<'_>, &RawValue> = serde_json::from_str(json).ok()?;
+    Some(values.into_iter().map(|(Text(key), json)| (key, Stored::of_json(json))).collect())
+}
+
 /// A service as it is in the list.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Fields<'a>(pub(super) &'a Map<String, Value>);
+#[derive(Default)]
+pub(crate) struct Fields<'a> {
+    own: Object<'a>,
+    /// The conscience has tags and scores in objects of their own, under their full keys.
+    tags: Object<'a>,
+    scores: Object<'a>,
+}
 
 impl<'a> Fields<'a> {
+    /// `None` if the entry is not an object.
+    pub(crate) fn of_json(entry: &'a RawValue) -> Option<Self> {
+        let own = read_object(entry.get())?;
+        let nested = |name| match own.iter().find(|(key, _)| key == name) {
+            Some((_, Stored::Json(json))) => read_object(json).unwrap_or_default(),
+            _ => Object::new(),
+        };
+        Some(Self { tags: nested("tags"), scores: nested("scores"), own })
+    }
+
+    pub(super) fn of_cells(cells: impl IntoIterator<Item = (&'a str, String)>) -> Self {
+        let own = cells.into_iter().map(|(key, cell)| (key.into(), Stored::Text(cell.into())));
+        Self { own: own.collect(), ..Self::default() }
+    }
+
+    /// The tags of the conscience, and then the keys of the entry itself.
+    #[cfg(feature = "review")]
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&str, Field<'_>)> {
+        self.tags.iter().chain(&self.own).map(|(key, value)| (&**key, value.field()))
+    }
+
     /// The field with the first of these keys that the service has.
-    pub(super) fn first(self, keys: &[&str]) -> Option<Field<'a>> {
-        keys.iter().find_map(|key| self.value(key)).map(Field::new)
+    pub(crate) fn first(&self, keys: &[&str]) -> Option<Field<'_>> {
+        keys.iter().find_map(|key| self.field(key))
     }
 
     /// The keys of sizes under which the service has a value.
-    pub(super) fn size_keys(self) -> impl Iterator<Item = &'a String> {
-        let sizes = self.0.iter().filter(|(key, _)| is_size(key));
-        sizes.filter(|(_, value)| !matches!(Field::new(value), Field::Absent)).map(|(key, _)| key)
+    pub(super) fn size_keys(&self) -> impl Iterator<Item = &str> {
+        let sizes = self.own.iter().filter(|(key, _)| is_size(key));
+        sizes.filter(|(_, value)| value.field() != Field::Absent).map(|(key, _)| &**key)
     }
 
-    /// The conscience has tags and scores in objects of their own, under their full keys.
-    fn value(self, key: &str) -> Option<&'a Value> {
-        debug_assert!(KEYS.contains(&key), "{key} is skipped in a large entry");
-        if key.starts_with("tag.") {
-            self.0.get("tags")?.get(key)
-        } else if key.starts_with("score.") {
-            self.0.get("scores")?.get(key)
+    fn field(&self, wanted: &str) -> Option<Field<'_>> {
+        let object = if wanted.starts_with("tag.") {
+            &self.tags
+        } else if wanted.starts_with("score.") {
+            &self.scores
         } else {
-            self.0.get(key)
-        }
+            &self.own
+        };
+        object.iter().find(|(key, _)| key == wanted).map(|(_, value)| value.field())
     }
 
     /// Like [`Self::first`], but a service without any of these keys has no value.
-    pub(super) fn get(self, keys: &[&str]) -> Field<'a> {
+    pub(crate) fn get(&self, keys: &[&str]) -> Field<'_> {
         self.first(keys).unwrap_or(Field::Absent)
     }
 
     /// A value that the conscience has under `key`. The command line has it as a part of a column:
     /// the column `Scores` with the text `put=20 get=20` has the parts `put` and `get`.
-    pub(super) fn get_or_part(self, key: &str, column: &str, part: &str) -> Field<'a> {
+    pub(super) fn get_or_part(&self, key: &str, column: &str, part: &str) -> Field<'_> {
         self.first(&[key]).unwrap_or_else(|| self.get(&[column]).part(part))
     }
 }
 
 /// The value of one key of a service.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Field<'a> {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Field<'a> {
     /// `null`, `"n/a"` or an empty text.
     Absent,
     /// A text without the white space around it, since pasted addresses often have some.
     Text(&'a str),
-    Other(&'a Value),
+    /// The JSON of any other value.
+    Other(&'a str),
 }
 
 impl<'a> Field<'a> {
-    fn new(value: &'a Value) -> Self {
-        match value {
-            Value::Null => Self::Absent,
-            Value::String(text) => Self::from_text(text),
-            _ => Self::Other(value),
-        }
-    }
-
     fn from_text(text: &'a str) -> Self {
         match text.trim() {
             "" | "n/a" => Self::Absent,
@@ -106,7 +152,7 @@ impl<'a> Field<'a> {
         }
     }
 
-    pub(super) const fn text(self) -> Option<&'a str> {
+    pub(crate) const fn text(self) -> Option<&'a str> {
         if let Self::Text(text) = self { Some(text) } else { None }
     }
 
@@ -128,8 +174,10 @@ impl<'a> Field<'a> {
         let number = match self {
             Self::Absent => return Ok(None),
             Self::Text(text) => read_whole(text),
-            // A number such as `80.0` is no integer in JSON, but its text is a whole number.
-            Self::Other(value) => value.as_i64().or_else(|| read_whole(&value.to_string())),
+            // A number such as `8e1` is a whole number too.
+            Self::Other(json) => {
+                read_whole(json).or_else(|| read_whole(&json.parse::<f64>().ok()?.to_string()))
+            }
         };
         number.map(Some).ok_or_else(|| self.to_json())
     }
@@ -138,16 +186,23 @@ impl<'a> Field<'a> {
     pub(super) fn boolean(self) -> Result<Option<bool>, String> {
         match self {
             Self::Absent => Ok(None),
-            Self::Text(text) if text.eq_ignore_ascii_case("true") => Ok(Some(true)),
-            Self::Text(text) if text.eq_ignore_ascii_case("false") => Ok(Some(false)),
-            Self::Other(Value::Bool(value)) => Ok(Some(*value)),
+            Self::Text(text) | Self::Other(text) if text.eq_ignore_ascii_case("true") => {
+                Ok(Some(true))
+            }
+            Self::Text(text) | Self::Other(text) if text.eq_ignore_ascii_case("false") => {
+                Ok(Some(false))
+            }
             _ => Err(self.to_json()),
         }
     }
 
-    pub(super) fn to_json(self) -> String {
+    pub(crate) fn to_json(self) -> String {
         match self {
-            Self::Other(value) => value.to_string(),
+            // A wrong value can be a large array.
+            Self::Other(json) => {
+                let start: String = json.chars().take(Limit::Name.max()).collect();
+                start.parse::<Value>().map_or(start, |value| value.to_string())
+            }
             _ => Value::from(self.text()).to_string(),
         }
     }
@@ -177,7 +232,7 @@ const OTHER_TYPES: [&str; 14] = [
 ///
 /// A slot is named after the type of its services, such as `rawx` or `rawx-even`. A slot with any
 /// other name may have meta1 services.
-pub(super) fn other_type(fields: Fields<'_>) -> Option<&str> {
+pub(super) fn other_type<'f>(fields: &'f Fields<'_>) -> Option<&'f str> {
     if let Some(service_type) = fields.get(&["type", "Type"]).text() {
         return if service_type == META1 { None } else { Some(service_type) };
     }

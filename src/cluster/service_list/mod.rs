@@ -12,16 +12,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
 
-use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
-use serde_json::Value;
+use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
 
-use self::fields::{Field, Fields, entry_reader, letters, other_type};
+use self::fields::{is_size, letters, other_type};
 use super::location::Location;
 use super::service::Service;
-use crate::util::{Brief, LIMIT, byte_offset, debug_struct};
+use crate::util::{Brief, Limit, Scalar, byte_offset, debug_struct};
 
 pub use error::ServiceListError;
-pub(super) use fields::KEYS;
+pub(crate) use fields::{Field, Fields};
 
 /// What to do with a service that has no location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -39,7 +39,7 @@ pub enum MissingLocation {
 /// Three forms are recognized by their fields, separately for each service: those of the conscience,
 /// of `openio cluster list meta1 -f json`, and of [`Service`] with serde. `docs/formats.md` describes
 /// them. Services of other types than meta1 are skipped and counted. Only the program reads CSV and
-/// tables: make a [`Service`] of each row instead.
+/// tables: give their cells to [`ServiceList::from_rows`].
 ///
 /// Takes linear time in the length of the text. The heap has the result, and the fields of one
 /// service.
@@ -81,8 +81,10 @@ pub fn read_services(
         .map_err(|source| ServiceListError::NotUtf8 { offset: source.valid_up_to(), source })?;
     let json = text.strip_prefix('\u{FEFF}').unwrap_or(text);
 
-    let source = match read_array(json, without_location) {
-        Ok(list) => return list.and_then(ServiceList::require_scores),
+    let source = match read_entries(json) {
+        Ok(entries) => {
+            return ServiceList::read(entries.into_iter().map(Fields::of_json), without_location);
+        }
         // The text is valid so far, but not an array. Invalid JSON in the rest is reported first.
         Err(error) if error.is_data() => match serde_json::from_str::<IgnoredAny>(json) {
             Ok(_) => return Err(ServiceListError::NotAnArray),
@@ -97,46 +99,12 @@ pub fn read_services(
     Err(ServiceListError::Syntax { offset, source })
 }
 
-/// A list, or the error of its first invalid entry.
-type ListResult = Result<ServiceList, ServiceListError>;
-
-/// Reads the entries. The outer error means that the text is not one JSON array.
-fn read_array(json: &str, without_location: MissingLocation) -> serde_json::Result<ListResult> {
-    let mut reader = serde_json::Deserializer::from_str(json);
-    let list = reader.deserialize_any(ListVisitor { without_location })?;
-    reader.end()?;
-    Ok(list)
-}
-
-/// Reads an array entry by entry, so that only one of them is in memory.
-struct ListVisitor {
-    without_location: MissingLocation,
-}
-
-impl<'de> Visitor<'de> for ListVisitor {
-    type Value = ListResult;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a list of services")
+fn read_entries(json: &str) -> serde_json::Result<Vec<&RawValue>> {
+    // A raw value is not decoded, so an escape that stands for no character would pass.
+    if json.contains("\\u") {
+        serde_json::from_str::<Vec<Scalar>>(json)?;
     }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut entries: A) -> Result<ListResult, A::Error> {
-        let mut list = ServiceList::default();
-        let mut place = 0;
-        while let Some(entry) = entries.next_element_seed(entry_reader())? {
-            if let Err(error) = list.add(place, &entry, self.without_location) {
-                // The rest is still read: invalid JSON in it is reported instead.
-                while entries.next_element_seed(entry_reader())?.is_some() {}
-                return Ok(Err(error));
-            }
-            if list.services.len() > LIMIT {
-                while entries.next_element::<IgnoredAny>()?.is_some() {}
-                return Ok(Err(ServiceListError::TooManyServices));
-            }
-            place += 1;
-        }
-        Ok(Ok(list))
-    }
+    serde_json::from_str(json)
 }
 
 /// The services of a list, in its order, with the numbers of skipped services and of missing
@@ -167,14 +135,57 @@ impl fmt::Debug for ServiceList {
 }
 
 impl ServiceList {
+    /// Reads services from rows of keys and cells. A row means what the JSON object with the same keys
+    /// means to [`read_services`].
+    ///
+    /// # Errors
+    ///
+    /// [`ServiceListError`] for the first invalid row.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::{MissingLocation, parts::ServiceList};
+    ///
+    /// let row = [("address", "a:1".to_owned()), ("up", "False".to_owned())];
+    /// let list = ServiceList::from_rows([row], MissingLocation::UseHost)?;
+    /// assert!(!list.services()[0].is_up());
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    pub fn from_rows<'a>(
+        rows: impl IntoIterator<Item: IntoIterator<Item = (&'a str, String)>>,
+        without_location: MissingLocation,
+    ) -> Result<Self, ServiceListError> {
+        Self::read(rows.into_iter().map(|row| Some(Fields::of_cells(row))), without_location)
+    }
+
+    /// Whether a key or a column has sizes: `size` or `capacity`, alone or with a unit.
+    #[must_use]
+    pub fn is_size(key: &str) -> bool {
+        is_size(key)
+    }
+
+    /// An entry is `None` if it is not an object.
+    fn read<'a>(
+        entries: impl Iterator<Item = Option<Fields<'a>>>,
+        without_location: MissingLocation,
+    ) -> Result<Self, ServiceListError> {
+        let mut list = Self::default();
+        for (place, entry) in entries.enumerate() {
+            let fields = entry.ok_or(ServiceListError::NotAnObject { place })?;
+            list.add(place, &fields, without_location)?;
+            Limit::Services.check(list.services.len())?;
+        }
+        list.require_scores()
+    }
+
     /// Adds an entry if it is a meta1 service, and counts it otherwise.
     fn add(
         &mut self,
         place: usize,
-        entry: &Value,
+        fields: &Fields<'_>,
         without_location: MissingLocation,
     ) -> Result<(), ServiceListError> {
-        let fields = fields_of(place, entry)?;
         if let Some(service_type) = other_type(fields) {
             self.passed_over += 1;
             *self.other_types.entry(service_type.to_owned()).or_default() += 1;
@@ -186,6 +197,10 @@ impl ServiceList {
         let is_from_openio = openio_address.is_some();
         let address_field = openio_address.unwrap_or_else(|| fields.get(&["address"]));
         let address = address_field.text().ok_or(ServiceListError::NoAddress { place })?;
+        let id = fields.get(&["tag.service_id", "Service Id", "id"]).text();
+        for name in [Some(address), id, fields.get(&LOCATION_KEYS).text()].into_iter().flatten() {
+            Limit::Name.check(name.len())?;
+        }
         let location = read_location(address, fields, without_location)?;
 
         let state = read_score_state(address, fields)?;
@@ -207,7 +222,7 @@ impl ServiceList {
         for key in fields.size_keys() {
             let is_same = |known: &String| known == key || letters(known) == letters(key);
             if self.size_keys.len() < 2 && !self.size_keys.iter().any(is_same) {
-                self.size_keys.push(key.clone());
+                self.size_keys.push(key.to_owned());
             }
         }
 
@@ -219,7 +234,7 @@ impl ServiceList {
             .with_weight(read_weight(address, fields)?)
             .with_blank_weight(is_blank)
             .with_max_load(read_max_load(address, fields)?);
-        if let Some(id) = fields.get(&["tag.service_id", "Service Id", "id"]).text() {
+        if let Some(id) = id {
             service = service.with_id(id);
         }
         self.services.push(service);
@@ -281,16 +296,14 @@ impl ServiceList {
     }
 }
 
-fn fields_of(place: usize, entry: &Value) -> Result<Fields<'_>, ServiceListError> {
-    entry.as_object().map(Fields).ok_or(ServiceListError::NotAnObject { place })
-}
+const LOCATION_KEYS: [&str; 3] = ["tag.loc", "Location", "location"];
 
 fn read_location(
     address: &str,
-    fields: Fields<'_>,
+    fields: &Fields<'_>,
     without_location: MissingLocation,
 ) -> Result<Location, ServiceListError> {
-    let Some(text) = fields.get(&["tag.loc", "Location", "location"]).text() else {
+    let Some(text) = fields.get(&LOCATION_KEYS).text() else {
         return match without_location {
             MissingLocation::UseHost => Ok(Location::of_host(address)),
             MissingLocation::Refuse => {
@@ -302,7 +315,7 @@ fn read_location(
         .map_err(|source| ServiceListError::Location { address: address.to_owned(), source })
 }
 
-fn read_up(address: &str, fields: Fields<'_>) -> Result<bool, ServiceListError> {
+fn read_up(address: &str, fields: &Fields<'_>) -> Result<bool, ServiceListError> {
     match fields.get(&["tag.up", "Up", "up"]).boolean() {
         Ok(is_up) => Ok(is_up.unwrap_or(true)),
         Err(text) => Err(ServiceListError::Up { address: address.to_owned(), text }),
@@ -311,7 +324,7 @@ fn read_up(address: &str, fields: Fields<'_>) -> Result<bool, ServiceListError> 
 
 const WEIGHT_KEYS: [&str; 2] = ["weight", "Weight"];
 
-fn read_weight(address: &str, fields: Fields<'_>) -> Result<NonZeroU16, ServiceListError> {
+fn read_weight(address: &str, fields: &Fields<'_>) -> Result<NonZeroU16, ServiceListError> {
     let field = fields.get(&WEIGHT_KEYS);
     let refused =
         || ServiceListError::Weight { address: address.to_owned(), text: field.to_json() };
@@ -323,7 +336,7 @@ fn read_weight(address: &str, fields: Fields<'_>) -> Result<NonZeroU16, ServiceL
 
 fn read_max_load(
     address: &str,
-    fields: Fields<'_>,
+    fields: &Fields<'_>,
 ) -> Result<Option<NonZeroU32>, ServiceListError> {
     let field = fields.get(&["max_load"]);
     let refused =
@@ -342,7 +355,7 @@ struct ScoreState {
 }
 
 /// `docs/formats.md` describes the rule.
-fn read_score_state(address: &str, fields: Fields<'_>) -> Result<ScoreState, ServiceListError> {
+fn read_score_state(address: &str, fields: &Fields<'_>) -> Result<ScoreState, ServiceListError> {
     let read_score = |field: Field<'_>| {
         field
             .integer()
@@ -368,7 +381,7 @@ fn read_score_state(address: &str, fields: Fields<'_>) -> Result<ScoreState, Ser
     }
 }
 
-fn is_locked_for_put_alone(fields: Fields<'_>) -> bool {
+fn is_locked_for_put_alone(fields: &Fields<'_>) -> bool {
     let lock = |key, part| fields.get_or_part(key, "Locks", part).boolean();
     // The scores decide, so a lock that can't be read is not an error.
     lock("tag.putlock", "put") == Ok(Some(true)) && lock("tag.getlock", "get") == Ok(Some(false))

@@ -1,14 +1,13 @@
 //! Errors of topologies.
 
-use crate::cluster::service::ServiceIndex;
-use crate::util::Shown;
+use crate::util::{Limit, Shown};
 
 /// Why services can't form a topology, or why a topology can't be edited.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TopologyError {
     /// There are more services than a topology can have.
-    #[error("the list has {count} services: expected at most {}", ServiceIndex::LIMIT)]
+    #[error("{}: the list has {count}", Limit::Services)]
     TooManyServices {
         /// The number of services.
         count: usize,

@@ -4,17 +4,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
 
-use serde::de::{DeserializeSeed, Error};
+use serde::de::Error;
 use serde::ser::SerializeSeq;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{JoiningRules, Topology};
 use crate::cluster::decimal_weight::DecimalWeight;
 use crate::cluster::location::Location;
 use crate::cluster::service::Service;
-use crate::cluster::service_list::KEYS;
-use crate::util::{Brief, Excerpt, USUAL_ROOM};
+use crate::util::Brief;
 
 /// The first service carries the rules, so that the list also reads as `Vec<Service>`.
 #[derive(Serialize)]
@@ -115,14 +114,33 @@ struct Entry {
     carried_rules: Option<serde_json::Result<Box<RulesEntry>>>,
 }
 
+/// The keys of a [`Service`] and of the rules. Other keys of an entry take no memory.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, expecting = "an entry of a topology")]
+struct KnownKeys {
+    address: Value,
+    id: Value,
+    location: Value,
+    score: Value,
+    up: Value,
+    put_locked: Value,
+    weight: Value,
+    max_load: Value,
+    listed_score: Value,
+    own_weight: Value,
+    unscaled_weight: Value,
+    topology: Value,
+    r#type: Value,
+    at_most: Value,
+    joining: Value,
+}
+
 impl<'de> Deserialize<'de> for Entry {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let room_of = |key: &str| match key {
-            "at_most" | "joining" => Some(usize::MAX),
-            "topology" | "listed_score" | "own_weight" | "unscaled_weight" => Some(USUAL_ROOM),
-            _ => KEYS.contains(&key).then_some(USUAL_ROOM),
-        };
-        let entry = Excerpt { room: USUAL_ROOM, room_of }.deserialize(deserializer)?;
+        let mut entry = json!(KnownKeys::deserialize(deserializer)?);
+        if let Some(keys) = entry.as_object_mut() {
+            keys.retain(|_, value| !value.is_null());
+        }
         let rules_in = |value: &Value| (value["type"] == "rules").then(|| Box::deserialize(value));
         Ok(Self {
             service: Service::deserialize(&entry),

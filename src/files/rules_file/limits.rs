@@ -1,22 +1,20 @@
 //! The keys `at_most` and `max_load` of a rules file: their JSON, and their effect on a topology.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
 use std::slice;
 use std::str::FromStr;
 
-use serde::de::value::MapAccessDeserializer;
-use serde::de::{Deserializer, Error, MapAccess, Visitor};
+use serde::de::{Deserializer, Error};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use super::values::{level_named, read_by_name, unquoted};
-use super::{Naming, RulesFile};
+use super::{Naming, RulesFile, Sizes};
 use crate::cluster::topology::JoiningRules;
 use crate::cluster::{InputError, Level, RuleKey, Rules, Topology};
 use crate::plan::Plan;
-use crate::util::{Shown, read_whole};
+use crate::util::{Shown, flat, read_whole};
 
 /// The name in `max_load` that stands for all services.
 pub(super) const ALL_SERVICES: &str = "*";
@@ -104,49 +102,23 @@ fn read_maximum<T: FromStr, E: Error>(name: &str, value: &Value, range: &str) ->
 pub(super) fn read_max_loads<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, NonZeroU32>, D::Error> {
-    deserializer.deserialize_any(MaxLoadsVisitor)
-}
-
-/// Reads `max_load` directly, since a [`Value`] would hide a name that stands twice.
-struct MaxLoadsVisitor;
-
-impl<'de> Visitor<'de> for MaxLoadsVisitor {
-    type Value = BTreeMap<String, NonZeroU32>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a whole number, 1 or more, or an object with such numbers")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
-        let mut max_loads = BTreeMap::new();
-        for (name, value) in read_by_name(MapAccessDeserializer::new(map))? {
-            let max_load = read_maximum(&name, &value, MAX_LOAD_RANGE)?;
-            max_loads.insert(name, max_load);
+    let mut max_loads = BTreeMap::new();
+    match flat(deserializer)? {
+        Value::Null => {}
+        Value::Object(by_name) => {
+            for (name, value) in by_name {
+                let max_load = read_maximum(&name, &value, MAX_LOAD_RANGE)?;
+                max_loads.insert(name, max_load);
+            }
         }
-        Ok(max_loads)
+        common => {
+            max_loads.insert(
+                ALL_SERVICES.to_owned(),
+                read_maximum("max_load", &common, MAX_LOAD_RANGE)?,
+            );
+        }
     }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<Self::Value, E> {
-        let max_load = read_maximum("max_load", &Value::from(text), MAX_LOAD_RANGE)?;
-        Ok(BTreeMap::from([(ALL_SERVICES.to_owned(), max_load)]))
-    }
-
-    // Numbers are read as text, so that all invalid values get the same message.
-    fn visit_u64<E: Error>(self, number: u64) -> Result<Self::Value, E> {
-        self.visit_str(&number.to_string())
-    }
-
-    fn visit_i64<E: Error>(self, number: i64) -> Result<Self::Value, E> {
-        self.visit_str(&number.to_string())
-    }
-
-    fn visit_f64<E: Error>(self, number: f64) -> Result<Self::Value, E> {
-        self.visit_str(&number.to_string())
-    }
-
-    fn visit_unit<E: Error>(self) -> Result<Self::Value, E> {
-        Ok(BTreeMap::new())
-    }
+    Ok(max_loads)
 }
 
 /// Writes `max_load`. A single maximum for all services is a plain number.
@@ -191,7 +163,7 @@ impl RulesFile {
         let naming = Naming { cluster: topology, mapping: None };
         let mut named = Self { at_most: self.at_most.clone(), ..Self::default() };
         named.remove_names(&self.gone(naming));
-        let mut caps = naming.weigh(&named, "")?.named_caps().clone();
+        let mut caps = naming.weigh(&named, Sizes::Json("[]"))?.named_caps().clone();
 
         // A volume has the cap 1 in all rules.
         for level in Rules::CAPPED_LEVELS {

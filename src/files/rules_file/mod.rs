@@ -7,7 +7,8 @@ mod values;
 mod weights;
 
 pub use limits::Caps;
-pub(crate) use values::{level_named, names, texts, truth, unquoted, whole};
+pub use tags::Sizes;
+pub(crate) use values::{level_named, names, read_by_name, texts, truth, unquoted, whole};
 
 use std::collections::BTreeMap;
 use std::fmt::Display;

@@ -8,23 +8,36 @@ use itertools::Itertools;
 use super::limits::ALL_SERVICES;
 use super::{Naming, RulesFile};
 use crate::cluster::{InputError, ServiceIndex, names_of};
-use crate::util::LIMIT;
-
-/// The maximum number of bytes in the unknown names that the patterns of one file are expanded to.
-const MAX_UNKNOWN_BYTES: usize = 1 << 16;
+use crate::util::Limit;
 
 /// No name of a service or a location has more parts, even with the dots of a host.
 const MAX_PARTS: usize = 16;
 
 impl RulesFile {
+    /// Checks the names of the file without expanding a pattern. Call this before other methods, if the
+    /// file is from a user. [`RulesFile::apply`] does so.
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if the file is past a [`Limit`].
+    pub fn check_limits(&self) -> Result<(), InputError> {
+        let lists = self.drained.iter().chain(&self.held).chain(&self.held_bases);
+        let keys = self.weight.keys().chain(self.max_load.keys());
+        let mut count = 0;
+        for name in lists.chain(keys).chain(self.named_caps().map(|(name, _)| name)) {
+            count += names_of(name)?.len().max(1);
+            Limit::Names.check(count)?;
+        }
+        Ok(())
+    }
+
     /// The names in the file that the cluster no longer has, in ascending order. They have no
     /// effect, so that a removed host doesn't block the repair of its bases.
     ///
     /// An unknown name in `drained` always counts: a host is drained before it leaves, and its name
     /// often resembles those of its neighbors. Another unknown name counts if it overlaps with such
     /// a name. Outside `at_most`, it also counts if it doesn't look misspelled.
-    /// Each name of a pattern counts by itself. After thousands of such names, a pattern without any
-    /// known name counts as one.
+    /// Each name of a pattern counts by itself.
     ///
     /// # Examples
     ///
@@ -58,8 +71,7 @@ impl RulesFile {
     }
 
     /// Removes names from `drained`, `held`, `weight`, `at_most` and `max_load`. They have to be
-    /// spelled as in the file. A pattern that has one of the names is replaced by its other names,
-    /// unless it has far more than a cluster can.
+    /// spelled as in the file. A pattern that has one of the names is replaced by its other names.
     pub fn remove_names(&mut self, names: &[String]) {
         if names.is_empty() {
             return;
@@ -69,7 +81,7 @@ impl RulesFile {
             if removed.contains(name) {
                 return Vec::new();
             }
-            let parts = names_of(name, 2 * LIMIT).unwrap_or_default().into_iter();
+            let parts = names_of(name).into_iter().flatten();
             let (hits, others): (Vec<_>, Vec<_>) = parts.partition(|part| removed.contains(part));
             if hits.is_empty() { vec![name.clone()] } else { others }
         });
@@ -101,17 +113,7 @@ impl RulesFile {
         let mut file = self.clone();
         file.drained = file.drained.into_iter().unique().collect();
         file.held = file.held.into_iter().unique().collect();
-        let mut unknown_bytes = 0;
-        file.replace_names(|pattern| {
-            let names = naming.expand(pattern);
-            if names.len() > 1 && names.iter().all(|name| naming.is_unknown(name)) {
-                unknown_bytes += names.iter().map(String::len).sum::<usize>();
-                if unknown_bytes > MAX_UNKNOWN_BYTES {
-                    return vec![pattern.clone()];
-                }
-            }
-            names
-        });
+        file.replace_names(|pattern| naming.expand(pattern));
         file
     }
 

@@ -2,17 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
-use serde::de::DeserializeSeed;
 use serde_json::value::RawValue;
-use serde_json::{Map, Value};
 
-use super::values::unquoted;
-use crate::cluster::DecimalWeight;
-use crate::util::{Excerpt, Shown, USUAL_ROOM};
+use crate::cluster::{DecimalWeight, Field, Fields};
+use crate::util::{Shown, first_few};
 
-/// A service as it is in the list.
-type Entry = Map<String, Value>;
+/// Where the numbers for [`weight_from`](super::RulesFile::weight_from) are.
+#[derive(Debug, Clone, Copy)]
+pub enum Sizes<'a> {
+    /// In the JSON of a list of services.
+    Json(&'a str),
+    /// In the cells of one column, by the addresses of their services.
+    Column(&'a BTreeMap<String, String>),
+}
 
 /// A number for each service, by address. A value that isn't a number above 0 is an `Err` with its
 /// JSON.
@@ -42,137 +44,81 @@ const COLUMNS: [Column; 2] = [
     Column { name: "Stats", key_prefix: "stat.", option: "--stats", otherwise: "" },
 ];
 
-/// Reads the numbers of all services that have a value for a tag.
-pub(super) fn read_numbers(list: &str, tag: &str) -> ListedNumbers {
-    let mut numbers = BTreeMap::new();
-    for entry in read_entries(list, tag) {
-        let Some(address) = address_of(&entry) else { continue };
-        let Some(value) = value_of(&entry, tag) else { continue };
-        let number = read_number(&value).ok_or_else(|| value.to_string());
-        numbers.insert(address.to_owned(), number);
-    }
-    numbers
-}
+/// The maximum number of tags that a hint offers.
+const MAX_OFFERED: usize = 20;
 
-/// Reads a number above 0. A text can have an exponent too, as in the statistics of `openio`.
-fn read_number(value: &Value) -> Option<DecimalWeight> {
-    match value.as_str() {
-        Some(text) if text.contains(['e', 'E']) => serde_json::from_str(text).ok(),
-        _ => DecimalWeight::deserialize(value).ok(),
-    }
-}
-
-/// The hint for a tag that no service has: the option that lists it, or else the numbers that the
-/// first service has.
-pub(super) fn unlisted_tag_hint(list: &str, tag: &str) -> Option<String> {
-    let first = &read_entries(list, tag).next()?;
-
-    let is_from_command = first.contains_key("Addr") || first.contains_key("Id");
-    for Column { name, key_prefix, option, otherwise } in COLUMNS {
-        if is_from_command && tag.starts_with(key_prefix) && !first.contains_key(name) {
-            let command = format!("openio cluster list meta1 {option} -f json");
-            return Some(format!(
-                "the list lacks the column {name}: `{command}` prints it{otherwise}"
-            ));
+impl Sizes<'_> {
+    /// Reads the numbers of all services that have a value for a tag.
+    pub(super) fn numbers(self, tag: &str) -> ListedNumbers {
+        let of_entry = |entry: Fields<'_>| {
+            let address = entry.get(&ADDRESS_KEYS).text()?.to_owned();
+            Some((address, read_number(value_of(&entry, tag)?)))
+        };
+        match self {
+            Self::Json(list) => read_entries(list).filter_map(of_entry).collect(),
+            Self::Column(cells) => cells
+                .iter()
+                .map(|(address, cell)| (address.clone(), read_number(Field::Text(cell))))
+                .collect(),
         }
     }
 
-    let candidates = numeric_tags(first).join(", ");
-    if candidates.is_empty() {
-        return None;
+    /// The hint for a tag that no service has: the option that lists it, or else the numbers that the
+    /// first service has.
+    pub(super) fn unlisted_tag_hint(self, tag: &str) -> Option<String> {
+        let Self::Json(list) = self else { return None };
+        let first = read_entries(list).next()?;
+        let is_from_command = first.first(&["Addr", "Id"]).is_some();
+        for Column { name, key_prefix, option, otherwise } in COLUMNS {
+            if is_from_command && tag.starts_with(key_prefix) && first.first(&[name]).is_none() {
+                let command = format!("openio cluster list meta1 {option} -f json");
+                return Some(format!(
+                    "the list lacks the column {name}: `{command}` prints it{otherwise}"
+                ));
+            }
+        }
+
+        let numbers = values(&first).filter(|&(_, value)| read_number(value).is_ok());
+        let keys = numbers.map(|(key, _)| key).filter(|key| !key.eq_ignore_ascii_case("score"));
+        let offered = first_few(keys.map(Shown), MAX_OFFERED);
+        (!offered.is_empty()).then(|| format!("the list has these numbers: {offered}"))
     }
-    Some(format!("the list has these numbers: {}", Shown(&candidates)))
 }
 
-/// The entries of a list, one at a time. A very large one has only the keys that lead to a tag.
-fn read_entries(list: &str, tag: &str) -> impl Iterator<Item = Entry> {
-    // `read_services` reports the errors of a list.
-    let texts: Vec<&RawValue> =
-        serde_json::from_str(list.trim_start_matches('\u{FEFF}')).unwrap_or_default();
-    let room_of = move |key: &str| {
-        let holds_tags = key == "tags" || COLUMNS.iter().any(|column| column.name == key);
-        let is_needed = holds_tags || ADDRESS_KEYS.contains(&key) || folded(key).eq(folded(tag));
-        is_needed.then_some(USUAL_ROOM)
+/// Reads a number above 0. A text can have an exponent too, as in the statistics of `openio`.
+fn read_number(field: Field<'_>) -> Result<DecimalWeight, String> {
+    let number = match field {
+        Field::Text(text) if !text.contains(['e', 'E']) => text.parse().ok(),
+        Field::Text(json) | Field::Other(json) => serde_json::from_str(json).ok(),
+        Field::Absent => None,
     };
-    let read = move |text| Excerpt { room: USUAL_ROOM, room_of }.deserialize(text);
-    texts.into_iter().filter_map(move |text| match read(text) {
-        Ok(Value::Object(entry)) => Some(entry),
-        _ => None,
-    })
+    number.ok_or_else(|| field.to_json())
 }
 
-fn address_of(entry: &Entry) -> Option<&str> {
-    let address = ADDRESS_KEYS.into_iter().find_map(|key| entry.get(key))?;
-    address.as_str().map(str::trim)
+/// The entries of a list, one at a time.
+fn read_entries(list: &str) -> impl Iterator<Item = Fields<'_>> {
+    // `read_services` reports the errors of a list.
+    let entries: Vec<&RawValue> =
+        serde_json::from_str(list.trim_start_matches('\u{FEFF}')).unwrap_or_default();
+    entries.into_iter().filter_map(Fields::of_json)
 }
 
-/// The tags of an entry that could be weights.
-fn numeric_tags(entry: &Entry) -> Vec<&str> {
-    let mut tags = Vec::new();
-    if let Some(conscience_tags) = conscience_tags(entry) {
-        tags.extend(conscience_tags.keys().map(String::as_str));
-    }
-    tags.extend(entry.keys().map(String::as_str));
-    tags.extend(column_pairs(entry).map(|(key, _)| key).take(USUAL_ROOM));
-
-    tags.retain(|tag| !tag.eq_ignore_ascii_case("score") && has_number(entry, tag));
-    tags
-}
-
-fn has_number(entry: &Entry, tag: &str) -> bool {
-    value_of(entry, tag).is_some_and(|value| read_number(&value).is_some())
-}
-
-/// The value of an entry for a tag. `None` also if the value stands for an absent one.
-fn value_of(entry: &Entry, tag: &str) -> Option<Value> {
-    let value = find_value(entry, |key| key == tag)
-        .or_else(|| find_value(entry, |key| folded(key).eq(folded(tag))))?;
-    let is_absent = matches!(unquoted(&value).as_str(), "" | "n/a" | "null");
+/// The value of an entry for a tag. Its exact spelling comes before another letter case.
+fn value_of<'f>(entry: &'f Fields<'_>, tag: &str) -> Option<Field<'f>> {
+    let (_, value) = values(entry)
+        .find(|(key, _)| *key == tag)
+        .or_else(|| values(entry).find(|(key, _)| folded(key).eq(folded(tag))))?;
+    let is_absent = matches!(value, Field::Absent | Field::Text("" | "n/a" | "null"));
     if is_absent { None } else { Some(value) }
 }
 
-/// Looks for a tag in the tags of the conscience, then in the entry itself, then in its columns.
-fn find_value(entry: &Entry, is_tag: impl Fn(&str) -> bool) -> Option<Value> {
-    let mut values = conscience_tags(entry).into_iter().flatten().chain(entry);
-    if let Some((_, value)) = values.find(|(key, _)| is_tag(key)) {
-        return Some(value.clone());
-    }
-    let (_, text) = column_pairs(entry).find(|(key, _)| is_tag(key))?;
-    Some(Value::from(text))
+/// The fields of an entry, and then the `key=value` pairs in the columns `Tags` and `Stats`.
+fn values<'f>(entry: &'f Fields<'_>) -> impl Iterator<Item = (&'f str, Field<'f>)> {
+    let texts = COLUMNS.into_iter().filter_map(|column| entry.get(&[column.name]).text());
+    let pairs = texts.flat_map(str::split_ascii_whitespace).filter_map(|pair| pair.split_once('='));
+    entry.all().chain(pairs.map(|(key, text)| (key, Field::Text(text))))
 }
 
 fn folded(name: &str) -> impl Iterator<Item = char> {
     name.chars().flat_map(char::to_lowercase)
-}
-
-fn conscience_tags(entry: &Entry) -> Option<&Map<String, Value>> {
-    entry.get("tags")?.as_object()
-}
-
-/// The `key=value` pairs in the columns `Tags` and `Stats`.
-fn column_pairs(entry: &Entry) -> impl Iterator<Item = (&str, &str)> {
-    let texts = COLUMNS.into_iter().filter_map(|column| entry.get(column.name)?.as_str());
-    texts.flat_map(str::split_ascii_whitespace).filter_map(|pair| pair.split_once('='))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn both_lists_of_openio_have_the_same_numbers() {
-        let conscience = r#"[
-            {"addr": "a:1", "tags": {"tag.size": 4}}, {"addr": "b:1", "tags": {"tag.size": "8"}},
-            {"addr": "c:1", "tags": {}}, {"addr": "d:1", "tags": {"tag.size": 1.5}}]"#;
-        let listed = r#"[
-            {"Addr": "a:1", "Tags": "tag.x=1 tag.size=4"}, {"Addr": "b:1", "Tags": "tag.size=0.8e+01"},
-            {"Addr": "c:1", "Tags": ""}, {"Addr": "d:1", "Tags": "tag.size=1.5"}]"#;
-        for list in [conscience, listed] {
-            let found = read_numbers(list, "tag.size");
-            let number_of = |address: &str| found.get(address).map(|number| number.clone().ok());
-            assert_eq!(number_of("a:1"), Some("4".parse().ok()));
-            assert_eq!(number_of("b:1"), Some("8".parse().ok()));
-            assert_eq!((number_of("c:1"), number_of("d:1")), (None, Some("1.5".parse().ok())));
-        }
-    }
 }

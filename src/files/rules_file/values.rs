@@ -6,10 +6,10 @@ use std::str::FromStr;
 
 use serde::Deserialize;
 use serde::de::{Deserializer, Error, SeqAccess, Visitor};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::cluster::{DecimalWeight, Digits, Level, LoadLevel, MinDist};
-use crate::util::{Excerpt, Scalar, Shown, distinct, read_whole};
+use crate::util::{Limit, Scalar, Shown, flat, read_whole};
 
 /// A value as text, without quotes and without white space around it.
 pub(crate) fn unquoted(value: &Value) -> String {
@@ -20,18 +20,16 @@ pub(crate) fn unquoted(value: &Value) -> String {
 }
 
 /// Reads an object with values by name, and trims the names. A name that stands twice is an error.
-pub(super) fn read_by_name<'de, D: Deserializer<'de>>(
+pub(crate) fn read_by_name<'de, D: Deserializer<'de>>(
     deserializer: D,
-) -> Result<BTreeMap<String, Value>, D::Error> {
-    let mut values = BTreeMap::new();
-    for (name, Scalar(value)) in distinct::<_, String, _>(deserializer)? {
-        // Names that differ only in white space have passed `distinct`.
-        let name = name.trim();
-        if values.insert(name.to_owned(), value).is_some() {
-            return Err(D::Error::custom(format_args!("{name} stands twice: expected it once")));
-        }
+) -> Result<Map<String, Value>, D::Error> {
+    match flat(deserializer)? {
+        Value::Object(values) => Ok(values),
+        other => Err(D::Error::custom(format_args!(
+            "expected an object, not {}",
+            Shown(&other.to_string())
+        ))),
     }
-    Ok(values)
 }
 
 /// Reads a value that people write as a number or as text.
@@ -79,7 +77,7 @@ pub(super) fn read_min_dist<'de, D: Deserializer<'de>>(
 pub(super) fn read_replicas<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<u16>, D::Error> {
-    whole(deserializer, "replicas", ", 1 to 65535")
+    whole(deserializer, "replicas", &format!(", 1 to {}", Limit::Replicas.max()))
 }
 
 /// Reads true or false, which may be in quotes and in any letter case.
@@ -132,13 +130,12 @@ impl<'de> Visitor<'de> for Texts {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Self::Value, A::Error> {
         let mut texts = Vec::new();
-        while let Some(element) =
-            elements.next_element_seed(Excerpt { room: 0, room_of: |_: &str| None })?
-        {
+        while let Some(Scalar(element)) = elements.next_element()? {
             let Value::String(text) = element else {
                 return Err(A::Error::custom(format_args!("expected {}", self.expected)));
             };
             texts.push(text);
+            Limit::Names.check(texts.len()).map_err(A::Error::custom)?;
         }
         Ok(texts)
     }

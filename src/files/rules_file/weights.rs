@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::num::{NonZeroU16, NonZeroU64};
 
 use super::RulesFile;
-use super::tags::{ListedNumbers, read_numbers, unlisted_tag_hint};
+use super::tags::{ListedNumbers, Sizes};
 use crate::cluster::{DecimalWeight, InputError, RuleKey, Service, ServiceIndex, Topology};
 use crate::mapping::Naming;
 use crate::util::{first_few, grouped, plural};
@@ -18,7 +18,7 @@ const OWN_WEIGHTS_HINT: &str = "give these services a weight of their own, in th
 
 impl Naming<'_> {
     /// The cluster with the weights, the maximum loads and the caps of domains that a rules file
-    /// has. `list` is the JSON of its list of services, which has the numbers for `weight_from`.
+    /// has.
     ///
     /// If several names stand for a service, the one for the fewest services counts. If several stand
     /// for equally few, an address or ID counts before a location, and a longer location before a
@@ -28,21 +28,21 @@ impl Naming<'_> {
     /// # Errors
     ///
     /// [`InputError`] if a name is unknown, a weight is out of range, or the list lacks a number.
-    pub fn weigh(self, file: &RulesFile, list: &str) -> Result<Topology, InputError> {
+    pub fn weigh(self, file: &RulesFile, sizes: Sizes<'_>) -> Result<Topology, InputError> {
         // Each name of a pattern is as specific as if it stood alone.
         let file = &file.expanded(self);
-        let weighted = self.with_weights(file, list)?;
+        let weighted = self.with_weights(file, sizes)?;
         self.limit(file, weighted)
     }
 
-    fn with_weights(self, file: &RulesFile, list: &str) -> Result<Topology, InputError> {
+    fn with_weights(self, file: &RulesFile, sizes: Sizes<'_>) -> Result<Topology, InputError> {
         let cluster = self.cluster;
         if file.weight.is_empty() && file.weight_from.is_none() && !cluster.has_weights() {
             return Ok(cluster.clone());
         }
 
         let numbers = match &file.weight_from {
-            Some(tag) => self.numbers_from_tag(file, list, tag)?,
+            Some(tag) => self.numbers_from_tag(file, sizes, tag)?,
             None => self.numbers_from_weights(file)?,
         };
         Ok(with_usual_weight_for_planned(with_numbers(cluster, &numbers)))
@@ -53,10 +53,10 @@ impl Naming<'_> {
     fn numbers_from_tag(
         self,
         file: &RulesFile,
-        list: &str,
+        sizes: Sizes<'_>,
         tag: &str,
     ) -> Result<Vec<Option<DecimalWeight>>, InputError> {
-        let listed = read_numbers(list, tag);
+        let listed = sizes.numbers(tag);
         let valid_number = |service: &Service| match listed.get(service.address()) {
             Some(Ok(number)) => Some(*number),
             Some(Err(_)) | None => None,
@@ -73,7 +73,7 @@ impl Naming<'_> {
 
         if let Err(error) = check_complete(tag, self.cluster, &numbers, &listed) {
             let tag_hint = if listed.is_empty() {
-                unlisted_tag_hint(list, tag)
+                sizes.unlisted_tag_hint(tag)
             } else if listed.values().any(Result::is_err) {
                 Some(format!(
                     "convert all values to plain numbers in one unit, or {OWN_WEIGHTS_HINT}"

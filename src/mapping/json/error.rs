@@ -2,9 +2,8 @@
 
 use std::io;
 
-use crate::cluster::{Base, Digits, Prefix};
-use crate::mapping::TABLE_LIMIT;
-use crate::util::{LIMIT, Shown};
+use crate::cluster::{Base, Prefix};
+use crate::util::{Limit, Shown};
 
 /// Why a text can't be read as a mapping.
 ///
@@ -113,27 +112,15 @@ pub enum JsonError {
         /// The offset of this text.
         offset: usize,
     },
-    /// The text has more distinct addresses than a mapping can have.
-    #[error(
-        "the address at byte {offset}, of key {key:?}, is one too many: a mapping can have at \
-         most {LIMIT} services"
-    )]
-    TooManyServices {
-        /// The offset of the first address that is too many.
+    /// An address is too long, or one too many for its base or for the mapping.
+    #[error("key {key:?} at byte {offset}: {limit}")]
+    Limit {
+        /// The offset of the address.
         offset: usize,
         /// The key of its array.
         key: String,
-    },
-    /// An array is so long that the table of the mapping would be too large.
-    #[error(
-        "an array of {replicas} addresses is too long: with {digits} digits, a base can have {}",
-        TABLE_LIMIT / .digits.count()
-    )]
-    TooManyReplicas {
-        /// The length of the longest array.
-        replicas: usize,
-        /// The number of digits of the mapping.
-        digits: Digits,
+        /// The limit.
+        limit: Limit,
     },
     /// Prefixes of one base have different services.
     #[error(
@@ -154,8 +141,7 @@ pub enum JsonError {
 impl JsonError {
     /// The position of the error, in bytes from the start of the text.
     ///
-    /// `None` if there is no single position: the input fails, prefixes disagree, or an array is
-    /// too long.
+    /// `None` if there is no single position: the input fails, or prefixes disagree.
     #[must_use]
     pub const fn offset(&self) -> Option<usize> {
         match self {
@@ -169,8 +155,8 @@ impl JsonError {
             | Self::EmptyAddress { offset, .. }
             | Self::RepeatedAddress { offset, .. }
             | Self::Trailing { offset }
-            | Self::TooManyServices { offset, .. } => Some(*offset),
-            Self::Io { .. } | Self::TooManyReplicas { .. } | Self::Siblings { .. } => None,
+            | Self::Limit { offset, .. } => Some(*offset),
+            Self::Io { .. } | Self::Siblings { .. } => None,
         }
     }
 
@@ -187,7 +173,7 @@ impl JsonError {
             | Self::NotAnAddress { key, .. }
             | Self::EmptyAddress { key, .. }
             | Self::RepeatedAddress { key, .. }
-            | Self::TooManyServices { key, .. } => Some(key),
+            | Self::Limit { key, .. } => Some(key),
             _ => None,
         }
     }

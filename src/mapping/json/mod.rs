@@ -29,7 +29,7 @@ use std::io;
 
 use self::write::Writer;
 
-use super::{GatheredRows, KnownNames, PrefixMapping, TABLE_LIMIT};
+use super::{GatheredRows, KnownNames, PrefixMapping};
 use crate::cluster::{Base, Digits, PREFIXES};
 use crate::util::{MappingIndex, distinct_sorted};
 
@@ -237,9 +237,7 @@ impl Document {
     fn into_mapping(self, digits: Digits) -> Result<PrefixMapping, JsonError> {
         let Self { names, rows } = self;
         let width = rows.width();
-        if width > TABLE_LIMIT / digits.count() {
-            return Err(JsonError::TooManyReplicas { replicas: width, digits });
-        }
+
         // With 4 digits, each prefix is a base, so no prefixes have to agree.
         let table = if digits == Digits::MAX {
             rows.into_table()

@@ -10,6 +10,7 @@
 
 use super::Document;
 use super::cursor::TextCursor;
+use crate::util::Limit;
 
 /// Reads a document. `None` if it has anything unusual.
 // Not inlined, since the loop would have too few registers.
@@ -38,7 +39,7 @@ fn read_array(
     entry_number: u32,
 ) -> Option<()> {
     let Document { names, rows } = document;
-    loop {
+    for _ in 0..Limit::Replicas.max() {
         let (packed, name) = cursor.string()?;
         // A known name has passed `plain_text` before, so the fast path checks no bytes.
         if let Some(index) = names.find(packed, entry_number) {
@@ -51,12 +52,13 @@ fn read_array(
             return Some(());
         }
     }
+    None
 }
 
-/// The name as text. `None` if it is empty or not UTF-8, or has a control character or an escape.
+/// The name as text. `None` if it is empty, too long or not UTF-8, or has a control character or an escape.
 fn plain_text(name: &[u8]) -> Option<&str> {
     let is_plain = |&byte: &u8| byte >= b' ' && byte != b'\\';
-    if name.is_empty() || !name.iter().all(is_plain) {
+    if name.is_empty() || name.len() > Limit::Name.max() || !name.iter().all(is_plain) {
         return None;
     }
     str::from_utf8(name).ok()

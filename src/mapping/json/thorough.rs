@@ -15,7 +15,7 @@ use super::Document;
 use super::error::{JsonError, SyntaxError};
 use crate::cluster::{PREFIXES, Prefix};
 use crate::mapping::{Declined, PackedName};
-use crate::util::{MappingIndex, byte_offset};
+use crate::util::{Limit, MappingIndex, byte_offset};
 
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
 
@@ -93,15 +93,14 @@ impl<'a> ThoroughReader<'a> {
             let offset = self.offset_of(part);
             return Err(JsonError::NotAnArray { offset, key: self.key(), found: kind(part) });
         }
-        let values: Vec<&RawValue> =
-            serde_json::from_str(part).map_err(|error| self.syntax_error(part, &error))?;
+        let values = first_values(part);
         // A prefix with an empty array counts as absent.
         if values.is_empty() {
             return Ok(());
         }
 
         for value in values {
-            let index = self.read_address(prefix, value.get())?;
+            let index = self.read_address(prefix, value)?;
             self.document.rows.push(index);
         }
         let closed = self.document.rows.close(prefix.get().into());
@@ -117,6 +116,10 @@ impl<'a> ThoroughReader<'a> {
         }
         let address = self.parse_string(part)?;
 
+        let within_limits = Limit::Name
+            .check(address.len())
+            .and(Limit::Replicas.check(self.document.rows.open_len() + 1));
+        within_limits.map_err(|limit| JsonError::Limit { offset, key: self.key(), limit })?;
         let entry_number = u32::from(prefix.get());
         let unless_empty = |_| if address.is_empty() { None } else { Some(address.as_str()) };
         let packed = PackedName::from_short(&address);
@@ -124,7 +127,9 @@ impl<'a> ThoroughReader<'a> {
             self.document.names.search(packed, address.as_bytes(), entry_number, unless_empty);
         index.map_err(|declined| match declined {
             Declined::InvalidText => JsonError::EmptyAddress { offset, key: self.key() },
-            Declined::NoRoom => JsonError::TooManyServices { offset, key: self.key() },
+            Declined::NoRoom => {
+                JsonError::Limit { offset, key: self.key(), limit: Limit::Services }
+            }
             Declined::Repeated => JsonError::RepeatedAddress { offset, key: self.key(), address },
         })
     }
@@ -184,6 +189,20 @@ impl<'de> Visitor<'de> for &mut ThoroughReader<'de> {
         }
         Ok(())
     }
+}
+
+/// The values of a valid array, up to the first one that is too many for a base.
+fn first_values(array: &str) -> Vec<&str> {
+    let mut values = Vec::new();
+    // The rest begins with a bracket or a comma.
+    let mut rest = array;
+    while values.len() <= Limit::Replicas.max() && !rest.starts_with(']') {
+        let mut parser = serde_json::Deserializer::from_str(&rest[1..]).into_iter::<&RawValue>();
+        let Some(Ok(value)) = parser.next() else { break };
+        values.push(value.get());
+        rest = rest[1 + parser.byte_offset()..].trim_ascii_start();
+    }
+    values
 }
 
 /// The kind of a JSON value, by its first byte.

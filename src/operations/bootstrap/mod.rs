@@ -63,9 +63,8 @@ use thiserror::Error;
 use self::blocks::TableBuilder;
 use self::layout::lay_out;
 use crate::cluster::{Digits, Rules, Topology};
-use crate::mapping::{PrefixMapping, TABLE_LIMIT};
+use crate::mapping::PrefixMapping;
 use crate::placement::{Shares, Unsatisfiable};
-use crate::planner::RebalanceError;
 
 /// Options of [`PrefixMapping::bootstrap`]: the rules and the seed.
 ///
@@ -160,9 +159,6 @@ impl PrefixMapping {
         let shares =
             Shares::new(&topology, digits, options.rules).map_err(BootstrapError::Unsatisfiable)?;
         let replicas = usize::from(options.rules.replicas());
-        if replicas > TABLE_LIMIT / digits.count() {
-            return Err(BootstrapError::TooManyReplicas { replicas, digits });
-        }
 
         let segments = lay_out(&topology, &shares);
         let builder =
@@ -203,12 +199,4 @@ pub enum BootstrapError {
     /// The topology can't satisfy the rules. The field has the proof.
     #[error(transparent)]
     Unsatisfiable(Unsatisfiable),
-    /// A mapping has no room for this many replicas of each base.
-    #[error("{}", RebalanceError::TooManyReplicas { replicas: *replicas, digits: *digits })]
-    TooManyReplicas {
-        /// The number of replicas.
-        replicas: usize,
-        /// The digits of the mapping.
-        digits: Digits,
-    },
 }

@@ -38,7 +38,7 @@ impl PlanFileError {
             message =
                 message.replace(&format!("expected {rust_type} "), &format!("expected {words} "));
         }
-        let is_in_value = error.is_data() && path.iter().len() > 0;
+        let is_in_value = !error.is_eof() && path.iter().len() > 0;
         Self::new(if is_in_value { path.to_string() } else { String::new() }, message)
     }
 

@@ -10,7 +10,7 @@ use serde::de::{Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::cluster::{Digits, LoadLevel, Prefix, Tolerance, weight};
-use crate::util::{Shown, distinct};
+use crate::util::{Limit, Shown, distinct};
 
 /// A value that must be a JSON object. Derived code would accept an array, too.
 #[derive(Serialize, Deserialize)]
@@ -113,7 +113,8 @@ pub(super) struct Name(pub(super) Box<str>);
 impl<'de> Deserialize<'de> for Name {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         from_text(deserializer, |name| match name {
-            "" => Err("the name is empty: expected that of a service"),
+            "" => Err("the name is empty: expected that of a service".to_owned()),
+            _ if name.len() > Limit::Name.max() => Err(Limit::Name.to_string()),
             name => Ok(Self(name.into())),
         })
     }
@@ -152,6 +153,7 @@ impl<'de, T: Deserialize<'de> + Ord + fmt::Display> Visitor<'de> for SetVisitor<
                     "{repeated} stands twice: expected it once"
                 )));
             }
+            Limit::Names.check(set.len()).map_err(A::Error::custom)?;
         }
         Ok(Set(set))
     }

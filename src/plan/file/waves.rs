@@ -11,7 +11,7 @@ use super::values::BaseName;
 use crate::cluster::Prefix;
 use crate::mapping::{KnownNames, PackedName, RawChange};
 use crate::plan::schedule::Schedule;
-use crate::util::{LIMIT, PlanIndex, renumbered};
+use crate::util::{Limit, PlanIndex, renumbered};
 
 /// The value of the key `waves`.
 pub(super) struct Waves {
@@ -218,7 +218,7 @@ impl<'de> Visitor<'de> for NameSeed<'_> {
         if name.is_empty() {
             return Err(E::custom("the name is empty: expected a service or null"));
         }
-        let too_many = || E::custom(format_args!("one name too many: a plan has at most {LIMIT}"));
-        self.0.number(name).ok_or_else(too_many)
+        Limit::Name.check(name.len()).map_err(E::custom)?;
+        self.0.number(name).ok_or_else(|| E::custom(Limit::Services))
     }
 }

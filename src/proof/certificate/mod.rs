@@ -67,7 +67,7 @@ use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
 use crate::placement::{Held, ShareKind, Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
-use crate::util::{Brief, Shown, Written, debug_struct};
+use crate::util::{Brief, Limit, Shown, Written, debug_struct};
 
 /// The cost of a replica outside the band of a service. `src/planner/flow/mod.rs` proves that these
 /// weights rank the loads of services first, then those of domains, then moves.
@@ -441,6 +441,10 @@ impl<'de> Visitor<'de> for NamedVisitor {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<NamedPotentials, A::Error> {
         let mut potentials = Vec::new();
         while let Some((name, number)) = map.next_entry::<Box<str>, i64>()? {
+            Limit::Name
+                .check(name.len())
+                .and(Limit::Names.check(potentials.len()))
+                .map_err(A::Error::custom)?;
             potentials.push((name, check_range(number).map_err(A::Error::custom)?));
         }
 

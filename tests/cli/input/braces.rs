@@ -53,7 +53,7 @@ fn a_name_that_matches_as_it_is_typed_is_no_pattern() {
 #[test]
 fn a_pattern_with_an_unknown_name_is_refused() {
     let (folder, files) = cluster_files(HOSTS, &filled(1, &["a", "c", "e"], ""));
-    for (pattern, unknown) in [("h{6..7}", "h7"), ("h{1..9999}", "h{1..9999}"), ("h{1", "h{1")] {
+    for (pattern, unknown) in [("h{6..7}", "h7"), ("h{1..9999}", "h7"), ("h{1", "h{1")] {
         let text = complaint(meta0(&format!("lose {pattern} {files}")).current_dir(&folder), 2);
         assert!(text.contains(&format!("{unknown:?}")), "{text}");
     }

@@ -30,31 +30,16 @@ struct List {
 #[derive(Debug, Clone, Default)]
 struct Line {
     text: String,
-    /// The addresses of the intact rows in the line.
-    intact: Vec<String>,
-    /// Whether the line is the start of a row, which can look like a whole one.
-    is_truncated_row: bool,
+    /// The address, if the line is an intact row.
+    intact: Option<String>,
+    /// Whether the line has lost its end.
+    is_cut: bool,
     /// The list of a header or a row.
     list: Option<List>,
-    /// The list of the last header in the line.
-    header_of: Option<List>,
-    end: End,
-}
-
-#[derive(Debug, Clone, Copy, Default, PartialEq)]
-enum End {
-    #[default]
-    Intact,
-    /// The next line follows without a break.
-    Joined,
-    Cut,
+    is_header: bool,
 }
 
 impl Line {
-    const fn is_header(&self) -> bool {
-        self.header_of.is_some()
-    }
-
     fn other(text: impl Into<String>) -> Self {
         Self { text: text.into(), ..Self::default() }
     }
@@ -68,7 +53,6 @@ enum Edit {
     Remove,
     CutAbove,
     CutWithin(Index),
-    LoseLineBreak,
     Insert(&'static str),
     CommentOut,
     /// Replaces the model in this line and in the next one.
@@ -113,7 +97,6 @@ fn edits() -> impl Strategy<Value = Edit> {
         Just(Edit::Remove),
         Just(Edit::CutAbove),
         any::<Index>().prop_map(Edit::CutWithin),
-        Just(Edit::LoseLineBreak),
         select(texts).prop_map(Edit::Insert),
         Just(Edit::CommentOut),
         Just(Edit::Ditto),
@@ -139,18 +122,15 @@ impl List {
             _ => self.note.to_owned(),
         };
         let text = self.columns.iter().map(cell).join(self.separator);
-        Line { text, intact: vec![address], list: Some(self.clone()), ..Line::default() }
+        Line { text, intact: Some(address), list: Some(self.clone()), ..Line::default() }
     }
 
     fn lines(&self, first_number: usize) -> Vec<Line> {
         let header = self.columns.join(self.separator);
         let header =
             if self.is_upper_case { format!("\u{FEFF}{}", header.to_uppercase()) } else { header };
-        let mut lines = vec![Line {
-            list: Some(self.clone()),
-            header_of: Some(self.clone()),
-            ..Line::other(header)
-        }];
+        let mut lines =
+            vec![Line { list: Some(self.clone()), is_header: true, ..Line::other(header) }];
         lines.extend((first_number..).take(self.rows).map(|number| self.row(number)));
         if self.separator == " | " {
             for line in &mut lines {
@@ -182,23 +162,12 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
         Edit::CutAbove => *lines = lines.split_off(place),
         Edit::CutWithin(end) => {
             let text = line.text.chars().take(end.index(line.text.len() + 1)).collect();
-            let is_truncated_row = line.is_truncated_row || !line.intact.is_empty();
             lines.truncate(place);
-            lines.push(Line { text, is_truncated_row, end: End::Cut, ..Line::default() });
+            lines.push(Line { text, is_cut: true, ..Line::default() });
         }
-        Edit::LoseLineBreak if place > 0 => {
-            lines.remove(place);
-            let above = &mut lines[place - 1];
-            above.text += &line.text;
-            above.end = if line.end == End::Cut { End::Cut } else { End::Joined };
-            above.header_of = line.header_of.or(above.header_of.take());
-            above.intact.extend(line.intact);
-            above.is_truncated_row |= line.is_truncated_row;
-        }
-        Edit::LoseLineBreak => {}
         Edit::Insert(text) => lines.insert(place, Line::other(*text)),
         // People also write headers as comments.
-        Edit::CommentOut if line.is_header() && line.end == End::Intact => {
+        Edit::CommentOut if line.is_header => {
             lines[place].text.insert(0, '#');
         }
         Edit::CommentOut => lines[place] = Line::other(format!("#{}", line.text)),
@@ -208,7 +177,7 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
             }
         }
         Edit::Placeholder(word) => {
-            if let Some(address) = lines[place].intact.pop() {
+            if let Some(address) = lines[place].intact.take() {
                 let host = host_of(&address);
                 lines[place].text = line.text.replace(host, word);
             }
@@ -219,64 +188,32 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
 /// Damage that leaves a valid line with another meaning, which no reader can notice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Ambiguity {
-    /// `node1` and the start `6` of the next line make the host `node16`.
-    LongerLastCell,
-    /// A header with a row is as wide as two rows.
-    DoubleTable,
     /// Below a header with another order of columns, any word can be the name of a host.
     OtherHeader,
-    /// If other text has joined the name of the column of IPs, the hosts are the addresses.
-    LostIpColumn,
-    /// The start of a row can look like a whole one. So can that of another line, if no row shows that
-    /// the addresses have ports.
+    /// The start of a line can look like a whole row.
     Truncated,
 }
 
-/// How damage can have given a line another meaning, in a list with this number of services.
-fn ambiguity(lines: &[Line], place: usize, services: usize) -> Option<Ambiguity> {
+/// How damage can have given a line another meaning.
+fn ambiguity(lines: &[Line], place: usize) -> Option<Ambiguity> {
     let line = &lines[place];
-    let has_longer_last_cell = line.end == End::Cut && !line.intact.is_empty();
-
-    let joined = lines.iter().filter(|line| line.end == End::Joined).collect_vec();
-    let is_in_double_table =
-        line.end == End::Joined && joined.len() > 1 && joined.iter().any(|line| line.is_header());
-
-    // A damaged header may or may not count, so the line can be read with any header up to an intact one.
-    let mut headers = lines[..place].iter().rev().filter(|above| above.is_header());
-    let nearest = headers.clone().next();
-    let is_below_other_header = line.list.as_ref().is_some_and(|own| {
-        let is_other = |other: &List| {
-            let fits = other.separator == own.separator && other.columns.len() == own.columns.len();
-            fits && other.columns != own.columns
-        };
-        let candidates = headers.by_ref().take_while_inclusive(|header| header.end != End::Intact);
-        !line.is_header() && candidates.filter_map(|header| header.header_of.as_ref()).any(is_other)
+    let header =
+        lines[..place].iter().find(|above| above.is_header).and_then(|header| header.list.as_ref());
+    let is_below_other_header = header.zip(line.list.as_ref()).is_some_and(|(other, own)| {
+        other.separator == own.separator && other.columns != own.columns
     });
-
-    let has_ip_at_an_end = |list: &List| {
-        [list.columns.first(), list.columns.last()]
-            .iter()
-            .any(|&name| matches!(name, Some(&("ip" | "IP Address"))))
-    };
-    let has_lost_its_ip = nearest.is_some_and(|header| header.end != End::Intact)
-        && line.list.as_ref().is_some_and(has_ip_at_an_end);
-
-    let is_truncated = line.is_truncated_row || (line.end == End::Cut && services == 1);
-    let conditions = [
-        (Ambiguity::LongerLastCell, has_longer_last_cell),
-        (Ambiguity::DoubleTable, is_in_double_table),
-        (Ambiguity::OtherHeader, is_below_other_header),
-        (Ambiguity::LostIpColumn, has_lost_its_ip),
-        (Ambiguity::Truncated, is_truncated),
-    ];
-    conditions.into_iter().find_map(|(ambiguity, holds)| holds.then_some(ambiguity))
+    if line.is_cut {
+        Some(Ambiguity::Truncated)
+    } else {
+        is_below_other_header.then_some(Ambiguity::OtherHeader)
+    }
 }
 
-/// The numbers of the lines that a report names as skipped: whole `lines`, or their `cells`.
-pub(super) fn skipped_lines(report: &Value, about: &str) -> BTreeSet<usize> {
+/// The numbers of the lines that a report names as skipped.
+pub(super) fn skipped_lines(report: &Value) -> BTreeSet<usize> {
     let notes = report["notes"].as_array().into_iter().flatten();
     let mut numbers = BTreeSet::new();
-    for note in notes.filter(|note| note["about"] == about) {
+    for note in notes.filter(|note| note["about"] == "lines") {
         let (named, _) = note["text"].as_str().unwrap().split_once(" of the list").unwrap();
         for range in named.split_once(' ').unwrap().1.split(", ") {
             let (first, last) = range.split_once('-').unwrap_or((range, range));
@@ -299,16 +236,15 @@ fn assert_has_rows(report: &Value, lines: &[Line]) -> BTreeSet<Ambiguity> {
     let text = lines.iter().map(|line| &line.text).join("\n");
     let found = services(&report["after"]);
     let mut others = found.clone();
-    let skipped = skipped_lines(report, "lines");
-    let partly_skipped = skipped_lines(report, "cells");
+    let skipped = skipped_lines(report);
     let mut possible = Vec::new();
     let mut needed = BTreeSet::new();
     for (number, line) in (1..).zip(lines).filter(|(number, _)| !skipped.contains(number)) {
-        let ambiguity = ambiguity(lines, number - 1, found.len());
+        let ambiguity = ambiguity(lines, number - 1);
         possible.extend(ambiguity.map(|ambiguity| (ambiguity, &line.text)));
-        for address in &line.intact {
+        if let Some(address) = &line.intact {
             others.remove(address.as_str());
-            if !found.contains_key(address.as_str()) && !partly_skipped.contains(&number) {
+            if !found.contains_key(address.as_str()) {
                 let excuse = ambiguity.filter(|&kind| kind != Ambiguity::Truncated);
                 needed.insert(excuse.unwrap_or_else(|| panic!("{address} is lost:\n{text}")));
             }
@@ -326,10 +262,15 @@ fn assert_has_rows(report: &Value, lines: &[Line]) -> BTreeSet<Ambiguity> {
 #[test]
 fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service() {
     let accepted = RefCell::new(Vec::new());
-    let cases = (vec(lists(), 1..4), vec((edits(), any::<Index>()), 0..4));
-    proptest!(depth::config(10_000), |((lists, edits) in cases)| {
+    let cases = (
+        lists(),
+        1..3_usize,
+        prop::option::weighted(0.2, lists()),
+        vec((edits(), any::<Index>()), 0..4),
+    );
+    proptest!(depth::config(10_000), |((list, copies, other, edits) in cases)| {
         let mut lines = Vec::new();
-        for list in &lists {
+        for list in itertools::repeat_n(&list, copies).chain(&other) {
             lines.extend(list.lines(10 + lines.len()));
         }
         for (edit, place) in &edits {
@@ -340,7 +281,7 @@ fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service() {
         let text = lines.iter().map(|line| &line.text).join("\n");
         let (report, is_rejected) = read(&text);
         if is_rejected {
-            prop_assert!(!edits.is_empty(), "{report}\n{text}");
+            prop_assert!(!edits.is_empty() || other.is_some(), "{report}\n{text}");
         } else {
             let excuses = assert_has_rows(&report, &lines);
             accepted.borrow_mut().push(excuses);
@@ -354,74 +295,14 @@ fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service() {
 #[test]
 fn damage_that_leaves_valid_rows_goes_unnoticed() {
     for (ambiguity, text, expected) in [
-        (Ambiguity::LongerLastCell, "port,ip\n6110,node16", "node16:6110"),
-        (
-            Ambiguity::DoubleTable,
-            "port,ip,model6110,node1,X200\n6110,node2,X2006110,node3,X200",
-            "node2:6110",
-        ),
         (Ambiguity::OtherHeader, "ip,port,host\nh2,6110,node2", "h2:6110"),
         (Ambiguity::OtherHeader, "#ip,port,host\nh2,6110,node2", "h2:6110"),
-        (Ambiguity::LostIpColumn, "port,host,ipSecond site\n6110,h1,node1", "h1:6110"),
         (Ambiguity::Truncated, "note,address\n,node1:61", "node1:61"),
         (Ambiguity::Truncated, "note,address\nnote,addres", "addres"),
     ] {
         let (report, _) = read(text);
         assert_eq!(services(&report["after"]).keys().join(" "), expected, "{ambiguity:?}");
     }
-}
-
-#[test]
-fn a_row_that_has_joined_a_title_or_a_border_is_named() {
-    let skipped = |above: &str| {
-        let (report, is_rejected) =
-            read(&format!("{above}\n| address | model |\n| node2:6110 | X200 |"));
-        assert!(!is_rejected, "{report}");
-        Vec::from_iter(skipped_lines(&report, "lines"))
-    };
-    assert_eq!(skipped("+---+---+6110,node1,h1,X200"), [1]);
-    assert_eq!(skipped("Second site6110;node1;h1;X200"), [1]);
-    assert_eq!(skipped("7110,node1,h1,X200"), [1]);
-}
-
-#[test]
-fn a_row_that_has_become_a_part_of_a_header_is_named_whatever_its_port() {
-    for (text, line) in [
-        ("location,address\nh0.d,node0:7000\nh1.d,node1:7000location;address\nh2.d;node2:7000", 3),
-        (
-            "location,address\nh0.d,node0:7000\nh1.d,node1:7000IP Address;port;host\nnode2;6000;h2",
-            3,
-        ),
-        (
-            "host,ip,port,modelh0,node0,1024,\"\nh1,node1,1024,\"\naddress,location\nnode3:6000,h3.d",
-            2,
-        ),
-    ] {
-        let (report, _) = read(text);
-        assert!(skipped_lines(&report, "lines").contains(&line), "{report}");
-    }
-}
-
-#[test]
-fn a_second_list_can_have_lost_all_its_rows() {
-    let with = |second: &str| read(&format!("address,location\nnode1:6110,h1.d1\n{second}\n"));
-    for (second, skipped) in [("address,model", 3), ("port,ip\n#6110,node2", 4)] {
-        let (report, is_rejected) = with(second);
-        assert!(!is_rejected, "{report}");
-        assert_eq!(services(&report["after"]).keys().join(" "), "node1:6110");
-        assert_eq!(skipped_lines(&report, "lines"), [skipped].into());
-    }
-    // This row would get the columns of the first list.
-    let (report, is_rejected) =
-        read("address;location\nnode1:6110;h1.d1\naddress;model\nnode2;X200");
-    assert!(is_rejected, "{report}");
-    assert!(report["error"]["message"].as_str().unwrap().contains("line 3 "), "{report}");
-}
-
-#[test]
-fn a_row_before_the_first_bar_of_a_header_is_named() {
-    let (report, _) = read("node1:6110,h1.d1| address | location |\n| node2:6110 | h2.d1 |");
-    assert_eq!(skipped_lines(&report, "lines"), [1].into(), "{report}");
 }
 
 #[test]
@@ -437,23 +318,4 @@ fn a_title_is_named_in_the_summary_and_is_no_finding() {
 fn a_row_with_a_drawing_in_its_last_cell_is_no_border() {
     let (report, _) = read("ip,port,note\nnode1,7110,x\nnode2,7110,─\nnode3,7110,+--");
     assert_eq!(services(&report["after"]).len(), 3, "{report}");
-}
-
-#[test]
-fn a_list_with_host_names_unusual_ports_and_an_empty_last_column_is_read_beside_another() {
-    let (sparse, full) = ("ip,port,note\nnode1,7000,\n", "ip,port\nnode2,7000\n");
-    for lists in [[sparse, full], [full, sparse]] {
-        let (report, is_rejected) = read(&lists.concat());
-        assert!(!is_rejected, "{report}");
-        assert_eq!(services(&report["after"]).keys().join(" "), "node1:7000 node2:7000");
-    }
-}
-
-#[test]
-fn a_table_of_other_things_is_skipped_although_it_has_a_column_of_ports() {
-    for line in ["sw1,48,", "core switch,48,", "12,48,", "Total,1200,", "As of,2026"] {
-        let (report, _) =
-            read(&format!("host,port,note\n{line}\naddress,model\nnode1:6110,X200\n"));
-        assert_eq!(skipped_lines(&report, "lines"), [1, 2].into(), "{line}: {report}");
-    }
 }

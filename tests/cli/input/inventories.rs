@@ -7,7 +7,6 @@ use serde_json::Value;
 
 use super::edited_rows::skipped_lines;
 use super::rows::{assert_rejected, mapping_of};
-use crate::depth;
 use crate::notation::short_json;
 use crate::program::{answer, circle, complaint, folder_with, meta0, services};
 
@@ -31,43 +30,47 @@ const CSV: &str = "host,address\na,a:1\nb,b:1\n";
 
 #[test]
 fn a_paste_gives_its_services_and_names_its_other_lines() {
-    let after =
-        |margin: &str, text: &str| text.lines().map(|line| format!("{margin}{line}")).join("\n");
     let other = "+--+--+\n| Name | Size |\n+--+--+\n| c:1 | 12 |\n+--+--+\n";
-    let pastes: [(String, &[usize]); 14] = [
-        (after("> > ", TABLE), &[]),
-        (after("2024-05-01 10:30:00,123 INFO ", TABLE), &[1, 2, 3, 6]),
-        (after("2024-05-01 10:30:00,123 INFO ", CSV), &[]),
-        (after("node_1 | ", CSV), &[]),
+    let pastes: [(String, &[usize]); 12] = [
+        (format!("$ openio cluster list | tee list\n{TABLE}$ cat list | wc\n"), &[1, 8]),
         (TABLE.replace('|', "│").replace('-', "─").replace('+', "┼"), &[]),
+        (TABLE.replace("|\n| b", "|\n+--+--+\n| b"), &[]),
+        (TABLE.replace("| b:1 | b |\n", "") + &TABLE.replace("| a:1 | a |\n", ""), &[]),
         (format!("{other}{TABLE}"), &[2, 4]),
         (format!("{TABLE}{other}"), &[8, 10]),
-        (format!("from 10.0.0.9\n{CSV}#c,c:1\n2,Total\nRegards, Ann\n"), &[1, 5, 6, 7]),
-        (format!("Servers with rack, IP, port, and size\n{CSV}"), &[1]),
-        ("|**host**|address|\n|:-|--:|\n|a|`a:1`|\n|b|`b:1`|\n".into(), &[]),
-        ("||host||address||\n|a|a:1|\n|b|b:1|\n".into(), &[]),
-        ("! host !! address\n|-\n| a || a:1\n|-\n| b || b:1\n|}\n".into(), &[]),
-        (" host | address\n---+---\n a | a:1\n b | b:1\n(2 rows)\n".into(), &[5]),
-        ("note,host,address\n\"new,\nfast\",a,a:1\n,b,b:1\nend\n".into(), &[5]),
+        (format!("from 10.0.0.9\n{CSV}#c,c:1\nrack 2,\n,\nTotal,2\n"), &[1, 5, 6, 8]),
+        (format!("sep=;\n\n{}", CSV.replace(',', ";")), &[1]),
+        ("# host,address\na,a:1\n\u{FEFF}HOST,ADDRESS\nb,b:1".into(), &[]),
+        ("|**host**|address|\n|:-|--:|\n|a|`a:1`|\n|b|`b:1`|\nThat is all.".into(), &[5]),
+        (
+            "db=# select\n host | address\n---+---\n a | a:1\n b | b:1\n(2 rows)\n\ndb=#".into(),
+            &[1, 6, 8],
+        ),
+        ("note,host,address\n\"new,\nfast\",a,a:1\n,b,b:1\n".into(), &[3]),
     ];
     let wanted = report_of(CSV, "");
     for (paste, skipped) in pastes {
         let report = report_of(&paste, "");
         assert_eq!(report["after"], wanted["after"], "{paste}");
-        assert_eq!(Vec::from_iter(skipped_lines(&report, "lines")), skipped, "{paste}");
+        assert_eq!(Vec::from_iter(skipped_lines(&report)), skipped, "{paste}");
     }
 }
 
 #[test]
 fn a_skipped_line_is_a_warning_if_it_may_stand_for_services() {
-    for (line, severity) in [
-        ("and 10.0.0.9", "warning"),
-        ("...", "warning"),
-        ("c:6110;d,d:1", "warning"),
-        ("#c,c:1", "note"),
-        ("Total,2", "note"),
+    for (list, line, severity) in [
+        (format!("c,c:1\n{CSV}"), "line 1", "warning"),
+        (format!("Servers, by site\n{CSV}"), "line 1", "note"),
+        (format!("{CSV}c:1,"), "line 4", "warning"),
+        (format!("{CSV}#12,c:1"), "line 4", "warning"),
+        (format!("{CSV}#c,c:1"), "line 4", "note"),
+        (format!("{CSV}Total,2"), "line 4", "note"),
+        (format!("{TABLE}+--+\n| c:1 | c |"), "line 8", "warning"),
+        ("ip,port,host\n,6110,a\nb,6110,b".to_owned(), "line 2", "warning"),
+        // Two marks for "as above" enclose a row.
+        ("ip,port,host,model\na,6110,a,\"\nb,6110,b,\"".to_owned(), "line 3", "warning"),
     ] {
-        assert_eq!(severities(&report_of(&format!("{CSV}{line}"), ""), "line 4"), [severity]);
+        assert_eq!(severities(&report_of(&list, ""), line), [severity], "{list}");
     }
 }
 
@@ -81,11 +84,11 @@ fn usual_names_of_columns_make_the_address_and_the_location() {
             "s.r.h.1",
         ),
         ("dc,host,port\ns,h.example.org,1", "", "h.example.org:1", "s.all.h-example-org.1"),
-        ("address,location,host\na:1,,h", "", "a:1", "h.1"),
+        ("address,location\nnode1,h.d", "", "node1", "h.d"),
         ("site,rack,ip,port\ns,r,10.0.0.1,1", "", "10.0.0.1:1", "s.r.10-0-0-1.1"),
         ("dc,rack,address\ns,r,a:1", "--location-from-address", "a:1", "s.r.a.1"),
         ("ip,port,host\n10.0.0.1,1,a\nzeus,1,b", "", "zeus:1", "b.1"),
-        ("tag,address,host\n#X1,a:1,a\n#X2,b:1,b\n#X3,c:1,c", "", "b:1", "b.1"),
+        ("tag,address,host\nX1,a:1,a\n#N/A,b:1,b", "", "b:1", "b.1"),
         ("address,host,note\na:1,a,\"moved\nwas 10.0.0.8, 10.0.0.9\"\nb:1,b,", "", "b:1", "b.1"),
         // Synonyms replace nothing.
         ("address,ipv4,location,dc,server\na:1,10.0.0.1,h.d,s,i", "", "a:1", "h.d"),
@@ -111,6 +114,7 @@ fn an_ignored_column_is_a_warning_if_it_may_matter() {
         ("status", "active active Active Active", "note"),
         ("Available", "1 1 0 1", "warning"),
         ("Available GB", "1 20 0 300", "note"),
+        ("rack", "r1 r2 r1 r2", "warning"),
         ("Retired", "- - - 2020-01-01", "warning"),
         ("role", "meta1 meta1 meta1 rawx", "warning"),
         ("model", "x y x y", "note"),
@@ -148,7 +152,7 @@ fn the_whole_column_decides_what_a_number_means() {
     }
     assert_rejected(list(["960", "1.920"]), "--weight-from gb", "1.92 or 1920");
     assert_rejected("address;host;max_load\na:1;a;5.000", "", "5 or 5000");
-    assert_rejected(list(["960", "1.92 TB"]), "--weight-from gb", "in one unit");
+    assert_rejected(list(["960", "1.92 TB"]), "--weight-from gb", "line 2 has 960 without a unit");
     // Nothing reads the column.
     report_of(&list(["960", "1.920"]), "");
 }
@@ -156,39 +160,23 @@ fn the_whole_column_decides_what_a_number_means() {
 #[test]
 fn a_rejection_names_its_cause() {
     for (list, words) in [
-        ("a,a:1\nhost,address\nb,b:1", "line 1 is a service above the header in line 2"),
         ("host,ip,port\na,10.0.0.1,1\nb,spare,1", r#"line 3 has "spare" in place of an address"#),
-        ("ip,port,model,host\na,1,\",a\nb,1,\",b", "as above"),
-        ("port,host,model,ip\n1,a,\",fd00::11,b,\",fd00::2", "as above"),
-        ("address,model,host\na:1,\",a\n| b | \" | 1 |", "as above"),
-        ("address,note\na:1,b:1,", "two rows"),
-        ("location,address\na:1,h.d", "in another column"),
-        ("host,address\na,a:6110\nb,b:61", "line 3 looks truncated"),
+        ("address,model,host\na:1,\",a\nb:1,X,b", "line 2 opens a quote"),
+        ("address,note\na:1,xb:1,y", "line 2 has 2 separators"),
         ("host,address\na,a:1\nb,a:1", r#"line 3 repeats the address "a:1" of line 2"#),
-        (TABLE.split_once("| b |").unwrap().0, "copy the whole table"),
-        ("address,tcp,host\n10.0.0.1,1,a\n10.0.0.1,2,a", "in a column named port"),
-        ("host,port,mgmt\na,1,10.0.0.1", r#"rename the column "mgmt" to address"#),
+        (TABLE.split_once("| b |").unwrap().0, "separate the cells as in the header"),
+        ("address,tcp,host\n10.0.0.1,1,a\n10.0.0.1,2,a", "its own port"),
+        ("host,port,mgmt\na,1,10.0.0.1", r#"line 2 has an address in the ignored column "mgmt""#),
+        (
+            "Primary IP,Service IP,port\n10.0.0.1,10.0.1.1,1",
+            "line 1 has no single column with the addresses",
+        ),
         ("host,Type,address\na,X200,a:1", "such as a model, rename it"),
-        ("host,address,up\na,a:1,maybe", "line 2: "),
+        ("host,address,up\na,a:1,true\nb,b:1,maybe\nc,c:1,true", "line 3: "),
         ("HOST  ADDRESS\na     a:1", "line 1 has only spaces"),
-        (&TABLE.replace("+\n| a:1", "+| a:1"), "a line of its own"),
     ] {
         assert_rejected(list, "", words);
     }
-}
-
-#[test]
-fn reading_stops_at_a_limit() {
-    // The last entry of each list would be another error.
-    if depth::is_deep() {
-        let rows = "1.1.1.1\n".repeat(65_536);
-        assert_rejected(format!("address\n{rows}\"\n?"), "", "line 65,537 exceeds the limit");
-    }
-    let wide = format!("address,host{}\n{}\"\n?", ",".repeat(16_000), "a:1,a\n".repeat(1_000));
-    assert_rejected(wide, "", "limit of 100 MB");
-    let entries = r#"{"address":"a","location":"a"},"#.repeat(65_536);
-    assert_rejected(format!("[{entries}0]"), "", "limit of 65,535 services");
-    assert_rejected(format!("{CSV}{}", ",".repeat(1_000_001)), "", "line 4 has more than");
 }
 
 #[test]
@@ -251,16 +239,7 @@ fn an_address_that_is_no_service_is_only_a_note() {
     let pasted = format!(
         "$ ssh 10.0.0.9 openio cluster list meta1\n{TABLE}Connection to 10.0.0.9 closed.\n"
     );
-    let with_meta0 = "address,host,meta0\na:1,a,10.0.0.1:6000\nb:1,b,\nc:1,c,\n";
-    for list in [&pasted, with_meta0] {
-        assert_eq!(severities(&report_of(list, ""), "skipped"), ["note"], "{list}");
-    }
-}
-
-#[test]
-fn a_row_whose_port_has_joined_the_last_cell_is_named() {
-    let report = report_of("address;host;model\na:1;a;X\nb:1;b;X6110,c,X 2,c", "");
-    assert_eq!(skipped_lines(&report, "cells"), [3].into());
+    assert_eq!(severities(&report_of(&pasted, ""), "skipped"), ["note", "note"]);
 }
 
 #[test]

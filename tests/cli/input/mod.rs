@@ -7,6 +7,7 @@ mod encodings;
 mod file_values;
 mod host_names;
 mod inventories;
+mod limits;
 mod names;
 mod planned;
 mod rows;

@@ -164,8 +164,8 @@ fn a_replacement_that_is_not_listed_can_be_added() {
 }
 
 #[test]
-fn a_report_has_room_for_a_name_of_any_length() {
-    let long = "x".repeat(70_000);
+fn a_report_has_room_for_the_longest_name() {
+    let long = "x".repeat(255);
     let (folder, _) = folder_with("m.json", &format!(r#"{{"0000": ["{long}", "b"]}}"#));
     let mut command = meta0(&format!("check --all {RULES}"));
     let report = answer(command.current_dir(&folder).write_stdin(SITES), 1);

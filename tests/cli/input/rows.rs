@@ -53,7 +53,7 @@ impl Server {
             "Score" => self.score.to_string(),
             "Scores" => format!("put={0} get={0}", self.score),
             "weight" => self.weight.to_string(),
-            "note" => "a \"new\" one; 東 | 3,5".to_owned(),
+            "note" => "a \"new\" one; 東 3,5".to_owned(),
             _ => unreachable!("{column}"),
         }
     }
@@ -252,11 +252,16 @@ fn a_table_that_may_lack_a_part_is_rejected() {
             format!("{border}| Addr | Locat | Score |\n| | ion | |\n{border}{row}{border}"),
             "line 3 continues",
         ),
-        (format!("+------+---\n-------+-------+\n{row}"), "line 2 continues the line above"),
-        (format!("{head}{row}"), "line 1 begins a table without its bottom border"),
-        (format!("{row}{border}"), "line 1 begins a table without its top border"),
-        (format!("{head}| a:1  | r.h      |\n{border}"), "line 4 doesn't have the table's 3 cells"),
-        (format!("{head}{row}{border}{row}"), "line 1 begins a table without its bottom border"),
+        (format!("+------+---\n-------+-------+\n{row}"), "no line names a column address"),
+        (format!("{head}{row}"), "line 4 ends a table without its bottom border"),
+        (format!("{row}{border}"), "no line names a column address"),
+        (
+            format!("{head}| a:1  | r.h      |\n{border}"),
+            "line 4 has 3 separators, but the header has 4",
+        ),
+        (format!("{head}| a:1  | r|h      |    90 |\n{border}"), "line 4 has 5 separators"),
+        (format!("{head}{row}...\n{row}{border}"), "line 5 ends a table"),
+        (format!("{head}{row}{border}{row}"), "line 6 ends a table without its bottom border"),
         (format!("{head}{border}"), "has no services"),
     ] {
         assert_rejected(table, "", words);
@@ -266,16 +271,23 @@ fn a_table_that_may_lack_a_part_is_rejected() {
 #[test]
 fn rows_that_are_in_doubt_are_rejected() {
     for (list, words) in [
-        ("address,location\n\n\na:1\n", "line 4 has 1 cell, but the header has 2"),
-        ("address,location,tb\na:1,h.d,3,5\n", "line 2 has 4 cells"),
-        ("title\naddress,location,ADDR\n", r#"line 2 has a column twice: "address" and "ADDR""#),
-        ("address,location,rack\na:1,r1.h.d,r2\n", r#"contradicts its rack "r2""#),
-        ("address,port,location\na:1,2,h.d\n", "line 2 has the address \"a:1\", which contradicts"),
+        ("address,location\n\n\na:1\n", "line 4 has 0 separators, but the header has 1"),
+        ("address,location,tb\na:1,h.d,3,5\n", "line 2 has 3 separators"),
+        ("title\naddress,location,ADDR\n", r#"line 2 has the column "ADDR" twice"#),
+        (
+            "address,host\na:1,h\nhost,address\ni,b:1",
+            "line 3 is a header that differs from the one in line 1",
+        ),
+        ("address,host\na:1,h\nip;port\nb;1", "line 3 is a header that differs"),
+        ("address,host\na:1,h\nTotal,1\nb:1,i", "line 3 is a total, but not the last row"),
+        ("address,host\na:1,h\nRegards, Ann", r#"line 3 has no port in "Regards""#),
+        ("address,host\r\n\r\na:1,h\r\n10.0.0.x:1,i", "line 4 has"),
+        ("address,port,location\na:1,2,h.d\n", "which contradicts its port"),
         ("address,rack,host\na:1,r.1,h\n", "line 2 has a dot in the rack"),
         ("address,rack,host\na:1,r,h\nb:1,,i\n", "line 3 has no rack"),
-        ("ip,location\n10.0.0.1,h.d\n", "line 2 has no port"),
-        ("ip,port,location\na,61100000,h.d\n", "line 2 has the port"),
-        ("address,location\n,h.d\n", "line 2 has no address"),
+        ("ip,location\n10.0.0.1,h.d\n", r#"line 2 has "10.0.0.1" without a port"#),
+        ("ip,port,location\na,61100000,h.d\n", "without a port from 1 to 65535"),
+        ("address,location\n,h.d\n", "no services: line 2 of the list is skipped"),
         ("address,location\na:1,\"h\n1.d\"\n", "line 2 has a line break"),
         ("address,location\n#a:1,h.d\n", "no services: line 2 of the list is skipped"),
         ("address,location,note\na:1,h.d,\"new\nb:1,h.e,old\n", "line 2 opens a quote"),
@@ -283,18 +295,41 @@ fn rows_that_are_in_doubt_are_rejected() {
         ("address;location;max_load\na:1;h.d;5,000\n", "without a comma"),
         ("Addr,Location\na:1,h.d\n", "no service in the list has a score"),
         ("host,rack\nh,r\n", "--add"),
-        ("a:1,h.d\nb:1,h.e\n", "such as address,location"),
+        ("a:1,h.d\nb:1,h.e\n", "with the header address,location"),
     ] {
         assert_rejected(list, "", words);
     }
     assert_rejected("address;location;tb\na:1;h.d;1,000\n", "--weight-from tb", "without a comma");
-    assert_rejected(b"address,location\na:1,Z\xFCrich.r.h.d\n", "", "Windows-1252");
+    assert_rejected(
+        b"address,location\na:1,Z\xFCrich.r.h.d\n",
+        "",
+        "line 2 has bytes that are not UTF-8",
+    );
 }
 
 #[test]
-#[ignore = "writes 100 MB; `.ci/deep` runs it"]
-fn a_long_header_does_not_make_a_huge_list() {
-    let rows = (0..2_000).map(|port| format!("a:{port},1")).join("\n");
-    let list = format!("address,{}\n{rows}", "x".repeat(60_000));
-    assert_rejected(list, "", "larger than the limit of 100 MB");
+fn bytes_that_are_no_text_count_only_in_a_value_that_is_used() {
+    let clean = mapping_of(THREE, "--replicas 1 --weight-from size");
+    let csv = b"Gr\xF6\xDFen\naddress;location;size;Pr\xFCfer\na:1;r.a.1;1,5;J\xF6rg\nb:1;r.b.1;3;\n[::1]:2;r.c.2;3;";
+    assert_eq!(mapping_of(csv, "--replicas 1"), clean);
+
+    let json_with = |old: &str, new: &[u8]| {
+        let (before, after) = THREE.split_once(old).unwrap();
+        [before.as_bytes(), new, after.as_bytes()].concat()
+    };
+    assert_eq!(mapping_of(json_with("1.5", b"1.5, \"owner\": \"J\xF6rg\""), "--replicas 1"), clean);
+    assert_rejected(json_with("r.b", b"r\xE9.b"), "", r#"not UTF-8, in the service "b:1""#);
+}
+
+#[test]
+fn a_second_set_of_rules_can_name_another_column() {
+    let (folder, _) = folder_with("s", "address,host,old,new\na:1,a,1,3\nb:1,b,3,1\n");
+    fs::write(folder.path().join("r"), r#"{"digits": 1, "replicas": 1, "weight_from": "old"}"#)
+        .unwrap();
+    answer(meta0("bootstrap --services s --rules r -o m").current_dir(&folder), 0);
+    let mut compare = meta0(
+        "compare --services s --mapping m --from-rules r --replicas 1 --weight-from new --format json",
+    );
+    let report: Value = serde_json::from_str(&answer(compare.current_dir(&folder), 0)).unwrap();
+    assert_eq!(report["to"]["moves"], 8, "{report}");
 }

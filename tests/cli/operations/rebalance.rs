@@ -175,24 +175,3 @@ fn rules_that_cant_be_met_write_nothing() {
     assert!(text.starts_with("error: the rules can't be satisfied"), "{text}");
     assert_eq!(names_in(folder.path()), [""; 0]);
 }
-
-#[test]
-fn more_replicas_than_a_mapping_has_room_for_are_refused() {
-    let service = |n| json!({"address": format!("{n}"), "location": format!("h{n}.d"), "score": 1});
-    let services = (0..20_001).map(service).collect::<Value>().to_string();
-    let (folder, _) = folder_with("m.json", "{}");
-    let refuse = |arguments: &str| {
-        let mut command = meta0(&format!("{arguments} --services - --replicas 20000"));
-        complaint(command.current_dir(&folder).write_stdin(services.as_str()), 2)
-    };
-    let why = "20000 replicas are too many: with 4 digits, a base can have 4096\n";
-    assert_eq!(refuse("bootstrap"), format!("error: no plan: {why}"));
-    assert_eq!(
-        refuse("rebalance --missing place --mapping m.json"),
-        format!("error: no plan: {why}")
-    );
-    assert_eq!(
-        refuse("decommission 7 --missing place --mapping m.json"),
-        format!("error: no plan: {why}")
-    );
-}

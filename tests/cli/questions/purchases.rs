@@ -220,15 +220,7 @@ fn the_name_of_a_column_tells_disk_sizes_from_other_amounts() {
         let list = format!("address,host,{column}\na:1,a,10\nb:1,b,10\nc:1,c,25\n");
         Cluster::new(&list, "").text("check", 0).contains("--weight-from")
     };
-    for disk in [
-        "Net TB",
-        "Usable TB",
-        "Total GB",
-        "NetApp GB",
-        "IBM SSD GB",
-        "Portable TB",
-        "Plattenspeicher GB",
-    ] {
+    for disk in ["TB", "Disk TB", "SSD (GiB)", "Volume size", "Usable TB", "Total GB"] {
         assert!(is_offered(disk), "{disk}");
     }
     for memory in ["TotalRAM GB", "NVRAM (GiB)", "PhysicalMemory GB", "Hauptspeicher GB"] {
@@ -254,13 +246,10 @@ fn an_error_names_the_size_that_differs_from_its_column() {
     };
     for bare in ["4", "0.000"] {
         let error = refusal(["3.5 TB", "3.5 TB", bare]);
-        assert!(
-            error.contains(&format!("line 4 of the list has {bare} without a unit")),
-            "{error}"
-        );
+        assert!(error.contains(&format!("line 4 has {bare} without a unit")), "{error}");
     }
     let error = refusal(["3.5", "4 TB", "3.5"]);
-    assert!(error.contains("service b:1 has the value \"4 TB\""), "{error}");
+    assert!(error.contains("line 2 has 3.5 without a unit"), "{error}");
 }
 
 #[test]

@@ -107,7 +107,7 @@ fn usage_is_status_2() {
     for (arguments, wanted) in [
         ("bootstrap", "--services <FILE>"),
         ("check --services x", "--mapping <FILE>"),
-        ("bootstrap --services - --replicas -1", "expected a whole number, 1 to 65535"),
+        ("bootstrap --services - --replicas -1", "expected a whole number, 1 to 32"),
         ("bootstrap --services - --degradation -1", "expected a whole number, 0 to 65535, or auto"),
         ("rebalance --max-moves 99999999999", "expected a whole number, 0 to 4294967295"),
         ("rebalance --max-moves-per-base -1", "expected a whole number, 0 to 4294967295"),
@@ -148,11 +148,12 @@ fn unreadable_input_is_named() {
     let source = "  hint: `openio cluster list meta1 -f json`";
     let text = complain(b"[{]");
     let start = "s.json: the list of services is not JSON at byte 2: key must be a string at line 1 \
-                 column 3";
+                 column 3 (first line: [{])";
     assert!(text.starts_with(&format!("{start}\n{source}")), "{text}");
     assert_eq!(
         complain(br#"[{"addr": "10.0.0.1:6001", "score": 3}]"#),
         "s.json: service 10.0.0.1:6001 has no location\n  \
+         hint: give each service a location; in CSV, the columns site, rack and host do too\n  \
          hint: --location-from-address uses the host of the address instead\n"
     );
     assert_eq!(
@@ -197,7 +198,7 @@ fn a_mapping_that_is_no_text_is_named() {
     std::fs::write(&mapping, text).unwrap();
     for (name, path) in [("m.json", "m.json"), ("standard input", "-")] {
         let text = check(path, text);
-        assert!(text.starts_with(&format!("error: {name} is not UTF-8 at byte 17: ")), "{text}");
+        assert!(text.starts_with(&format!("error: {name} is not UTF-8 in line 1")), "{text}");
     }
     std::fs::remove_file(&mapping).unwrap();
     let text = check("m.json", b"");

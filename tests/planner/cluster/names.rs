@@ -80,7 +80,7 @@ fn a_pattern_keeps_its_known_names_after_thousands_of_unknown_ones() {
     patterns.push("r.h{1..1000}".to_owned());
     let mut file: RulesFile = serde_json::from_value(json!({"drained": patterns})).unwrap();
     let gone = file.gone(Naming { cluster, mapping: None });
-    assert!(gone.contains(&"r0.h7".to_owned()) && gone.contains(&"r11.h{1..1000}".to_owned()));
+    assert!(gone.contains(&"r0.h7".to_owned()) && gone.contains(&"r11.h1000".to_owned()));
     file.remove_names(&gone);
     assert_eq!(file.drained, ["r.h500"]);
 }

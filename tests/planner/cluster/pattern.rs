@@ -3,6 +3,7 @@
 
 use itertools::Itertools;
 use meta0::Location;
+use meta0::parts::Limit;
 use proptest::prelude::*;
 
 use crate::depth;
@@ -21,20 +22,15 @@ fn nested(depth: usize) -> String {
 }
 
 #[test]
-fn huge_locations_are_refused() {
-    for pattern in [
-        format!("h{{{}1..2}}", "0".repeat(70_000)),
-        format!("h{{{}1..500000}}", "0".repeat(60_000)),
-        format!("{}{{1..60000}}", "h".repeat(60_000)),
+fn a_pattern_past_a_limit_is_refused() {
+    for (pattern, limit) in [
+        (format!("h{{{}1..2}}", "0".repeat(254)), Limit::Name),
+        (format!("{}{{1..60000}}", "h".repeat(251)), Limit::Name),
+        (nested(256), Limit::Pattern),
+        ("h{1..65536}".to_owned(), Limit::Services),
+        (format!("h{{0..{}}}", u64::MAX).repeat(9), Limit::Services),
     ] {
-        assert_eq!(refusal(&pattern), "the locations are too long");
-    }
-}
-
-#[test]
-fn more_than_200_nested_or_consecutive_groups_are_refused() {
-    for pattern in [nested(5_000), "{1..1}".repeat(5_000), nested(201)] {
-        assert_eq!(refusal(&pattern), "too many braces");
+        assert_eq!(refusal(&pattern), limit.to_string());
     }
 }
 
@@ -49,16 +45,10 @@ fn a_pattern_that_ends_in_an_open_group_is_refused() {
 fn long_lists_and_large_clusters_are_expanded() {
     let count = |pattern: &str| Location::expand(pattern).unwrap().len();
 
-    let hosts = (0..5_000).map(|number| format!("host{number}.d{{1,2}}")).join(",");
-    assert_eq!(count(&format!("{{{hosts}}}")), 10_000);
     assert_eq!(count("paris.r{1..60}.h{1..100}.d{01..10}"), 60_000);
-
-    assert_eq!(count(&nested(200)), 201);
-    let long_list = vec!["b"; 50_000].join(",");
-    assert_eq!(count(&nested(200).replace('b', &long_list)), 50_200);
-
-    let padding = "0".repeat(5_000);
-    assert_eq!(count(&format!("h{{{padding}1..2}}")), 2);
+    assert_eq!(count(&nested(255)), 256);
+    assert_eq!(count(&format!("h{{{}1..2}}", "0".repeat(253))), 2);
+    assert_eq!(refusal(&"{".repeat(1_024)), "a brace is not closed");
 }
 
 #[test]

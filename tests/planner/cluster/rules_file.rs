@@ -205,9 +205,9 @@ fn a_scenario_has_at_most_1000_rounds() {
     let with_rounds = |count| json!({"services": [], "rounds": vec![json!({}); count]});
     let mut file: ScenarioFile = serde_json::from_value(with_rounds(1000)).unwrap();
     let error = serde_json::from_value::<ScenarioFile>(with_rounds(1001)).unwrap_err();
-    assert!(error.to_string().contains("at most 1,000"), "{error}");
+    assert!(error.to_string().contains("limit of 1,000 rounds"), "{error}");
 
     file.rounds.push(file.rounds[0].clone());
     let error = file.play(|_| unreachable!("it names no file")).unwrap_err();
-    assert!(error.to_string().contains("at most 1,000"), "{error}");
+    assert!(error.to_string().contains("limit of 1,000 rounds"), "{error}");
 }

@@ -51,7 +51,7 @@ fn more_than_65_535_services_are_refused() {
     let numbered = |number: u32| Service::new(number.to_string(), "h.v".parse().unwrap());
     assert_eq!(
         refusal((0..65_536).map(numbered)),
-        "the list has 65536 services: expected at most 65535"
+        "the limit of 65,535 services is exceeded: the list has 65536"
     );
 }
 

@@ -51,8 +51,8 @@ fn bases_on_drained_services_keep_two_replicas_if_all_other_services_are_held() 
 }
 
 #[test]
-fn a_base_may_gain_a_thousand_replicas() {
-    let names = (0..1000).map(|number| format!("s{number:03}")).collect_vec();
+fn a_base_may_gain_the_maximum_number_of_replicas() {
+    let names = (0..32).map(|number| format!("s{number:03}")).collect_vec();
     let old = PrefixMapping::new(depth::pick(digits(1), Digits::MAX));
     let mut new = old.clone();
     let base = new.digits().base(7).unwrap();

@@ -88,19 +88,18 @@ fn all_operations_work_with_the_maximum_number_of_services() {
 }
 
 #[test]
-fn a_base_may_be_on_the_maximum_number_of_services() {
+fn a_mapping_may_have_the_maximum_number_of_services() {
     let topology = largest_cluster();
     let names: Vec<_> = topology.services().iter().map(Service::address).collect();
-    let mut on_all = PrefixMapping::new(digits(1));
-    let base = on_all.digits().base(7).unwrap();
-    on_all.assign_services(base, names.iter().copied()).unwrap();
+    let on_all =
+        PrefixMapping::from_rows(digits(3), digits(3).bases().zip(names.chunks(32))).unwrap();
     assert_eq!(on_all.resolve(&topology), on_all);
 
-    let mut on_last = on_all.clone();
-    on_last.assign_services(base, names.last().copied()).unwrap();
+    let last_names = names.chunks(32).map(|row| row.last());
+    let on_last = PrefixMapping::from_rows(digits(3), digits(3).bases().zip(last_names)).unwrap();
     let plan = on_all.diff(&on_last, None).unwrap();
     assert_eq!(plan.moves(), 0);
-    assert_eq!(plan.removals(), 65_534);
+    assert_eq!(plan.removals(), 65_535 - 2_048);
     assert_eq!(on_all.apply(&plan).unwrap(), on_last);
     assert_eq!(on_last.apply(&plan.inverse()).unwrap(), on_all);
 }

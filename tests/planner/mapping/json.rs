@@ -9,7 +9,7 @@ mod resolved;
 use std::error::Error as _;
 
 use itertools::Itertools;
-use meta0::parts::JsonError;
+use meta0::parts::{JsonError, Limit};
 use meta0::{Digits, PrefixMapping, Service, Topology};
 
 use crate::notation::{base, digits};
@@ -125,25 +125,20 @@ fn siblings_that_disagree_are_refused_in_any_order() {
 
 #[test]
 fn a_document_that_exceeds_the_size_limits_is_refused() {
-    let array = |count: usize| {
-        let addresses = (0..count).map(|address| format!("\"{address}\"")).join(",");
-        format!("{{\"0000\":[{addresses}]}}")
+    let with_names = |count: usize, width: usize| {
+        let rows = (0..count).chunks(width);
+        let entries = rows.into_iter().enumerate().map(|(prefix, row)| {
+            format!("\"{prefix:04X}\":{:?}", row.map(|name| name.to_string()).collect_vec())
+        });
+        PrefixMapping::from_json(format!("{{{}}}", entries.format(",")), Digits::MAX)
     };
-    assert_refused(
-        &array(65_536),
-        digits(0),
-        "the address at byte 513179, of key \"0000\", is one too many: a mapping can have at most 65535 \
-         services",
+    assert_eq!(with_names(65_535, 32).unwrap().names().len(), 65_535);
+    let error = with_names(65_536, 32).unwrap_err();
+    assert!(matches!(error, JsonError::Limit { limit: Limit::Services, .. }), "{error}");
+    assert_eq!(
+        with_names(33, 33).unwrap_err().to_string(),
+        "key \"0000\" at byte 191: the limit of 32 replicas is exceeded"
     );
-    assert_refused(
-        &array(4097),
-        Digits::MAX,
-        "an array of 4097 addresses is too long: with 4 digits, a base can have 4096",
-    );
-
-    let base = digits(0).base(0).unwrap();
-    let mapping = PrefixMapping::from_json(array(65_535), digits(0)).unwrap();
-    assert_eq!(mapping.services_of(base).len(), 65_535);
 }
 
 #[test]

@@ -5,13 +5,14 @@ mod prefixes;
 mod quorums;
 mod rows;
 
-use meta0::parts::AssignError;
+use meta0::parts::{AssignError, Limit};
 use meta0::{Base, Digits, PrefixMapping};
 use proptest::prelude::{Strategy, prop_oneof};
 use proptest::string::{RegexGeneratorStrategy, string_regex};
+use std::ops::Range;
 
 use crate::depth;
-use crate::notation::{digits, mapping};
+use crate::notation::mapping;
 
 const ONE_DIGIT: Digits = Digits::new(1).unwrap();
 
@@ -45,34 +46,29 @@ fn numbered_names(first: usize, count: usize) -> impl Iterator<Item = String> {
     (first..first + count).map(|number| format!("{number:05}"))
 }
 
-#[test]
-fn the_names_in_use_are_limited() {
-    let in_first = 1 << 15;
-    let room = MAX_NAMES - in_first;
-    let two_bases = |in_second| {
-        let first_row = (base(0), numbered_names(0, in_first));
-        let second_row = (base(1), numbered_names(in_first, in_second));
-        PrefixMapping::from_rows(ONE_DIGIT, [first_row, second_row])
-    };
-
-    let mut full = two_bases(room).unwrap();
-    assert_eq!(full.names().len(), MAX_NAMES);
-
-    // The error has the numbers at the first name that is too many.
-    let refused = two_bases(room + 5).unwrap_err();
-    assert_eq!(refused, AssignError::TooLarge { names: MAX_NAMES + 1, replicas: room + 1 });
-
-    // The old names of a replaced row make room.
-    full.try_extend([(base(1), numbered_names(MAX_NAMES, 7))]).unwrap();
-    assert_eq!(full.names().len(), in_first + 7);
+/// A mapping whose first bases have 32 consecutive numbers each.
+pub(crate) fn with_numbers(numbers: Range<usize>) -> Result<PrefixMapping, AssignError> {
+    let names: Vec<_> = numbered_names(numbers.start, numbers.len()).collect();
+    PrefixMapping::from_rows(Digits::MAX, Digits::MAX.bases().zip(names.chunks(32)))
 }
 
-/// The table of a mapping has at most 2^28 cells, which is 4,096 for each of 65,536 bases.
 #[test]
-fn a_row_that_is_too_wide_for_the_table_is_refused() {
-    let row = (Digits::MAX.base(7).unwrap(), numbered_names(0, 4097));
-    let refused = PrefixMapping::from_rows(Digits::MAX, [row]).unwrap_err();
-    assert_eq!(refused, AssignError::TooLarge { names: 4097, replicas: 4097 });
+fn the_names_in_use_are_limited() {
+    let mut full = with_numbers(0..MAX_NAMES).unwrap();
+    assert_eq!(full.names().len(), MAX_NAMES);
+    assert_eq!(with_numbers(0..MAX_NAMES + 1), Err(AssignError::Limit(Limit::Services)));
+
+    // The old names of a replaced row make room.
+    full.try_extend([(Digits::MAX.base(1).unwrap(), numbered_names(MAX_NAMES, 7))]).unwrap();
+    assert_eq!(full.names().len(), MAX_NAMES - 32 + 7);
+}
+
+#[test]
+fn a_row_has_at_most_32_names() {
+    let with_names =
+        |count| PrefixMapping::from_rows(ONE_DIGIT, [(base(7), numbered_names(0, count))]);
+    assert_eq!(with_names(32).unwrap().services_of(base(7)).len(), 32);
+    assert_eq!(with_names(33), Err(AssignError::Limit(Limit::Replicas)));
 }
 
 #[test]
@@ -94,17 +90,14 @@ fn the_error_for_an_invalid_row_names_its_base_and_its_fault() {
 
 #[test]
 fn applying_a_plan_drops_unused_names_to_make_room() {
-    let only_base = digits(0).base(0).unwrap();
-    let with_names = |first, count| {
-        PrefixMapping::from_rows(digits(0), [(only_base, numbered_names(first, count))]).unwrap()
-    };
-    let before = with_names(1, 1);
-    let after = with_names(70_000, 1);
-    let plan = before.diff(&after, None).unwrap();
+    let after = with_numbers(70_000..70_001).unwrap();
+    let plan = with_numbers(0..32).unwrap().diff(&after, None).unwrap();
 
-    // This mapping has the row of `before`, and no room for the name that the plan adds.
-    let mut full = with_names(0, MAX_NAMES);
-    full.assign_services(only_base, numbered_names(1, 1)).unwrap();
+    // This mapping has only the first row, and no room for the name that the plan adds.
+    let mut full = with_numbers(0..MAX_NAMES).unwrap();
+    for base in Digits::MAX.bases().take(2_048).skip(1) {
+        full.assign_services(base, [""; 0]).unwrap();
+    }
     assert_eq!(full.names().len(), MAX_NAMES);
     assert_eq!(full.apply(&plan).unwrap(), after);
 }

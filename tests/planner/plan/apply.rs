@@ -1,11 +1,10 @@
 //! Tests `apply`, `inverse`, `diff` and the counts of a plan, on random plans and on examples.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 
 use itertools::Itertools;
+use meta0::Plan;
 use meta0::parts::ServiceIndex;
-use meta0::{Plan, PrefixMapping};
 
 use super::plans;
 use crate::figures;
@@ -124,19 +123,17 @@ fn a_diff_of_mappings_with_different_digits_is_refused() {
     );
 }
 
-/// A mapping with one base, whose services have these numbers as names.
-fn numbered_services(numbers: Range<u32>) -> PrefixMapping {
-    mapping(0, &format!(": {}", numbers.format(" ")))
-}
-
 #[test]
 fn a_diff_with_more_than_65_535_services_is_refused() {
-    let largest = numbered_services(1..65_536);
-    let without_new_service = largest.diff(&numbered_services(1..3), None).unwrap();
+    let numbered = |numbers| crate::mapping::with_numbers(numbers).unwrap();
+    let largest = numbered(1..65_536);
+    let without_new_service = largest.diff(&numbered(1..3), None).unwrap();
     assert_eq!(without_new_service.removals(), ServiceIndex::LIMIT - 2);
-
-    let error = largest.diff(&numbered_services(0..1), None).unwrap_err();
-    assert_eq!(error.to_string(), "the two mappings name 65536 services: at most 65535 fit");
+    let error = largest.diff(&numbered(0..1), None).unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        "the limit of 65,535 services is exceeded: the two mappings name 65536"
+    );
 }
 
 #[test]

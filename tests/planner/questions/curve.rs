@@ -230,7 +230,7 @@ fn json_with_invalid_points_is_rejected() {
 #[test]
 fn a_curve_with_large_numbers_is_printed_or_refused() {
     /// No mapping has more replicas.
-    const MAX_REPLICAS: u64 = 1 << 28;
+    const MAX_REPLICAS: u64 = 65_536 * 32;
 
     let numbers = [2, MAX_REPLICAS, u64::MAX];
     for (moves, misplaced, price) in iproduct!(numbers, numbers, numbers) {

@@ -4,7 +4,7 @@
 
 use itertools::Itertools;
 use meta0::questions::Way;
-use meta0::{CheckOptions, Level, PrefixMapping, Rules, Topology};
+use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
@@ -285,14 +285,4 @@ fn a_higher_cap_that_is_less_safe_comes_after_hardware() {
     let options = rebalancing(rules(3, 3));
     let ways = filled(1, &["a", "b", "c"], "").ways_to_outlive(&cluster, Level::Host, 2, &options);
     assert_eq!(ways.unwrap().iter().map(new_services).collect_vec(), [2, 0]);
-}
-
-/// Otherwise the search tries 65,000 lower numbers first.
-#[test]
-fn more_replicas_than_a_mapping_can_have_are_refused() {
-    let cluster = topology("a=h1.v b=h2.v c=h3.v d=h4.v!down");
-    let options = rebalancing(Rules::new(u16::MAX).unwrap());
-    let empty = PrefixMapping::new(meta0::Digits::MAX);
-    let error = empty.ways_to_outlive(&cluster, Level::Host, 1, &options).unwrap_err();
-    assert!(error.to_string().starts_with("65535 replicas are too many"), "{error}");
 }

@@ -160,7 +160,7 @@ fn a_wrong_list_or_service_changes_nothing() {
         (format!("photos 3 {first}").into_bytes(), "-c CID"),
         (format!("OTHER|{first}").into_bytes(), "namespace is OTHER"),
         (vec![b'a'; 5000], "longer than"),
-        (b"\x1F\x8B\x08".to_vec(), "gzip"),
+        (b"\x1F\x8B\x08".to_vec(), "line 1"),
     ] {
         lab.write("list", bytes);
         let error = complaint(&mut lab.meta2("move --from a:1 --list list"), 2);

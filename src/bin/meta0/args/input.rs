@@ -8,6 +8,7 @@ use meta0::parts::Naming;
 use meta0::review::{Drawback, Review, Wish};
 use meta0::{Digits, PrefixMapping, Topology};
 
+use crate::args::cluster::Cluster;
 use crate::args::confirm::ConfirmArgs;
 use crate::args::name;
 use crate::args::no_effect::host_option_note;
@@ -15,11 +16,14 @@ use crate::args::rules::RuleArgs;
 use crate::cluster::added::added_text;
 use crate::cluster::planned::{Added, parse_pattern};
 use crate::failure::{Failure, Kind};
-use crate::input::{Cluster, FileKind, Input};
+use crate::input::{FileKind, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
 use crate::system::parallel::both;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_names};
+
+/// The subject of errors about services that `--add` or `grow` name.
+const PLANNED: &str = "the planned services";
 
 #[derive(Debug, Args)]
 pub(crate) struct InputArgs {
@@ -204,7 +208,7 @@ impl ClusterArgs {
             self.services()?.read_cluster(rules.list_options())?
         };
         let added = rules.planned(&cluster.topology, &self.what_if.add);
-        let added = added.map_err(|error| error.prefixed("--add"))?;
+        let added = added.map_err(|error| error.prefixed(PLANNED))?;
         let topology = self.what_if.apply(cluster.topology, &added)?;
         Ok(Cluster { topology, added, ..cluster })
     }
@@ -234,10 +238,10 @@ impl ClusterArgs {
         digits: Digits,
     ) -> Result<(Cluster, PrefixMapping), Failure> {
         reject_shared_stdin(&[self.input(), ("--mapping", Some(mapping))])?;
-        let (plain, cluster) = both(|| mapping.read_plain_mapping(digits), || self.read(rules));
+        let (prefixes, cluster) = both(|| mapping.read_prefixes(), || self.read(rules));
         // If both inputs are invalid, the error of the services is reported.
         let cluster = cluster?;
-        let mapping = mapping.finish_mapping(plain?, digits, Some(&cluster.topology))?;
+        let mapping = mapping.finish_mapping(prefixes?, digits, Some(&cluster.topology))?;
         Ok((cluster, mapping))
     }
 }
@@ -260,7 +264,7 @@ impl WhatIfArgs {
         if !added.is_empty() {
             let locations = added.iter().flat_map(|added| &added.locations).cloned();
             cluster =
-                cluster.imagine(locations).map_err(|error| Failure::because("--add", &error))?;
+                cluster.imagine(locations).map_err(|error| Failure::because(PLANNED, &error))?;
         }
         let naming = Naming { cluster: &cluster, mapping: None };
         let down = naming.services(&self.down).map_err(|error| error.under("--down"))?;

@@ -5,6 +5,7 @@
 //! name.
 
 pub(crate) mod caps;
+mod cluster;
 mod confirm;
 pub(crate) mod gone;
 mod input;
@@ -22,11 +23,12 @@ use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
-use meta0::parts::LoadLevel;
+use meta0::parts::{Limit, LoadLevel};
 use meta0::parts::{LocationError, RulesError};
-use meta0::{Level, Rules};
+use meta0::{Base, Digits, Level, Rules};
 
 pub(crate) use self::caps::at_most;
+pub(crate) use self::cluster::Cluster;
 pub(crate) use self::confirm::{ConfirmArgs, DIGITS, Inspector, Unknown, reject, require_level};
 pub(crate) use self::input::{ClusterArgs, InputArgs, ServicesArgs, missing_input};
 pub(crate) use self::output::{Format, FormatArgs, PageArgs, PlanArgs, ReportArgs, WaveArgs};
@@ -35,6 +37,7 @@ pub(crate) use self::rules::{
 };
 pub(crate) use self::target::TargetArgs;
 pub(crate) use self::weight::{Weight, weight};
+use crate::failure::{Failure, RejectedName};
 use crate::input::Input;
 
 /// The everyday options for a cluster with a mapping.
@@ -174,8 +177,23 @@ pub(crate) fn file() -> impl TypedValueParser<Value = Input> {
 
 /// Parses a number of replicas that the library accepts.
 pub(crate) fn replicas(text: &str) -> Result<u16, String> {
-    let replicas =
-        whole(text).map_err(|_| format!("expected a whole number, 1 to {}", u16::MAX))?;
+    let replicas = whole(text)
+        .map_err(|_| format!("expected a whole number, 1 to {}", Limit::Replicas.max()))?;
     Rules::new(replicas).map_err(|error: RulesError| error.to_string())?;
     Ok(replicas)
+}
+
+/// Parses the bases of an option, in ascending order, without repetitions. Empty names are ignored.
+pub(crate) fn bases(option: &str, names: &[String], digits: Digits) -> Result<Vec<Base>, Failure> {
+    let mut bases = Vec::new();
+    for name in names.iter().filter(|name| !name.is_empty()) {
+        let base = Base::parse(name, digits).map_err(|error| {
+            let rejected = RejectedName::Base { option: option.to_owned(), name: name.clone() };
+            Failure::because(option, &error).caused_by(rejected)
+        })?;
+        bases.push(base);
+    }
+    bases.sort();
+    bases.dedup();
+    Ok(bases)
 }

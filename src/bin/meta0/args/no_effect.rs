@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use meta0::{Level, Rules, Topology};
 
-use crate::input::Cluster;
+use crate::args::cluster::Cluster;
 use crate::text::note::Note;
 use crate::text::words::first_n;
 

@@ -58,9 +58,6 @@ Names of services:
 A later option replaces an earlier one, unless its help says that it can be repeated.
 
 A list of services is JSON, CSV or a table; other files are JSON. Text is UTF-8 or UTF-16.
-Maximum sizes:
-  services 100 MB, mapping 200 MB, rules 10 MB, scenario 300 MB, plan 1000 MB
-
 Exit status:
   0  all is well
   1  the mapping has problems, or the rules can't be satisfied

@@ -1,15 +1,12 @@
 //! Lists of containers, one on each line. They can be too long for memory.
 
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, Cursor, Read, Seek, Write};
+use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
 use std::iter::{self, Peekable};
 use std::sync::{Arc, OnceLock};
 
 use meta0::meta2::Container;
 
-use super::Input;
-use super::not_json::shortened;
-use super::text::{BYTE_ORDER_MARK, ByteOrder, detect_non_text, utf16};
+use super::{DAMAGED, Input, SAVE_AS_UTF8, shortened};
 use crate::failure::{Failure, Kind};
 use crate::text::words::{escaped, grouped};
 
@@ -34,9 +31,6 @@ pub(crate) const ALL_CONTAINERS: &str = "\
     OpenIO 4 has no CID: write lines of ACCOUNT/NAME\n\
     after the loss of a host, also list the volumes, as in \"A host is dead\" of docs/daily.md";
 
-/// The bytes of a text, in UTF-8.
-type Bytes = Box<dyn Iterator<Item = io::Result<u8>>>;
-
 /// Containers that were counted, and are read again one by one.
 pub(crate) struct Containers {
     items: Box<dyn Iterator<Item = io::Result<Container>> + Send>,
@@ -46,7 +40,7 @@ pub(crate) struct Containers {
 }
 
 impl Containers {
-    pub(super) fn new(
+    pub(crate) fn new(
         count: usize,
         items: impl Iterator<Item = io::Result<Container>> + Send + 'static,
     ) -> Self {
@@ -112,7 +106,8 @@ fn for_each_container(
     namespace: &str,
     mut take: impl FnMut(Container) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    let mut bytes = open(list)?.peekable();
+    let (reader, _) = list.open().map_err(|error| list.unreadable(&error, ""))?;
+    let mut bytes = BufReader::new(reader).bytes().peekable();
     let mut line = Vec::new();
     let mut number = 0_u64;
     while bytes.peek().is_some() {
@@ -120,89 +115,45 @@ fn for_each_container(
         let invalid = |fact: &str| {
             Failure::new(format!("{list}, line {}{fact}", grouped(number))).of_kind(Kind::Input)
         };
-        read_line(&mut bytes, &mut line).map_err(|error| match error {
-            LineError::Io(error) => invalid(&format!(": {error}")),
-            LineError::TooLong => invalid(&format!(" is longer than {} bytes", grouped(LINE))),
-        })?;
-        let text = str::from_utf8(&line).map_err(|_| {
-            invalid(" is not UTF-8: it may be Windows-1252 or Latin-1").hint("save it in UTF-8")
-        })?;
+        read_line(&mut bytes, &mut line).map_err(|error| invalid(&format!(": {error}")))?;
+        let text = &*String::from_utf8_lossy(&line);
         let container = parse_line(text, namespace).map_err(|cause| {
             let hints = iter::once(ONE_ON_EACH_LINE).chain(ALL_CONTAINERS.lines());
             invalid(&format!(" is {:?}: {cause}", shortened(text))).hints(hints)
         })?;
         if let Some(container) = container {
+            // Only an ID can have a comment.
+            if text.contains(DAMAGED)
+                && text.split('#').next().is_some_and(|name| name.contains('/'))
+            {
+                return Err(invalid(" has a name that is not UTF-8").hint(SAVE_AS_UTF8));
+            }
             take(container)?;
         }
     }
     Ok(())
 }
 
-enum LineError {
-    Io(io::Error),
-    TooLong,
-}
-
 /// Replaces `line` by the next line, without its end: LF, CR LF, or CR.
-fn read_line(bytes: &mut Peekable<Bytes>, line: &mut Vec<u8>) -> Result<(), LineError> {
+fn read_line(bytes: &mut Peekable<io::Bytes<impl BufRead>>, line: &mut Vec<u8>) -> io::Result<()> {
     line.clear();
     while let Some(byte) = bytes.next() {
-        match byte.map_err(LineError::Io)? {
+        match byte? {
             b'\r' if matches!(bytes.peek(), Some(Ok(b'\n'))) => {}
             b'\r' | b'\n' => break,
-            _ if line.len() == LINE => return Err(LineError::TooLong),
+            _ if line.len() == LINE => {
+                return Err(io::Error::other(format!("it is longer than {} bytes", grouped(LINE))));
+            }
             byte => line.push(byte),
         }
     }
     Ok(())
 }
 
-/// Opens a list in UTF-8 or UTF-16.
-fn open(list: &Input) -> Result<Bytes, Failure> {
-    let unreadable = |error: io::Error| {
-        Failure::because(format!("can't read {list}"), &error).of_kind(Kind::Input)
-    };
-    let mut input: Box<dyn Read> = match list {
-        Input::Stdin => Box::new(io::stdin()),
-        Input::File(path) => Box::new(File::open(path).map_err(unreadable)?),
-        Input::Text { text, .. } => Box::new(Cursor::new(text.clone())),
-    };
-
-    // The first bytes tell the encoding.
-    let mut start = Vec::new();
-    input.by_ref().take(8).read_to_end(&mut start).map_err(unreadable)?;
-    if let Some(wrong) = detect_non_text(&start) {
-        let failure = Failure::new(format!("{list} {wrong}")).of_kind(Kind::Input);
-        return Err(failure.hints(wrong.advice));
-    }
-    let byte_order = utf16(&start);
-
-    let bytes = BufReader::new(Cursor::new(start).chain(input)).bytes();
-    Ok(match byte_order {
-        Some(byte_order) => Box::new(utf16_to_utf8(bytes, byte_order)),
-        None => Box::new(bytes),
-    })
-}
-
-fn utf16_to_utf8(
-    mut bytes: impl Iterator<Item = io::Result<u8>>,
-    byte_order: ByteOrder,
-) -> impl Iterator<Item = io::Result<u8>> {
-    // An error or an odd byte becomes half of a pair, which doesn't decode.
-    const LONE_SURROGATE: u16 = 0xDC00;
-    let units = iter::from_fn(move || match (bytes.next()?, bytes.next()) {
-        (Ok(first), Some(Ok(second))) => Some(byte_order([first, second])),
-        _ => Some(LONE_SURROGATE),
-    });
-    char::decode_utf16(units).flat_map(|letter| match letter {
-        Ok(letter) => letter.to_string().into_bytes().into_iter().map(Ok).collect(),
-        Err(_) => vec![Err(io::Error::other("damaged UTF-16 text"))],
-    })
-}
-
 /// `None` for a comment or an empty line. A name can contain `#`, so only an ID can have a comment.
 fn parse_line(line: &str, namespace: &str) -> Result<Option<Container>, String> {
-    let line = line.trim_start_matches(BYTE_ORDER_MARK);
+    // Joined files have byte order marks in their middle.
+    let line = line.trim_start_matches('\u{FEFF}');
     let before_comment = line.split_once('#').map_or(line, |(before, _)| before);
     match before_comment.trim() {
         "" => Ok(None),

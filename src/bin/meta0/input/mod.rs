@@ -1,35 +1,35 @@
-//! Reads input files. All kinds of files are read in the same way: the text is UTF-8 or UTF-16, has
-//! a maximum size, and is JSON. A list of services can also be [`rows`]. If a text is neither, the
-//! error says what it is instead.
+//! Reads input files. Each becomes text in the same way, and is JSON. A list of services can also be
+//! [`rows`].
 
 pub(crate) mod containers;
-mod not_json;
+mod kind;
+mod mapping;
 mod rows;
 mod services;
-mod text;
-pub(crate) mod volume;
-pub(crate) mod weights;
 
-use std::collections::BTreeMap;
 use std::error::Error;
 use std::ffi::OsString;
-use std::fmt;
 use std::fs::File;
-use std::io::{self, BufReader, Cursor};
+use std::io::{self, Read};
 use std::path::PathBuf;
+use std::{fmt, iter};
 
-use meta0::parts::JsonError;
-use meta0::{Base, Digits, Plan, PrefixMapping, Topology};
+use encoding_rs_io::DecodeReaderBytesBuilder;
+use meta0::{Plan, PrefixMapping, Topology};
 use serde::de::{DeserializeOwned, Error as _};
 use serde_path_to_error::Segment;
 
-use self::not_json::WrongContent;
+pub(crate) use self::kind::FileKind;
 pub(crate) use self::rows::{ListOptions, Unit};
-pub(crate) use self::services::Cluster;
-pub(crate) use self::text::FileKind;
-use self::text::{Decoder, Pieces, ReadError};
-use crate::failure::{Failure, Kind, RejectedName};
-use crate::text::words::escaped;
+pub(crate) use self::services::{ANY_LOCATIONS, List, Listed};
+use crate::failure::{Failure, Kind};
+use crate::text::words::{escaped, grouped};
+
+/// The character that stands for bytes that aren't text. They are an error only in a value that is
+/// used.
+const DAMAGED: char = char::REPLACEMENT_CHARACTER;
+
+const SAVE_AS_UTF8: &str = "save the file as UTF-8; a spreadsheet calls this \"CSV UTF-8\"";
 
 /// A mapping, and the cluster that it is for.
 pub(crate) type Placement<'a> = (&'a PrefixMapping, &'a Topology);
@@ -62,74 +62,20 @@ impl fmt::Display for Input {
 }
 
 impl Input {
-    /// Reads a mapping. With a topology, IDs of its services become addresses.
-    pub(crate) fn read_mapping(
-        &self,
-        digits: Digits,
-        topology: Option<&Topology>,
-    ) -> Result<PrefixMapping, Failure> {
-        let plain = self.read_plain_mapping(digits)?;
-        self.finish_mapping(plain, digits, topology)
-    }
-
-    /// The first half of [`Self::read_mapping`], which needs no services. `None` if the input is
-    /// not a regular file, is invalid, or has white space around names.
-    pub(crate) fn read_plain_mapping(
-        &self,
-        digits: Digits,
-    ) -> Result<Option<PrefixMapping>, Failure> {
-        let mapping = self
-            .read_in_pieces(FileKind::MAPPING, |pieces| PrefixMapping::read_json(pieces, digits))?;
-        Ok(mapping.filter(|mapping| !is_padded(mapping)))
-    }
-
-    /// The second half of [`Self::read_mapping`]. `plain` is the result of the first.
-    pub(crate) fn finish_mapping(
-        &self,
-        plain: Option<PrefixMapping>,
-        digits: Digits,
-        topology: Option<&Topology>,
-    ) -> Result<PrefixMapping, Failure> {
-        if let Some(mapping) = plain {
-            return Ok(match topology {
-                Some(topology) if has_ids(topology) => mapping.resolve(topology),
-                _ => mapping,
-            });
-        }
-
-        let text = self.read(FileKind::MAPPING)?;
-        parse_mapping(&text, digits, topology).map_err(|error| match error {
-            JsonError::Siblings { .. } => {
-                self.failure(&error).hints(sibling_hints(&text, digits, topology))
-            }
-            _ => self.invalid(FileKind::MAPPING, &text, &error),
-        })
-    }
-
     pub(crate) fn read_plan(&self) -> Result<Plan, Failure> {
-        let text = self.read(FileKind::PLAN)?;
+        let text = self.read_intact(FileKind::PLAN)?;
         Plan::from_json(&text).map_err(|error| self.invalid(FileKind::PLAN, &text, &error))
     }
 
-    /// Like [`Self::read_plan`], but slower and without the text in memory.
-    pub(crate) fn read_large_plan(&self) -> Result<Plan, Failure> {
-        match self.read_plan_as()? {
-            Some(plan) => Ok(plan),
-            None => self.read_plan(),
-        }
-    }
-
-    /// Reads some keys of a plan file, without the text in memory. `None` if they are invalid.
+    /// Reads some keys of a plan file. `None` if they are invalid.
     pub(crate) fn read_plan_as<T: DeserializeOwned>(&self) -> Result<Option<T>, Failure> {
-        self.read_in_pieces(FileKind::PLAN, |pieces| {
-            serde_json::from_reader(BufReader::new(pieces))
-        })
+        Ok(serde_json::from_str(&self.read(FileKind::PLAN)?).ok())
     }
 
     /// Reads a file that is an object. `Deserialize` alone would also accept an array with the
     /// values of the fields.
     pub(crate) fn read_object<T: DeserializeOwned>(&self, kind: FileKind) -> Result<T, Failure> {
-        let text = self.read(kind)?;
+        let text = self.read_intact(kind)?;
         let object = if text.trim_ascii_start().starts_with('[') {
             Err(serde_json::Error::custom("this is an array: expected an object"))
         } else {
@@ -138,84 +84,107 @@ impl Input {
         object.map_err(|error| self.invalid(kind, &text, &error))
     }
 
-    /// Reads a file without having all of it in memory. `None` if this is not a regular file, or if
-    /// its content is invalid: the error needs the whole text.
-    fn read_in_pieces<T, E>(
-        &self,
-        kind: FileKind,
-        read: impl FnOnce(Pieces) -> Result<T, E>,
-    ) -> Result<Option<T>, Failure> {
-        if !matches!(self, Self::File(path) if path.is_file()) {
-            return Ok(None);
-        }
-        let decoder = self.open(kind).map_err(|error| self.unreadable(kind, error))?;
-        Ok(read(decoder.pieces()).ok())
+    /// A reader of the text in UTF-8, and the size of the file if it has one.
+    fn open(&self) -> io::Result<(impl Read, u64)> {
+        let (bytes, size): (Box<dyn Read>, _) = match self {
+            Self::Stdin => (Box::new(io::stdin().lock()), 0),
+            Self::Text { text, .. } => (Box::new(text.as_bytes()), 0),
+            // For a folder, Windows only says that access is denied.
+            Self::File(path) if path.is_dir() => return Err(io::ErrorKind::IsADirectory.into()),
+            Self::File(path) => (Box::new(File::open(path)?), path.metadata()?.len()),
+        };
+        let mut decoder = DecodeReaderBytesBuilder::new();
+        Ok((decoder.encoding(Some(encoding_rs::UTF_8)).bom_override(true).build(bytes), size))
     }
 
-    fn read(&self, kind: FileKind) -> Result<String, Failure> {
-        self.open(kind).and_then(Decoder::read_all).map_err(|error| self.unreadable(kind, error))
+    pub(crate) fn read(&self, kind: FileKind) -> Result<String, Failure> {
+        let unreadable = |error| self.unreadable(&error, kind.source);
+        let too_large = || {
+            let what =
+                format!("is larger than the limit of {} MB for {}", kind.megabytes, kind.name);
+            self.rejected(what).hints(kind.source.lines())
+        };
+        let (reader, size) = self.open().map_err(unreadable)?;
+        if size > kind.max_bytes() {
+            return Err(too_large());
+        }
+
+        let mut text = String::with_capacity(size.try_into().unwrap_or(0));
+        let mut reader = reader.take(kind.max_bytes() + 1);
+        let result = reader.read_to_string(&mut text);
+        if reader.limit() == 0 {
+            return Err(too_large());
+        }
+        result.map_err(unreadable)?;
+        Ok(text)
+    }
+
+    /// Reads a file in which each value is used.
+    fn read_intact(&self, kind: FileKind) -> Result<String, Failure> {
+        let text = self.read(kind)?;
+        let Some((before, _)) = text.split_once(DAMAGED) else { return Ok(text) };
+        let line = grouped(before.split('\n').count());
+        let what = format!("is not UTF-8 in line {line}{}", first_line_remark(&text));
+        Err(self.rejected(what).hints(iter::once(SAVE_AS_UTF8).chain(kind.source.lines())))
+    }
+
+    /// The failure for a fact about the content, such as `is empty`.
+    fn rejected(&self, what: impl fmt::Display) -> Failure {
+        Failure::new(format!("{self} {what}")).of_kind(Kind::Input)
     }
 
     /// The failure for an error in the content.
-    fn failure(&self, error: &dyn Error) -> Failure {
+    pub(crate) fn failure(&self, error: &dyn Error) -> Failure {
         Failure::because(self, error).of_kind(Kind::Input)
     }
 
-    /// The failure for a text that is not of the expected kind. If the text is recognized, the
-    /// failure says what it is. Otherwise it has the parser's error.
+    /// The failure for a text that the parser of its kind rejects.
     fn invalid(&self, kind: FileKind, text: &str, error: &dyn Error) -> Failure {
-        match not_json::recognize(text).or_else(|| kind.mistaken_for(text)) {
-            Some(mistake) => self.wrong_kind(&mistake, kind),
-            None => self.failure(error).hints(kind.source.lines()),
-        }
-    }
-
-    fn open(&self, kind: FileKind) -> Result<Decoder, ReadError> {
-        match self {
-            Self::Stdin => Decoder::open(Box::new(io::stdin().lock()), 0, kind),
-            Self::Text { text, .. } => Decoder::open(Box::new(Cursor::new(text.clone())), 0, kind),
-            Self::File(path) => {
-                let file = File::open(path)?;
-                let size = file.metadata()?.len();
-                Decoder::open(Box::new(file), size, kind)
-            }
-        }
-    }
-
-    /// The failure for a file that is something else.
-    fn wrong_kind(&self, mistake: &WrongContent, wanted: FileKind) -> Failure {
-        let shown = match mistake.first_line.as_str() {
-            // A single bracket doesn't help the user to recognize the file.
-            "" | "{" | "[" => String::new(),
-            line => format!(" (first line: {line})"),
-        };
-        Failure::new(format!("{self} {}: expected {}{shown}", mistake.what, wanted.name))
-            .of_kind(Kind::Input)
-            .hints(mistake.advice.into_iter().chain(wanted.source.lines()))
-    }
-
-    fn unreadable(&self, kind: FileKind, error: ReadError) -> Failure {
-        let error = match error {
-            ReadError::WrongContent(content) => return self.wrong_kind(&content, kind),
-            ReadError::Io(error) => error,
-        };
-        // For a folder, Windows only says that access is denied.
-        let is_folder = matches!(self, Self::File(path) if path.is_dir());
-        if is_folder || error.kind() == io::ErrorKind::IsADirectory {
-            return self.wrong_kind(&WrongContent::new("is a folder", ""), kind);
-        }
-        let failure =
-            Failure::because(format_args!("can't read {self}"), &error).of_kind(Kind::Input);
-        if *self == Self::File("-".into()) {
-            failure.hint("- is a file name here, not standard input: save the input to a file")
+        let (message, hint) = if text.trim().is_empty() {
+            (
+                format!("{self} is empty: expected {}", kind.name),
+                Some("the command that wrote it may have failed"),
+            )
+        } else if let Some(found) = FileKind::of(text).filter(|&found| found != kind) {
+            (format!("{self} is {}: expected {}", found.name, kind.name), Some(found.usage))
         } else {
-            failure.hints(kind.source.lines())
-        }
+            (self.failure(error).reason() + &first_line_remark(text), None)
+        };
+        Failure::new(message)
+            .of_kind(Kind::Input)
+            .hints(hint.into_iter().chain(kind.source.lines()))
+    }
+
+    /// `source` has the hints that say where to get the file.
+    fn unreadable(&self, error: &io::Error, source: &str) -> Failure {
+        let is_dash = *self == Self::File("-".into());
+        let hints = if is_dash {
+            "- is a file name here, not standard input: save the input to a file"
+        } else {
+            source
+        };
+        Failure::because(format_args!("can't read {self}"), error)
+            .of_kind(Kind::Input)
+            .hints(hints.lines())
     }
 }
 
-fn has_ids(topology: &Topology) -> bool {
-    topology.services().iter().any(|service| service.id().is_some())
+/// The first line of a text that isn't blank, truncated if it is long.
+fn shortened(text: &str) -> String {
+    const MAX_LETTERS: usize = 60;
+    let line = text.trim_start().split(['\n', '\r']).next().unwrap_or_default().trim_end();
+    match line.char_indices().nth(MAX_LETTERS) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line.to_owned(),
+    }
+}
+
+/// The end of a message that helps to recognize a file. A single bracket doesn't.
+fn first_line_remark(text: &str) -> String {
+    match shortened(text).as_str() {
+        "{" | "[" => String::new(),
+        line => format!(" (first line: {})", escaped(line)),
+    }
 }
 
 /// Parses JSON. The error for an invalid value begins with its key, such as `rounds[0].lose`.
@@ -244,93 +213,4 @@ fn with_path(error: serde_path_to_error::Error<serde_json::Error>) -> serde_json
         return serde_json::Error::custom(format!("{path}{rest}"));
     }
     serde_json::Error::custom(format!("{path}: {message}"))
-}
-
-/// The hints for a mapping in which the prefixes of a base have different services. With more
-/// digits, these prefixes can be different bases.
-fn sibling_hints(text: &str, digits: Digits, topology: Option<&Topology>) -> Vec<String> {
-    let mut more_digits = (digits.get() + 1..).map_while(Digits::new);
-    let Some(fits) = more_digits.find(|&more| parse_mapping(text, more, topology).is_ok()) else {
-        return vec!["dump the mapping again".to_owned()];
-    };
-    vec![
-        format!("--digits {fits} fits the file, if that is ns.meta1_digits of the namespace"),
-        "otherwise dump the mapping again".to_owned(),
-    ]
-}
-
-/// Parses a mapping, without white space around the names of services. The library keeps it, but
-/// people who edit a file may add some. With a topology, IDs of its services become addresses.
-fn parse_mapping(
-    text: &str,
-    digits: Digits,
-    topology: Option<&Topology>,
-) -> Result<PrefixMapping, JsonError> {
-    let parse = |text: &str| match topology {
-        Some(topology) => {
-            PrefixMapping::from_json(text, Digits::MAX)?.resolve(topology).with_digits(digits)
-        }
-        None => PrefixMapping::from_json(text, digits),
-    };
-    match parse(text) {
-        Ok(mapping) if is_padded(&mapping) => parse(&trimmed(text)),
-        // The prefixes of a base may differ only in white space.
-        Err(JsonError::Siblings { .. }) => parse(&trimmed(text)),
-        result => result,
-    }
-}
-
-fn is_padded(mapping: &PrefixMapping) -> bool {
-    mapping.names().any(|name| name.trim() != name)
-}
-
-/// The same JSON without white space around the names.
-fn trimmed(text: &str) -> String {
-    let mut rows: BTreeMap<String, Vec<String>> = serde_json::from_str(text).unwrap_or_default();
-    for name in rows.values_mut().flatten() {
-        *name = name.trim().to_owned();
-    }
-    serde_json::to_string(&rows).unwrap_or_default()
-}
-
-/// Parses the bases of an option, in ascending order, without repetitions. Empty names are ignored.
-pub(crate) fn bases(option: &str, names: &[String], digits: Digits) -> Result<Vec<Base>, Failure> {
-    let mut bases = Vec::new();
-    for name in names.iter().filter(|name| !name.is_empty()) {
-        let base = Base::parse(name, digits).map_err(|error| {
-            let rejected = RejectedName::Base { option: option.to_owned(), name: name.clone() };
-            Failure::because(option, &error).caused_by(rejected)
-        })?;
-        bases.push(base);
-    }
-    bases.sort();
-    bases.dedup();
-    Ok(bases)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn read(text: &str) -> Result<String, String> {
-        let mapping = parse_mapping(text, Digits::new(3).unwrap(), None);
-        mapping.map(|mapping| mapping.to_json()).map_err(|error| error.to_string())
-    }
-
-    #[test]
-    fn white_space_around_an_address_does_not_count() {
-        let clean = read(r#"{"0000": ["a:1", "b:1"]}"#);
-        assert!(clean.is_ok());
-        for text in [
-            r#"{"0000": [" a:1", "b:1\t"]}"#,
-            r#"{"0000": ["a:1\n", "b:1"], "0001": ["b:1", "a:1"]}"#,
-            "{\"0000\": [\"a:1\", \"\u{A0}b:1\"]}",
-        ] {
-            assert_eq!(read(text), clean, "{text}");
-        }
-        let twice = read(r#"{"0000": ["a:1", "a:1 "]}"#).unwrap_err();
-        assert!(twice.contains("repeats \"a:1\""), "{twice}");
-        let other = read(r#"{"0000": ["a:1"], "0001": ["b:1"]}"#).unwrap_err();
-        assert!(other.contains("different services"), "{other}");
-    }
 }

@@ -1,6 +1,8 @@
 //! Gives a namespace its first mapping.
 
-use std::collections::BTreeSet;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use std::collections::{BTreeMap, BTreeSet};
 use std::thread;
 use std::time::Duration;
 
@@ -14,6 +16,7 @@ use super::stale::{
 use super::{Driver, Event, Namespace, confirm};
 use crate::failure::Failure;
 use crate::failure::advice::SAME_INPUT;
+use crate::input::{FileKind, Input};
 use crate::output::print_text;
 use crate::system::terminal::wrap;
 use crate::text::note::Note;
@@ -59,7 +62,7 @@ impl Namespace {
     /// The services of a mapping that are down. Fails unless the conscience lists each address: meta0
     /// accepts any name, and no second upload can correct it.
     fn down_services(&mut self, mapping: &PrefixMapping) -> Result<BTreeSet<String>, Failure> {
-        let is_up = self.services(false)?.read_states()?;
+        let is_up = read_states(&self.services(false)?)?;
         let unlisted: Vec<_> = mapping.names().filter(|name| !is_up.contains_key(*name)).collect();
         if !unlisted.is_empty() {
             let text =
@@ -219,4 +222,26 @@ fn reject_dead_bases(mapping: &PrefixMapping, down: &BTreeSet<String>) -> Result
 fn down_text(down: &BTreeSet<String>) -> String {
     let subject = agree(down.len(), "meta1 service is", "meta1 services are");
     format!("{subject} down: {}", first_names(down))
+}
+
+/// The addresses in a list of the conscience, each with whether the list calls it up. The
+/// locations can be invalid.
+fn read_states(list: &Input) -> Result<BTreeMap<String, bool>, Failure> {
+    #[derive(Deserialize)]
+    struct Entry<'a> {
+        addr: String,
+        #[serde(borrow)]
+        tags: Option<&'a RawValue>,
+    }
+    #[derive(Deserialize)]
+    struct Tags {
+        #[serde(rename = "tag.up")]
+        is_up: bool,
+    }
+
+    let text = list.read(FileKind::SERVICES)?;
+    let entries: Vec<Entry<'_>> =
+        serde_json::from_str(&text).map_err(|error| list.failure(&error))?;
+    let is_up = |tags| Tags::deserialize(tags).map_or(true, |tags| tags.is_up);
+    Ok(entries.into_iter().map(|entry| (entry.addr, entry.tags.is_none_or(is_up))).collect())
 }

@@ -6,13 +6,13 @@ use meta0::reports::BreachKind;
 use meta0::review::{Concern, Review};
 use meta0::{CheckReport, Level, Rules, Service, Topology};
 
+use crate::args::Cluster;
 use crate::args::no_effect::{host_option_note, loose_rule_notes};
 use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, level_remedy,
 };
 use crate::cluster::states::state_text;
 use crate::cluster::topology::has_level;
-use crate::input::Cluster;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_n, plural, sorted_names};
 

@@ -15,9 +15,9 @@ pub(crate) use self::files::{
     NO_FILE_WRITTEN, PLAN, PlanFiles, WrittenFile, assumed_cluster, blocked_notes,
 };
 pub(crate) use self::journal::{Journal, interrupted_note};
+use crate::args::Cluster;
 use crate::args::{InputArgs, PlanArgs, Unknown, reject};
 use crate::failure::Failure;
-use crate::input::Cluster;
 use crate::live::running::run_note;
 use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};

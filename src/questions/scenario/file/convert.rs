@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::concat;
 
-use super::round::{RoundFile, check_round_count};
+use super::round::RoundFile;
 use crate::cluster::{InputError, Location, RuleKey, Service, Topology};
-use crate::files::RulesFile;
+use crate::files::{RulesFile, Sizes};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::bootstrap::BootstrapOptions;
 use crate::questions::scenario::{Round, Scenario};
-use crate::util::LIMIT;
+use crate::util::Limit;
 
 impl Scenario {
     /// The scenario and the rounds that [`ScenarioFile::play`](super::ScenarioFile::play) plays,
@@ -31,10 +31,11 @@ impl Scenario {
         rules: &RulesFile,
         rounds: &[RoundFile],
         cluster: &Topology,
-        list: &str,
+        sizes: Sizes<'_>,
         mapping: Option<PrefixMapping>,
     ) -> Result<(Self, Vec<Round>), InputError> {
-        check_round_count(rounds.len())?;
+        Limit::Rounds.check(rounds.len())?;
+        rules.check_limits().map_err(|error| error.under("rules"))?;
         let mut joins = joining_locations(rounds)?;
         if rules.location_from_address == Some(true) {
             place_on_hosts(cluster, &mut joins);
@@ -49,7 +50,7 @@ impl Scenario {
         rules.remove_names(&gone);
 
         let in_rules = |error: InputError| error.under("rules");
-        let weighted = naming.weigh(&rules, list).map_err(in_rules)?;
+        let weighted = naming.weigh(&rules, sizes).map_err(in_rules)?;
         let drained = addresses(naming, RuleKey::Drained, &rules.drained).map_err(in_rules)?;
         let held = addresses(naming, RuleKey::Held, &rules.held).map_err(in_rules)?;
 
@@ -146,12 +147,7 @@ fn joining_locations(rounds: &[RoundFile]) -> Result<Vec<Vec<Location>>, InputEr
     let mut count = 0;
     read_patterns(rounds, |pattern| {
         count += Location::count(pattern)?;
-        if count > LIMIT {
-            return Err(InputError::new(format!(
-                "too many locations: a cluster has at most {LIMIT} services"
-            )));
-        }
-        Ok(())
+        Ok(Limit::Services.check(count)?)
     })?;
     Ok(read_patterns(rounds, Location::expand)?.into_iter().map(concat).collect())
 }

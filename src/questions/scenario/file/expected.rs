@@ -6,10 +6,9 @@ use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Level;
-use crate::files::{level_named, truth, unquoted, whole};
+use crate::files::{level_named, read_by_name, truth, unquoted, whole};
 use crate::questions::scenario::Outcome;
-use crate::util::excerpt::excerpt;
-use crate::util::{Scalar, Shown, distinct, read_whole};
+use crate::util::{Shown, flat, read_whole};
 
 /// The expected result of a [`RoundFile`](super::RoundFile).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,9 +104,13 @@ impl ExpectedNumber {
 
 /// Reads a range, or a single number as both of its ends.
 fn expected<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ExpectedNumber, D::Error> {
-    let value = excerpt(deserializer, &[])?;
+    let value = flat(deserializer)?;
     match read_whole(&unquoted(&value)) {
         Some(number) => Ok(ExpectedNumber { at_least: Some(number), at_most: Some(number) }),
+        // `Deserialize` alone would read an array as the values of the fields.
+        None if value.is_array() => {
+            Err(D::Error::custom("expected a number or an object, not an array"))
+        }
         None => ExpectedNumber::deserialize(value).map_err(D::Error::custom),
     }
 }
@@ -123,7 +126,7 @@ fn at_most<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D:
 /// Reads a number of domains for each level.
 fn tolerated<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<Level, u32>, D::Error> {
     let mut numbers = BTreeMap::new();
-    for (name, Scalar(value)) in distinct::<_, String, _>(deserializer)? {
+    for (name, value) in read_by_name(deserializer)? {
         let level = match level_named(&name) {
             Some(level) => level,
             // The parser of exact names words the error.

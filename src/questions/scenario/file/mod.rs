@@ -18,7 +18,7 @@ use serde_json::value::RawValue;
 use self::round::read_rounds;
 use super::{Outcome, Scenario};
 use crate::cluster::InputError;
-use crate::files::RulesFile;
+use crate::files::{RulesFile, Sizes};
 
 /// Some editors begin a file with this character, which is not JSON.
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
@@ -107,7 +107,7 @@ impl ScenarioFile {
             None => None,
         };
         let (mut scenario, rounds) =
-            Scenario::of_files(&rules, &self.rounds, &cluster, &list, mapping)?;
+            Scenario::of_files(&rules, &self.rounds, &cluster, Sizes::Json(&list), mapping)?;
 
         let mut outcomes = Vec::new();
         for (place, round) in rounds.iter().enumerate() {

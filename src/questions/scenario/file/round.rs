@@ -7,11 +7,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::expected::ExpectedOutcome;
-use crate::cluster::{InputError, Location};
+use crate::cluster::Location;
 use crate::files::{RulesFile, names, texts, truth, whole};
 use crate::questions::scenario::Round;
-use crate::util::excerpt::excerpt;
-use crate::util::grouped;
+use crate::util::{Limit, flat};
 
 /// A round of a [`ScenarioFile`](super::ScenarioFile).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,7 +102,7 @@ pub enum RoundRebalance {
 fn rebalance<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<RoundRebalance>, D::Error> {
-    let value = excerpt(deserializer, &["max_moves"])?;
+    let value = flat(deserializer)?;
     match truth(&value) {
         Ok(is_wanted) => Ok(is_wanted.map(RoundRebalance::All)),
         Err(_) => Option::deserialize(&value).map_err(D::Error::custom),
@@ -151,19 +150,6 @@ fn first_fixed_key(rules: &RulesFile) -> Option<String> {
     given.as_object()?.keys().find(|key| !CHANGEABLE.contains(&key.as_str())).cloned()
 }
 
-/// The maximum number of rounds. The outcome of each one stays in memory.
-const MAX_ROUNDS: usize = 1_000;
-
-pub(super) fn check_round_count(count: usize) -> Result<(), InputError> {
-    if count > MAX_ROUNDS {
-        return Err(InputError::new(format!(
-            "too many rounds: expected at most {}",
-            grouped(MAX_ROUNDS)
-        )));
-    }
-    Ok(())
-}
-
 /// Reads rounds, and stops at the first one too many.
 pub(super) fn read_rounds<'de, D: Deserializer<'de>>(
     deserializer: D,
@@ -181,7 +167,7 @@ pub(super) fn read_rounds<'de, D: Deserializer<'de>>(
             let mut rounds = Vec::new();
             while let Some(round) = elements.next_element()? {
                 rounds.push(round);
-                check_round_count(rounds.len()).map_err(A::Error::custom)?;
+                Limit::Rounds.check(rounds.len()).map_err(A::Error::custom)?;
             }
             Ok(rounds)
         }

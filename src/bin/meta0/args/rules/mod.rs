@@ -12,7 +12,7 @@ use std::borrow::Borrow;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
 use meta0::files::{RulesFile, Setup};
 use meta0::parts::RuleKey;
-use meta0::parts::{InputError, Naming, RulesError, ServiceIndex};
+use meta0::parts::{InputError, Limit, Naming, RulesError};
 use meta0::{
     Base, Digits, Level, Location, MissingLocation, Plan, PrefixMapping, RebalanceError, Rules,
     Tolerance, Topology,
@@ -21,11 +21,13 @@ use meta0::{
 use self::flags::Flags;
 pub(crate) use self::removal::{longer_name_note, removed_note};
 pub(crate) use self::rules_file::{RulesSource, default_rules_file};
+use crate::args::bases;
+use crate::args::cluster::Cluster;
 use crate::args::{ConfirmArgs, Weight};
 use crate::cluster::planned::Added;
 use crate::cluster::topology::with_changed;
 use crate::failure::Failure;
-use crate::input::{Cluster, Input, ListOptions, Unit, bases};
+use crate::input::{Input, ListOptions, Unit};
 use crate::live::NamespaceArgs;
 use crate::output::Named;
 
@@ -130,12 +132,8 @@ impl RuleArgs {
     ) -> Result<Vec<Added>, Failure> {
         let counts: Vec<_> =
             patterns.iter().map(|pattern| Location::count(pattern)).collect::<Result<_, _>>()?;
-        let limit = ServiceIndex::LIMIT;
-        if counts.iter().sum::<usize>() > limit {
-            return Err(Failure::new(format!(
-                "too many locations: a cluster has at most {limit} services"
-            )));
-        }
+        Limit::Services.check(counts.iter().sum()).map_err(InputError::from)?;
+
         let mut all = Vec::new();
         for pattern in patterns {
             all.extend(Location::expand(pattern)?);
@@ -287,7 +285,8 @@ impl RuleArgs {
             weight.check_unit(name, unit)?;
         }
         let naming = Naming { cluster: &cluster.topology, mapping };
-        let weighed = naming.weigh(&self.to_file_for(cluster, mapping), &cluster.list);
+        let list = cluster.list.with_column(self.weight_source(cluster))?;
+        let weighed = naming.weigh(&self.to_file_for(cluster, mapping), list.sizes());
         let weighed = weighed.map_err(|mut error| {
             if error.rule != Some(RuleKey::WeightFrom) {
                 return self.traced(error);
@@ -295,7 +294,7 @@ impl RuleArgs {
             let origin =
                 if self.merged.weight_from.is_some() { "--weight-from" } else { "the sizes in" };
             error.key = format!("{origin} {}", self.weight_source(cluster).unwrap_or_default());
-            cluster.with_cause(error)
+            error
         })?;
         Ok(self.with_unit(cluster, weighed))
     }

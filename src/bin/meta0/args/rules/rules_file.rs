@@ -12,9 +12,10 @@ use serde_json::{Value, json};
 
 use super::removal::{has_any_name, listed_names, remove};
 use super::{RuleArgs, merge};
+use crate::args::cluster::Cluster;
 use crate::args::gone::gone_note;
-use crate::failure::Failure;
-use crate::input::{Cluster, FileKind, Input};
+use crate::failure::{Failure, Kind};
+use crate::input::{FileKind, Input};
 use crate::text::note::Note;
 use crate::text::words::escaped;
 
@@ -79,6 +80,7 @@ impl RuleArgs {
 
     /// Like [`Self::read_file`], but leaves out some names of the file.
     pub(crate) fn read_file_without(&mut self, removed: &[String]) -> Result<(), Failure> {
+        self.typed.check_limits()?;
         if self.file.is_none() {
             self.file = default_rules_file().map(Input::File);
         }
@@ -89,7 +91,10 @@ impl RuleArgs {
 
     /// Puts the rules of a file, except the `removed` names, under those of the options.
     fn add_file(&mut self, file: &Input, removed: &[String]) -> Result<(), Failure> {
-        let mut stored = file.read_object(FileKind::RULES)?;
+        let mut stored: RulesFile = file.read_object(FileKind::RULES)?;
+        stored
+            .check_limits()
+            .map_err(|error| Failure::because(file, &error).of_kind(Kind::Input))?;
         let removed = remove(&mut stored, file, removed)?;
         self.layers.insert(0, stored.clone());
         self.merged = merge(&self.layers);

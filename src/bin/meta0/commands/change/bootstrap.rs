@@ -4,13 +4,13 @@ use clap::{Args, ValueHint};
 use meta0::review::Wish;
 use meta0::{CheckOptions, PrefixMapping};
 
+use crate::args::Cluster;
 use crate::args::no_effect::ignored_note;
 use crate::args::{ClusterArgs, ConfirmArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
 use crate::failure::Failure;
-use crate::input::Cluster;
-use crate::input::weights::size_column_note;
 use crate::live::{Namespace, Uploaded, YES};
 use crate::notes::services::service_notes;
+use crate::notes::sizes::size_column_note;
 use crate::output::{Output, Staged, reject_overwrites};
 use crate::report::{Assessment, Fact, Report, Snapshot, Verdict, kept_data, survived_losses};
 use crate::text::note::Note;

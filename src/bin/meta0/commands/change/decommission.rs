@@ -5,9 +5,9 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::Strategy;
 use meta0::review::Wish;
 
+use crate::args::bases;
 use crate::args::{InputArgs, PlanArgs, name, order};
 use crate::failure::Failure;
-use crate::input::bases;
 use crate::planning::PlanContext;
 use crate::report::Verdict;
 

@@ -19,11 +19,11 @@ use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStat
 use crate::failure::Failure;
 use crate::failure::advice::NO_MAX_LOADS;
 use crate::input::Placement;
-use crate::input::weights::size_column_note;
 use crate::live::running::{proxy_notes, run_note};
 use crate::live::stale::unseen_meta0_note;
 use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};
+use crate::notes::sizes::size_column_note;
 use crate::output::{Staged, print_text, reject_overwrites};
 use crate::report::{Assessment, Report, Snapshot, Verdict, to_line};
 use crate::text::note::{About, Note, Severity, to_text};

@@ -8,7 +8,7 @@ use itertools::Itertools;
 use meta0::meta2::{ContainerOutcome as Outcome, Handled, IndexFault};
 use meta0::run::Retention;
 
-use crate::input::volume::Volume;
+use crate::commands::meta2::volume::Volume;
 use crate::live::{
     FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, SAVE_KEPT, Stuck, WHY_KEPT, newer_text,
     stuck_hints,

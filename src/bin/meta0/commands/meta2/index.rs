@@ -10,8 +10,8 @@ use serde::Serialize;
 
 use super::tally::{Tally, or_interrupted};
 use super::{Checked, CommonArgs};
+use crate::commands::meta2::volume::{Leftovers, Paths, Volume};
 use crate::failure::Failure;
-use crate::input::volume::{Leftovers, Paths, Volume};
 use crate::live::{Namespace, duration};
 use crate::report::Verdict;
 use crate::system::signals::interrupt;

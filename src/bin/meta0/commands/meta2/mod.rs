@@ -5,6 +5,7 @@ mod index;
 mod moving;
 mod rebuild;
 mod tally;
+mod volume;
 
 use std::num::NonZeroU32;
 use std::sync::{Arc, OnceLock};

@@ -9,11 +9,11 @@ use meta0::review::ToleranceDrop;
 use meta0::{Plan, PrefixMapping, RebalanceOptions, Topology};
 use serde::Serialize;
 
+use crate::args::Cluster;
 use crate::args::RuleArgs;
 use crate::args::{ClusterArgs, FormatArgs};
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
-use crate::input::Cluster;
 
 use crate::notes::plan::plain_note;
 use crate::output::reject_shared_stdin;

@@ -13,10 +13,10 @@ use meta0::reports::Band;
 use meta0::{Base, Change, Digits, Prefix, PrefixMapping, RebalanceError, Topology};
 use serde::Serialize;
 
+use crate::args::Cluster;
 use crate::args::{DIGITS, InputArgs, ReportArgs, name, order};
 use crate::cluster::topology::{has_level, take_domains};
 use crate::failure::Failure;
-use crate::input::Cluster;
 use crate::report::{Cell, Fact, Report, Section, Table, Verdict, WIDE};
 use crate::system::terminal::{BAD, PLAIN};
 use crate::text::words::{escaped, first_bases, if_any, plural};

@@ -14,11 +14,12 @@ use meta0::review::{Concern, Drawback};
 use meta0::{Level, PrefixMapping};
 use serde::Serialize;
 
+use crate::args::Cluster;
 use crate::args::{ConfirmArgs, PageArgs, ReportArgs};
 use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
-use crate::input::{Cluster, Placement};
+use crate::input::Placement;
 use crate::notes::plan::{first_line_text, plain_note};
 use crate::report::{
     Cell, Fact, Miniature, Report, RoomChange, Section, Snapshot, Table, Verdict, room_figure,
@@ -88,8 +89,7 @@ pub(crate) fn prepare(
     confirm: ConfirmArgs,
 ) -> Result<(Scenario, Vec<NamedRound>), InputError> {
     let (scenario, rounds) =
-        Scenario::of_files(rules, files, &cluster.topology, &cluster.list, mapping)
-            .map_err(|error| cluster.with_cause(error))?;
+        Scenario::of_files(rules, files, &cluster.topology, cluster.list.sizes(), mapping)?;
     let scenario = scenario.dead(confirm.dead).missing(confirm.missing);
     let mut named = Vec::new();
     for (place, (round, file)) in rounds.into_iter().zip(files).enumerate() {

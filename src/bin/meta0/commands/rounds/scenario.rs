@@ -9,13 +9,14 @@ use meta0::parts::Naming;
 use meta0::questions::{FilePart, Scenario, ScenarioFile};
 use meta0::review::Drawback;
 
+use crate::args::Cluster;
 use crate::args::{
     ConfirmArgs, Hidden, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
 };
 use crate::cluster::warnings::location_warnings;
 use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
 use crate::failure::Failure;
-use crate::input::{Cluster, FileKind, Input};
+use crate::input::{FileKind, Input};
 use crate::output::{reject_overwrites, write_folder};
 use crate::report::{Snapshot, Verdict};
 use crate::text::note::Note;

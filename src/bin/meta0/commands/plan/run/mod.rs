@@ -130,7 +130,7 @@ pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
         return Err(Failure::new("the plan has to be a file: its journal is written beside it"));
     }
     let file = Input::File(args.plan.clone());
-    let plan = file.read_large_plan()?;
+    let plan = file.read_plan()?;
     let rules = args.target.read_rules()?;
     let namespace = find_namespace(rules.live.clone(), &file, &plan)?;
     let mark = own_mark(&args.plan, unix_time());

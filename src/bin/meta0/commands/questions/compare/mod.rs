@@ -10,11 +10,11 @@ use meta0::{Level, Rules, Topology};
 use serde::Serialize;
 
 use self::table::Destroyed;
+use crate::args::Cluster;
 use crate::args::{InputArgs, PageArgs, ReportArgs, RuleArgs, default_rules_file, file, order};
 use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
-use crate::input::Cluster;
 use crate::input::{Input, Placement};
 use crate::notes::plan::first_line_text;
 use crate::output::reject_overwrites;

@@ -13,13 +13,14 @@ use meta0::review::{self, Setting, Wish};
 use meta0::{CheckOptions, DeadBases, Level, PrefixMapping, Topology};
 use serde::Serialize;
 
+use crate::args::Cluster;
 use crate::args::{
     ConfirmArgs, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level,
 };
 use crate::cluster::topology::{domain_level, with_changed};
 use crate::failure::Failure;
 use crate::failure::advice::{NO_MAX_LOADS, Wording};
-use crate::input::{Cluster, Placement};
+use crate::input::Placement;
 use crate::output::reject_overwrites;
 use crate::report::{
     ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section, Snapshot, Verdict,

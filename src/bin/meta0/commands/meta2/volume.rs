@@ -8,8 +8,8 @@ use meta0::meta2::{Container, Handled};
 use serde::Serialize;
 use walkdir::{DirEntry, WalkDir};
 
-use super::containers::Containers;
 use crate::failure::{Failure, Kind};
+use crate::input::containers::Containers;
 use crate::text::words::escaped;
 
 /// The folders of a volume that have no databases.

@@ -1,10 +1,10 @@
-//! Notes about weights that a list lacks, or that it could give.
+//! The note about sizes in a list that are not its weights.
 
 use std::num::NonZeroU64;
 
 use meta0::Service;
 
-use super::Cluster;
+use crate::args::Cluster;
 use crate::text::note::Note;
 use crate::text::words::quoted_option;
 

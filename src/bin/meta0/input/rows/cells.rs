@@ -1,0 +1,81 @@
+//! Lines and their cells, and what a cell looks like.
+
+use std::net::{IpAddr, Ipv6Addr};
+
+use itertools::Itertools;
+
+pub(super) const SEPARATORS: [u8; 4] = *b",;\t|";
+
+/// A line without its end. In CSV, a cell in quotes can add further lines.
+#[derive(Clone, Copy)]
+pub(super) struct Line<'a> {
+    /// From 1.
+    pub(super) number: usize,
+    pub(super) text: &'a str,
+}
+
+/// The cells of a line, without regard to quotes.
+pub(super) fn split(line: &str, separator: u8) -> impl Iterator<Item = &str> + Clone {
+    line.split(char::from(separator)).map(cleaned)
+}
+
+/// A cell without the blanks, quotes and emphasis around it.
+pub(super) fn cleaned(cell: &str) -> &str {
+    const PAIRS: [(&str, &str); 5] =
+        [("**", "**"), ("`", "`"), ("\"", "\""), ("'", "'"), ("“", "”")];
+    let cell = cell.trim_matches(is_blank);
+    let inside = |(open, close)| cell.strip_prefix(open)?.strip_suffix(close);
+    PAIRS.into_iter().find_map(inside).unwrap_or(cell).trim()
+}
+
+/// White space, also of no width. Joined files have byte order marks in their middle.
+pub(super) fn is_blank(letter: char) -> bool {
+    letter.is_whitespace() || matches!(letter, '\u{FEFF}' | '\u{200B}')
+}
+
+/// Whether a cell stands for an unknown value, such as `?` or `NULL`.
+pub(super) fn is_placeholder(cell: &str) -> bool {
+    const WORDS: [&str; 9] =
+        ["null", "none", "nan", "#n/a", "unknown", "tbd", "todo", "spare", "dhcp"];
+    !cell.contains(char::is_alphanumeric) || WORDS.contains(&cell.to_lowercase().as_str())
+}
+
+/// Whether a word can only be an address: an IP address, or a host with a port.
+pub(super) fn is_address(word: &str) -> bool {
+    let (host, port) = host_and_port(word);
+    // The time `2024-05-01T10:30` begins with a digit.
+    let is_name = || host.starts_with(char::is_alphabetic) && is_host(host);
+    is_ip(host) || (port.is_some_and(|port| port.parse::<u16>().is_ok()) && is_name())
+}
+
+/// The host of an address, and its port if it has one. An IP address loses its `/24`.
+pub(super) fn host_and_port(address: &str) -> (&str, Option<&str>) {
+    let (host, port) = match (address.split_once('/'), address.rsplit_once(':')) {
+        (Some((ip, length)), _) if is_ip(ip) && length.parse::<u8>().is_ok() => (ip, None),
+        (_, Some((host, port))) if !address.ends_with(']') && !is_ip(address) => (host, Some(port)),
+        _ => (address, None),
+    };
+    (host.trim_start_matches('[').trim_end_matches(']'), port)
+}
+
+fn is_ip(text: &str) -> bool {
+    // Unlike the parser of the standard library, this accepts leading zeros.
+    let is_v4 =
+        text.split('.').all(|part| part.parse::<u8>().is_ok()) && text.split('.').count() == 4;
+    is_v4 || text.split('%').next().is_some_and(|ip| ip.parse::<Ipv6Addr>().is_ok())
+}
+
+/// Whether a text is the IP address or the name of a host. `10.0.0.x` is neither.
+pub(super) fn is_host(text: &str) -> bool {
+    if is_ip(text) {
+        return !text.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
+    }
+    let is_label = |label: &str| {
+        label.starts_with(char::is_alphanumeric)
+            && label.chars().all(|letter| letter.is_alphanumeric() || "-_".contains(letter))
+    };
+    let labels = text.strip_suffix('.').unwrap_or(text).split('.').collect_vec();
+    let numbers = labels.iter().filter(|label| label.parse::<u64>().is_ok()).count();
+    let is_damaged_ip = numbers == labels.len() || (numbers > 1 && labels.len() <= 4);
+    labels.into_iter().all(is_label) && !is_damaged_ip && !is_placeholder(text)
+}

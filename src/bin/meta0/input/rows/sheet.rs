@@ -1,0 +1,247 @@
+//! The rows of a list that are services, with only the cells that can matter.
+
+use csv::StringRecord;
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+use meta0::parts::{Limit, ServiceList, ServiceListError};
+use meta0::{MissingLocation, Service};
+
+use super::cells::{host_and_port, is_address, is_placeholder};
+use super::columns::{Columns, HOST, Meaning, normalized};
+use super::grammar::Reader;
+use super::ignored::{self, Topic};
+use super::numbers::Numbers;
+use super::service::Row;
+use super::skipped::{MAX_NAMES, named_lines};
+use super::{Facts, ListOptions, RowsError};
+use crate::input::shortened;
+use crate::text::note::Note;
+use crate::text::words::{first_n, grouped};
+
+pub(super) struct Sheet {
+    names: Vec<String>,
+    header_line: usize,
+    columns: Columns,
+    /// The key and the index of each column whose cells are kept.
+    kept: Vec<(String, usize)>,
+    /// The columns that have a name or a value, and no meaning.
+    ignored: BTreeSet<usize>,
+    entries: Vec<Entry>,
+    /// The type of each service that is not meta1.
+    other_types: Vec<String>,
+}
+
+struct Entry {
+    line: usize,
+    address: String,
+    location: String,
+    /// The cell of each kept column.
+    cells: StringRecord,
+}
+
+impl Sheet {
+    pub(super) fn read(
+        reader: &mut Reader<'_>,
+        options: ListOptions<'_>,
+    ) -> Result<Self, RowsError> {
+        let names = reader.header.clone();
+        let columns = Columns::new(&names, reader.header_line, options.without_location)?;
+        let mut kept = Vec::new();
+        let mut ignored = BTreeSet::new();
+        for (index, name) in names.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
+            let key = normalized(name);
+            let is_of_openio = columns.is_from_openio && ["volume", "locked"].contains(&&*key);
+            let is_named = options.weight_from.is_some_and(|name| normalized(name) == key);
+            match columns.used.iter().find(|(_, used)| **used == index) {
+                Some((Meaning::Field(key), _)) => kept.push(((*key).to_owned(), index)),
+                None if !is_of_openio => {
+                    ignored.insert(index);
+                    if is_named || ServiceList::is_size(&key) || Topic::of(name).is_some() {
+                        kept.push((key, index));
+                    }
+                }
+                _ => {}
+            }
+        }
+
+        let (header_line, entries, other_types) = (reader.header_line, Vec::new(), Vec::new());
+        let mut sheet = Self { names, header_line, columns, kept, ignored, entries, other_types };
+        while reader.next_row()? {
+            if !sheet.add(reader)? {
+                reader.skipped.add(reader.line);
+            }
+            let size = Limit::Services.check(sheet.entries.len());
+            size.map_err(|limit| RowsError::Service(reader.line.number, limit.into()))?;
+        }
+        sheet.check_addresses().map(|()| sheet)
+    }
+
+    /// Adds the current row. Returns whether it has an address.
+    fn add(&mut self, reader: &Reader<'_>) -> Result<bool, RowsError> {
+        let row = Row(reader, &self.columns);
+        row.check_cells()?;
+        let Some(stated) = row.cell(Meaning::Address) else { return Ok(false) };
+        let type_name = row.cell(Meaning::Field("type"));
+        if let Some(name) = type_name.filter(|name| !name.eq_ignore_ascii_case("meta1")) {
+            self.other_types.push(shortened(name));
+            return Ok(true);
+        }
+
+        for (index, (name, cell)) in self.names.iter().zip(reader.cells()).enumerate() {
+            if name.is_empty() && !cell.is_empty() {
+                self.ignored.insert(index);
+            }
+            // The name of a host is its address only if no ignored column has a better one.
+            let is_rival = self.columns.address_from == HOST && self.ignored.contains(&index);
+            if is_rival && is_address(cell) {
+                let what = format!("has an address in the ignored column {}", self.label(index));
+                return Err(reader.error(what, "rename this column to address, or remove it"));
+            }
+        }
+        let address = row.address(stated)?;
+        let location = row.location(&address)?;
+        let cells = self.kept.iter().map(|&(_, index)| reader.cell(index)).collect();
+        self.entries.push(Entry { line: reader.line.number, address, location, cells });
+        Ok(true)
+    }
+
+    fn check_addresses(&self) -> Result<(), RowsError> {
+        let has_port = |address: &str| host_and_port(address).1.is_some();
+        let needs_ports = self.entries.iter().any(|entry| has_port(&entry.address));
+        let mut lines = BTreeMap::new();
+        for Entry { line, address, .. } in &self.entries {
+            if needs_ports && !has_port(address) {
+                let what = format!("has no port in {address:?}, unlike other lines");
+                return Err(RowsError::new(*line, what, "add the port, or remove the line"));
+            }
+            if let Some(earlier) = lines.insert(address, *line) {
+                let what = format!("repeats the address {address:?} of line {}", grouped(earlier));
+                let hint = "remove one of the lines, or give each service its own port";
+                return Err(RowsError::new(*line, what, hint));
+            }
+        }
+        Ok(())
+    }
+
+    /// The place of a column among those that are kept.
+    fn place_of(&self, key: &str) -> Option<usize> {
+        self.kept.iter().position(|(name, _)| normalized(name) == normalized(key))
+    }
+
+    fn cells(&self, place: usize) -> impl Iterator<Item = &str> {
+        self.entries.iter().map(move |entry| &entry.cells[place])
+    }
+
+    /// A column in a message: its name in quotes, or its number.
+    fn label(&self, index: usize) -> String {
+        match self.names[index].as_str() {
+            "" => format!("number {}", index + 1),
+            name => format!("{:?}", shortened(name)),
+        }
+    }
+
+    pub(super) fn services(
+        &self,
+        without_location: MissingLocation,
+    ) -> Result<ServiceList, RowsError> {
+        let address_key = if self.columns.is_from_openio { "Addr" } else { "address" };
+        let names = |entry: &Entry| {
+            vec![(address_key, entry.address.clone()), ("location", entry.location.clone())]
+        };
+        let mut rows = self.entries.iter().map(names).collect_vec();
+        for (place, (key, index)) in self.kept.iter().enumerate() {
+            let is_field = !self.ignored.contains(index) || ServiceList::is_size(key);
+            if !is_field || self.cells(place).all(str::is_empty) {
+                continue;
+            }
+            let numbers = Numbers::new(key, self.cells(place));
+            for (Entry { line, cells, .. }, row) in self.entries.iter().zip(&mut rows) {
+                let cell = match key.as_str() {
+                    "score" | "weight" | "max_load" => numbers.plain(&cells[place], *line)?,
+                    "type" => cells[place].to_lowercase(),
+                    // A web page has no-break spaces in `put=80 get=80`.
+                    _ => cells[place].replace('\u{A0}', " "),
+                };
+                row.push((key, cell));
+            }
+        }
+
+        // The library reads the rows in order, so an error is in the last one that it took.
+        let line = Cell::new(self.header_line);
+        let mut entries = self.entries.iter();
+        let rows =
+            rows.into_iter().inspect(|_| line.set(entries.next().map_or(0, |entry| entry.line)));
+        let others = self.other_types.iter().map(|name| vec![("type", name.clone())]);
+        ServiceList::from_rows(others.chain(rows), without_location).map_err(|error| match error {
+            ServiceListError::NoScores => RowsError::Service(self.header_line, error),
+            _ => RowsError::Service(line.get(), error),
+        })
+    }
+
+    /// Reads a column, or a pair such as `tag.capacity=4` in the columns `Tags` and `Stats`.
+    pub(super) fn add_weights(&self, key: &str, facts: &mut Facts) -> Result<(), RowsError> {
+        let place = self.place_of(key);
+        let mut cells = Vec::new();
+        for entry in &self.entries {
+            let words = entry.cells.iter().flat_map(str::split_whitespace);
+            let mut pairs = words.filter_map(|word| word.split_once('='));
+            let cell = match place {
+                Some(place) => &entry.cells[place],
+                None => {
+                    pairs.find(|(name, _)| name.eq_ignore_ascii_case(key)).unwrap_or_default().1
+                }
+            };
+            cells.extend((!["", "n/a", "null"].contains(&cell)).then_some((entry, cell)));
+        }
+        if place.is_none() && cells.is_empty() {
+            let what = format!("has no column {:?} for --weight-from", shortened(key));
+            let hint = "name a column of this header; `openio` adds some with --tags and --stats";
+            return Err(RowsError::new(self.header_line, what, hint));
+        }
+
+        let numbers = Numbers::new(key, cells.iter().map(|(_, cell)| *cell));
+        for (entry, cell) in cells {
+            facts.numbers.insert(entry.address.clone(), numbers.size(cell, entry.line)?);
+        }
+        facts.unit = numbers.unit;
+        let text = numbers.unit.map(|unit| format!("the unit of --weight is {}", unit.name()));
+        facts.notes.extend(text.map(|text| Note::fact("weights", text)));
+        Ok(())
+    }
+
+    /// Says where the locations are from, and what is ignored. `key` names the column of the weights.
+    pub(super) fn describe(&self, services: &[Service], key: Option<&str>, facts: &mut Facts) {
+        let is_unplaced = |entry: &&Entry| entry.location.split_terminator('.').any(is_placeholder);
+        let lines = self.entries.iter().filter(is_unplaced).map(|entry| entry.line).collect_vec();
+        if (1..self.entries.len()).contains(&lines.len()) {
+            let lines = named_lines(&lines);
+            let text = format!("a placeholder in the location counts as a failure domain: {lines}");
+            facts.notes.push(Note::with_hint("columns", text, "write the real location").warning());
+        }
+
+        let weights = self.place_of(key.unwrap_or("weight"));
+        let differs = |place| !self.cells(place).all_equal();
+        let by_address: BTreeMap<_, _> =
+            self.entries.iter().map(|entry| (&*entry.address, &entry.cells)).collect();
+        let mut unmentioned = self.ignored.clone();
+        for (place, (key, index)) in self.kept.iter().enumerate() {
+            let cell_of = |service: &Service| &by_address[service.address()][place];
+            if weights == Some(place) || !self.ignored.contains(index) {
+                unmentioned.remove(index);
+            } else if let Some(warning) = ignored::warning(&self.names[*index], services, cell_of) {
+                unmentioned.remove(index);
+                facts.notes.push(warning);
+            } else if Topic::of(key) == Some(Topic::Size) && differs(place) {
+                // Different weights stand for the sizes.
+                facts.size_columns.extend((!weights.is_some_and(differs)).then(|| key.clone()));
+            }
+        }
+
+        let labels = first_n(MAX_NAMES, unmentioned.iter().map(|&index| self.label(index)));
+        let ignored = (!unmentioned.is_empty()).then(|| format!("ignored: {labels}"));
+        let texts = self.columns.origin(&self.names).into_iter().chain(ignored);
+        facts.notes.extend(texts.map(|text| Note::fact("columns", text)));
+    }
+}
