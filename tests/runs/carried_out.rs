@@ -76,8 +76,8 @@ fn number_in(variable: &str) -> Option<u32> {
 /// `a_million_schedules_lose_only_excused_writes_at_known_rates` measures it.
 fn measured(excuse: Excuse) -> u32 {
     match excuse {
-        Excuse::Fork(ForkKind::Restored) => 2_815,
-        Excuse::Fork(ForkKind::StartedEmpty) => 27_722,
+        Excuse::Fork(ForkKind::Restored) => 3_044,
+        Excuse::Fork(ForkKind::StartedEmpty) => 28_311,
         Excuse::Fork(ForkKind::WayBack) => 6_896,
         // The mean of four measurements: a change of the requests draws this count anew.
         Excuse::Flaw(Flaw::RolledBack) => 703,
