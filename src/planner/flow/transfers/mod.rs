@@ -19,8 +19,9 @@ impl Solver<'_> {
     /// `giver` undoes it.
     fn can_take_over(&self, base: usize, giver: usize, from: Place, to: Place) -> bool {
         !self.is_waiting(base)
-            && self.keeps_spread(base, from, to)
+            // Most givers have left a service because they had to, so this fails most often.
             && self.keeps_spread(giver, to, from)
+            && self.keeps_spread(base, from, to)
     }
 
     /// The number of copies between sites that a change of a base adds: -1, 0 or 1.

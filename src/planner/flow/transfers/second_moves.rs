@@ -9,6 +9,15 @@ use crate::util::Place;
 /// The maximum number of givers that are tried for one replica.
 const GIVERS_TRIED: usize = 16;
 
+/// The bases with several moves.
+#[derive(Default)]
+struct Givers {
+    /// For each service, the givers that left it. Empty if there are none.
+    by_service: Vec<Vec<u32>>,
+    /// For each base, its moves beyond the first. Each taker asks for these of many givers.
+    spare_moves: Vec<usize>,
+}
+
 impl Solver<'_> {
     /// Transfers second moves to bases that have no move.
     pub(crate) fn spread_second_moves(&mut self) {
@@ -18,14 +27,14 @@ impl Solver<'_> {
         // If all bases have a move, the givers don't have to be listed.
         let bases = self.bases.changed.len();
         let Some(first_taker) = (0..bases).find(|&base| self.is_without_move(base)) else { return };
-        let mut givers_by_service = self.givers_by_service();
-        if givers_by_service.is_empty() {
+        let mut givers = self.givers();
+        if givers.by_service.is_empty() {
             return;
         }
 
         for base in first_taker..bases {
             if self.is_without_move(base) {
-                self.take_over_from_any(base, &mut givers_by_service);
+                self.take_over_from_any(base, &mut givers);
             }
         }
     }
@@ -41,45 +50,45 @@ impl Solver<'_> {
         }
     }
 
-    fn has_several_moves(&self, base: usize) -> bool {
-        self.bases.moves(base) > 1
-    }
-
-    /// For each service, the bases with several moves that left it. Empty if there are none.
-    fn givers_by_service(&self) -> Vec<Vec<u32>> {
-        let mut givers = Vec::new();
+    fn givers(&self) -> Givers {
+        let mut givers = Givers::default();
         // A giver has to return to an own service.
         if self.bases.are_all_fixed() {
             return givers;
         }
         for (base_number, &changed) in (0_u32..).zip(&self.bases.changed) {
             let base = base_number as usize;
-            if changed != Changed::Anywhere || !self.has_several_moves(base) {
+            let moves = if changed == Changed::Anywhere { self.bases.moves(base) } else { 0 };
+            if moves < 2 {
                 continue;
             }
+            // The lists are created for the first giver.
+            givers.by_service.resize(self.caps.places(), Vec::new());
+            givers.spare_moves.resize(self.bases.changed.len(), 0);
+            givers.spare_moves[base] = moves - 1;
             for from in self.bases.own(base).filter(|&service| !self.bases.holds(base, service)) {
-                // The lists are created for the first giver.
-                givers.resize(self.caps.places(), Vec::new());
-                givers[from.index()].push(base_number);
+                givers.by_service[from.index()].push(base_number);
             }
         }
         givers
     }
 
     /// Transfers one move of any giver to `base`, if possible.
-    fn take_over_from_any(&mut self, base: usize, givers_by_service: &mut [Vec<u32>]) {
+    fn take_over_from_any(&mut self, base: usize, givers: &mut Givers) {
+        let Givers { by_service, spare_moves } = givers;
         for cell in 0..self.bases.width {
             let from = self.bases.row(base)[cell];
-            let Some(givers) = givers_by_service.get_mut(from.index()) else { continue };
+            let Some(givers) = by_service.get_mut(from.index()) else { continue };
             // From the end, so that `swap_remove` moves only entries that have been tried.
             let first_tried = givers.len().saturating_sub(GIVERS_TRIED);
             for index in (first_tried..givers.len()).rev() {
                 let giver = givers[index] as usize;
                 // A giver is in several lists, so an earlier transfer may have outdated this entry.
-                let is_outdated = !self.has_several_moves(giver) || self.bases.holds(giver, from);
+                let is_outdated = spare_moves[giver] == 0 || self.bases.holds(giver, from);
                 if is_outdated {
                     givers.swap_remove(index);
                 } else if self.take_over(base, giver, from) {
+                    spare_moves[giver] -= 1;
                     givers.swap_remove(index);
                     return;
                 }
