@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-use super::{BreachKind, CheckReport};
+use super::{BreachKind, CheckReport, ServiceLoad};
 use crate::cluster::{Ratio, Service, ServiceIndex, Topology};
 use crate::util::{grouped, padded, serialize_object};
 
@@ -58,8 +58,15 @@ impl CheckReport {
     /// check. `None` if none of its services has a replica.
     #[must_use]
     pub fn usable_space(&self, topology: &Topology) -> Option<UsableSpace> {
+        // The topology is nearly always that of the check, so few names need a search.
+        let index_of = |load: &ServiceLoad| {
+            let is_same = |&index: &ServiceIndex| {
+                topology.service(index).is_some_and(|service| service.address() == &*load.name)
+            };
+            load.service.filter(is_same).or_else(|| topology.find(&load.name))
+        };
         let open = self.loads().iter().filter(|load| load.load > 0 || load.is_available());
-        let known = open.filter_map(|load| Some((topology.find(&load.name)?, load.load)));
+        let known = open.filter_map(|load| Some((index_of(load)?, load.load)));
         UsableSpace::new(topology, self.bases - self.count(BreachKind::Missing), known)
     }
 }

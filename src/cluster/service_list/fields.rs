@@ -42,12 +42,12 @@ enum Stored<'a> {
 
 impl<'a> Stored<'a> {
     fn of_json(json: &'a RawValue) -> Self {
-        if json.get().starts_with('"')
-            && let Ok(Text(text)) = Text::deserialize(json)
-        {
-            return Self::Text(text);
+        match json.get().strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+            Some(text) if !text.as_bytes().contains(&b'\\') => Self::Text(text.into()),
+            Some(_) => Text::deserialize(json)
+                .map_or(Self::Json(json.get()), |Text(text)| Self::Text(text)),
+            None => Self::Json(json.get()),
         }
-        Self::Json(json.get())
     }
 
     fn field(&self) -> Field<'_> {

@@ -94,7 +94,8 @@ impl Input {
             Self::File(path) => (Box::new(File::open(path)?), path.metadata()?.len()),
         };
         let mut decoder = DecodeReaderBytesBuilder::new();
-        Ok((decoder.encoding(Some(encoding_rs::UTF_8)).bom_override(true).build(bytes), size))
+        decoder.encoding(Some(encoding_rs::UTF_8)).bom_override(true);
+        Ok((decoder.build_with_buffer(bytes, vec![0; 64 << 10])?, size))
     }
 
     pub(crate) fn read(&self, kind: FileKind) -> Result<String, Failure> {
@@ -122,8 +123,10 @@ impl Input {
     /// Reads a file in which each value is used.
     fn read_intact(&self, kind: FileKind) -> Result<String, Failure> {
         let text = self.read(kind)?;
-        let Some((before, _)) = text.split_once(DAMAGED) else { return Ok(text) };
-        let line = grouped(before.split('\n').count());
+        // The first test is many times as fast as the search.
+        let place = if text.is_ascii() { None } else { text.find(DAMAGED) };
+        let Some(place) = place else { return Ok(text) };
+        let line = grouped(text[..place].split('\n').count());
         let what = format!("is not UTF-8 in line {line}{}", first_line_remark(&text));
         Err(self.rejected(what).hints(iter::once(SAVE_AS_UTF8).chain(kind.source.lines())))
     }
