@@ -1,4 +1,4 @@
-"""Compares the rebalance of `meta0` with that of `openio directory`, on the same mapping.
+"""Compares the bootstrap and the rebalance of `meta0` with those of `openio directory`.
 
     cargo build --release --features cli && python3 benches/openio.py target/release/meta0
 
@@ -58,15 +58,19 @@ def rebalance_by_meta0(program: str, cluster: Services) -> tuple[Mapping, float]
     return json.loads(Path("new.json").read_text()), seconds
 
 
-def rebalance_by_openio(cluster: Services) -> tuple[Mapping, float]:
-    """The new mapping, and the seconds of the planning alone."""
+def planner_of_openio(cluster: Services) -> Any:
     random.seed(0)
-    mapping = Meta0PrefixMapping(
+    return Meta0PrefixMapping(
         SimpleNamespace(conf={}),
         conscience_client=SimpleNamespace(all_services=lambda _: cluster),
         min_dist=2,
         logger=logging.getLogger("openio"),
     )
+
+
+def rebalance_by_openio(cluster: Services) -> tuple[Mapping, float]:
+    """The new mapping, and the seconds of the planning alone."""
+    mapping = planner_of_openio(cluster)
     mapping.load_json(Path("old.json").read_text())
     start = time.perf_counter()
     mapping.rebalance()
@@ -89,7 +93,21 @@ def row(name: str, old: Mapping, new: Mapping, seconds: float) -> str:
     return f"| {name} | {figures} |"
 
 
-def compare(program: str) -> None:
+def compare_bootstraps(program: str) -> None:
+    cluster = services(1, 4)
+    run(program, cluster, "bootstrap --output old.json")
+    openio = planner_of_openio(cluster)
+    # These are the defaults of `openio directory bootstrap`.
+    openio.bootstrap(level="volume", degradation=1)
+
+    print("| bootstrap of 4 racks | bases with two replicas on one host |\n|---|--:|")
+    for name, text in [("meta0", Path("old.json").read_text()), ("openio", openio.to_json())]:
+        hosts = [{peer.split(":")[0] for peer in peers} for peers in json.loads(text).values()]
+        print(f"| {name} | {sum(len(used) < 3 for used in hosts)} |")
+    print()
+
+
+def compare_rebalances(program: str) -> None:
     print(
         "| sites | racks | planner | moves | between sites | loads "
         "| bases with two replicas in a rack | seconds |"
@@ -110,4 +128,5 @@ if __name__ == "__main__":
     path = os.path.abspath(sys.argv[1])
     with tempfile.TemporaryDirectory() as folder:
         os.chdir(folder)
-        compare(path)
+        compare_bootstraps(path)
+        compare_rebalances(path)
