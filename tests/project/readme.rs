@@ -77,7 +77,7 @@ fn the_picture_of_the_readme_is_what_the_program_draws() {
     let folder = crate::program::folder_with_fixtures();
     let healthy = folder.path().join("fixtures/healthy");
     let script = blocks(&read("README.md"), "bash")[0].replace('"', "");
-    let growth = script.lines().find_map(|line| line.strip_prefix("meta0 ")).unwrap();
+    let growth = script.lines().filter_map(|line| line.strip_prefix("meta0 ")).nth(1).unwrap();
     print_of(&healthy, &format!("{growth} --svg growth.svg"));
     let drawn = fs::read_to_string(healthy.join("growth.svg")).unwrap();
     if std::env::var_os("UPDATE_REPORTS").is_some() {
