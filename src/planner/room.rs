@@ -7,6 +7,7 @@
 //! [`survey`](super::survey) chooses the rules.
 
 use std::cmp::Reverse;
+use std::rc::Rc;
 
 use super::caps::{CappedDomain, Caps, RuleTier, Tier};
 use crate::cluster::RuleSet;
@@ -271,6 +272,44 @@ pub(crate) fn broken_by(places: &[Place], caps: &Caps) -> RuleSet {
     };
     let broken = caps.by_rule.iter().filter(|rule| exceeds_cap(&rule.tier));
     broken.map(|broken| broken.rule).collect()
+}
+
+/// The waivers by base. A limited plan looks them up for each arc, and copies all for each try.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Waivers {
+    /// It ends with the last base that has ever had a waiver.
+    by_base: Vec<Option<Rc<Waiver>>>,
+    count: usize,
+}
+
+impl Waivers {
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, base: usize) -> Option<&Rc<Waiver>> {
+        self.by_base.get(base)?.as_ref()
+    }
+
+    pub(crate) fn get_mut(&mut self, base: usize) -> Option<&mut Waiver> {
+        self.by_base.get_mut(base)?.as_mut().map(Rc::make_mut)
+    }
+
+    pub(crate) fn insert(&mut self, base: usize, waiver: Rc<Waiver>) {
+        if self.by_base.len() <= base {
+            self.by_base.resize(base + 1, None);
+        }
+        if self.by_base[base].replace(waiver).is_none() {
+            self.count += 1;
+        }
+    }
+
+    pub(crate) fn remove(&mut self, base: usize) -> Option<Rc<Waiver>> {
+        let waiver = self.by_base.get_mut(base)?.take()?;
+        self.count -= 1;
+        Some(waiver)
+    }
 }
 
 /// The rules that a base waives, and its replicas before the plan.

@@ -75,7 +75,7 @@ impl InvalidBase {
             0
         };
         let down = replicas_to_replace(replicas, up, held_down, task.replicas.into());
-        let can_be_valid = !bases.waivers.contains_key(&base)
+        let can_be_valid = bases.waivers.get(base).is_none()
             && (!is_any_fixed || can_be_valid_beside_fixed(task, bases, base, needed));
         Self {
             base: narrow(base),

@@ -79,7 +79,7 @@ impl Task<'_> {
 
         // If nothing is held, every base has room for all its replicas.
         let may_lack_room = !self.roles.fixed_place.is_empty() && !self.roles.is_decommission;
-        if may_lack_room || bases.waivers.contains_key(&base) {
+        if may_lack_room || bases.waivers.get(base).is_some() {
             self.keep_leaving(bases, base, wants);
         }
     }

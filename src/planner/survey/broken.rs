@@ -234,7 +234,7 @@ impl<'a> BrokenBases<'a> {
         if !choice.rules.is_empty() {
             let had = self.places_of(row, |_| true);
             let waiver = Waiver { rules: choice.rules, had, stays: Vec::new() };
-            survey.bases.waivers.insert(base, waiver);
+            survey.bases.waivers.insert(base, waiver.into());
         }
         choice.placed
     }

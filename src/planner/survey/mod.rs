@@ -355,7 +355,7 @@ mod tests {
                 prop_assert_eq!(found.base, base);
                 prop_assert_eq!(found.need + found.stuck, wanted);
                 // A base without room for all its replicas may waive a rule, and then place more.
-                let waives = survey.bases.waivers.contains_key(&(base as usize));
+                let waives = survey.bases.waivers.get(base as usize).is_some();
                 let places_more = waives && found.need > allowed && allowed < wanted;
                 prop_assert!(found.need == allowed || places_more);
             }

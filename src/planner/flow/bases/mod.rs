@@ -5,13 +5,11 @@
 
 mod before;
 
-use std::collections::BTreeMap;
-
 pub(crate) use before::Before;
 use itertools::Itertools;
 
 use crate::planner::caps::Caps;
-use crate::planner::room::{FullDomains, Waiver};
+use crate::planner::room::{FullDomains, Waiver, Waivers};
 use crate::util::{Lists, MappingIndex, Place};
 
 /// From this width on, comparing all cells of a row at once beats stopping at the first match.
@@ -40,7 +38,7 @@ pub(crate) struct Bases<'a> {
     /// If false, no base has changed, and passes over `changed` can be skipped.
     pub(crate) is_any_changed: bool,
     /// The bases that may break some rules.
-    pub(crate) waivers: BTreeMap<usize, Waiver>,
+    pub(crate) waivers: Waivers,
 }
 
 impl<'a> Bases<'a> {
@@ -54,7 +52,7 @@ impl<'a> Bases<'a> {
             before,
             changed: vec![Changed::Nowhere; count],
             is_any_changed: false,
-            waivers: BTreeMap::new(),
+            waivers: Waivers::default(),
         }
     }
 
@@ -320,7 +318,7 @@ impl<'a> Bases<'a> {
     /// The rules that a base may break; `None` if it has to keep all.
     #[inline]
     fn waiver(&self, base: usize) -> Option<&Waiver> {
-        if self.waivers.is_empty() { None } else { self.waivers.get(&base) }
+        self.waivers.get(base).map(|waiver| &**waiver)
     }
 
     /// The leaving replicas of a base that a limited plan has chosen to keep.

@@ -12,7 +12,7 @@ mod repairs;
 
 pub(super) use self::paths::{End, ExtraMoves, Target};
 
-use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use self::candidates::Candidates;
 use super::MoveLimits;
@@ -20,7 +20,7 @@ use super::invalid::{InvalidBase, UP_RANKS};
 use super::loads::Loads;
 use crate::mapping::Danger;
 use crate::planner::flow::{Bases, CapKind, Changed, Solver, Swap};
-use crate::planner::room::Waiver;
+use crate::planner::room::{Waiver, Waivers};
 use crate::planner::task::Task;
 use crate::util::Place;
 
@@ -37,7 +37,7 @@ pub(super) struct Draft<'a> {
     /// The services that each base keeps within the rules, as a table of all bases.
     kept: Vec<Place>,
     /// The rules that bases waive even in the complete plan.
-    pub(super) waivers: BTreeMap<usize, Waiver>,
+    pub(super) waivers: Waivers,
     candidates: Candidates,
 }
 
@@ -70,7 +70,7 @@ pub(super) struct Unrepaired {
 #[derive(Debug)]
 pub(super) struct Snapshot {
     rows: Vec<Place>,
-    waivers: BTreeMap<usize, Waiver>,
+    waivers: Waivers,
     loads: Loads,
     /// [`InvalidBase::moves`] of each invalid base.
     moves: Vec<Option<u16>>,
@@ -83,7 +83,7 @@ pub(super) struct BaseState {
     /// `None` until its repair starts. The row is then ignored.
     moves: Option<u16>,
     row: Vec<Place>,
-    waiver: Option<Waiver>,
+    waiver: Option<Rc<Waiver>>,
 }
 
 /// The caps that repairs and their paths try in turn.
@@ -320,7 +320,7 @@ impl<'a> Draft<'a> {
         let state = BaseState {
             moves: snapshot.moves[usize::from(repair.index)],
             row: row.to_vec(),
-            waiver: snapshot.waivers.get(&base).cloned(),
+            waiver: snapshot.waivers.get(base).cloned(),
         };
         Some(self.swap_state(repair, state))
     }
@@ -355,7 +355,7 @@ impl<'a> Draft<'a> {
             self.moves_left += self.count_changes(base, -1);
             self.solver.bases.row_mut(base).fill(Place::NONE);
         }
-        let waiver = self.solver.bases.waivers.remove(&base);
+        let waiver = self.solver.bases.waivers.remove(base);
         BaseState { moves, row, waiver }
     }
 

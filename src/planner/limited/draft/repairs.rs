@@ -74,7 +74,7 @@ impl Draft<'_> {
             let repair = repair.expect("only repairs make bases short");
             // `swap_state` frees only the moves that the base has got.
             self.moves_left += usize::from(lacking);
-            let waiver = self.waivers.get(&(base as usize)).cloned();
+            let waiver = self.waivers.get(base as usize).cloned();
             self.swap_state(repair, BaseState { waiver, ..BaseState::default() });
         }
     }
@@ -162,7 +162,7 @@ impl Draft<'_> {
         self.invalid[usize::from(repair.index)].moves = Some(repair.moves);
         self.set_kept_services(base);
         let bases = &mut self.solver.bases;
-        let waiver = self.waivers.get(&base);
+        let waiver = self.waivers.get(base);
         if let Some(waiver) = waiver {
             bases.waivers.insert(base, waiver.clone());
         }
@@ -213,7 +213,7 @@ impl Draft<'_> {
         let stays = leaving_to_keep(self.task, base, placed, choice);
         // Only the replicas that the base keeps may exceed a cap, so no new replica breaks a rule.
         let had = bases.without(base, Place::NONE).chain(stays.iter().copied()).collect();
-        bases.waivers.insert(base, Waiver { rules: RuleSet::EVERY, had, stays });
+        bases.waivers.insert(base, Waiver { rules: RuleSet::EVERY, had, stays }.into());
         bases.change(base, Changed::Anywhere);
     }
 
@@ -270,13 +270,13 @@ impl Draft<'_> {
         overloaded: Option<Place>,
     ) -> Option<Place> {
         let former = known_places(self.task, self.task.ids_of(base));
-        let kept = std::mem::replace(&mut self.solver.bases.waivers.get_mut(&base)?.had, former);
+        let kept = std::mem::replace(&mut self.solver.bases.waivers.get_mut(base)?.had, former);
         let found = self.find_service(base);
         if found.is_some_and(|place| overloaded.is_none() || self.loads.has_room(place)) {
             return found;
         }
 
-        let waiver = self.solver.bases.waivers.get_mut(&base)?;
+        let waiver = self.solver.bases.waivers.get_mut(base)?;
         if overloaded.is_some() {
             waiver.had = kept;
             return overloaded;

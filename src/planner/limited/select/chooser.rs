@@ -244,7 +244,7 @@ impl Offers {
         row: &mut Vec<Place>,
     ) -> i64 {
         let caps = draft.solver.caps;
-        let waiver = draft.waivers.get(&base);
+        let waiver = draft.waivers.get(base);
         let mut moves_left = draft.solver.max_moves_per_base;
         // A base without a spare move has to keep as many own services as possible. So these are
         // offered first, whatever their price.
