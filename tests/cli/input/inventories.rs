@@ -84,6 +84,7 @@ fn usual_names_of_columns_make_the_address_and_the_location() {
             "s.r.h.1",
         ),
         ("dc,host,port\ns,h.example.org,1", "", "h.example.org:1", "s.all.h-example-org.1"),
+        ("address,location,site,host\na:1,,,h", "", "a:1", "h.1"),
         ("address,location\nnode1,h.d", "", "node1", "h.d"),
         ("site,rack,ip,port\ns,r,10.0.0.1,1", "", "10.0.0.1:1", "s.r.10-0-0-1.1"),
         ("dc,rack,address\ns,r,a:1", "--location-from-address", "a:1", "s.r.a.1"),
@@ -126,6 +127,12 @@ fn an_ignored_column_is_a_warning_if_it_may_matter() {
     }
     let own = "Addr,Volume,Location,Score,Locked,tb\na:1,/srv,h.d,9,False,4";
     assert!(severities(&report_of(own, "--weight-from tb"), "column").is_empty());
+}
+
+#[test]
+fn a_column_location_that_hides_the_hosts_is_a_warning() {
+    let report = report_of("address,Location,Host\na:1,Metz,a\nb:1,Metz,b\nc:1,Brest,c", "");
+    assert_eq!(severities(&report, "Host"), ["warning"], "{report}");
 }
 
 #[test]

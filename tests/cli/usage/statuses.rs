@@ -153,7 +153,7 @@ fn unreadable_input_is_named() {
     assert_eq!(
         complain(br#"[{"addr": "10.0.0.1:6001", "score": 3}]"#),
         "s.json: service 10.0.0.1:6001 has no location\n  \
-         hint: give each service a location; in CSV, the columns site, rack and host do too\n  \
+         hint: give each service a location; CSV can also have the columns site, rack and host\n  \
          hint: --location-from-address uses the host of the address instead\n"
     );
     assert_eq!(

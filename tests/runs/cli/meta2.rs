@@ -151,6 +151,8 @@ fn a_list_may_have_comments_any_line_ends_and_any_encoding() {
 #[test]
 fn a_wrong_list_or_service_changes_nothing() {
     let lab = Lab::new();
+    lab.write("list", b"# Caf\xE9\n");
+    assert_eq!(lab.json("move --from a:1 --list list", 0)["total"], 0);
     let first = base(1).cid() + "\n";
     for (bytes, wanted) in [
         ([first.as_bytes(), b"Name\n"].concat(), "line 2"),

@@ -44,7 +44,7 @@ impl FileKind {
     pub(crate) const SCENARIO: Self = Self {
         name: "a scenario",
         // Services and a mapping.
-        megabytes: 50,
+        megabytes: 25,
         source: "`meta0 scenario --help` has the keys and an example",
         usage: "use it with `meta0 scenario`",
     };
@@ -58,25 +58,14 @@ impl FileKind {
 
     /// The kind whose reader accepts a text. `None` also for `{}` and `[]`, which say nothing.
     pub(super) fn of(text: &str) -> Option<Self> {
-        let fits = |kind: Self| text.len() as u64 <= kind.max_bytes();
-        let has_services = || {
-            read_services(text, MissingLocation::UseHost)
-                .is_ok_and(|list| !list.services().is_empty())
-        };
-        let has_bases = || {
-            PrefixMapping::from_json(text, Digits::MAX)
-                .is_ok_and(|mapping| mapping.names().len() > 0)
-        };
-        let has_rules = || {
-            serde_json::from_str(text).is_ok_and(|rules: RulesFile| rules != RulesFile::default())
-        };
-        if fits(Self::SERVICES) && has_services() {
+        let fits = |kind: Self| text.contains('"') && text.len() as u64 <= kind.max_bytes();
+        if fits(Self::SERVICES) && read_services(text, MissingLocation::UseHost).is_ok() {
             Some(Self::SERVICES)
-        } else if fits(Self::MAPPING) && has_bases() {
-            Some(Self::MAPPING)
         } else if !text.trim_ascii_start().starts_with('{') {
             None
-        } else if fits(Self::RULES) && has_rules() {
+        } else if fits(Self::MAPPING) && PrefixMapping::from_json(text, Digits::MAX).is_ok() {
+            Some(Self::MAPPING)
+        } else if fits(Self::RULES) && serde_json::from_str::<RulesFile>(text).is_ok() {
             Some(Self::RULES)
         } else if fits(Self::SCENARIO) && serde_json::from_str::<ScenarioFile>(text).is_ok() {
             Some(Self::SCENARIO)

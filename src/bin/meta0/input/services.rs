@@ -125,11 +125,9 @@ impl Input {
                 self.invalid(FileKind::SERVICES, text, not_json)
             }
             Ok(None) => {
-                let what = format!(
-                    "is not JSON, and no line names a column address{}",
-                    first_line_remark(text)
-                );
-                let hint = "servers that don't exist yet need no list: --add \"dc.r1.h{1..3}.d1\" plans them";
+                let remark = first_line_remark(text);
+                let what = format!("is not JSON, and no line names a column address{remark}");
+                let hint = "planned servers need no list: use --add \"dc.r1.h{1..3}.d1\"";
                 self.rejected(what).hints(FileKind::SERVICES.source.lines().chain([hint]))
             }
         };
@@ -140,15 +138,13 @@ impl Input {
     fn without_services(&self, list: &ServiceList, notes: &[Note]) -> Failure {
         if list.passed_over() == 0 {
             let cause = notes.first().map(|note| format!(": {}", note.text)).unwrap_or_default();
-            let failure = Failure::new(format!("{self} has no services{cause}"));
-            return failure.of_kind(Kind::Input).hints(FileKind::SERVICES.source.lines());
+            let failure = self.rejected(format!("has no services{cause}"));
+            return failure.hints(FileKind::SERVICES.source.lines());
         }
-        Failure::new(format!("{self} has no meta1 services, only others: {}", other_types(list)))
-            .of_kind(Kind::Input)
-            .hints([
-                "if the column or key type means something else, such as a model, rename it",
-                "otherwise `openio cluster list meta1 -f json` lists the meta1 services",
-            ])
+        self.rejected(format!("has no meta1 services, only others: {}", other_types(list))).hints([
+            "if the column or key type means something else, such as a model, rename it",
+            "otherwise `openio cluster list meta1 -f json` lists the meta1 services",
+        ])
     }
 }
 
@@ -158,7 +154,7 @@ fn hint_for(error: &ServiceListError) -> &'static str {
     match error {
         ServiceListError::Limit(Limit::Services) => "list only the meta1 services of one namespace",
         NoLocation { .. } => {
-            "give each service a location; in CSV, the columns site, rack and host do too\n\
+            "give each service a location; CSV can also have the columns site, rack and host\n\
              --location-from-address uses the host of the address instead"
         }
         NoScores => {

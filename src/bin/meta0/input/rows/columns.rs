@@ -61,6 +61,11 @@ pub(super) fn normalized(name: &str) -> String {
     name.trim_start_matches(['#', ' ']).to_lowercase().replace([' ', '\u{A0}', '-'], "_")
 }
 
+/// Whether a name is that of a location, or of one of its parts.
+pub(super) fn is_place(name: &str) -> bool {
+    matches!(Meaning::of_any(name), Some(Meaning::Location | Meaning::Part(_)))
+}
+
 /// The number of cells with a meaning. `None` unless they are a header.
 pub(super) fn known_names<'a>(mut cells: impl Iterator<Item = &'a str> + Clone) -> Option<usize> {
     let meanings = cells.clone().filter_map(Meaning::of_any).collect_vec();
@@ -92,8 +97,10 @@ pub(super) struct Columns {
 }
 
 impl Columns {
+    /// The `blank` columns get no meaning.
     pub(super) fn new(
         names: &[String],
+        blank: &[usize],
         line: usize,
         without_location: MissingLocation,
     ) -> Result<Self, RowsError> {
@@ -108,10 +115,8 @@ impl Columns {
             ));
         }
         let mut used = BTreeMap::new();
-        let meanings = names
-            .iter()
-            .enumerate()
-            .filter_map(|(index, name)| Some((Meaning::of_any(name)?, index)));
+        let filled = (0..names.len()).filter(|index| !blank.contains(index));
+        let meanings = filled.filter_map(|index| Some((Meaning::of_any(&names[index])?, index)));
         for (meaning, indices) in meanings.into_group_map().into_iter().sorted() {
             // A synonym counts only if no other column has its meaning.
             let standard = indices.iter().find(|&&index| Meaning::of(&names[index]).is_some());

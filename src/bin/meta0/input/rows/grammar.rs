@@ -1,12 +1,13 @@
 //! Sorts the lines of a text into its header, its rows, and the lines that are skipped.
 
+use itertools::Itertools;
 use std::cmp::Reverse;
 
 use csv::{ReaderBuilder, StringRecord};
 
 use super::RowsError;
 use super::cells::{Line, SEPARATORS, cleaned, is_address, is_blank, split};
-use super::columns::{known_names, normalized};
+use super::columns::{is_place, known_names, normalized};
 use super::skipped::Skipped;
 use crate::text::words::{grouped, plural};
 
@@ -134,6 +135,15 @@ impl<'a> Reader<'a> {
             self.skipped.add_remark(self.line);
         }
         self.check_end().map(|()| false)
+    }
+
+    /// The columns of locations that nobody has filled in, as in an export.
+    pub(super) fn into_blank_places(mut self) -> Result<Vec<usize>, RowsError> {
+        let mut blank: Vec<_> = self.header.iter().positions(|name| is_place(name)).collect();
+        while !blank.is_empty() && self.next_row()? {
+            blank.retain(|&index| self.cell(index).is_empty());
+        }
+        Ok(blank)
     }
 
     /// Returns whether there is another line.

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use meta0::{Level, Service};
+use meta0::Service;
 
-use super::columns::{Meaning, normalized};
+use super::columns::{is_place, normalized};
 use super::units::Unit;
 use crate::input::shortened;
 use crate::text::note::Note;
@@ -38,19 +38,14 @@ impl Topic {
         let words: Vec<_> = words.filter(|word| !["", "id", "name"].contains(word)).collect();
         let last_word = words.last()?;
         let is_about_disks = |word: &&str| has(DISKS, word) || Unit::in_name(word).is_some();
-        if matches!(
-            Meaning::of_any(name),
-            Some(Meaning::Part(Level::Site | Level::Rack | Level::Host))
-        ) || has(DOMAINS, last_word)
-        {
+        if is_place(name) || has(DOMAINS, last_word) {
             Some(Self::Domain)
         } else if has(STATES, last_word) {
             Some(Self::State)
         } else if has(TYPES, last_word) {
             Some(Self::Type)
         } else {
-            (Meaning::of_any(name).is_none() && words.iter().all(is_about_disks))
-                .then_some(Self::Size)
+            words.iter().all(is_about_disks).then_some(Self::Size)
         }
     }
 }
@@ -65,8 +60,12 @@ pub(super) fn warning<'c>(
     let values: BTreeSet<_> =
         cells.iter().map(|(_, cell)| shortened(cell).to_lowercase()).collect();
     let differs = values.len() > 1;
-    let move_hint = "if its services can fail together, move its values into the location: the columns site, \
-                     rack and host, or the column location";
+    let move_hint = if is_place(name) {
+        "remove the column location, or the other column with this meaning, so that this one counts"
+    } else {
+        "if its services can fail together, move its values into the location: the columns site, \
+         rack and host, or the column location"
+    };
     let (subject, hint) = match Topic::of(name)? {
         Topic::Domain if differs && !is_in_locations(cells) => ("a location", move_hint),
         Topic::State if differs || values.iter().any(|value| has(BAD_STATES, value)) => {
@@ -90,7 +89,7 @@ fn is_in_locations(cells: &[(&Service, &str)]) -> bool {
     let mut sizes: BTreeMap<Vec<&str>, usize> = BTreeMap::new();
     for (service, cell) in cells {
         let parts: Vec<_> = service.location().tokens().collect();
-        for length in 0..parts.len() {
+        for length in 0..=parts.len() {
             *sizes.entry(parts[..length].to_vec()).or_default() += 1;
         }
         groups.entry(cell).or_default().push(parts);
@@ -102,8 +101,7 @@ fn is_in_locations(cells: &[(&Service, &str)]) -> bool {
         let common_length =
             |parts: &Vec<&str>| parts.iter().zip(first).take_while(|(a, b)| a == b).count();
         let common = &first[..locations.iter().map(common_length).min().unwrap_or(0)];
-        let is_in_one_host = !common.is_empty() && common.len() + 1 >= first.len();
         let is_domain = sizes.get(common) == Some(&locations.len());
-        is_in_one_host || is_domain || locations.iter().all(|parts| parts.contains(value))
+        is_domain || locations.iter().all(|parts| parts.contains(value))
     })
 }

@@ -13,11 +13,13 @@ mod sheet;
 mod skipped;
 mod units;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use meta0::MissingLocation;
 use meta0::parts::{ServiceList, ServiceListError};
 
+use self::grammar::Reader;
 use self::sheet::Sheet;
 pub(crate) use self::units::Unit;
 use crate::text::note::Note;
@@ -71,14 +73,17 @@ pub(super) fn read(
     text: &str,
     options: ListOptions<'_>,
 ) -> Result<Option<(ServiceList, Facts)>, RowsError> {
-    let is_unusual = |letter| "\r│┃║┆".contains(letter);
-    let plain = text
-        .contains(is_unusual)
-        .then(|| text.replace("\r\n", "\n").replace('\r', "\n").replace(is_unusual, "|"));
-    let Some(mut reader) = grammar::Reader::new(plain.as_deref().unwrap_or(text))? else {
+    let mut text = Cow::Borrowed(text);
+    for (unusual, plain) in [("\r\n", "\n"), ("\r", "\n"), ("│", "|"), ("┃", "|"), ("║", "|")]
+    {
+        if text.contains(unusual) {
+            text = text.replace(unusual, plain).into();
+        }
+    }
+    let Some((ahead, mut reader)) = Reader::new(&text)?.zip(Reader::new(&text)?) else {
         return Ok(None);
     };
-    let sheet = Sheet::read(&mut reader, options)?;
+    let sheet = Sheet::read(&mut reader, &ahead.into_blank_places()?, options)?;
     let services = sheet.services(options.without_location)?;
 
     let mut facts = Facts { notes: reader.skipped.into_notes(), ..Facts::default() };

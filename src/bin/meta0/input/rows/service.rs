@@ -93,7 +93,7 @@ impl Row<'_> {
             )),
             (Some(part), _) => Ok(part.to_owned()),
             (None, _) if self.1.levels().contains(&level) => {
-                let hint = "fill in every row, or remove the column. A merged cell has its text only in its first row";
+                let hint = "fill in every row: a merged cell has its text only in the first";
                 Err(self.0.error(format!("has no {level}"), hint))
             }
             (None, Level::Rack) => Ok(Location::ONLY_RACK.to_owned()),

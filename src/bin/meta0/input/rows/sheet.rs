@@ -44,10 +44,11 @@ struct Entry {
 impl Sheet {
     pub(super) fn read(
         reader: &mut Reader<'_>,
+        blank: &[usize],
         options: ListOptions<'_>,
     ) -> Result<Self, RowsError> {
         let names = reader.header.clone();
-        let columns = Columns::new(&names, reader.header_line, options.without_location)?;
+        let columns = Columns::new(&names, blank, reader.header_line, options.without_location)?;
         let mut kept = Vec::new();
         let mut ignored = BTreeSet::new();
         for (index, name) in names.iter().enumerate().filter(|(_, name)| !name.is_empty()) {

@@ -31,11 +31,8 @@ impl<'a> Skipped<'a> {
 
     /// A first cell like `#12` can also be the number of a service.
     pub(super) fn add_comment(&mut self, line: Line<'a>) {
-        let is_number = line
-            .text
-            .strip_prefix('#')
-            .and_then(|rest| rest.split([',', ';', '\t']).next())
-            .is_some_and(|cell| cell.parse::<u64>().is_ok());
+        let first_cell = line.text.split(SEPARATORS.map(char::from)).next().unwrap_or_default();
+        let is_number = first_cell.trim_start_matches('#').parse::<u64>().is_ok();
         if is_number { self.add(line) } else { self.add_remark(line) }
     }
 
