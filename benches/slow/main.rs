@@ -92,7 +92,8 @@ fn print_replay(measured: &Measurement) -> Result<(), Box<dyn Error>> {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("slow").join(seed.to_string());
     fs::create_dir_all(&folder)?;
     println!(
-        "\nseed {seed}: {multiple:.1} times, {time:.0?}, {services} services, {start:?}, {}",
+        "\nseed {seed}: {multiple:.1} times, {} ms, {services} services, {start:?}, {}",
+        time.as_millis(),
         command.rules
     );
     println!("  cd {}", folder.display());
