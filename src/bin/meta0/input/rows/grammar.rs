@@ -1,9 +1,9 @@
 //! Sorts the lines of a text into its header, its rows, and the lines that are skipped.
 
-use itertools::Itertools;
 use std::cmp::Reverse;
 
 use csv::{ReaderBuilder, StringRecord};
+use itertools::Itertools;
 
 use super::RowsError;
 use super::cells::{Line, SEPARATORS, cleaned, is_address, is_blank, split};
@@ -29,6 +29,7 @@ pub(super) struct Reader<'a> {
     /// The text from the header on.
     text: &'a str,
     csv: csv::Reader<&'a [u8]>,
+    separator: u8,
     pub(super) has_bars: bool,
     /// How the last line leaves a table that has borders with corners.
     frame: Frame,
@@ -91,6 +92,7 @@ impl<'a> Reader<'a> {
             record: StringRecord::new(),
             text,
             csv: builder.from_reader(text.as_bytes()),
+            separator,
             has_bars,
             frame: Frame::None,
         };
@@ -169,16 +171,22 @@ impl<'a> Reader<'a> {
             let what = format!("is past the limit of {} lines", grouped(MAX_LINES));
             return Err(self.error(what, "remove the lines that are no services"));
         }
-        if text.contains('\n') && text.matches('"').count() % 2 == 1 {
-            return Err(
-                self.error("opens a quote that it doesn't close", "remove or close the quote")
-            );
+        if text.contains('\n') && (text.matches('"').count() % 2 == 1 || self.joins_rows()) {
+            let hint = "remove or close the quote";
+            return Err(self.error("opens a quote that it doesn't close", hint));
         }
         // Two stray quotes can have made rows a part of a cell.
         for (number, text) in (self.line.number..).zip(text.split('\n')).skip(1) {
             self.skipped.add(Line { number, text });
         }
         Ok(true)
+    }
+
+    /// Whether two stray quotes join the start of one whole row to the end of another.
+    fn joins_rows(&self) -> bool {
+        let is_whole = |line: &&str| split(line, self.separator).count() >= self.record.len();
+        self.record.iter().rev().skip(1).any(|cell| cell.contains('\n'))
+            && self.line.text.split('\n').filter(is_whole).count() > 1
     }
 
     fn is_skipped(&mut self) -> Result<bool, RowsError> {
