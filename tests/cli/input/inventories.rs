@@ -86,6 +86,7 @@ fn usual_names_of_columns_make_the_address_and_the_location() {
         ("dc,host,port\ns,h.example.org,1", "", "h.example.org:1", "s.all.h-example-org.1"),
         ("address,location,site,host\na:1,,,h", "", "a:1", "h.1"),
         ("address,location\nnode1,h.d", "", "node1", "h.d"),
+        ("#\u{FEFF}ip,port,host\nnode1,1,h", "", "node1:1", "h.1"),
         ("site,rack,ip,port\ns,r,10.0.0.1,1", "", "10.0.0.1:1", "s.r.10-0-0-1.1"),
         ("dc,rack,address\ns,r,a:1", "--location-from-address", "a:1", "s.r.a.1"),
         ("ip,port,host\n10.0.0.1,1,a\nzeus,1,b", "", "zeus:1", "b.1"),

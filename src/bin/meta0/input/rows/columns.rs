@@ -58,7 +58,8 @@ impl Meaning {
 
 /// A name in lower case, with `_` between its words. A header can be written as a comment.
 pub(super) fn normalized(name: &str) -> String {
-    name.trim_start_matches(['#', ' ']).to_lowercase().replace([' ', '\u{A0}', '-'], "_")
+    let name = name.trim_start_matches(['#', ' ', '\u{FEFF}']);
+    name.to_lowercase().replace([' ', '\u{A0}', '-'], "_")
 }
 
 /// Whether a name is that of a location, or of one of its parts.

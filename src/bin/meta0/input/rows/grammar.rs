@@ -270,10 +270,8 @@ impl<'a> Reader<'a> {
 /// If a line is a header, the separator that gives it the most known names.
 fn separator_of_header(line: &str) -> Option<u8> {
     let names = |separator: &u8| known_names(split(line, *separator));
-    SEPARATORS
-        .into_iter()
-        .min_by_key(|separator| Reverse(names(separator)))
-        .filter(|best| names(best).is_some())
+    let best = SEPARATORS.into_iter().min_by_key(|separator| Reverse(names(separator)));
+    best.filter(|best| names(best).is_some())
 }
 
 /// Whether a line is a border, a code fence, or a row without any text.
