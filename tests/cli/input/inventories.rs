@@ -170,6 +170,7 @@ fn a_rejection_names_its_cause() {
     for (list, words) in [
         ("host,ip,port\na,10.0.0.1,1\nb,spare,1", r#"line 3 has "spare" in place of an address"#),
         ("address,model,host\na:1,\",a\nb:1,X,b", "line 2 opens a quote"),
+        ("ip,port,host\nSum,4,\n10.0.0.1,1,a", "line 2 is a total"),
         ("rack,model,address\nr1,\",a:1\nr2,\",b:1", "line 2 opens a quote"),
         ("address,note\na:1,xb:1,y", "line 2 has 2 separators"),
         ("host,address\na,a:1\nb,a:1", r#"line 3 repeats the address "a:1" of line 2"#),

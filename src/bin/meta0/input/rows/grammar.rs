@@ -242,11 +242,11 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Whether the line begins with the word `Total`, and has no address.
+    /// Whether the line begins with the word `Total` or `Sum`, and has no address.
     fn is_total(&self) -> bool {
         let first_cell = self.cells().find(|cell| !cell.is_empty()).unwrap_or_default();
         let first_word = first_cell.split([' ', ':']).next().unwrap_or_default().to_lowercase();
-        matches!(first_word.as_str(), "total" | "totals") && !self.cells().any(is_address)
+        matches!(first_word.as_str(), "total" | "totals" | "sum") && !self.cells().any(is_address)
     }
 
     /// Fails unless the line has a cell for each name of the header, and no text beyond the header.
