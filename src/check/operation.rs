@@ -4,7 +4,7 @@ use super::CheckOptions;
 use super::inspection::Inspection;
 use super::report::CheckReport;
 use super::spread::{CappedServices, Spread};
-use crate::cluster::{Base, Rules, Tolerance, Topology};
+use crate::cluster::{Rules, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::{Held, Shares};
 
@@ -78,58 +78,9 @@ impl PrefixMapping {
         rules: Rules,
         hold: &[String],
     ) -> Spread {
-        self.even_caps(topology, rules, hold).spread(self)
-    }
-
-    /// The bases that have more replicas in a domain than its even cap, and than they have in
-    /// another mapping; ascending. With the mapping before a plan, these are the bases that the
-    /// plan crowds.
-    ///
-    /// If the other mapping has other digits, all its bases count as missing.
-    ///
-    /// # Examples
-    ///
-    /// A move from `s3` to `s2` crowds a base in `rack1`. The way back crowds nothing:
-    ///
-    /// ```
-    #[doc = crate::util::example!(racks)]
-    ///
-    /// let digits = Digits::try_from(0)?;
-    /// let apart = PrefixMapping::from_json(r#"{"0000": ["s1", "s3"]}"#, digits)?;
-    /// let close = PrefixMapping::from_json(r#"{"0000": ["s1", "s2"]}"#, digits)?;
-    /// assert_eq!(close.bases_more_crowded_than(&apart, &cluster, Rules::new(2)?).len(), 1);
-    /// assert_eq!(apart.bases_more_crowded_than(&close, &cluster, Rules::new(2)?).len(), 0);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    #[must_use]
-    pub fn bases_more_crowded_than(
-        &self,
-        other: &Self,
-        topology: &Topology,
-        rules: Rules,
-    ) -> Vec<Base> {
-        self.more_crowded_with_holds(other, topology, rules, &[])
-    }
-
-    /// The same with the even caps of a plan that holds some services.
-    pub(crate) fn more_crowded_with_holds(
-        &self,
-        other: &Self,
-        topology: &Topology,
-        rules: Rules,
-        hold: &[String],
-    ) -> Vec<Base> {
-        self.even_caps(topology, rules, hold).more_crowded(self, other)
-    }
-
-    fn even_caps<'a>(
-        &self,
-        topology: &'a Topology,
-        rules: Rules,
-        hold: &[String],
-    ) -> CappedServices<'a> {
         let fixed = Held::new(self, topology, hold, &[]);
         let rules = fixed.rules_in_force(rules);
         CappedServices::even(topology, rules, Shares::beside(&fixed, rules, Tolerance::ZERO).ok())
+            .spread(self)
     }
 }

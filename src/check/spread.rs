@@ -44,7 +44,6 @@ use crate::util::{Brief, MappingIndex, Place, debug_struct, serialize_object};
 /// let plan = mapping.rebalance(&sites, &RebalanceOptions::new(rules))?;
 /// let after = mapping.apply(&plan)?;
 /// assert_eq!((plan.moves(), after.spread(&sites, rules).confined(Level::Site)), (16, 0));
-/// assert_eq!(mapping.bases_more_crowded_than(&after, &sites, rules).len(), 16);
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq)]
@@ -154,25 +153,6 @@ impl<'a> CappedServices<'a> {
         Spread { crowded, confined }
     }
 
-    /// The bases that exceed these caps, and by more than in `other`.
-    pub(super) fn more_crowded(&self, mapping: &PrefixMapping, other: &PrefixMapping) -> Vec<Base> {
-        let mut crowded = self.spread(mapping).crowded;
-        if other.digits() != mapping.digits() {
-            return crowded;
-        }
-
-        let name_places = self.topology.locate(mapping.boxed_names());
-        let other_name_places = self.topology.locate(other.boxed_names());
-        let mut places = Vec::new();
-        let mut other_places = Vec::new();
-        crowded.retain(|base| {
-            locate(mapping.row(base.index()), &name_places, &mut places);
-            locate(other.row(base.index()), &other_name_places, &mut other_places);
-            self.is_more_crowded(&places, &other_places)
-        });
-        crowded
-    }
-
     /// The number of levels at which the services that are up are all in one domain. `None` if no
     /// service is up. The places are ascending.
     #[inline]
@@ -197,22 +177,6 @@ impl<'a> CappedServices<'a> {
             earlier = array::from_fn(|level| if level < depth { earlier[level] + 1 } else { 0 });
             (0..depth).any(|level| earlier[level] >= current.caps[level])
         })
-    }
-
-    /// Whether a domain has more of `places` than its cap, and more than it has of `other_places`.
-    fn is_more_crowded(&self, places: &[Place], other_places: &[Place]) -> bool {
-        for &place in places {
-            let service = self.at(place);
-            for (level, &cap) in service.caps.iter().enumerate() {
-                let is_in_domain = |peer: &&Place| self.at(**peer).path.depth(service.path) > level;
-                let replicas = places.iter().filter(is_in_domain).count();
-                let other_replicas = other_places.iter().filter(is_in_domain).count();
-                if replicas > other_replicas.max(cap.into()) {
-                    return true;
-                }
-            }
-        }
-        false
     }
 }
 

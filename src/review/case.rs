@@ -107,7 +107,6 @@ impl Case<'_> {
                 }
             }
             Setting::Optimal => wish.strategy = Strategy::Optimal,
-            Setting::DropTolerance => wish.keeps_tolerance = false,
             Setting::Unlock => {
                 let unlock = |service: Service| service.with_put_locked(false);
                 *topology = topology.with_each(topology.by_location(), unlock).into();
@@ -127,7 +126,7 @@ impl Case<'_> {
         let named = BTreeSet::from_iter(drained);
         self.options.drain.retain(|name| !named.contains(name));
         self.options.drain.extend_from_slice(drained);
-        self.wish = Wish::rebalance().keep_tolerance(self.wish.keeps_tolerance);
+        self.wish = Wish::rebalance();
 
         // Only a replacement passes weights on, so the heirs get their listed weights back.
         for listed in &self.shared.heirs {

@@ -34,8 +34,6 @@ pub enum Concern {
     Running,
     /// The plan removes replicas.
     Removals,
-    /// The plan crowds bases.
-    Crowding,
     /// A rebalance empties a site or rack that is down, and may return.
     Absent,
     /// The cluster survives less between two waves than before and after the plan.
@@ -59,16 +57,9 @@ pub enum Concern {
     Limit,
     /// Problems are left, or there is no plan.
     Unfinished,
-    /// Bases are crowded, and were so before the plan.
-    Crowded,
-    /// The load of a service rises far above the usual one.
+    /// Some services are far fuller than the others: their fair shares are higher, or the plan raises
+    /// their loads.
     Load,
-    /// The fair shares of services differ widely.
-    Unequal,
-    /// The fair shares don't follow the weights.
-    Weight,
-    /// Two hosts get many bases in common.
-    Pair,
     /// A replacement has moves that only serve the balance.
     Balance,
     /// A decommission fills a host without any replica, which an earlier one may have emptied.
@@ -104,7 +95,6 @@ impl Concern {
             Self::Missing => "missing",
             Self::Running => "running",
             Self::Removals => "removals",
-            Self::Crowding => "crowding",
             Self::Absent => "absent",
             Self::Waves => "waves",
             Self::Room => "room",
@@ -115,11 +105,7 @@ impl Concern {
             Self::WorstLoss => "worst_loss",
             Self::Limit => "limit",
             Self::Unfinished => "unfinished",
-            Self::Crowded => "crowded",
             Self::Load => "load",
-            Self::Unequal => "unequal",
-            Self::Weight => "weight",
-            Self::Pair => "pair",
             Self::Balance => "balance",
             Self::EmptyHost => "empty_host",
             Self::Refill => "drain",

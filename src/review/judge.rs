@@ -3,19 +3,11 @@
 use super::case::Case;
 use super::guards::{Exposure, Safety, State};
 use super::planning::Feasible;
-use super::{Concern, Review, ReviewError, Verdict};
+use super::{Concern, Review, Verdict};
 use crate::operations::ReplaceError;
 
 impl Case<'_> {
     /// The final plan with its verdict, and the drawbacks that decide on it.
-    pub(super) fn assess(&self) -> Result<Review, ReviewError> {
-        if self.wish.keeps_tolerance && !self.wish.is_check() {
-            Ok(self.keeping_tolerance().map_err(ReviewError::KeepTolerance)?.settle()?)
-        } else {
-            Ok(self.settle()?)
-        }
-    }
-
     pub(super) fn settle(&self) -> Result<Review, ReplaceError> {
         Ok(self.judge(self.feasible_plan()?))
     }

@@ -112,10 +112,9 @@ pub struct Review {
     pub after: PrefixMapping,
     /// The wish of the plan, with exact names.
     pub wish: Wish,
-    /// The topology of the plan, with the caps of [`Wish::keep_tolerance`], and the weights that
-    /// new services have inherited.
+    /// The topology of the plan, with the weights that new services have inherited.
     pub topology: Topology,
-    /// The options of the plan, with these caps, the emptied services, and all bases that stay. Their
+    /// The options of the plan, with the emptied services, and all bases that stay. Their
     /// rules lack the default caps, which [`Review::rules`] has.
     pub options: RebalanceOptions,
     /// The topology in which the emptied services are unavailable.

@@ -78,8 +78,7 @@ impl Case<'_> {
         let input = PlanInput {
             // A plain operation ignores why a base is held.
             options: RebalanceOptions { immovable_bases: Vec::new(), ..self.holding(immovable) },
-            // A plain operation ignores this setting, so it must not tell two inputs apart.
-            wish: self.wish.clone().keep_tolerance(false),
+            wish: self.wish.clone(),
             topology: Rc::clone(&self.topology),
         };
         let mut plans = self.shared.plans.borrow_mut();

@@ -49,21 +49,16 @@ impl Review {
 
     /// Whether the reader of one drawback needs no line about another.
     fn explains(&self, cause: &Drawback, effect: &Drawback) -> bool {
-        use Concern::{Crowded, Crowding, Load, Pair, Unequal, Weight};
         if (effect.is_warning && !cause.is_warning) || (effect.is_serious() && !cause.is_serious())
         {
             return false;
         }
-        let cure = |drawback| self.advice_against(drawback).filter(|advice| advice.is_advised());
-        let has_same_cure = cause.concern < effect.concern
-            && cure(cause).is_some_and(|advice| advice.review.find(effect.concern).is_none());
-        match effect.concern {
-            // Crowding matters because of losses. Beside a loss, it adds only its own hint.
-            Crowding | Crowded if cause.loss.is_some() => has_same_cure || cure(effect).is_none(),
-
-            Crowding | Load | Unequal | Weight | Pair => has_same_cure,
-            _ => cause.implies(effect, &self.exposure),
+        if effect.concern != Concern::Load {
+            return cause.implies(effect, &self.exposure);
         }
+        let cure = self.advice_against(cause).filter(|advice| advice.is_advised());
+        cause.concern < effect.concern
+            && cure.is_some_and(|advice| advice.review.find(effect.concern).is_none())
     }
 
     /// The place of the worst of the `shown` warnings.

@@ -42,8 +42,6 @@ pub enum Setting {
     Only(bool),
     /// Use [`Strategy::Optimal`](crate::Strategy::Optimal).
     Optimal,
-    /// Do without [`Wish::keep_tolerance`](super::Wish::keep_tolerance).
-    DropTolerance,
     /// Unlock the put-locked services.
     Unlock,
     /// Unlock these services, which are up but have the score 0.

@@ -43,9 +43,8 @@ impl Plan {
         let mut warnings: Vec<_> =
             review.warnings().cloned().map(Drawback::without_proposals).collect();
         if rules.is_none() {
-            // These depend on the rules, and a plan without a goal has none.
-            warnings
-                .retain(|warning| !matches!(warning.concern, Concern::Crowding | Concern::Lock));
+            // This depends on the rules, and a plan without a goal has none.
+            warnings.retain(|warning| warning.concern != Concern::Lock);
         }
         Ok(warnings)
     }

@@ -13,7 +13,6 @@ pub struct Wish {
     pub(super) operation: Operation,
     pub(super) bases: Option<Vec<Base>>,
     pub(super) strategy: Strategy,
-    pub(super) keeps_tolerance: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -87,12 +86,6 @@ impl Wish {
     /// Sets the strategy of a decommission. Defaults to the optimal one.
     pub fn strategy(self, strategy: Strategy) -> Self {
         Self { strategy, ..self }
-    }
-
-    /// Sets whether to add caps with which every harmless loss stays harmless. If they don't fit, there
-    /// is no plan, where the default caps would loosen. Defaults to false.
-    pub fn keep_tolerance(self, keeps_tolerance: bool) -> Self {
-        Self { keeps_tolerance, ..self }
     }
 
     pub(super) const fn is_bootstrap(&self) -> bool {
@@ -170,6 +163,6 @@ impl Wish {
             }
             other => other.clone(),
         };
-        Ok(Self::of(operation).keep_tolerance(self.keeps_tolerance))
+        Ok(Self::of(operation))
     }
 }

@@ -52,7 +52,6 @@ impl RulesFile {
                 | Setting::NoLimit
                 | Setting::Only(_)
                 | Setting::Optimal
-                | Setting::DropTolerance
                 | Setting::Unlock
                 | Setting::UnlockScore(_)
                 | Setting::Add(_) => others.push(setting.clone()),

@@ -47,8 +47,7 @@ impl Advice {
     /// False if the settings only even out loads, and are less safe. That is never worth a risk.
     #[must_use]
     pub const fn is_advised(&self) -> bool {
-        let is_about_loads =
-            matches!(self.concern, Concern::Unequal | Concern::Weight | Concern::Balance);
+        let is_about_loads = matches!(self.concern, Concern::Load | Concern::Balance);
         self.risks.is_empty() || !is_about_loads
     }
 
@@ -118,16 +117,15 @@ impl Trial<'_> {
 impl<'a> Case<'a> {
     /// The review with all its drawbacks and its advice.
     pub(super) fn review(&self) -> Result<Review, Box<Refusal>> {
-        let review = self.assess().map_err(|error| self.refuse(error))?;
+        let review = self.settle().map_err(|error| self.refuse(error))?;
         let mut review = self.with_notes(review);
         let mut drawbacks = review.drawbacks.clone();
         for drawback in &mut drawbacks {
             let proposals = mem::take(&mut drawback.proposals);
             // Any rebalance also repairs a damaged mapping. The moves of this repair would hide the
             // price of even loads.
-            let can_wait = self.wish.is_check()
-                && !review.is_clean()
-                && matches!(drawback.concern, Concern::Unequal | Concern::Weight);
+            let can_wait =
+                self.wish.is_check() && !review.is_clean() && drawback.concern == Concern::Load;
             let has_advice = review.advice.iter().any(|advice| advice.concern == drawback.concern);
             if can_wait || has_advice {
                 continue;
@@ -179,7 +177,7 @@ impl<'a> Case<'a> {
         mut proposal: Proposal,
     ) -> Result<Trial<'a>, String> {
         let case = self.with(&proposal.settings).ok_or("the settings contradict the rules")?;
-        let review = case.assess().map_err(|error| error.to_string())?;
+        let review = case.settle().map_err(|error| error.to_string())?;
         let promise = promise::Promise { case: self, drawback, proposal: &proposal };
         let Some(effect) = promise.achieved_effect(old, &review) else {
             return Err(promise.obstacle(old, &review));

@@ -85,9 +85,7 @@ impl Advice {
         let when = if is_limited { " after all plans" } else { "" };
         if new.room < old.room {
             self.side_effect = Some(format!("this leaves {room}{when}{}", new.assumption()));
-        } else if new.has_sizes
-            && matches!(self.concern, Concern::Room | Concern::Unequal | Concern::Weight)
-        {
+        } else if new.has_sizes && matches!(self.concern, Concern::Room | Concern::Load) {
             self.proposal.effect = format!("{}, and makes {room}{when}", self.proposal.effect);
         }
     }

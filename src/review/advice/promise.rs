@@ -19,7 +19,7 @@ impl Promise<'_> {
     pub(super) fn achieved_effect(&self, old: &Review, new: &Review) -> Option<String> {
         let concern = self.drawback.concern;
         // Holds can leave the loads less even than the proposal has expected.
-        if matches!(concern, Concern::Unequal | Concern::Weight) && new.is_clean() {
+        if concern == Concern::Load && new.is_clean() {
             return more_even_loads(old, new);
         }
         if !self.is_kept(old, new) {
@@ -41,7 +41,6 @@ impl Promise<'_> {
                 drawback.is_harmless_in(&new.exposure) && self.does_as_much(old, new)
             }
             Concern::Room => new.find(Concern::Room).is_none() && self.does_as_much(old, new),
-            Concern::Crowding => new.safety.crowded == 0 && self.does_as_much(old, new),
             Concern::WithoutQuorum => {
                 new_check.without_quorum() + drawback.bases <= old_check.without_quorum()
             }

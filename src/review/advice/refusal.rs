@@ -41,8 +41,6 @@ pub struct Refusal {
 pub enum ReviewError {
     /// An input or a name is wrong.
     Input(#[from] InputError),
-    /// The rules have too few replicas for [`Wish::keep_tolerance`](crate::review::Wish::keep_tolerance).
-    KeepTolerance(InputError),
     /// The operation failed. This type has the errors of all operations.
     Operation(#[from] ReplaceError),
 }
@@ -201,13 +199,7 @@ impl<'a> Found<'a> {
 
 impl<'a> Case<'a> {
     /// The refusal for an error, with the remedies that give a plan.
-    pub(super) fn refuse(&self, mut error: ReviewError) -> Box<Refusal> {
-        // The caps that keep the tolerance are blamed only if there is a plan without them.
-        if self.wish.keeps_tolerance
-            && let Err(without_caps) = self.plan(&[])
-        {
-            error = without_caps.into();
-        }
+    pub(super) fn refuse(&self, error: ReplaceError) -> Box<Refusal> {
         let remedies = self.try_remedies(&error).into_best();
 
         let mut refusal = Refusal::new(error);
@@ -226,7 +218,7 @@ impl<'a> Case<'a> {
 
     /// Plans each remedy of an error. If a remedy ends in another error, tries it again together
     /// with each remedy of that error. The queue puts these combinations after all single remedies.
-    fn try_remedies(&self, error: &ReviewError) -> Found<'_> {
+    fn try_remedies(&self, error: &ReplaceError) -> Found<'_> {
         let mut queue = VecDeque::new();
         for settings in self.remedies(error) {
             queue.push_back(Candidate { settings, is_combined: false });
@@ -243,7 +235,7 @@ impl<'a> Case<'a> {
             let settings = candidate.settings;
             let Some(case) = self.with(&settings) else { continue };
             tries += 1;
-            match case.assess() {
+            match case.settle() {
                 Ok(review) if case.is_way_out(&settings, &review) => {
                     found.0.push(self.way_out(case, settings, review));
                 }
@@ -284,7 +276,7 @@ impl<'a> Case<'a> {
     }
 
     /// The settings that led to this case, each time with a remedy of its error.
-    fn combined(&self, settings: &[Setting], error: &ReviewError) -> Vec<Vec<Setting>> {
+    fn combined(&self, settings: &[Setting], error: &ReplaceError) -> Vec<Vec<Setting>> {
         let (mut remedies, others): (Vec<_>, Vec<_>) =
             self.remedies(error).into_iter().partition(|remedy| changes_cluster(remedy));
         // A user who changes the cluster can change it further, so these remedies come first.

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::refusal::ReviewError;
 use crate::cluster::{Level, MinDist, Rules, Service, Topology};
+use crate::impact::Harm;
 use crate::operations::{DecommissionError, ReplaceError};
 use crate::placement::{Addition, Remedy, Unsatisfiable};
 use crate::planner::RebalanceError;
@@ -19,18 +19,7 @@ const FEW_SERVICES: usize = 64;
 
 impl Case<'_> {
     /// The alternatives that may end an error. Those that keep the rules come first.
-    pub(super) fn remedies(&self, error: &ReviewError) -> Vec<Vec<Setting>> {
-        let mut remedies = match error {
-            ReviewError::Operation(error) => self.operation_remedies(error),
-            ReviewError::Input(_) | ReviewError::KeepTolerance(_) => Vec::new(),
-        };
-        if self.wish.keeps_tolerance {
-            remedies.push(vec![Setting::DropTolerance]);
-        }
-        remedies
-    }
-
-    fn operation_remedies(&self, error: &ReplaceError) -> Vec<Vec<Setting>> {
+    pub(super) fn remedies(&self, error: &ReplaceError) -> Vec<Vec<Setting>> {
         match error {
             ReplaceError::Rebalance(RebalanceError::Unsatisfiable(proof))
             | ReplaceError::Decommission(DecommissionError::Unsatisfiable(proof)) => {
@@ -143,7 +132,7 @@ impl Case<'_> {
     fn cases_for_additions(&self) -> Vec<Self> {
         let has_hosts = self.topology.has_level(Level::Host);
         let mut cases = Vec::new();
-        if let Ok(mut tolerant) = self.keeping_tolerance() {
+        if let Some(mut tolerant) = self.as_tolerant_as_now() {
             if has_hosts {
                 tolerant.keep_hosts_apart();
             }
@@ -154,10 +143,23 @@ impl Case<'_> {
             apart.keep_hosts_apart();
             cases.push(apart);
         }
-        if !self.wish.keeps_tolerance {
-            cases.push(self.clone());
-        }
+        cases.push(self.clone());
         cases
+    }
+
+    /// The same case with caps that keep all harmless losses harmless. `None` if the rules have too
+    /// few replicas for this.
+    fn as_tolerant_as_now(&self) -> Option<Self> {
+        let mut rules = self.in_force(self.options.rules);
+        let mut topology = (*self.topology).clone();
+        for harm in Harm::ALL {
+            for level in Level::ALL {
+                (rules, topology) =
+                    self.exposure().keeping_harmless(&topology, rules, level, harm).ok()?;
+            }
+        }
+        let options = self.options.clone().rules(rules);
+        Some(Self { options, topology: topology.into(), ..self.clone() })
     }
 
     fn keep_hosts_apart(&mut self) {

@@ -1,18 +1,11 @@
-//! Findings about the replicas that a plan gives to single services and hosts.
+//! Findings about the replicas that a plan gives to single services.
 
-use std::collections::BTreeSet;
-
-use crate::check::{BreachKind, CheckReport, ServiceLoad};
-use crate::cluster::{Level, Topology, service_label};
-use crate::impact::{DomainsLost, WorstOptions};
+use crate::check::{CheckReport, ServiceLoad};
+use crate::cluster::service_label;
 use crate::mapping::PrefixMapping;
-use crate::operations::bootstrap::BootstrapOptions;
-use crate::review::guards::SEARCH_STEPS;
+use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Review};
 use crate::util::{Shown, grouped, plural};
-
-/// If more hosts than this receive replicas, no pair stands out, and a search isn't worth its time.
-const MAX_RECEIVERS: usize = 8;
 
 /// Warns of services that the order of a plan takes above their maximum loads.
 pub(super) fn peak(mapping: &PrefixMapping, review: &Review) -> Option<Drawback> {
@@ -44,62 +37,14 @@ pub(super) fn peak(mapping: &PrefixMapping, review: &Review) -> Option<Drawback>
     Some(warning.with_bases(peak as u64).with_names(peaks.iter().map(|&(name, _)| name)))
 }
 
-/// A host that gets far more bases in common with another than any two hosts of a bootstrap have.
-pub(super) fn host_pair(review: &Review) -> Option<Drawback> {
-    let Review { plan, after, target, safety, options, .. } = review;
-    // Only then does the loss of two hosts stop exactly the bases that they have in common.
-    let check = &safety.check_after;
-    let stops_common_bases =
-        check.tolerated(Level::Host) == Some(1) && check.count(BreachKind::Short) == 0;
-    if !stops_common_bases || plan.moves() == 0 {
-        return None;
-    }
-
-    let receivers = receiving_hosts(review)?;
-    let pair = worst_pair(after, target)?;
-    // The plan has not caused a pair whose hosts receive nothing.
-    if !pair.domains().any(|host| receivers.contains(host)) {
-        return None;
-    }
-
-    let options = BootstrapOptions::new(options.rules);
-    let fresh = PrefixMapping::bootstrap(target, plan.digits(), &options).ok()?;
-    let bases = u64::from(pair.hurt());
-    let usual = u64::from(worst_pair(&fresh, target)?.hurt());
-    // Among few bases, chance alone makes a difference of some times the square root.
-    let margin = (usual / 2).max(3 * usual.isqrt() + 3);
-    if bases <= usual + margin {
-        return None;
-    }
-
-    let names: Vec<_> = pair.domains().collect();
-    let text = format!(
-        "the loss of both {} would stop {} (at most {} after a bootstrap)",
-        Shown(&names.join(" and ")),
-        plural(bases, "base"),
-        grouped(usual)
-    );
-    Some(Drawback::note(Concern::Pair, text).with_bases(bases).with_names(names))
-}
-
-/// The hosts that receive replicas. `None` if they are more than [`MAX_RECEIVERS`].
-fn receiving_hosts(review: &Review) -> Option<BTreeSet<&str>> {
-    let Review { plan, target, .. } = review;
-    let hosts = target.domains(Level::Host);
-    let mut receivers = BTreeSet::new();
-    for service in plan.changes().filter_map(|change| target.find(change.to?)) {
-        receivers.insert(hosts[target.domain_at(Level::Host, service)].name());
-        if receivers.len() > MAX_RECEIVERS {
-            return None;
+impl Case<'_> {
+    /// The note about the fullest services. Unequal shares explain a load that rises, if they are news.
+    pub(super) fn high_load(&self, review: &Review) -> Option<Drawback> {
+        match self.unequal_shares(review) {
+            Some(note) if !note.is_unchanged => Some(note),
+            unchanged => load_rise(review).or(unchanged),
         }
     }
-    Some(receivers)
-}
-
-/// The two hosts whose loss stops the most bases.
-fn worst_pair(mapping: &PrefixMapping, topology: &Topology) -> Option<DomainsLost> {
-    let search = WorstOptions::new(Level::Host, 2).examples(1).max_steps(SEARCH_STEPS);
-    mapping.worst_losses(topology, &search).worst().first().cloned()
 }
 
 /// The loads before and after a plan.
@@ -143,7 +88,7 @@ impl<'a> Loads<'a> {
 
 /// Services whose load rises by more than half, and to more than 1.5 times the old mean load. Both
 /// limits are scaled up if the plan adds replicas.
-pub(super) fn load_rise(review: &Review) -> Option<Drawback> {
+fn load_rise(review: &Review) -> Option<Drawback> {
     let safety = &review.safety;
     let after = safety.check_after.loads();
     let loads = Loads::new(&safety.check_before, after);

@@ -1,14 +1,11 @@
 //! Losses of domains that harm bases, and the settings that may prevent this.
 
 use crate::check::{CheckReport, ServiceLoad};
-use crate::cluster::{InputError, Level, RulesError};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
-use crate::proof::Goal;
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
 use crate::review::guards::{Baseline, Confined, Decline, ToleranceDrop, WorstLoss};
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
-use crate::util::plural;
 
 /// A loss that does more harm in one state than in another.
 #[derive(Clone, Copy)]
@@ -129,7 +126,7 @@ impl Case<'_> {
         let mut settings = Vec::new();
         if drawback.domain().is_some()
             && let Ok((_, capped)) =
-                self.exposure().keep_tolerance(&self.topology, rules, level, harm)
+                self.exposure().keeping_harmless(&self.topology, rules, level, harm)
         {
             settings.extend(Setting::named_caps(&self.topology, &capped));
         }
@@ -143,44 +140,9 @@ impl Case<'_> {
         };
         settings.into_iter().map(|setting| Proposal::new([setting], effect)).collect()
     }
-
-    /// The same case with caps that keep all harmless losses harmless.
-    pub(in crate::review) fn keeping_tolerance(&self) -> Result<Self, InputError> {
-        let planned = self.plan(&[]).ok().and_then(|plan| plan.goal().map(Goal::rules));
-        let in_force = planned.unwrap_or_else(|| self.in_force(self.options.rules));
-        let mut rules = in_force;
-        let mut topology = (*self.topology).clone();
-        for harm in Harm::ALL {
-            for level in Level::ALL {
-                (rules, topology) = self
-                    .exposure()
-                    .keep_tolerance(&topology, rules, level, harm)
-                    .map_err(|error| {
-                    InputError::new(too_few_replicas(error, level)).under("keep_tolerance")
-                })?;
-            }
-        }
-        let mut case = self.clone();
-        // A further cap could loosen the default cap of another level, so all caps are stated then.
-        if rules != in_force || topology != *self.topology {
-            case.options.rules = rules;
-            case.topology = topology.into();
-        }
-        Ok(case)
-    }
 }
 
 /// The number of replicas on services that are down or missing from the list.
 pub(in crate::review) fn replicas_down(check: &CheckReport) -> u64 {
     check.loads().iter().filter(|load| !load.up).map(|load| load.load).sum()
-}
-
-/// The message for a tolerance that no cap can keep.
-fn too_few_replicas(error: RulesError, level: Level) -> String {
-    let RulesError::TooMuchDegradation { degradation, replicas, .. } = error else {
-        return error.to_string();
-    };
-    let replicas = plural(replicas, "replica");
-    let lost = plural(degradation, level);
-    format!("a base with {replicas} can't survive the loss of {lost}, as it does now")
 }

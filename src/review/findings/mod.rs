@@ -58,29 +58,15 @@ impl Case<'_> {
 
     /// Adds the other drawbacks to the review of this case.
     pub(super) fn with_notes(&self, mut review: Review) -> Review {
-        // The proposals start from the caps that the plan has, which can be more than were given.
-        let mut case = self.clone();
-        case.options.rules = review.options.rules;
-        case.topology = review.topology.clone().into();
-
-        let mut notes = Vec::from_iter(case.loose_cap(&review));
-        notes.extend(case.unequal_shares(&review));
-        notes.extend(case.plan_notes(&review));
-        if let Some(note) = loads::load_rise(&review) {
-            notes.push(note);
-        }
-        // Pairs of hosts are compared with those of a bootstrap.
-        if !self.wish.is_bootstrap()
-            && let Some(note) = loads::host_pair(&review)
-        {
-            notes.push(note);
-        }
+        let mut notes = Vec::from_iter(self.loose_cap(&review));
+        notes.extend(self.high_load(&review));
+        notes.extend(self.plan_notes(&review));
         notes.extend(self.gone());
         notes.extend(self.uneven_and_held(&review));
         review.drawbacks.extend(notes);
 
         // These notes come last, since they leave out the losses that other drawbacks name.
-        let worst_losses = case.worst_losses(&review);
+        let worst_losses = self.worst_losses(&review);
         review.drawbacks.extend(worst_losses);
         review.drawbacks.sort_by_key(|drawback| drawback.concern);
         review

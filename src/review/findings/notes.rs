@@ -7,7 +7,6 @@ use crate::check::{BreachKind, CheckReport};
 use crate::cluster::{Level, Service, ServiceIndex};
 use crate::plan::Plan;
 use crate::review::case::Case;
-use crate::review::guards::CROWDED;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, first_few, grouped, plural};
 
@@ -19,7 +18,6 @@ impl Case<'_> {
         let notes = [
             self.absent(review),
             self.limit(&review.plan),
-            self.crowded(review),
             self.balance(review),
             self.empty_hosts(review),
             self.refill(),
@@ -105,21 +103,6 @@ impl Case<'_> {
         let mut proposals = higher_limits(low_max_moves, max_per_base);
         proposals.push(Proposal::new([Setting::NoLimit], "allows the remaining moves"));
         Some(Drawback::note(Concern::Limit, text).with_proposals(proposals))
-    }
-
-    /// Bases that were crowded before a clean plan, and still are.
-    fn crowded(&self, review: &Review) -> Option<Drawback> {
-        let bases = review.safety.spread_after.crowded().len() as u64;
-        if bases == 0 || review.safety.crowded > 0 || !review.is_clean() || self.has_holds() {
-            return None;
-        }
-        let are = if bases == 1 { "is" } else { "are" };
-        let subject = plural(bases, "base");
-        let spread = Proposal::new(self.in_rebalance(Setting::Spread(true)), "spreads them");
-        let note = Drawback::note(Concern::Crowded, format!("{subject} {are} crowded"))
-            .because(CROWDED)
-            .unchanged_if(self.wish.has_moves());
-        Some(note.with_bases(bases).with_proposals([spread]))
     }
 
     /// The moves of a replacement that don't go from an old service to a new one.

@@ -210,13 +210,13 @@ impl Drawback {
         let fact = format!("{place} {fills} up first, with {usable}{}", current.space.assumption());
         let names = [highest.service, current.unintended.lowest]
             .map(|service| cluster.at(service).address());
-        let concern = if cluster.has_weights() { Concern::Weight } else { Concern::Unequal };
 
         let mut settings = vec![Setting::ClusterLevel];
         if rules.cluster_level().cap(level) > rules.cap(level) {
             settings.push(Setting::level_caps([(level, Some(rules.cap(level)))]));
         }
-        let note = Self::note(concern, fact).because(format!("{cause} {parts}")).with_names(names);
+        let note =
+            Self::note(Concern::Load, fact).because(format!("{cause} {parts}")).with_names(names);
         Some(note.with_proposals(promise.map(|promise| Proposal::new(settings, promise))))
     }
 }

@@ -7,7 +7,7 @@ use crate::check::{BreachKind, ServiceLoad};
 use crate::cluster::{Base, Level};
 use crate::plan::WithoutSteps;
 use crate::review::case::Case;
-use crate::review::guards::{CROWDED, Exposure};
+use crate::review::guards::Exposure;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, first_few, grouped, plural};
 
@@ -34,7 +34,6 @@ impl Case<'_> {
             self.running(review),
             self.removals(review),
             self.last_copies(review),
-            self.crowding(review),
             self.waves(review),
         ];
         warnings.into_iter().flatten().collect()
@@ -189,17 +188,6 @@ impl Case<'_> {
         restored.retain(|&base| self.mapping.services_of(base).ne(review.after.services_of(base)));
         let predicate = "will be restored from replicas that may lack the latest writes";
         Drawback::about_bases(Concern::LastCopies, restored, predicate)
-    }
-
-    fn crowding(&self, review: &Review) -> Option<Drawback> {
-        let text = review.safety.crowding()?;
-        let bases = review.safety.crowded as u64;
-        let warning = Drawback::warning(Concern::Crowding, text).because(CROWDED).with_bases(bases);
-        if self.options.rules.is_spread() {
-            return Some(warning);
-        }
-        let spread = Proposal::new([Setting::Spread(true)], "prevents the crowding");
-        Some(warning.with_proposals([spread]))
     }
 
     /// Warns if the cluster survives fewer losses between two waves than before and after the plan.

@@ -3,7 +3,7 @@
 
 mod decline;
 mod exposure;
-mod keep_tolerance;
+mod harmless;
 mod mistakes;
 mod safety;
 
@@ -13,4 +13,3 @@ pub use safety::Safety;
 
 pub(crate) use decline::{Baseline, Decline, SEARCH_STEPS, State, is_within};
 pub(crate) use exposure::Exposure;
-pub(crate) use safety::CROWDED;

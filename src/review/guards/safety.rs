@@ -13,10 +13,6 @@ use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::plan::{ApplyError, Plan};
-use crate::util::plural;
-
-/// The reason why a base counts as crowded.
-pub(crate) const CROWDED: &str = "more replicas share a domain than necessary";
 
 /// The number of examples of each kind of breach in the checks.
 const EXAMPLES: usize = 3;
@@ -61,8 +57,6 @@ pub struct Safety {
     /// The worst loss that harms bases before the plan, and is harmless after it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prevented: Option<WorstLoss>,
-    /// The number of bases that are [crowded](Spread) after the plan, and more so than before.
-    pub crowded: usize,
     /// The spread before the plan.
     pub spread_before: Spread,
     /// The spread after the plan.
@@ -78,8 +72,7 @@ pub struct Safety {
 
 impl Plan {
     /// Finds out whether the plan makes the cluster less safe. A plan can do this and keep all
-    /// rules. [`Wish::keep_tolerance`](crate::review::Wish::keep_tolerance) and [`Rules::spread`](crate::Rules::spread) prevent
-    /// it.
+    /// rules.
     ///
     /// `mapping` and `topology` are those before the plan. Of the options, the rules, the tolerance,
     /// and the drained and held services count. Services that are down count as up, since people
@@ -124,19 +117,12 @@ impl Safety {
         } else {
             after.mapping.spread_with_holds(after.topology, rules, hold)
         };
-        let crowded = if is_same || spread_after.crowded().is_empty() {
-            0
-        } else {
-            after.mapping.more_crowded_with_holds(before.mapping, after.topology, rules, hold).len()
-        };
-
         let Decline { losses, confined, grown } = Decline::new(before.exposure, after);
         Self {
             losses,
             confined,
             grown,
             prevented: before.exposure.prevented_in(after.exposure),
-            crowded,
             spread_before,
             spread_after,
             check_before,
@@ -147,10 +133,7 @@ impl Safety {
     /// Whether the cluster is as safe after the plan as before.
     #[must_use]
     pub const fn is_kept(&self) -> bool {
-        self.losses.is_empty()
-            && self.confined.is_empty()
-            && self.grown.is_empty()
-            && self.crowded == 0
+        self.losses.is_empty() && self.confined.is_empty() && self.grown.is_empty()
     }
 
     /// The losses that harm more bases after the plan.
@@ -160,15 +143,6 @@ impl Safety {
             confined: self.confined.clone(),
             grown: self.grown.clone(),
         }
-    }
-
-    /// The sentence about the crowded bases, if there are any.
-    pub(crate) fn crowding(&self) -> Option<String> {
-        if self.crowded == 0 {
-            return None;
-        }
-        let bases = plural(self.crowded, "base");
-        Some(format!("this plan crowds {bases}"))
     }
 }
 
@@ -180,9 +154,6 @@ impl fmt::Display for Safety {
         let mut lines: Vec<_> = self.confined.iter().map(ToString::to_string).collect();
         lines.extend(self.losses.iter().map(ToString::to_string));
         lines.extend(self.grown.iter().map(ToString::to_string));
-        if let Some(crowding) = self.crowding() {
-            lines.push(format!("{crowding}: {CROWDED}"));
-        }
         f.write_str(&lines.join("\n"))
     }
 }

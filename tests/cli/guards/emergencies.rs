@@ -236,7 +236,7 @@ fn the_cap_of_sites_is_given_up() {
     );
     assert_eq!(report["losses"]["kept_by"]["rules"]["at_most"]["site"], 1);
 
-    for options in [String::new(), format!("{NO_CAPS} --keep-tolerance")] {
+    for options in [String::new(), format!("{NO_CAPS} --at-most site=auto")] {
         let report = run(&format!("{options} --strict"), 0);
         assert!(report.starts_with("OK: no change is needed: "), "{report}");
         assert!(report.contains(", at most 1 in a site ("), "{report}");
@@ -275,9 +275,9 @@ fn a_site_goes_for_good() {
     let all = answer(meta0(&format!("{drain} --all")).current_dir(&folder), 0);
     assert!(all.contains("\nwarning: the loss of one site would stop 16 bases "), "{all}");
 
-    let refused = complaint(meta0(&format!("{drain} --keep-tolerance")).current_dir(&folder), 1);
+    let refused = complaint(meta0(&format!("{drain} --at-most site=1")).current_dir(&folder), 1);
     assert!(refused.starts_with("error: the rules can't be satisfied"), "{refused}");
-    assert!(refused.contains("leave out --keep-tolerance\n    less safe: "), "{refused}");
+    assert!(refused.contains("--at-most site=2 gives a plan\n    less safe: "), "{refused}");
 }
 
 /// Five replicas become three, which outlive less, whatever the rules say.
@@ -306,9 +306,9 @@ fn a_volume_is_left_alone() {
         answer(meta0(&format!("rebalance {cluster} {drain} {options}")).current_dir(&folder), 0)
     };
     let by_host = run("--level host");
-    assert!(by_host.contains("\nnote: d grows from "), "{by_host}");
+    assert!(by_host.contains("\nnote: host h1 fills up first"), "{by_host}");
     let by_default = run("");
-    assert!(!by_default.contains(" grows from "), "{by_default}");
+    assert!(!by_default.contains("\nnote: "), "{by_default}");
 }
 
 /// What a rack that is down holds is in its row, as it is in those of its services.

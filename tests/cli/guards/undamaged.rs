@@ -94,7 +94,7 @@ fn a_disk_that_is_down_switches_no_warning_off() {
     let losses = warning.strip_prefix("warning: ").unwrap().lines().next().unwrap();
     assert!(report.starts_with(&format!("OK, BUT {losses}")), "{warning}");
 
-    let report = run("--keep-tolerance --strict --format json", 0);
+    let report = run("--at-most site=auto --strict --format json", 0);
     let report: Value = serde_json::from_str(&report).unwrap();
     assert_eq!(
         (&report["after"]["tolerated"]["site"], &report["at_most"]["site"]),

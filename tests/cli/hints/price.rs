@@ -43,9 +43,9 @@ fn a_hint_after_a_decommission_says_that_loads_become_uneven() {
         let report: Value = serde_json::from_str(&run(&format!("--format json {more}"))).unwrap();
         report["after"]["outside_band"].as_u64().unwrap()
     };
-    assert_eq!((outside(""), outside("--spread")), (0, 16));
+    assert_eq!((outside(""), outside("--at-most r2=1")), (0, 16));
     let text = run("--all");
-    let (_, hint) = text.split_once("hint: --spread ").expect(&text);
+    let (_, hint) = text.split_once("hint: --at-most r2=1 ").expect(&text);
     assert!(
         hint.contains("\n    but loads miss their bands by 16 replicas instead of 0\n"),
         "{text}"

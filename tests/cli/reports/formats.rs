@@ -31,7 +31,7 @@ fn the_json_of_a_small_check() {
     let json = check_three("--format json");
     let (counts, findings) = json.split_once(r#""drawbacks":"#).unwrap();
     let notes = concat!(
-        r#"{"severity":"note","about":"unequal","text":"rack r2 fills up first, with 66.7% of the "#,
+        r#"{"severity":"note","about":"load","text":"rack r2 fills up first, with 66.7% of the "#,
         r#"space usable at fair shares if all disks are equal: the cap rack=1 gives 50% of the replicas to 33% of the services"}]}"#,
         "\n"
     );

@@ -92,7 +92,7 @@ fn a_backup_site_that_becomes_vital_makes_a_cluster_less_safe() {
         String::from_utf8_lossy(&output.stdout).contains("the loss of rack backup.r"),
         "{output:?}"
     );
-    answer(&mut cluster.rebalance("--at-most site=2 --strict --keep-tolerance"), 0);
+    answer(&mut cluster.rebalance("--at-most site=2,backup=1 --strict"), 0);
     assert_eq!(cluster.counts("backup"), [1; 256]);
 }
 

@@ -53,17 +53,14 @@ fn crowded_bases_are_counted_and_only_the_rule_makes_them_invalid() {
 }
 
 #[test]
-fn a_plan_that_has_to_crowd_bases_says_so_with_the_price_of_the_rule() {
+fn a_plan_that_has_to_crowd_bases_counts_them_and_the_rule_costs_moves() {
     // `b` and `d` have the full share. So the replicas of `old` go to `a`, in the site of `b`.
     let rows: [&[&str]; 2] = [&["old", "b"], &["c", "d"]];
     let (folder, cluster) = cluster_files(&format!("{TWO_SITES} old=y.r.h5.v"), &in_turn(&rows));
     let rebalance = format!("rebalance {cluster} {NO_CAPS} --replicas 2 --drain old");
     let plan = report(&folder, &rebalance, 0);
     assert_eq!((&plan["finding"], &plan["moves"]), (&json!("ok_but"), &json!(8)));
-    assert_eq!(
-        (&plan["crowding"]["bases"], &plan["crowding"]["moves_without"]),
-        (&json!(8), &json!(16))
-    );
+    assert_eq!(plan["spread_after"]["crowded"], 16);
     report(&folder, &format!("{rebalance} --strict"), 1);
     let spread = report(&folder, &format!("{rebalance} --strict --spread"), 0);
     assert_eq!((&spread["finding"], &spread["moves"]), (&json!("ok"), &json!(16)));
@@ -76,8 +73,8 @@ fn a_plan_after_which_one_loss_destroys_data_is_not_ok_and_can_be_prevented() {
     let (folder, cluster) = cluster_files(hosts, &in_turn(&rows));
     let rebalance = format!("rebalance {cluster} {NO_CAPS} --drain e --strict");
     let plan = report(&folder, &rebalance, 1);
-    assert_eq!(plan["crowding"]["confined"], json!({"level": "rack", "bases": 4}));
-    let kept = report(&folder, &format!("{rebalance} --keep-tolerance"), 0);
+    assert_eq!(plan["spread_after"]["confined"]["rack"], 4);
+    let kept = report(&folder, &format!("{rebalance} --at-most site=auto"), 0);
     assert_eq!(kept["spread_after"]["confined"]["site"], 0);
 }
 
@@ -98,7 +95,7 @@ fn a_note_on_unequal_loads_names_an_option_only_if_it_helps() {
         let (folder, _) = cluster_files(services, &in_turn(&[&["a"]]));
         let report =
             report(&folder, "bootstrap --services s.json --digits 1 --replicas 2 --level host", 0);
-        report["notes"].as_array()?.iter().find(|note| note["about"] == "unequal").cloned()
+        report["notes"].as_array()?.iter().find(|note| note["about"] == "load").cloned()
     };
     let by_level = note("a=h1.v1 b=h1.v2 c=h1.v3 d=h2.v1 e=h2.v2 f=h2.v3 g=h3.v1").unwrap();
     assert!(by_level["hint"].as_str().unwrap().contains("--level cluster"));

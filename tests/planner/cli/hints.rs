@@ -37,7 +37,7 @@ fn the_first_hint_of_a_refusal_leads_to_a_plan() {
     for (command, hinted_option) in [
         ("decommission a --max-load 16 --max-load h4=10", "--max-load h4=16"),
         ("replace a d --only --max-load h4=10", "--max-load h4=16"),
-        ("rebalance --drain a --keep-tolerance --max-load 9", "--max-load 16"),
+        ("rebalance --drain a --at-most site=1 --max-load 9", "--max-load 16"),
         ("rebalance --drain a --down z --at-most site=1", "--hold z"),
     ] {
         let command = format!("{command} {input}");
@@ -123,7 +123,7 @@ fn choose_command(instance: &Instance, seed: u64) -> String {
         0 => return format!("bootstrap --hold {old} {input}"),
         1 => format!("decommission {old}"),
         2 => format!("replace {old} {new} --only"),
-        3 => format!("rebalance --drain {old} --keep-tolerance"),
+        3 => format!("rebalance --drain {old} --min-dist 2"),
         4 => format!("rebalance --down {}", site.unwrap_or(old)),
         5 => "rebalance --max-moves 1".to_owned(),
         _ => format!("rebalance --drain {old} --max-load {new}=3"),
@@ -255,14 +255,12 @@ fn effects(first: &Value, second: &Value) -> Vec<Effect> {
 
     let is_drawback_gone =
         drawback_texts(first).iter().any(|text| !drawback_texts(second).contains(text));
-    let is_uncrowded = second["crowding"]["bases"].as_u64().unwrap_or(0) == 0;
     let has_more_quorums = without_quorum(new_check) < without_quorum(old_check);
     let is_balanced = new_check["outside_band"] == 0;
     let has_fewer_problems = Problems::of(new_check) < Problems::of(old_check);
     vec![
         Effect { words: "lets every base survive", has_occurred: is_drawback_gone },
         Effect { words: "from destroying data", has_occurred: is_drawback_gone },
-        Effect { words: "prevents the crowding", has_occurred: is_uncrowded },
         Effect { words: "restores", has_occurred: has_more_quorums },
         Effect { words: "allows the first", has_occurred: second["waves"] != 0 },
         Effect {

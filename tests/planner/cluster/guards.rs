@@ -112,21 +112,21 @@ fn a_plan_that_puts_quorums_into_the_backup_site_is_less_safe() {
 }
 
 #[test]
-fn keep_tolerance_keeps_quorums_out_of_a_growing_backup_site() {
+fn advice_keeps_quorums_out_of_a_growing_backup_site() {
     let has_quorum_in_backup = |after: &PrefixMapping| !bases_with(after, 2, 'b').is_empty();
-    assert_keep_tolerance_prevents(&sites(6, 4), has_quorum_in_backup);
+    assert_advice_prevents(&sites(6, 4), has_quorum_in_backup);
 }
 
 #[test]
-fn keep_tolerance_keeps_whole_bases_out_of_a_growing_main_site() {
+fn advice_keeps_whole_bases_out_of_a_growing_main_site() {
     let has_whole_base_in_main = |after: &PrefixMapping| !bases_with(after, 3, 'm').is_empty();
-    assert_keep_tolerance_prevents(&sites(9, 3), has_whole_base_in_main);
+    assert_advice_prevents(&sites(9, 3), has_whole_base_in_main);
 }
 
 /// Grows a cluster of 6 and 3 hosts. The usual plan has to expose bases to the harm, and the plan
-/// with the caps of `keep_tolerance` must not.
+/// of the first advice must not.
 #[track_caller]
-fn assert_keep_tolerance_prevents(grown: &Topology, is_exposed: impl Fn(&PrefixMapping) -> bool) {
+fn assert_advice_prevents(grown: &Topology, is_exposed: impl Fn(&PrefixMapping) -> bool) {
     let before = bootstrap(&sites(6, 3));
     let usual_plan = before.rebalance(grown, &options()).unwrap();
     assert!(usual_plan.moves() > 0);
@@ -134,7 +134,8 @@ fn assert_keep_tolerance_prevents(grown: &Topology, is_exposed: impl Fn(&PrefixM
     assert!(!usual_plan.safety(&before, grown, &options()).unwrap().is_kept());
 
     let setup = meta0::files::Setup::new(grown.clone(), before, options());
-    let capped = setup.review(&meta0::review::Wish::rebalance().keep_tolerance(true)).unwrap();
+    let review = setup.review(&meta0::review::Wish::rebalance()).unwrap();
+    let capped = &review.advice[0].review;
     assert!(capped.plan.moves() > 0);
     assert!(!is_exposed(&capped.after));
     assert!(capped.safety.is_kept());

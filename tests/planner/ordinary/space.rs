@@ -53,7 +53,7 @@ fn the_usable_space_is_in_use_when_the_first_disk_is_full() {
         for (figure, recounted) in figures {
             assert!((figure.to_f64() / recounted - 1.0).abs() < 1e-9, "seed {seed}: {space}");
         }
-        let note = review.find(Concern::Weight).filter(|note| note.text.contains("first"));
+        let note = review.find(Concern::Load).filter(|note| note.text.contains("first"));
         assert!(
             note.is_none_or(|note| note.text.contains(&format!(" {space} usable:"))),
             "{note:?}"
@@ -81,7 +81,7 @@ fn a_maximum_load_that_fills_a_neighbour_is_named_as_the_cause() {
     // The services 0 and 3 share the 256 replicas of their site.
     let rules = rules(json!({"max_load": {"0": 16}}));
     let review = rules.bootstrap(&list("size", &[4; 6], 3)).unwrap();
-    let note = &review.find(Concern::Unequal).unwrap().text;
+    let note = &review.find(Concern::Load).unwrap().text;
     assert!(note.contains("fills up first, with 53.3% of the space usable"), "{note}");
     assert!(note.contains("the maximum loads give"), "{note}");
 }
@@ -98,7 +98,7 @@ fn room_and_note(hosts: &[usize]) -> (f64, Option<String>) {
     rules.digits = Some(digits(3));
     let review = rules.bootstrap(&list.to_string()).unwrap();
     let space = review.safety.check_after.usable_space(&review.topology).unwrap();
-    (space.room.to_f64(), review.find(Concern::Unequal).map(|note| note.text.clone()))
+    (space.room.to_f64(), review.find(Concern::Load).map(|note| note.text.clone()))
 }
 
 /// The last rack has a replica of each base, and the first one nearly has.
@@ -178,7 +178,7 @@ fn advice_is_less_safe_only_if_its_loss_is_larger_than_the_present_one() {
         let mapping = short_json(&present.bootstrap(&services).unwrap().after);
         let review =
             by_host.apply(&services, &mapping).unwrap().review(&Wish::rebalance()).unwrap();
-        let advice = review.advice_against(review.find(Concern::Weight).unwrap()).unwrap();
+        let advice = review.advice_against(review.find(Concern::Load).unwrap()).unwrap();
         assert_eq!(advice.risks[0].is_warning, is_less_safe, "{:?}", advice.risks);
     }
 }

@@ -60,20 +60,8 @@ impl Case {
         let Self { topology, mapping, rules, held, .. } = self;
         let kept = bands::Kept::held(after, topology, (*rules, Tolerance::ZERO), held);
         let even = EvenCaps::beside(topology, mapping.digits(), *rules, &kept);
-        let more_crowded = even.more_crowded(mapping, after);
         let safety = plan.safety(mapping, topology, &self.options(*rules)).unwrap();
-        assert_eq!(safety.crowded, more_crowded.len());
-
-        // The method of the mapping takes no holds, but the put lock of an available service is one.
-        let mut services = topology.services().to_vec();
-        let held = topology.select_all(held).unwrap();
-        for service in &held {
-            services[service.index()] = services[service.index()].clone().with_put_locked(true);
-        }
-        let locked = Topology::new(services).unwrap();
-        if locked.put_locked().count() == held.len() {
-            assert_eq!(after.bases_more_crowded_than(mapping, &locked, *rules), more_crowded);
-        }
+        assert_eq!(safety.spread_after.crowded(), even.crowded(after));
     }
 
     /// The best result in which no base is crowded. `None` if some base has no room then.

@@ -51,7 +51,7 @@ fn a_risk_names_the_loss_of_one_site_although_two_sites_could_fail_before() {
         r#"{"digits": 1, "replicas": 5, "level": "site", "at_most": {"site": 5}}"#,
     );
     let review = scene.review().unwrap();
-    let advice = review.advice.iter().find(|advice| advice.concern == Concern::Unequal).unwrap();
+    let advice = review.advice.iter().find(|advice| advice.concern == Concern::Load).unwrap();
     let with = Replicas::after(&advice.review);
     let claims = Claim::read_all(&advice.risks);
     for loss in with.grown_since(&Replicas::after(&review)) {

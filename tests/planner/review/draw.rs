@@ -9,7 +9,7 @@ use itertools::Itertools;
 use meta0::files::{Caps, Degradation, RulesFile};
 use meta0::parts::LoadLevel;
 use meta0::review::Wish;
-use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Service, Topology};
+use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Service, Strategy, Topology};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -184,14 +184,14 @@ fn draw_wish(
 ) -> Wish {
     let is_used = |service: &&Service| mapping.names().contains(service.address());
     let (used, unused): (Vec<_>, Vec<_>) = topology.services().iter().partition(is_used);
-    let keeps_tolerance = rng.random_bool(0.1);
+    let strategy = if rng.random_bool(0.1) { Strategy::FewestBases } else { Strategy::Optimal };
     match operation {
         Operation::Bootstrap => Wish::bootstrap(0),
         Operation::Check => Wish::check(),
-        Operation::Rebalance => Wish::rebalance().keep_tolerance(keeps_tolerance),
+        Operation::Rebalance => Wish::rebalance(),
         Operation::Decommission => {
             let leaver = used.choose(rng).unwrap();
-            Wish::decommission([draw_name(rng, leaver)]).keep_tolerance(keeps_tolerance)
+            Wish::decommission([draw_name(rng, leaver)]).strategy(strategy)
         }
         Operation::Replace => {
             let pair = used.sample(rng, 2).collect_vec();
@@ -199,8 +199,7 @@ fn draw_wish(
             // The new service is an empty one, if the cluster has any.
             let new = unused.choose(rng).unwrap_or(pair[1]);
             let only = rng.random_bool(0.5);
-            let wish = Wish::replace([[old.address(), new.address()]], only);
-            wish.keep_tolerance(keeps_tolerance)
+            Wish::replace([[old.address(), new.address()]], only)
         }
     }
 }

@@ -74,11 +74,6 @@ pub(crate) struct PlanArgs {
     #[arg(long, requires = "output", help_heading = "Output")]
     pub(crate) partial: bool,
 
-    /// Add rules so that the cluster still survives each failure that it survives today: no base
-    /// becomes unavailable, or loses its data. Unrelated to --tolerance
-    #[arg(long, help_heading = "Rules")]
-    pub(crate) keep_tolerance: bool,
-
     #[command(flatten)]
     pub(crate) waves: WaveArgs,
 

@@ -155,7 +155,6 @@ impl Wording<'_> {
             Setting::Optimal => Options("--strategy optimal".into()),
 
             Setting::Only(false) => Step("leave out --only".into()),
-            Setting::DropTolerance => Step("leave out --keep-tolerance".into()),
             Setting::NoHold => Step("leave out --hold".into()),
             Setting::NoLimit => Step(self.without_limits()),
             Setting::Unlock => {

@@ -50,9 +50,6 @@ impl Failure {
             ReviewError::Operation(error @ ReplaceError::Unpaired { .. }) => {
                 Self::because("no plan", error).hint(drain_instead(leavers))
             }
-            ReviewError::KeepTolerance(error) => {
-                Self::new(&error.reason).prefixed("--keep-tolerance").hints(remedies)
-            }
             ReviewError::Input(error) => error.clone().into(),
             error => Self::because("no plan", error).hints(remedies),
         }

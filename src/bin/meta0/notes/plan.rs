@@ -144,7 +144,7 @@ pub(crate) fn weight_note(setup: &Setup, review: &Review) -> Option<Note> {
 
     let options: Vec<_> = heirs.into_iter().map(weight_option).collect();
     let hint = format!("{} keeps this in later plans", options.join(" "));
-    Some(Note::with_hint(Concern::Weight, text, hint))
+    Some(Note::with_hint("weight", text, hint))
 }
 
 /// Whether the plan gives a service another weight than the list does.

@@ -3,6 +3,7 @@
 use std::num::NonZeroU64;
 
 use meta0::Service;
+use meta0::review::Concern;
 
 use crate::args::Cluster;
 use crate::text::note::Note;
@@ -30,5 +31,5 @@ pub(crate) fn size_column_note(cluster: &Cluster) -> Option<Note> {
     let text = "the list has different sizes, but the loads ignore them";
     let note = Note::new("sizes", text).hints(cluster.size_columns.iter().map(hint));
     // Which service is the fullest depends on these sizes.
-    Some(Note { implies: Some("unequal"), ..note })
+    Some(Note { implies: Some(Concern::Load.name()), ..note })
 }

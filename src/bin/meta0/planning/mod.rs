@@ -63,9 +63,9 @@ impl<'a> PlanContext<'a> {
     }
 
     /// Reviews a wish that empties `leavers`. Fails if the input looks like a mistake.
-    pub(crate) fn review(&mut self, wish: Wish, leavers: &[String]) -> Result<Review, Failure> {
+    pub(crate) fn review(&mut self, wish: &Wish, leavers: &[String]) -> Result<Review, Failure> {
         let Self { input, args, setup, .. } = self;
-        let result = setup.review(&wish.keep_tolerance(args.keep_tolerance));
+        let result = setup.review(wish);
 
         // Digits that can't be checked are only a guess. It matters if a file gets these digits.
         let writes_file = args.output.is_some() || args.waves.plan.is_some();

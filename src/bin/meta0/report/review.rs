@@ -10,20 +10,13 @@ use crate::text::words::caps_text;
 pub(crate) struct ReviewKeys<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     losses: Option<Value>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    crowding: Option<Value>,
     drawbacks: &'a [Drawback],
     advice: &'a [Advice],
 }
 
 impl<'a> ReviewKeys<'a> {
     pub(crate) fn new(review: &'a Review) -> Self {
-        Self {
-            losses: losses_json(review),
-            crowding: crowding_json(review),
-            drawbacks: &review.drawbacks,
-            advice: &review.advice,
-        }
+        Self { losses: losses_json(review), drawbacks: &review.drawbacks, advice: &review.advice }
     }
 }
 
@@ -45,14 +38,4 @@ fn kept_by_json(advice: &Advice) -> Value {
     let at_most = caps_text(rules, advice.review.topology.at_most());
     let moves = advice.review.plan.moves();
     json!({ "rules": rules, "at_most": at_most, "moves": moves})
-}
-
-/// The bases that the plan crowds or confines to one domain, and the moves of the advised plan.
-fn crowding_json(review: &Review) -> Option<Value> {
-    let drawback = review.find(Concern::Crowding).or(review.find(Concern::DataLoss))?;
-    let advised_plan = review.advice_against(drawback).map(|advice| &advice.review.plan);
-    // If the number of moves is limited, the bound is for the complete plan, and can be higher.
-    let moves = advised_plan.map(|plan| plan.lower_bound().unwrap_or(0).max(plan.moves()));
-    let confined = review.safety.confined.last();
-    Some(json!({"bases": review.safety.crowded, "confined": confined, "moves_without": moves}))
 }

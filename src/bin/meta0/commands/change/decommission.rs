@@ -72,9 +72,9 @@ pub(crate) fn run(mut args: DecommissionArgs) -> Result<Verdict, Failure> {
         Some(names) => {
             let bases = bases("--base", names, context.setup.mapping.digits())?;
             // The services keep their other bases, so they don't count as leavers.
-            context.review(wish.bases(bases), &[])?
+            context.review(&wish.bases(bases), &[])?
         }
-        None => context.review(wish, &args.leavers)?,
+        None => context.review(&wish, &args.leavers)?,
     };
     context.deliver("decommission", review)
 }

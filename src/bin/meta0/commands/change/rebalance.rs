@@ -78,7 +78,7 @@ pub(crate) fn run(mut args: RebalanceArgs) -> Result<Verdict, Failure> {
         context.setup.options = context.setup.options.max_moves_per_base(max_moves);
     }
 
-    let review = context.review(Wish::rebalance(), &[])?;
+    let review = context.review(&Wish::rebalance(), &[])?;
     if args.curve {
         return report_curve(&review, &context, &args.plan);
     }

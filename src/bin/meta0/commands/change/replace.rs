@@ -58,7 +58,7 @@ pub(crate) struct ReplaceArgs {
 
     /// Copy nothing: the servers have new addresses and kept their data
     #[arg(long, help_heading = "Limits")]
-    #[arg(conflicts_with_all = ["html", "svg", "strict", "keep_tolerance"])]
+    #[arg(conflicts_with_all = ["html", "svg", "strict"])]
     no_copy: bool,
 
     #[command(flatten)]
@@ -88,7 +88,7 @@ pub(crate) fn run(mut args: ReplaceArgs) -> Result<Verdict, Failure> {
     }
 
     let pairs = pairs.into_iter().map(|pair| [pair.old, pair.new]);
-    let review = context.review(Wish::replace(pairs, args.only), &leavers)?;
+    let review = context.review(&Wish::replace(pairs, args.only), &leavers)?;
     context.notes.extend(weight_note(&context.setup, &review));
     context.deliver("replace", review)
 }

@@ -41,7 +41,7 @@ pub(crate) struct Assessment<'a> {
     pub(crate) before: Option<Snapshot<'a>>,
     /// The mapping that the report is about.
     pub(crate) subject: Snapshot<'a>,
-    /// The rules as the user gave them. With --keep-tolerance, those of the review are stricter.
+    /// The rules as the user gave them.
     pub(crate) rule_args: &'a RuleArgs,
     /// The column or tag with the weights.
     pub(crate) weight_source: Option<&'a str>,

@@ -276,7 +276,7 @@ impl Compared<'_> {
             (_, Some(Survival { text, subject, .. }), _) => {
                 format!("{verdict}: {subject} more: {text}")
             }
-            (Some(main), None, _) if main.about == About::Concern(Concern::Weight) => {
+            (Some(main), None, _) if main.about == About::Concern(Concern::Load) => {
                 format!("{verdict}: {}", main.text)
             }
             (_, None, _) => format!("{verdict}: the cluster survives the same losses"),

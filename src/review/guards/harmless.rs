@@ -1,4 +1,5 @@
-//! The caps with which a plan keeps harmless losses harmless.
+//! The caps with which a plan keeps harmless losses harmless. Advice takes them for a backup site,
+//! and to place new hardware.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU16;
@@ -14,7 +15,7 @@ impl Exposure {
     /// If any domain can fail without this harm, the rules get a cap for the level. If only certain
     /// ones can, the topology gets a cap for each of these. Fails if the rules have too few replicas
     /// to keep the quorums.
-    pub(crate) fn keep_tolerance(
+    pub(crate) fn keeping_harmless(
         &self,
         topology: &Topology,
         rules: Rules,
